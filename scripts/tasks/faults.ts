@@ -9,6 +9,7 @@ const SEEDS = {
   ring: 2000,
   controllers: 100,
   cluster: 100,
+  "cluster --tiered": 300,
   starts: 200,
   client: 500,
   groups: 200,

@@ -28,6 +28,11 @@ export class HighWatermark {
     if (highWatermark > this.highest(name)) this.#highest.set(name, highWatermark);
   }
 
+  /** The replica has discarded its log, and starts again from 0. */
+  emptied(replica: object): void {
+    this.#last.delete(replica);
+  }
+
   highest(name: string): number {
     return this.#highest.get(name) ?? 0;
   }

@@ -107,7 +107,8 @@ export class Replicas {
       if (offset < lostEndOffset) return true;
       if (log.endOffset <= offset) return false;
       if (mustBeDurable === true && log.durableEndOffset <= offset) return false;
-      if (value === undefined) return true;
+      // Only a tiered log deletes records here. `tiering/manifests.ts` requires them in the store.
+      if (value === undefined || offset < log.startOffset) return true;
       const origin = log.recordAt(offset)?.origin;
       return origin !== undefined && originText(origin) === value;
     });

@@ -17,6 +17,27 @@ export const FAULTS = [
   "clock jumps",
 ] as const;
 
+export const TIERING_EVENTS = [
+  "store outages",
+  "slow stores",
+  "unreliable stores",
+  "late PUTs",
+  "storage restarts",
+  "contested takeovers",
+  "unclean elections",
+  "segments uploaded",
+  "remote reads",
+  "replicas rebuilt",
+  "kills during a rebuild",
+  "remote segments deleted",
+  "share deliveries",
+  "tiered records deleted",
+  "tiering turned off",
+  "uploads paused",
+  "tiered topics deleted",
+  "tiered replicas moved",
+] as const;
+
 export const COVERED = [
   ...FAULTS,
   "flapping connections",
@@ -68,6 +89,7 @@ export const COVERED = [
   "producers fenced",
   "outputs",
   ...ADMINISTRATION_EVENTS,
+  ...TIERING_EVENTS,
 ] as const;
 
 export type Covered = typeof COVERED[number];

@@ -1,7 +1,7 @@
 // The configuration of three combined nodes in three racks, by chance where it matters.
 
 import type { Random } from "@odradek/base";
-import { propertiesText, REACTORS } from "../node/properties.ts";
+import { type Properties, propertiesText, REACTORS } from "../node/properties.ts";
 import { between, oneOf, weighted } from "../workload/chances.ts";
 
 export const NODES = [1, 2, 3] as const;
@@ -38,7 +38,7 @@ export function volumesOf({ logDirs, metadataLogDir }: Layout): string[] {
 }
 
 export interface ClusterProperties {
-  textOf(id: number): string;
+  textOf(id: number, more?: Properties): string;
   readonly layout: Layout;
   readonly cleanerBytesPerSecond: number;
   /** Undefined: the default, which is longer than a seed. */
@@ -115,13 +115,13 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     layout,
     scrubIntervalMs,
     cleanerBytesPerSecond,
-    textOf(id) {
+    textOf(id, more) {
       const own = {
         "node.id": id,
         "broker.rack": rackOf(id),
         "listeners": `PLAINTEXT://${hostOf(id)}:${CLIENT_PORT},CONTROLLER://${hostOf(id)}:9093`,
       };
-      return propertiesText({ ...shared, ...own });
+      return propertiesText({ ...shared, ...more, ...own });
     },
   };
 }

@@ -27,6 +27,7 @@ import { checkAll } from "./ending.ts";
 import { ClusterFaults } from "./faults.ts";
 import { beMember } from "./clients/members.ts";
 import { produce } from "./clients/producers.ts";
+import { type ClusterExtent, GENERAL, type Profile, TIERED } from "./profiles.ts";
 import { type ClusterProperties, clusterProperties, hostOf, NODES } from "./properties.ts";
 import { ReplicaFaults } from "./moments/replica_faults.ts";
 import { staleDns } from "./moments/stale_dns.ts";
@@ -34,48 +35,40 @@ import { Outages } from "./outages/outages.ts";
 import { readNear } from "./clients/rack_readers.ts";
 import type { ClientSurroundings } from "./surroundings.ts";
 import { TERMS } from "./terms.ts";
+import { Tiering } from "./tiering/tiering.ts";
 import { transact } from "./clients/transactional.ts";
 import { ClusterWatch } from "./watch.ts";
 import { work } from "./clients/workers.ts";
 
-export interface ClusterExtent {
-  /** Simulated, in which there are faults. */
-  readonly faultsMs: number;
-  /** What a seed must have done to count. */
-  readonly least: {
-    readonly faults: number;
-    readonly acknowledged: number;
-    readonly leaderChanges: number;
-  };
-}
-
-const EXTENT: ClusterExtent = {
-  faultsMs: 600_000,
-  least: { faults: 40, acknowledged: 2000, leaderChanges: 5 },
-};
-const PRODUCERS = 3;
-const CONSUMERS = 1;
-const RACK_READERS = 2;
-const MEMBERS = 3;
-const TRANSACTIONAL = 2;
-const WORKERS = 2;
 /** Between two faults of machines, and between two of the network. */
 const PAUSE_MS_MAX = 30_000;
 /** At most, without faults, until everything works again. */
 const HEALED_MS = 120_000;
 
+interface ClusterOptions extends SeedOptions {
+  readonly profile?: Profile;
+  /** Overrides that of the profile. */
+  readonly extent?: ClusterExtent;
+}
+
 export async function simulateCluster(
   seed: number,
-  { print, reactors, extent = EXTENT }: SeedOptions & { readonly extent?: ClusterExtent } = {},
+  options: ClusterOptions = {},
 ): Promise<Outcome> {
-  const simulation = new ClusterSimulation(new World(seed, print), { reactors, extent });
+  const { print, reactors, profile = GENERAL, extent = profile.extent } = options;
+  const world = new World(seed, print);
+  const simulation = new ClusterSimulation(world, { ...profile, extent }, { seed, reactors });
   await simulation.run(isAgedSeed(seed));
   return simulation.outcome(seed);
 }
 
+export function simulateTieredCluster(seed: number, options?: ClusterOptions): Promise<Outcome> {
+  return simulateCluster(seed, { ...options, profile: TIERED });
+}
+
 class ClusterSimulation {
   readonly #world: World;
-  readonly #extent: ClusterExtent;
+  readonly #profile: Profile;
   readonly #machines: readonly Machine<SimulatedNode>[];
   readonly #coverage = new Coverage();
   readonly #faults: ClusterFaults;
@@ -83,7 +76,8 @@ class ClusterSimulation {
   readonly #aging: Aging;
   readonly #probes: Probes;
   readonly #outages: Outages;
-  readonly #administrator: Administrator;
+  readonly #administrator: Administrator | undefined;
+  readonly #tiering: Tiering | undefined;
   readonly #latest: LatestValues;
   readonly #surroundings: ClientSurroundings;
   readonly #stopping = new AbortController();
@@ -91,31 +85,14 @@ class ClusterSimulation {
 
   constructor(
     world: World,
-    { reactors, extent }: {
-      readonly reactors: number | undefined;
-      readonly extent: ClusterExtent;
-    },
+    profile: Profile,
+    { seed, reactors }: { readonly seed: number; readonly reactors: number | undefined },
   ) {
     this.#world = world;
-    this.#extent = extent;
+    this.#profile = profile;
     const properties = clusterProperties(world.chance(), reactors);
     this.#aging = new Aging(world, properties.layout.logDirs);
-    this.#machines = NODES.map((id) =>
-      new Machine({
-        world,
-        name: hostOf(id),
-        start: async (process, fatal) => {
-          await this.#aging.beforeStart(hostOf(id), process);
-          return await startNode(process, {
-            properties: properties.textOf(id),
-            logger: transcriptLogger(world, process),
-            onRelease: (...released) => this.#watch.released(hostOf(id), ...released),
-            starting: (partitions) => this.#watch.starting(hostOf(id), partitions),
-            fatal,
-          });
-        },
-      })
-    );
+    this.#machines = NODES.map((id) => this.#makeMachine(id, properties));
     const watched = { world, machines: this.#machines, coverage: this.#coverage };
     const { isSynced, layout, scrubIntervalMs } = properties;
     if (layout.logDirs.length > 1) this.#coverage.count("clusters with several log directories");
@@ -124,6 +101,7 @@ class ClusterSimulation {
     const more = (faults: ClusterFaults) => [
       ...new ReplicaFaults({ ...watched, isSynced, stopping }, faults).ofNetwork,
       [3, staleDns(world, this.#coverage, faults)] as const,
+      ...this.#tiering?.networkFaults(profile.takeoverWeight) ?? [],
     ];
     this.#faults = new ClusterFaults({ ...watched, isSynced, stopping, more, pauseMsMax });
     this.#watch = new ClusterWatch({ ...watched, isSynced, logDirs: layout.logDirs });
@@ -144,8 +122,41 @@ class ClusterSimulation {
     this.#latest = new LatestValues(world);
     this.#probes = new Probes(this.#surroundings, this.#machines);
     const parts = { faults: this.#faults, watch: this.#watch, probes: this.#probes };
-    this.#outages = new Outages({ ...watched, ...parts, layout, scrubIntervalMs });
-    this.#administrator = this.#makeAdministrator(properties);
+    const { wipeWeight } = profile;
+    this.#outages = new Outages({ ...watched, ...parts, layout, scrubIntervalMs, wipeWeight });
+    this.#administrator = profile.hasCompaction ? this.#makeAdministrator(properties) : undefined;
+    for (const machine of this.#machines) {
+      watchOpenFiles(world, machine, (path) => this.#tiering?.isUploading(machine.name, path));
+    }
+    const topics = profile.tieredTopics(seed);
+    this.#tiering = topics.length === 0 ? undefined : new Tiering({
+      ...this.#surroundings,
+      machines: this.#machines,
+      faults: this.#faults,
+      logDirs: layout.logDirs,
+      tieredTopics: topics,
+      firstOffset: (name) => this.#aging.firstOffset(name),
+    });
+  }
+
+  #makeMachine(id: number, properties: ClusterProperties): Machine<SimulatedNode> {
+    const [world, name] = [this.#world, hostOf(id)];
+    return new Machine({
+      world,
+      name,
+      start: async (process, fatal) => {
+        await this.#aging.beforeStart(name, process);
+        const logger = transcriptLogger(world, process);
+        return await startNode(process, {
+          properties: properties.textOf(id, this.#tiering?.properties),
+          logger,
+          onRelease: (...released) => this.#watch.released(name, ...released),
+          starting: (partitions) => this.#watch.starting(name, partitions),
+          ...this.#tiering?.hooksOf(name, logger),
+          fatal,
+        });
+      },
+    });
   }
 
   #makeAdministrator({ layout, cleanerBytesPerSecond }: ClusterProperties): Administrator {
@@ -157,10 +168,8 @@ class ClusterSimulation {
       cleanerBytesPerSecond,
       count: (event) => this.#coverage.count(event),
     });
-    for (const machine of this.#machines) {
-      const { name, disk, watchers } = machine;
+    for (const { name, disk, watchers } of this.#machines) {
       slowLargeWrites(disk);
-      watchOpenFiles(world, machine);
       watchers.push({ operation: (...event) => administrator.observe(name, ...event) });
     }
     return administrator;
@@ -189,6 +198,7 @@ class ClusterSimulation {
       checker: violation.checker,
       message: violation.message,
     };
+    const reported = this.#profile.covered?.map((name) => [name, this.#coverage.of(name)]);
     return {
       seed,
       simulatedMs: clock.monotonic(),
@@ -197,7 +207,7 @@ class ClusterSimulation {
       read,
       starts: sum(({ starts }) => starts),
       powerLosses: sum(({ powerLosses }) => powerLosses),
-      coverage: {
+      coverage: reported ? Object.fromEntries(reported) : {
         ...this.#coverage.all,
         "connections moved": this.#world.network.takenOver,
         "early ends of sockets": this.#world.network.endedEarly,
@@ -210,37 +220,40 @@ class ClusterSimulation {
   }
 
   #tooLittle(): Failure | undefined {
-    const { least } = this.#extent;
+    const { least } = this.#profile.extent;
     const isEnough = this.#faults.count >= least.faults &&
       this.#surroundings.tally.acknowledged >= least.acknowledged &&
-      this.#coverage.of("leader changes") >= least.leaderChanges;
+      this.#coverage.of("leader changes") >= least.leaderChanges &&
+      (this.#tiering?.leastActivity ?? Infinity) >= (least.tiering ?? 0);
     if (isEnough) return undefined;
     return { checker: "amount", message: `Not enough has happened: ${JSON.stringify(least)}` };
   }
 
   async #runFaulty(): Promise<void> {
     const surroundings = this.#surroundings;
+    const { extent, topics, hasCompaction, clients: counts } = this.#profile;
     const clients = [
-      makeTopics(surroundings),
+      makeTopics(surroundings, topics),
       ...this.#aging.clients(surroundings),
       electPreferred(surroundings),
       auditGroup(surroundings),
-      writeKeyed(surroundings, this.#latest),
+      hasCompaction ? writeKeyed(surroundings, this.#latest) : [],
       this.#probes.run(),
-      this.#administrator.run(surroundings.stopping),
-      ...names("producer", PRODUCERS).map((name) => produce(name, surroundings)),
-      ...names("consumer", CONSUMERS).map((name) => consume(name, surroundings)),
-      ...names("near", RACK_READERS).map((name) => readNear(name, surroundings)),
-      ...names("member", MEMBERS).map((name) => beMember(name, surroundings)),
-      ...names("mover", TRANSACTIONAL).map((name) => transact(name, surroundings)),
-      ...names("worker", WORKERS).map((name) => work(name, surroundings)),
-    ];
-    const running = [this.#faults.run(), this.#outages.run(), ...clients]
+      this.#administrator?.run(surroundings.stopping) ?? [],
+      ...names("producer", counts.producer).map((name) => produce(name, surroundings)),
+      ...names("consumer", counts.consumer).map((name) => consume(name, surroundings)),
+      ...names("near", counts.near).map((name) => readNear(name, surroundings)),
+      ...names("member", counts.member).map((name) => beMember(name, surroundings)),
+      ...names("mover", counts.mover).map((name) => transact(name, surroundings)),
+      ...names("worker", counts.worker).map((name) => work(name, surroundings)),
+      this.#tiering?.run() ?? [],
+    ].flat();
+    const running = [this.#injectFaults(), ...clients]
       .map((one) => watchedClient(this.#world, one));
-    await this.#world.runUntil(this.#extent.faultsMs);
+    await this.#world.runUntil(extent.faultsMs);
     // Long outages suspend the other faults, so a seed may need more time to reach its minimum.
     if (this.#tooLittle() !== undefined) {
-      await this.#world.runUntil(this.#world.clock.monotonic() + this.#extent.faultsMs / 2);
+      await this.#world.runUntil(this.#world.clock.monotonic() + extent.faultsMs / 2);
     }
     this.#faulting.abort();
     this.#faults.heal();
@@ -248,6 +261,11 @@ class ClusterSimulation {
     const ended = await this.#world.runFor(Promise.all(running), HEALED_MS);
     this.#world.expect(ended !== undefined, "liveness", () =>
       `Clients did not come to an end within ${HEALED_MS} ms`);
+  }
+
+  async #injectFaults(): Promise<void> {
+    if (this.#profile.opensWithTakeover) await this.#tiering?.firstTakeover();
+    await Promise.all([this.#faults.run(), this.#outages.run(), this.#tiering?.disturbStore()]);
   }
 
   async #runHealed(): Promise<void> {
@@ -258,14 +276,15 @@ class ClusterSimulation {
     const checked = await world.runFor(checking, HEALED_MS);
     world.expect(checked !== undefined, "liveness", () =>
       `${HEALED_MS} ms were not enough to write and read all, with all replicas in sync`);
-    // Its checks have their own deadlines.
-    await world.runFor(watchedClient(world, this.#administrator.finish()), Infinity);
+    // Their checks have their own deadlines.
+    const finishing = [this.#administrator?.finish() ?? [], this.#tiering?.finish() ?? []].flat();
+    await world.runFor(Promise.all(checks.map((one) => watchedClient(world, one))), Infinity);
     await world.runUntil(world.clock.monotonic() + 2000);
     for (const machine of this.#machines) this.#checkBugs(machine);
     if (world.violation !== undefined || checked === undefined) return;
     this.#checkImages();
     for (const name of checked) this.#watch.checkEqual(name);
-    this.#watch.checkCompacted(this.#latest);
+    if (this.#profile.hasCompaction) this.#watch.checkCompacted(this.#latest);
     this.#surroundings.history.finish();
   }
 

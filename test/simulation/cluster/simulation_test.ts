@@ -1,9 +1,9 @@
 // Short simulations of a cluster. `scripts/simulate.ts --cluster` runs long ones.
-// Runs in test:full, for about 30 s.
+// Runs in test:full, for about 40 s.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { simulateCluster } from "./simulation.ts";
+import { simulateCluster, simulateTieredCluster } from "./simulation.ts";
 
 const test = suite("simulation of a cluster");
 
@@ -30,6 +30,15 @@ test("simulateCluster fails a seed in which too little happens", async () => {
   const { failure } = await simulateCluster(3, { extent: { faultsMs: 20_000, least } });
   assert.is(failure?.checker, "amount");
   assert.match(failure?.message ?? "", /Not enough has happened: .*"leaderChanges":1000/);
+});
+
+test("simulateTieredCluster uploads segments and reads them from the store", async () => {
+  const extent = { ...SHORT, faultsMs: 40_000 };
+  const { failure, coverage = {} } = await simulateTieredCluster(1, { extent });
+  assert.is(failure, undefined, failure?.message);
+  for (const event of ["segments uploaded", "remote reads", "share deliveries"]) {
+    assert.ok(coverage[event], event);
+  }
 });
 
 test.run();

@@ -27,6 +27,7 @@ import { type ControllerOf, MetadataWatch } from "./metadata_watch.ts";
 import { idOf } from "./properties.ts";
 import type { Placed, Witness } from "./surroundings.ts";
 import { TERMS } from "./terms.ts";
+import { UNCLEAN_TOPIC } from "./tiering/settings.ts";
 
 /** Between two looks at who leads, at who is in sync, and at all that lies on the disks. */
 const LOOK_MS = 200;
@@ -294,8 +295,11 @@ export class ClusterWatch implements Witness {
       this.#leader.leads(name, leaderEpoch, node);
       this.#lastStable.seen(partition, { name, node });
     }
-    if (TERMS.isUncleanAllowed) return;
+    if (TERMS.isUncleanAllowed || partition.topic === UNCLEAN_TOPIC) return;
     const before = this.#highWatermark.highest(name);
+    // A rebuild empties a follower's log first. `in_sync` fails if that follower was needed.
+    const { tier, endOffset } = partition.log;
+    if (tier !== undefined && !isLeader && endOffset === 0) this.#highWatermark.emptied(partition);
     this.#highWatermark.seen(partition, highWatermark, { name, node });
     if (highWatermark <= before || !isUsed(name)) return;
     const offset = highWatermark - 1;

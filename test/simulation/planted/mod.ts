@@ -35,5 +35,6 @@ export { DURABILITY_BUGS } from "./durability_bugs.ts";
 export { RAFT_BUGS } from "./raft_bugs.ts";
 export { REACTOR_BUGS } from "./reactor_bugs.ts";
 export { RING_BUGS } from "./ring_bugs.ts";
+export { TIERING_BUGS } from "./tiering_bugs.ts";
 export { TRANSACTION_BUGS } from "./transaction_bugs.ts";
 export { UPKEEP_BUGS } from "./upkeep_bugs.ts";

@@ -20,6 +20,8 @@ export interface PlantedBug extends Patch {
   readonly caughtBy: readonly string[];
   /** With which words what they find begins; absent: whatever. */
   readonly says?: string;
+  /** A seed that catches it. Any change of timing can outdate it, so the others still follow. */
+  readonly seed?: number;
 }
 
 const ROOT = new URL("../../../", import.meta.url);

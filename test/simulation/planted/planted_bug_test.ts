@@ -16,6 +16,7 @@ import {
   NODE_BUGS,
   RAFT_BUGS,
   REACTOR_BUGS,
+  TIERING_BUGS,
   TRANSACTION_BUGS,
   RING_BUGS,
   UPKEEP_BUGS,
@@ -28,9 +29,9 @@ const ROOT = new URL("../../../", import.meta.url);
 const BUG: PlantedBug = { name: "b", file: "f.ts", text: "x < 1", instead: "x < 2", caughtBy: [] };
 
 function isThere(checker: string): boolean {
-  const folders = ["checkers", "checkers/control_plane", "checkers/network", "checkers/storage"];
+  const folders = [".", "control_plane", "network", "storage", "tiering"];
   return checker === "no_bugs" || checker === "age" ||
-    folders.some((one) => existsSync(new URL(`test/simulation/${one}/${checker}.ts`, ROOT)));
+    folders.some((one) => existsSync(new URL(`../checkers/${one}/${checker}.ts`, import.meta.url)));
 }
 
 test("withBug replaces several texts, each in its file", () => {
@@ -63,6 +64,7 @@ const BUGS = [
   ...CONTROLLER_BUGS,
   ...DURABILITY_BUGS,
   ...REACTOR_BUGS,
+  ...TIERING_BUGS,
   ...TRANSACTION_BUGS,
   ...UPKEEP_BUGS,
 ];

@@ -29,6 +29,7 @@ SIMULATION
   --ring       two reactors and the rings between them, which take turns at any access
   --controllers  three controllers and three brokers of a control plane, and the network between
   --cluster    three nodes, replicas of each partition on all, and the network between
+  --cluster --tiered  shorter seeds of the same, concentrated on tiered storage
   --starts     nodes start with missing volumes or wrong directories, which is then corrected
   --client     the model test of @odradek/client: random API calls on one or three nodes
   --groups     classic, consumer, mixed and streams groups on one or three nodes
@@ -39,11 +40,12 @@ MODE
   --seeds N    N seeds, shared over the cores: a line for each, a summary last
   --planted    every planted bug, until a seed catches it: a line for each; with --seeds N at most
                N seeds for each of them, else 20, of --raft 4000, of --ring 2000, of --controllers
-               40, of --cluster 100, of --starts, --client, --groups and --queues 200
+               40, of --cluster 100, of --tiered, --starts, --client, --groups and --queues 200
   --terms      of --cluster: clients on terms that promise less, until a seed shows what they cost,
                loss or doubles, as expected; with --seeds N in at most N seeds
   --bugs LIST  with --planted: only these, by their names
-  --from SEED  the first seed of --seeds, --planted and --terms, else 1
+  --from SEED  the first seed of --seeds, --planted and --terms, else 1. A planted bug
+               with a pinned seed runs that one first
   --reactors N  of --node, --cluster, --groups and --queues: reactors per node, else 1 or 3`;
 
 /** Fault "configuration" if nothing can be made of it. */
@@ -88,8 +90,8 @@ function commandOf(given: Omit<ReturnType<typeof parsed>, "reactors" | "bugs">):
 
 function parsed(argv: readonly string[]) {
   const { seed, seeds, from, reactors, planted, terms, bugs, ...flags } = valuesOf(argv);
-  const [simulation, ...others] = Object.keys(flags);
-  if (simulation === undefined || !isSimulation(simulation) || others.length > 0) {
+  const simulation = Object.keys(flags).sort().join(" --");
+  if (!isSimulation(simulation)) {
     const known = Object.keys(SIMULATIONS).map((name) => `--${name}`).join(", ");
     throw unusable(`say which simulation to run, one of ${known}`);
   }
@@ -107,7 +109,8 @@ function parsed(argv: readonly string[]) {
 
 function valuesOf(argv: readonly string[]) {
   const simulations = Object.fromEntries(
-    Object.keys(SIMULATIONS).map((name) => [name, { type: "boolean" } as const]),
+    Object.keys(SIMULATIONS).flatMap((name) => name.split(" --"))
+      .map((name) => [name, { type: "boolean" } as const]),
   );
   try {
     const { values } = parseArgs({

@@ -36,6 +36,7 @@ const BAD: [line: string, message: RegExp][] = [
   ["--node --seeds 0", /--seeds takes a whole number from 1 on, not "0"/],
   ["--node --seeds 2 --from=-1", /--from takes a whole number from 0 on, not "-1"/],
   ["--node --raft --seed 1", /which simulation/],
+  ["--node --tiered --seed 1", /which simulation/],
   ["--node --terms", /--terms is none of --node/],
   ["--cluster --terms --seed 1", /--seed stands alone/],
   ["--node --seeds 2 --bugs batch_not_copied", /--bugs goes with --planted/],
@@ -55,6 +56,10 @@ for (const [line, expected] of GOOD) {
 test("readArguments gives each simulation the seeds that its planted bugs need", () => {
   const raft = { simulation: "raft", shows: "planted", firstSeed: 1, seeds: 4000 };
   assert.equal(readArguments(["--raft", "--planted"]), raft);
+});
+
+test("readArguments accepts the flags of the tiered profile in any order", () => {
+  assert.is(readArguments(["--tiered", "--seed", "1", "--cluster"]).simulation, "cluster --tiered");
 });
 
 test("readArguments understands the terms of clusters", () => {

@@ -85,11 +85,11 @@ async function plantBugs(
 }
 
 /** Seed after seed, up to the first that fails. */
-async function runPlanted(command: Command, { name }: PlantedBug): Promise<Outcome[]> {
+async function runPlanted(command: Command, bug: PlantedBug): Promise<Outcome[]> {
   const { simulation, reactors } = command;
-  const process = new SeedProcess(simulation, { bug: name, reactors });
+  const process = new SeedProcess(simulation, { bug: bug.name, reactors });
   const outcomes: Outcome[] = [];
-  for (const seed of seedsOf(command)) {
+  for (const seed of new Set([bug.seed ?? command.firstSeed, ...seedsOf(command)])) {
     outcomes.push(await process.run(seed));
     if (outcomes.at(-1)?.failure !== undefined) break;
   }

@@ -12,6 +12,7 @@ import {
   RAFT_BUGS,
   REACTOR_BUGS,
   RING_BUGS,
+  TIERING_BUGS,
   TRANSACTION_BUGS,
   UPKEEP_BUGS,
 } from "../planted/mod.ts";
@@ -60,6 +61,12 @@ export const SIMULATIONS = {
     planted: [CLUSTER_BUGS, DURABILITY_BUGS, REACTOR_BUGS, TRANSACTION_BUGS, UPKEEP_BUGS].flat(),
     terms: CLUSTER_TERMS,
     plantedSeeds: 100,
+    hasReactors: true,
+  },
+  "cluster --tiered": {
+    load: async () => (await import("../cluster/simulation.ts")).simulateTieredCluster,
+    planted: TIERING_BUGS,
+    plantedSeeds: 200,
     hasReactors: true,
   },
   starts: {

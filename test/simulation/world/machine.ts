@@ -66,6 +66,8 @@ export class Machine<P extends Program> {
   /** Kills and losses of power so far. */
   crashes = 0;
   powerLosses = 0;
+  /** The most that its wall clock has been ahead of the world's. */
+  wallOffsetMsMax = 0;
 
   constructor(options: MachineOptions<P>) {
     const { world, name } = options;
@@ -213,6 +215,7 @@ export class Machine<P extends Program> {
   /** Sets the machine's wall clock forward or back. */
   jump(ms: number): void {
     this.#wallOffsetMs += ms;
+    this.wallOffsetMsMax = Math.max(this.wallOffsetMsMax, this.#wallOffsetMs);
   }
 
   #watch(operation: string, path: string): void {

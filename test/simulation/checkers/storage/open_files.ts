@@ -18,10 +18,17 @@ export interface FileHolder {
   readonly healthySinceMs: number;
 }
 
-export function watchOpenFiles(world: World, holder: FileHolder): void {
+/** An upload reads from its own descriptor, so it may finish after its directory is renamed. */
+export function watchOpenFiles(
+  world: World,
+  holder: FileHolder,
+  isUploading?: (path: string) => boolean | undefined,
+): void {
   const { name, disk } = holder;
   const orphanedMs = new WeakMap<SimulatedFile, number>();
-  disk.usedOrphan = (path) => world.fail(NAME, `${name} uses ${path} of a log that is gone`);
+  disk.usedOrphan = (path) => {
+    if (!isUploading?.(path)) world.fail(NAME, `${name} uses ${path} of a log that is gone`);
+  };
   const check = (): void => {
     const nowMs = world.clock.monotonic();
     for (const file of disk.openFiles) {

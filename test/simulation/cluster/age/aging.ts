@@ -65,6 +65,11 @@ export class Aging {
     }
   }
 
+  /** The offset of the first record of `topic-partition`. */
+  firstOffset(name: string): number {
+    return this.#segments.get(name)?.baseOffset ?? 0;
+  }
+
   /** Starts the additional clients of an aged cluster; none in another one. */
   clients(surroundings: ClientSurroundings): Promise<void>[] {
     if (this.#segments.size === 0) return [];

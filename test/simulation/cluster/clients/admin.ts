@@ -8,9 +8,7 @@ import { type ClientSurroundings, clusterOf, GROUP, rest } from "../surroundings
 import { TERMS } from "../terms.ts";
 import { OUTPUTS } from "./workers.ts";
 
-const TOPICS_MAX = 4;
-
-export async function makeTopics(surroundings: ClientSurroundings): Promise<void> {
+export async function makeTopics(surroundings: ClientSurroundings, total: number): Promise<void> {
   const { world, topics, tally } = surroundings;
   const random = world.chance();
   const cluster = clusterOf(world, "admin");
@@ -22,7 +20,7 @@ export async function makeTopics(surroundings: ClientSurroundings): Promise<void
     "unclean.leader.election.enable": String(TERMS.isUncleanAllowed),
     "internal.segment.bytes": String(between(random, 4000, 20_000)),
   };
-  for (let number = 1; topics.length < TOPICS_MAX;) {
+  for (let number = 1; topics.length < total;) {
     // Five partitions have two reactors, where a node has several.
     const count = weighted(random, [[4, between(random, 1, 3)], [1, 5]]);
     const plan = { name: `topic-${number}`, partitions: count };

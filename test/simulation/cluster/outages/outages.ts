@@ -16,6 +16,7 @@ export interface OutagesOptions
   extends Omit<OutageContext, "victim" | "random" | "report" | "untilInSync"> {
   readonly coverage: Coverage;
   readonly probes: Probes;
+  readonly wipeWeight: number;
 }
 
 const disconnect: Outage = ({ victim, faults, report }) => {
@@ -31,13 +32,13 @@ const stallThread: Outage = ({ victim, faults, random, report }) => {
   return faults.stalled(thread.stall());
 };
 
-const ISOLATED: readonly (readonly [number, Outage])[] = [
+const isolatedOutages = (wipeWeight: number): (readonly [number, Outage])[] => [
   [1, disconnect],
   [2, failDisk],
   [2, fillDisk],
   [3, hangDisk],
   [2, stallThread],
-  [2, wipeVolumes],
+  [wipeWeight, wipeVolumes],
   [4, restoreVolumes],
   [2, duplicatePartition],
   [4, flipBit],
@@ -81,11 +82,12 @@ export class Outages {
   }
 
   async #isolated(): Promise<void> {
-    const { faults, probes, machines } = this.#options;
+    const { faults, probes, machines, wipeWeight } = this.#options;
     if (!(await this.#untilRecovered())) return;
     const victim = oneOf(this.#random, [...machines, activeOf(machines) ?? faults.some()]);
+    const outages = isolatedOutages(wipeWeight);
     const outage: Outage = async (context) =>
-      (await weighted(this.#random, ISOLATED)(context)) ?? (await hangDisk(context));
+      (await weighted(this.#random, outages)(context)) ?? (await hangDisk(context));
     await this.#suffer(victim, outage, async () => {
       await probes.probeAll();
       // Some faults take effect only at the next segment roll, checkpoint or metadata change.

@@ -42,7 +42,8 @@ export const duplicatePartition: Outage = async (context) => {
   const { world, victim, layout, random, faults, watch, report } = context;
   // The administrator may move or delete the original of one of its own partitions meanwhile.
   const used = [...(victim.program?.partitions() ?? [])].filter(
-    ({ log, topic }) => log.endOffset > 0 && !ADMINISTERED.includes(topic),
+    ({ log, topic }) =>
+      log.endOffset > 0 && !ADMINISTERED.includes(topic) && !topic.startsWith("tiered-"),
   );
   if (layout.logDirs.length < 2 || used.length === 0) return undefined;
   const { topic, partition, directory, log } = oneOf(random, used);
