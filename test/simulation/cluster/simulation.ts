@@ -278,7 +278,7 @@ class ClusterSimulation {
       `${HEALED_MS} ms were not enough to write and read all, with all replicas in sync`);
     // Their checks have their own deadlines.
     const finishing = [this.#administrator?.finish() ?? [], this.#tiering?.finish() ?? []].flat();
-    await world.runFor(Promise.all(checks.map((one) => watchedClient(world, one))), Infinity);
+    await world.runFor(Promise.all(finishing.map((one) => watchedClient(world, one))), Infinity);
     await world.runUntil(world.clock.monotonic() + 2000);
     for (const machine of this.#machines) this.#checkBugs(machine);
     if (world.violation !== undefined || checked === undefined) return;
