@@ -28,12 +28,14 @@ export async function producerLatency(sizes: Sizes): Promise<Result[]> {
     const bulk = new NumberedLoad(node.addresses, { topic, ...BULK });
     await steady.sample();
     const read = { signal: AbortSignal.timeout(phaseMs), bytesPerSecond: readMbS * MB };
+    const speeds = readMbS === 0 ? [0] : [];
     if (readMbS === 0) await pause(phaseMs);
-    else while (!read.signal.aborted) await backlog.read(backlogBytes, read);
+    else while (!read.signal.aborted) speeds.push(await backlog.read(backlogBytes, read));
     const { times, failed } = await steady.sample();
     await bulk.stop();
     if (failed + bulk.failed > 0) throw new Error(`${failed + bulk.failed} writes have failed`);
-    progress(`${topic}, reading up to ${readMbS} MB/s: p99 ${p99(times).toFixed(1)} ms`);
+    const speed = median(speeds).toFixed(0);
+    progress(`${topic}, reading ${speed} MB/s: p99 ${p99(times).toFixed(1)} ms`);
     return p99(times);
   };
   // Warms up the node and the producers.

@@ -7,6 +7,7 @@ import { freePort, LOOPBACK } from "../../harness/ports.ts";
 
 /** The S3 client does not pipeline, so a request begins at the start of a chunk. */
 const REQUEST_LINE = /^(GET|HEAD|PUT|POST|DELETE) \//;
+const BUFFER_BYTES = 512 * 1024;
 
 export interface S3Proxy extends Disposable {
   /** The line of server.properties that routes requests through the proxy. */
@@ -29,7 +30,13 @@ export async function startProxy(minioPort: number): Promise<S3Proxy> {
 }
 
 function forward(client: Socket, port: number, proxy: S3Proxy): void {
-  const minio = connect({ host: LOOPBACK, port, noDelay: true });
+  // Responses pass through one buffer: a slow proxy would lower the speed without a delay.
+  const buffer = Buffer.allocUnsafe(BUFFER_BYTES);
+  const callback = (length: number): boolean => {
+    client.write(buffer.subarray(0, length), () => minio.resume());
+    return false;
+  };
+  const minio = connect({ host: LOOPBACK, port, noDelay: true, onread: { buffer, callback } });
   const delay = new Transform({
     transform(chunk: Buffer, _, done) {
       const isRequest = REQUEST_LINE.test(chunk.toString("latin1", 0, 8));
@@ -40,5 +47,6 @@ function forward(client: Socket, port: number, proxy: S3Proxy): void {
   });
   client.on("error", () => minio.destroy());
   minio.on("error", () => client.destroy());
-  client.pipe(delay).pipe(minio).pipe(client);
+  minio.on("end", () => client.end());
+  client.pipe(delay).pipe(minio);
 }
