@@ -17,6 +17,7 @@ import {
 } from "@aws-sdk/client-s3";
 import { missingObject, StorageError, truncatedObject } from "../failure.ts";
 import type { ListingPage, MultipartUpload, Objects } from "./objects.ts";
+import { readBody } from "./response_body.ts";
 import { codeOf, explainS3Error, type S3Location } from "./s3_errors.ts";
 
 export interface S3Options extends S3Location {
@@ -121,10 +122,10 @@ export class S3Objects implements Objects {
       for (let attempt = 1; done < target.length; attempt++) {
         const body = await this.#openRange(key, position + done, position + target.length);
         try {
-          for await (const bytes of body as AsyncIterable<Uint8Array>) {
+          await readBody(body, (bytes) => {
             target.set(bytes, done);
             done += bytes.length;
-          }
+          });
           if (done < target.length) throw new Error("The response ended early");
         } catch (error) {
           // The SDK does not retry once it has returned the headers.

@@ -2,6 +2,7 @@
 // Runs in test:full.
 // Runs in its own process.
 
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -84,6 +85,32 @@ test("a download resumes after a stalled and a short body", async () => {
   using s3 = await mock(handle, { stallMs: 1000 });
   assert.ok(BYTES.equals(await getBytes(s3, "a", { length: 6 })));
   assert.equal(starts, [0, 2, 4]);
+});
+
+test("downloads on a reused connection free their buffers at once", async () => {
+  const bytes = randomBytes(4 * 2 ** 20);
+  const sockets = new Set();
+  using s3 = await mock(({ socket }, response) => {
+    sockets.add(socket);
+    response.end(bytes);
+  });
+  const target = new Uint8Array(bytes.length);
+  for (let i = 0; i < 4; i++) {
+    const before = process.memoryUsage().arrayBuffers;
+    await s3.get("a", 0, target.fill(0));
+    const garbage = process.memoryUsage().arrayBuffers - before;
+    assert.ok(garbage < bytes.length / 4, `${garbage} bytes of garbage`);
+    assert.ok(bytes.equals(target));
+  }
+  assert.is(sockets.size, 1);
+});
+
+test("a body that is longer than its range is a failure", async () => {
+  using s3 = await mock((_, response) => {
+    response.writeHead(206, { "content-range": "bytes 0-1/6" }).end(BYTES);
+  });
+  const error = await getBytes(s3, "a", { length: 2 }).catch(String);
+  assert.match(`${error}`, 'Cannot read "a"');
 });
 
 test("a completion that fails inside a 200 response is a failure", async () => {
