@@ -31,7 +31,7 @@ export function chartOf(page: string): string {
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}"`,
     `  font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#222222">`,
     `<rect width="${width}" height="${height}" fill="#ffffff"/>`,
-    text("Odradek ÷ Kafka, one node with one reactor (lower is better)", [16, 28], "title"),
+    text("Odradek ÷ Kafka, SASL_SSL and three reactors (lower is better)", [16, 28], "title"),
     ...rows.map(([name = ""], i) => text(name, [LEFT - 10, TOP + i * ROW + 13], "end")),
     ...panels,
     text(legend, [16, height - 12]),
