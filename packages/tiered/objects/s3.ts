@@ -1,6 +1,7 @@
 // An S3-compatible object store. The SDK signs requests, retries them with identical bytes,
 // corrects clock skew and renews credentials. This driver adds timeouts and resumes downloads.
 
+import { hash } from "node:crypto";
 import type { Readable } from "node:stream";
 import {
   AbortMultipartUploadCommand,
@@ -18,7 +19,7 @@ import {
 import { missingObject, StorageError, truncatedObject } from "../failure.ts";
 import type { ListingPage, MultipartUpload, Objects } from "./objects.ts";
 import { readBody } from "./response_body.ts";
-import { codeOf, explainS3Error, type S3Location } from "./s3_errors.ts";
+import { codeOf, explainS3Error, isMd5Required, type S3Location } from "./s3_errors.ts";
 
 export interface S3Options extends S3Location {
   readonly isPathStyle: boolean;
@@ -30,6 +31,11 @@ export interface S3Options extends S3Location {
   /** An attempt fails when its connection has been silent for this time. */
   readonly stallMs?: number;
   readonly pageKeys?: number;
+}
+
+interface RequestBody {
+  readonly Body: Uint8Array;
+  readonly ContentMD5?: string;
 }
 
 const STALL_MS = 15_000;
@@ -71,6 +77,7 @@ function createClient(options: S3Options): S3Client {
 export class S3Objects implements Objects {
   readonly #options: S3Options;
   readonly #client: S3Client;
+  #sendsMd5 = false;
 
   constructor(options: S3Options) {
     this.#options = options;
@@ -78,8 +85,9 @@ export class S3Objects implements Objects {
   }
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
-    const command = new PutObjectCommand({ ...this.#address(key), Body: bytes });
-    await this.#run("write", key, () => this.#client.send(command));
+    await this.#write(key, bytes, (body) =>
+      this.#client.send(new PutObjectCommand({ ...this.#address(key), ...body })),
+    );
   }
 
   async beginUpload(key: string): Promise<MultipartUpload> {
@@ -92,8 +100,9 @@ export class S3Objects implements Objects {
     return {
       putPart: async ({ index, bytes }) => {
         const PartNumber = index + 1;
-        const command = new UploadPartCommand({ ...upload, PartNumber, Body: bytes });
-        const { ETag } = await this.#run("write", key, () => this.#client.send(command));
+        const { ETag } = await this.#write(key, bytes, (body) =>
+          this.#client.send(new UploadPartCommand({ ...upload, PartNumber, ...body })),
+        );
         Parts[index] = { PartNumber, ETag };
       },
       complete: async () => {
@@ -159,6 +168,19 @@ export class S3Objects implements Objects {
 
   close(): void {
     this.#client.destroy();
+  }
+
+  /** MD5 is expensive, so it is sent only once the store requires it, as Object Lock does. */
+  #write<T>(key: string, Body: Uint8Array, send: (body: RequestBody) => Promise<T>): Promise<T> {
+    return this.#run("write", key, async () => {
+      try {
+        if (!this.#sendsMd5) return await send({ Body });
+      } catch (error) {
+        if (!isMd5Required(error)) throw error;
+        this.#sendsMd5 = true;
+      }
+      return await send({ Body, ContentMD5: hash("md5", Body, "base64") });
+    });
   }
 
   async #openRange(key: string, start: number, end: number): Promise<Readable> {

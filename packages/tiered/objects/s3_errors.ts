@@ -36,12 +36,26 @@ export function codeOf(error: unknown): string {
   return String(code ?? name);
 }
 
+/** Amazon S3 has no error code of its own for this. */
+export function isMd5Required(error: unknown): boolean {
+  const code = codeOf(error);
+  if (code === "InvalidRequest") return reason(error).includes("Content-MD5");
+  return code === "MissingContentMD5";
+}
+
 export function explainS3Error(error: unknown, location: S3Location): string {
   const code = codeOf(error);
   const status = (error as RequestError | undefined)?.$metadata?.httpStatusCode;
   const [detail = ""] = `${code}: ${reason(error)}`.slice(0, DETAIL_LENGTH_MAX).split("\n");
-  const remedy = remedyByCode(code, location) ?? remedyByStatus(status, location);
+  const remedy =
+    remedyForKms(error) ?? remedyByCode(code, location) ?? remedyByStatus(status, location);
   return `${detail.replace(/[.: ]+$/, "")}${status ? ` (HTTP ${status})` : ""}; ${remedy}`;
+}
+
+/** The message of AccessDenied names the missing permission after a long ARN. */
+function remedyForKms(error: unknown): string | undefined {
+  if (!codeOf(error).startsWith("KMS.") && !/\bkms:[A-Z]/.test(reason(error))) return undefined;
+  return "check the bucket's KMS key, and grant kms:GenerateDataKey and kms:Decrypt on it";
 }
 
 function remedyByCode(code: string, location: S3Location): string | undefined {
@@ -69,7 +83,10 @@ function remedyByCode(code: string, location: S3Location): string | undefined {
     case "IllegalLocationConstraintException":
     case "InvalidRegion":
     case "PermanentRedirect":
+    case "TemporaryRedirect":
       return `set ${REGION} to the bucket's region instead of "${location.region}"`;
+    case "InvalidObjectState":
+      return "restore the archived object, and remove the bucket's rule that archives objects";
     case "RequestTimeTooSkewed":
       return "synchronize the clocks of this machine and the store, for example with NTP";
     case "ENOTFOUND":

@@ -2,7 +2,7 @@
 // Runs in test:full.
 // Runs in its own process.
 
-import { randomBytes } from "node:crypto";
+import { hash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -55,8 +55,12 @@ async function mock(handle: Handler, options: Partial<S3Options> = {}) {
   return Object.assign(objects, { endpoint, [Symbol.dispose]: close });
 }
 
-function fail(response: ServerResponse, status: number, code: string): void {
-  response.writeHead(status).end(`<Error><Code>${code}</Code><Message>No.</Message></Error>`);
+/** `error` is a code, optionally followed by " | " and a message. */
+function fail(response: ServerResponse, status: number, error: string): void {
+  const [code, message = "No."] = error.split(" | ");
+  response
+    .writeHead(status)
+    .end(`<Error><Code>${code}</Code><Message>${message}</Message></Error>`);
 }
 
 function keyIdOf({ headers }: IncomingMessage): string | undefined {
@@ -72,6 +76,20 @@ test("a PUT is retried with identical bytes, and without optional checksums", as
   });
   await s3.put("a", BYTES);
   assert.equal(bodies, ["abcdef", "abcdef"]);
+});
+
+test("a bucket with Object Lock gets Content-MD5 after its first rejection", async () => {
+  let rejected = 0;
+  using s3 = await mock(({ method, headers }, response, body) => {
+    if (method === "POST") return response.end("<Result><UploadId>1</UploadId></Result>");
+    if (headers["content-md5"] === hash("md5", body, "base64")) return response.end();
+    rejected++;
+    const message = "Content-MD5 OR x-amz-checksum- HTTP header is required";
+    return fail(response, 400, `InvalidRequest | ${message}`);
+  });
+  await s3.put("a", BYTES);
+  await (await s3.beginUpload("b")).putPart({ index: 0, position: 0, bytes: BYTES });
+  assert.is(rejected, 1);
 });
 
 test("a download resumes after a stalled and a short body", async () => {
@@ -135,6 +153,10 @@ test("errors name the setting, and no secret", async () => {
     [403, "RequestTimeTooSkewed", "synchronize the clocks"],
     [301, "PermanentRedirect", "rsm.config.storage.s3.region"],
     [403, "AccessDenied", "s3:ListBucket"],
+    [403, "AccessDenied | User: x is not authorized to perform: kms:Decrypt", "KMS key"],
+    [400, "KMS.DisabledException", "KMS key"],
+    [403, "InvalidObjectState", "restore the archived object"],
+    [307, "TemporaryRedirect", "rsm.config.storage.s3.region"],
   ] as const) {
     using s3 = await mock((_, response) => fail(response, status, code));
     const { message } = await rejection(s3.put("a", BYTES));
