@@ -1,7 +1,10 @@
 // Starts MinIO on a loopback port, with one empty bucket in a temporary folder.
 
+import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { readdir } from "node:fs/promises";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import * as http from "node:http";
+import * as https from "node:https";
 import { delimiter, join } from "node:path";
 import type { S3Options } from "@odradek/tiered/objects/s3";
 import { removeFolder, temporaryFolder } from "./folders.ts";
@@ -53,20 +56,31 @@ export function s3Config(endpoint: string): string[] {
   ];
 }
 
-export async function startMinio(): Promise<Minio> {
+/** PEM strings. */
+export interface MinioTls {
+  readonly ca: string;
+  readonly certificate: string;
+  readonly key: string;
+}
+
+export async function startMinio(tls?: MinioTls): Promise<Minio> {
   const binary = minioBinary();
   if (binary === undefined) throw new Error("MinIO is missing: put minio on PATH, or set MINIO");
   // Nodes inherit this.
   process.env["AWS_EC2_METADATA_DISABLED"] = "true";
   const [port, folder] = [await freePort(), await temporaryFolder("minio")];
   const access = {
-    endpoint: `http://${LOOPBACK}:${port}`,
+    endpoint: `${tls ? "https" : "http"}://${LOOPBACK}:${port}`,
     region: REGION,
     credentials: CREDENTIALS,
   };
-  let server = await startServer(binary, folder, port);
+  let server = await startServer(binary, { folder, port, tls });
   const sdk = await import("@aws-sdk/client-s3");
-  const client = new sdk.S3Client({ ...structuredClone(access), forcePathStyle: true });
+  const client = new sdk.S3Client({
+    ...structuredClone(access),
+    forcePathStyle: true,
+    requestHandler: { httpsAgent: { ca: tls?.ca } },
+  });
   await eventually(() => client.send(new sdk.CreateBucketCommand({ Bucket: BUCKET })));
   return {
     port,
@@ -83,7 +97,7 @@ export async function startMinio(): Promise<Minio> {
       return paths.filter((path) => path.endsWith("xl.meta"));
     },
     stop: () => server.kill(),
-    start: async () => void (server = await startServer(binary, folder, port)),
+    start: async () => void (server = await startServer(binary, { folder, port, tls })),
     [Symbol.asyncDispose]: async () => {
       client.destroy();
       await server.kill();
@@ -92,7 +106,15 @@ export async function startMinio(): Promise<Minio> {
   };
 }
 
-async function startServer(binary: string, folder: string, port: number): Promise<NodeProcess> {
+async function startServer(
+  binary: string,
+  { folder, port, tls }: { folder: string; port: number; tls: MinioTls | undefined },
+): Promise<NodeProcess> {
+  if (tls !== undefined) {
+    await mkdir(join(folder, "certs"), { recursive: true });
+    await writeFile(join(folder, "certs/public.crt"), tls.certificate);
+    await writeFile(join(folder, "certs/private.key"), tls.key);
+  }
   const address = `${LOOPBACK}:${port}`;
   const flags = ["--address", address, "--certs-dir", join(folder, "certs")];
   const command = [binary, "server", join(folder, "data"), ...flags];
@@ -102,8 +124,10 @@ async function startServer(binary: string, folder: string, port: number): Promis
     readyLine: /API: /,
   });
   await eventually(async () => {
-    const { ok } = await fetch(`http://${address}/minio/health/cluster`);
-    if (!ok) throw new Error(`MinIO is not ready: ${server.output()}`);
+    const target = { host: LOOPBACK, port, path: "/minio/health/cluster", ca: tls?.ca };
+    const [response] = await once((tls ? https : http).get(target), "response");
+    if (response.resume().statusCode !== 200)
+      throw new Error(`MinIO is not ready: ${server.output()}`);
   });
   return server;
 }
