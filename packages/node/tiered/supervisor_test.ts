@@ -67,6 +67,8 @@ async function heldUpload({ client }: ReturnType<typeof supervised>, path: strin
   await valueIn(client.lead(LEADER));
   const upload = client.upload({ ...LEADER, ...localSegment(path, from, from + 50) });
   while (!(await isOpen(path))) assert.not(await Promise.race([upload, undefined]));
+  // Node closes a descriptor at exit only if the thread has seen the result of `open`.
+  await valueIn(client.describe(QUERY));
   return { upload, bytes };
 }
 
