@@ -15,11 +15,10 @@ import {
 import { walkSegments } from "../format/manifest_tree.ts";
 import type { SegmentIndex } from "../format/segment_index.ts";
 import { readIndex, readNewestManifest, readPage, type StoredLog } from "../format/stored_log.ts";
-import type { Objects } from "../objects/objects.ts";
 import type { CatalogCache } from "./catalog_cache.ts";
+import { checkedDownload, type DownloadContext } from "./checked_download.ts";
 
-export interface CatalogOptions {
-  readonly objects: Objects;
+export interface CatalogOptions extends DownloadContext {
   readonly clock: Clock;
   readonly cache: CatalogCache;
   readonly confirmed: (prefix: string) => LogManifest | undefined;
@@ -54,9 +53,8 @@ export class Catalog {
 
   /** Runs a query on a known manifest, and again on the newest if it fails with "missing". */
   async query<Result>(prefix: string, run: (log: RemoteLog) => Promise<Result>): Promise<Result> {
-    const { objects, cache, clock, confirmed } = this.#options;
-    const runOn = (manifest: LogManifest) =>
-      run(new RemoteLog({ objects, prefix }, manifest, cache));
+    const { cache, clock, confirmed } = this.#options;
+    const runOn = (manifest: LogManifest) => run(new RemoteLog(prefix, manifest, this.#options));
     const own = confirmed(prefix);
     try {
       if (own !== undefined) return await runOn(own);
@@ -93,9 +91,11 @@ export class Catalog {
   }
 
   async #load(prefix: string): Promise<Loaded> {
-    const { objects, clock } = this.#options;
+    const { clock } = this.#options;
     const serial = ++this.#loads;
-    const { manifest, sizeBytes, listed } = await readNewestManifest({ objects, prefix });
+    const { manifest, sizeBytes, listed } = await checkedDownload(this.#options, (objects) =>
+      readNewestManifest({ objects, prefix }),
+    );
     const isFenced = listed.at(-1)?.sequence === FENCE_SEQUENCE;
     const expiresMs = isFenced ? clock.monotonic() + UNCONFIRMED_MS : Number.POSITIVE_INFINITY;
     return { manifest, sizeBytes, serial, expiresMs };
@@ -106,12 +106,12 @@ export class Catalog {
 export class RemoteLog {
   readonly stored: StoredLog;
   readonly manifest: LogManifest;
-  readonly #cache: CatalogCache;
+  readonly #options: CatalogOptions;
 
-  constructor(stored: StoredLog, manifest: LogManifest, cache: CatalogCache) {
-    this.stored = stored;
+  constructor(prefix: string, manifest: LogManifest, options: CatalogOptions) {
+    this.stored = { objects: options.objects, prefix };
     this.manifest = manifest;
-    this.#cache = cache;
+    this.#options = options;
   }
 
   segments(matches: (entry: ManifestEntry) => boolean): AsyncGenerator<SegmentEntry> {
@@ -129,22 +129,30 @@ export class RemoteLog {
   }
 
   page(page: PageEntry): Promise<readonly ManifestEntry[]> {
-    return this.#cache.get(
+    return this.#options.cache.get(
       dataKey(this.stored.prefix, page.name, "page"),
-      () => readPage(this.stored, page),
+      () => this.#download((stored) => readPage(stored, page)),
       () => DECODED_FACTOR * page.pageBytes,
     );
   }
 
   open(segment: SegmentEntry): Promise<OpenSegment> {
     const key = dataKey(this.stored.prefix, segment.name, "log");
-    const load = async () => ({ key, index: await readIndex(this.stored, segment) });
-    return this.#cache.get(key, load, () => segment.indexBytes);
+    const load = async (stored: StoredLog) => ({ key, index: await readIndex(stored, segment) });
+    return this.#options.cache.get(
+      key,
+      () => this.#download(load),
+      () => segment.indexBytes,
+    );
   }
 
   outside(offset: number, kind: "missing" | "deleted" = "missing"): StorageError {
     const range = `[${this.manifest.startOffset}, ${endOffsetOf(this.manifest)})`;
     const message = `Offset ${offset} is outside the range ${range} of "${this.stored.prefix}"`;
     return new StorageError(kind, message);
+  }
+
+  #download<Value>(load: (stored: StoredLog) => Promise<Value>): Promise<Value> {
+    return checkedDownload(this.#options, (objects) => load({ ...this.stored, objects }));
   }
 }

@@ -7,18 +7,15 @@
 //   is never leased, so neither stalled sockets nor a batch larger than the cache can stop reads.
 
 import type { Clock, Timer } from "@odradek/base";
-import { droppedObject, StorageError } from "../failure.ts";
+import { droppedObject, hasKind, StorageError } from "../failure.ts";
 import type { BlockSpan } from "../format/segment_index.ts";
-import type { Objects } from "../objects/objects.ts";
 import { Arena } from "./arena.ts";
 import type { OpenSegment } from "./catalog.ts";
+import { checkedDownload, type DownloadContext } from "./checked_download.ts";
 
-export interface ChunkCacheOptions {
-  readonly objects: Objects;
+export interface ChunkCacheOptions extends DownloadContext {
   readonly clock: Clock;
   readonly capacityBytes: number;
-  /** Receives the errors of downloads, for which no read may be waiting. */
-  readonly report: (error: unknown) => void;
 }
 
 export interface CachedChunk {
@@ -211,13 +208,12 @@ export class ChunkCache {
   }
 
   #add(segment: OpenSegment, range: BlockSpan, bytes: Uint8Array): CachedChunk {
-    const { objects, clock, report } = this.#options;
-    const { key, index } = segment;
+    const { clock, report } = this.#options;
+    const { key } = segment;
     const download = async (): Promise<void> => {
-      await objects.get(key, index.position(range.first), bytes);
+      const end = await this.#download(segment, range, bytes);
       chunk.loadedMs = chunk.usedMs = clock.monotonic();
-      chunk.end = index.findCorrupt(range, bytes) ?? range.end;
-      if (chunk.end < range.end) report(index.corruptBlock(key, chunk.end));
+      chunk.end = end;
       if (chunk.end === range.first) this.#drop(chunk);
     };
     const usage = { pins: 1, leases: 0, loadedMs: 0, usedMs: 0 };
@@ -231,6 +227,23 @@ export class ChunkCache {
     };
     void loaded.catch(failed).then(() => this.#unpin(chunk));
     return chunk;
+  }
+
+  /** Returns the end of the intact blocks. */
+  async #download({ key, index }: OpenSegment, range: BlockSpan, bytes: Uint8Array) {
+    let end = range.end;
+    try {
+      await checkedDownload(this.#options, async (objects) => {
+        end = range.end;
+        await objects.get(key, index.position(range.first), bytes);
+        end = index.findCorrupt(range, bytes) ?? end;
+        if (end < range.end) throw index.corruptBlock(key, end);
+      });
+    } catch (error) {
+      if (!hasKind(error, "corrupt") || end === range.end) throw error;
+      this.#options.report(error);
+    }
+    return end;
   }
 
   /** Hides a chunk from later reads. Its memory is freed with its last pin. */

@@ -7,6 +7,7 @@ import { endOffsetOf } from "../format/manifest.ts";
 import type { SegmentIndex } from "../format/segment_index.ts";
 import type { Catalog, RemoteLog } from "./catalog.ts";
 import type { CachedChunk } from "./chunk_cache.ts";
+import { OverdueReads } from "./overdue_reads.ts";
 import { ReadAhead, type ReadAheadOptions } from "./read_ahead.ts";
 
 /** A `RemoteSlice` as it crosses threads. */
@@ -28,12 +29,14 @@ const COPIED_BYTES_MAX = 64 * 1024;
 export class RecordReader {
   readonly #options: RecordReaderOptions;
   readonly #readAhead: ReadAhead;
+  readonly #overdue: OverdueReads;
   readonly #leases = new Map<number, () => void>();
   #nextLeaseId = 0;
 
   constructor(options: RecordReaderOptions) {
     this.#options = options;
     this.#readAhead = new ReadAhead(options);
+    this.#overdue = new OverdueReads(options.clock);
   }
 
   read(prefix: string, request: RemoteReadRequest): Promise<SharedSlice> {
@@ -42,7 +45,7 @@ export class RecordReader {
     this.#checkQuota(request);
     const timed = { ...request, deadlineMs: clock.monotonic() + waitMs };
     const stream = isLookup ? undefined : this.#readAhead.streamAt(prefix, offset);
-    return catalog.query(prefix, async (log) => {
+    const read = async (log: RemoteLog): Promise<SharedSlice> => {
       const slice = await this.#readFrom(log, timed);
       if (stream !== undefined && slice.bytes !== undefined) {
         const sizeBytes = slice.bytes.length;
@@ -50,7 +53,9 @@ export class RecordReader {
         this.#readAhead.advance(stream, log, { sizeBytes, nextOffset: slice.nextOffset, upTo });
       }
       return slice;
-    });
+    };
+    const position = `offset ${offset} of "${prefix}"`;
+    return this.#overdue.run(position, timed.deadlineMs, () => catalog.query(prefix, read));
   }
 
   release(leaseId: number): void {

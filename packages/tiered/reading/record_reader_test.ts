@@ -101,7 +101,7 @@ test("Aiven 696: aborted transactions are readable after interrupted reads", asy
   assert.is(await kindOf(leader.read(0, { waitMs: 10 })), "timeout");
   assert.is(await kindOf(leader.read(0)), "unavailable");
   store.bucket.faults = { corruptReadRate: 1 };
-  assert.is(await kindOf(leader.read(0)), "corrupt");
+  assert.is(await kindOf(leader.read(0)), "unavailable");
   store.bucket.faults = {};
   const producers = async (offset: number, upTo: number) => {
     const { aborted } = await valueIn(leader.read(offset, { upTo, listsAborted: true }));
@@ -127,6 +127,39 @@ test("a corrupt block is reported and never served, but its neighbours are", asy
   assert.match(store.warnings.join(), "offsets 4 to 5 fail their checksum");
   assert.ok(leader.metrics().corruptObjects > 0);
   flipBit(object, 4 * BATCH_BYTES + 7);
+  assert.equal(await leader.consume(0, 10), range(0, 10));
+});
+
+test("a download that is damaged in transit is repeated, and is no corruption", async (store) => {
+  await store.broker(0).fill(6, 5);
+  store.bucket.faults.corruptReadRate = 0.4;
+  const kinds = new Set<string>();
+  for (const offset of range(0, 30)) kinds.add(await kindOf(store.broker(1).read(offset)));
+  assert.equal([...kinds].sort(), ["ok", "unavailable"]);
+  assert.match(store.warnings.join(), "Downloads of the same object differ");
+});
+
+test("a lost object is reported even if finding that out exceeds each deadline", async (store) => {
+  const leader = await store.broker().fill(1, 10);
+  store.bucket.objects.delete(store.inspect().segments[0]?.key ?? "");
+  store.bucket.faults.latencyMs = 410;
+  const kinds: string[] = [];
+  for (const _ of range(0, 10)) kinds.push(await kindOf(leader.read(0, { waitMs: 500 })));
+  assert.ok(kinds.includes("missing"), kinds.join());
+});
+
+test("a hung download is logged and counted, and its retries do not accumulate", async (store) => {
+  const leader = await store.broker().fill(1, 10);
+  const hang = Promise.withResolvers<void>();
+  store.bucket.intercept = () => hang.promise;
+  for (const _ of range(0, 100)) await leader.read(0, { waitMs: 500 });
+  await sleep(store.clock, 1000);
+  assert.match(store.warnings.join(), /orders-0: The read of offset 0 .* overdue/);
+  const { fetchErrors } = leader.metrics().total;
+  hang.reject(new Error("reset"));
+  await sleep(store.clock, 1000);
+  assert.equal([fetchErrors > 0, leader.metrics().total.fetchErrors], [true, fetchErrors + 1]);
+  store.bucket.intercept = undefined;
   assert.equal(await leader.consume(0, 10), range(0, 10));
 });
 
