@@ -37,7 +37,7 @@ export async function repairFromStore(
     return replaced && `${replaced} from tiered storage`;
   } catch (error) {
     // The storage thread has logged the missing or corrupt object.
-    if (error instanceof Refusal && error.error === "UNKNOWN_SERVER_ERROR") return undefined;
+    if (error instanceof Refusal && error.error !== "REQUEST_TIMED_OUT") return undefined;
     throw error;
   }
 }

@@ -68,6 +68,8 @@ export class ShareReader {
   readonly #scope: number;
   #readingKeys: Promise<void> | undefined;
   #isDownloading = false;
+  /** The error of the last download. One fetch gets it, and the next one downloads again. */
+  #damage: { readonly offset: number; readonly error: Refusal } | undefined;
 
   constructor(partition: Partition, driver: StateDriver, options: ReaderOptions) {
     this.#partition = partition;
@@ -78,7 +80,7 @@ export class ShareReader {
 
   /**
    * Returns a promise if it must wait, for the disk as a rule: call it again afterwards. Throws
-   * Fault if the disk fails.
+   * Fault if the disk fails, and Refusal if a remote object is lost or corrupt.
    */
   acquire(options: AcquireOptions, demand: Demand): Acquisition | Promise<void> {
     const { ranges } = this.#driver.records;
@@ -143,8 +145,12 @@ export class ShareReader {
     const { windows } = this.#options.logReader.remote;
     const window = windows.find(partition, offset);
     if (window !== undefined || this.#isDownloading) return window;
+    const damage = this.#damage;
+    this.#damage = undefined;
+    if (damage?.offset === offset) throw damage.error;
     this.#isDownloading = true;
-    void windows.load(partition, offset).then(() => {
+    void windows.load(partition, offset, this.#driver.records.ranges).then((error) => {
+      this.#damage = error && { offset, error };
       this.#isDownloading = false;
       this.#options.downloaded();
     });

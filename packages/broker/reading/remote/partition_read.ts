@@ -11,7 +11,7 @@ import type {
 } from "../../partitions/service.ts";
 import { type Waitable, Waiters } from "../../partitions/waiters.ts";
 import { ReactorStopped } from "../../reactors/link/reactor_stopped.ts";
-import { readSlice, refusalOf } from "./slices.ts";
+import { damageOf, readSlice } from "./slices.ts";
 
 export interface PartitionReadContext {
   readonly storage: TieredStorage;
@@ -88,7 +88,7 @@ export class PartitionRead implements Waitable {
   }
 }
 
-/** As in Kafka, a lost object is an error. Other failures may pass, even a wrong checksum. */
 function errorOf(failure: StorageFailure): Refused | undefined {
-  return failure.kind === "missing" ? refusedBy(refusalOf(failure)) : undefined;
+  const damage = damageOf(failure);
+  return damage && refusedBy(damage);
 }

@@ -4,9 +4,10 @@
 
 import { sleep, type Timer } from "@odradek/base";
 import { BatchBuffer } from "@odradek/log/reading/batch_buffer";
+import type { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "../../partitions/partition.ts";
 import { remotePartitionOf } from "../../partitions/replica/tiering.ts";
-import { type RemoteReadContext, readSlice } from "./slices.ts";
+import { damageOf, type RemoteReadContext, readSlice } from "./slices.ts";
 
 const WINDOW_BYTES = 256 * 1024;
 const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
@@ -14,7 +15,15 @@ const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
 const PER_PARTITION_MAX = 16;
 const KEPT_MS = 30_000;
 
+/** The progress of one share group in a partition. */
+interface GroupProgress {
+  /** The group has finished all records below it. */
+  readonly startOffset: number;
+}
+
 interface Entry {
+  /** The group that has loaded the window. */
+  readonly group: GroupProgress;
   readonly partition: Partition;
   readonly timer: Timer;
 }
@@ -37,22 +46,33 @@ export class RecordWindows {
       ?.findLast(({ startOffset, endOffset }) => startOffset <= offset && offset < endOffset);
   }
 
-  /** Loads the window at a remote offset. After a failure it resolves when a retry is due. */
-  async load(partition: Partition, offset: number): Promise<void> {
+  /**
+   * Loads the window at a remote offset. After a failure it resolves when a retry is due, with the
+   * error if an object is lost or corrupt.
+   */
+  async load(
+    partition: Partition,
+    offset: number,
+    group: GroupProgress,
+  ): Promise<Refusal | undefined> {
     const { storage, clock, config } = this.#context;
     const key = remotePartitionOf(partition);
-    if (key === undefined) return;
+    if (key === undefined) return undefined;
     const waitMs = config().value("remote.fetch.max.wait.ms");
     const retryAtMs = clock.monotonic() + waitMs;
     const upTo = partition.log.localStartOffset;
     const options = { bytesMax: WINDOW_BYTES, minOneBatch: true, listsAborted: true, waitMs };
     const outcome = await readSlice(storage, { partition: key, offset, upTo, ...options });
-    if (!outcome.ok) return await sleep(clock, Math.max(0, retryAtMs - clock.monotonic()));
+    if (!outcome.ok) {
+      await sleep(clock, Math.max(0, retryAtMs - clock.monotonic()));
+      return damageOf(outcome);
+    }
     const { lease, nextOffset, aborted = [] } = outcome.value;
     const bytes = new Uint8Array(lease?.bytes ?? []);
     lease?.release();
     const range = { startOffset: offset, endOffset: Math.min(nextOffset, upTo) };
-    if (!this.#isClosed) this.#add(partition, new BatchBuffer({ ...range, bytes, aborted }));
+    if (!this.#isClosed) this.#add(partition, new BatchBuffer({ ...range, bytes, aborted }), group);
+    return undefined;
   }
 
   close(): void {
@@ -60,7 +80,11 @@ export class RecordWindows {
     for (const window of this.#all.keys()) this.#remove(window);
   }
 
-  #add(partition: Partition, window: BatchBuffer): void {
+  #add(partition: Partition, window: BatchBuffer, group: GroupProgress): void {
+    for (const other of this.#byPartition.get(partition) ?? []) {
+      const isOwn = this.#all.get(other)?.group === group;
+      if (isOwn && other.endOffset <= group.startOffset) this.#remove(other);
+    }
     const surplus = this.#byPartition.get(partition)?.at(-PER_PARTITION_MAX);
     if (surplus !== undefined) this.#remove(surplus);
     this.#sizeBytes += window.sizeBytes;
@@ -69,7 +93,7 @@ export class RecordWindows {
       this.#remove(oldest);
     }
     const timer = this.#context.clock.schedule(KEPT_MS, () => this.#remove(window));
-    this.#all.set(window, { partition, timer });
+    this.#all.set(window, { group, partition, timer });
     this.#byPartition.set(partition, [...(this.#byPartition.get(partition) ?? []), window]);
   }
 

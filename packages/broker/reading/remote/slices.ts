@@ -32,9 +32,17 @@ export async function readSlice(
   }
 }
 
+/**
+ * The error for a failure that a retry cannot fix. A corrupt object has the error of a corrupt
+ * local segment, and a lost one has Kafka's.
+ */
+export function damageOf({ kind, message }: StorageFailure): Refusal | undefined {
+  if (kind === "corrupt") return new Refusal("CORRUPT_MESSAGE", message);
+  return kind === "missing" ? new Refusal("UNKNOWN_SERVER_ERROR", message) : undefined;
+}
+
 /** Never a Fault, which would take the local replica offline. Clients retry REQUEST_TIMED_OUT. */
-export function refusalOf({ kind, message }: StorageFailure): Refusal {
-  if (kind === "invalid record") return new Refusal("INVALID_RECORD", message);
-  const isDamaged = kind === "missing" || kind === "corrupt";
-  return new Refusal(isDamaged ? "UNKNOWN_SERVER_ERROR" : "REQUEST_TIMED_OUT", message);
+export function refusalOf(failure: StorageFailure): Refusal {
+  const error = failure.kind === "invalid record" ? "INVALID_RECORD" : "REQUEST_TIMED_OUT";
+  return damageOf(failure) ?? new Refusal(error, failure.message);
 }

@@ -5,6 +5,7 @@ import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import type { LargeRecord } from "@odradek/protocol/records/large_record";
 import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
+import { Refusal } from "@odradek/protocol/refusal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { ReadableLog } from "../../reading/log_reader.ts";
 import type { DeadLetterDestination } from "./destination.ts";
@@ -39,7 +40,9 @@ export async function readSources(
     } catch (error) {
       // Consumers fail on a corrupt record too, so that it is a likely dead letter.
       const isCorrupt =
-        error instanceof Malformed || (error instanceof Fault && error.kind === "corrupt");
+        error instanceof Malformed ||
+        (error instanceof Fault && error.kind === "corrupt") ||
+        (error instanceof Refusal && error.error === "CORRUPT_MESSAGE");
       if (!isCorrupt) throw error;
       reading.skipTo(offset + 1, "corrupt");
     }

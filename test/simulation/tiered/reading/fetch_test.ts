@@ -154,6 +154,27 @@ test("a lost object is an error that resets no consumer", async () => {
   assert.equal((await readers.fetch([20])).results, [[20, 21]]);
 });
 
+test("a damaged object is an error until it is restored or its records are deleted", async () => {
+  const readers = await Readers.start();
+  const { cluster } = readers;
+  for (const suffix of [".log", ".index"]) {
+    for (const how of ["corrupt", "truncated", "lost"] as const) {
+      const restore = readers.damage(5, how, suffix);
+      cluster.storages.get(1)?.restart();
+      const error = how === "lost" ? "UNKNOWN_SERVER_ERROR" : "CORRUPT_MESSAGE";
+      const results = [];
+      for (const offset of [4, 5, 14]) results.push(...(await readers.fetch([offset])).results);
+      assert.equal(results, [[4], error, [14]], `${how} ${suffix}`);
+      restore();
+      assert.equal((await readers.fetch([5])).results, [range(5, 10)]);
+    }
+  }
+  readers.damage(5, "corrupt", ".index");
+  cluster.storages.get(1)?.restart();
+  assert.is(await cluster.deleteRecords(10), "NONE");
+  await cluster.expectRecords(10, 22);
+});
+
 test("a segment that is deleted locally during a cold read comes from the bucket", async () => {
   const readers = await Readers.start({ records: 0, configs: { "local.retention.bytes": "-2" } });
   const { cluster } = readers;

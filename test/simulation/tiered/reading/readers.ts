@@ -10,6 +10,7 @@ import { ListOffsets } from "@odradek/protocol/messages/list_offsets";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { readBatches } from "@odradek/protocol/records/batch";
 import type { AnyApi, RequestDraft } from "@odradek/protocol/schema/mod";
+import { inspectPartition } from "@odradek/tiered/testing/inspect";
 import * as assert from "uvu/assert";
 import { TieredCluster, type TieredOptions, TOPIC, valueAt } from "../tiered_cluster.ts";
 
@@ -106,6 +107,21 @@ export class Readers {
       await sleep(this.cluster.world.clock, ms);
     };
     return downloads;
+  }
+
+  /** Damages an object of partition 0, and returns the function that restores it. */
+  damage(offset: number, how: "lost" | "corrupt" | "truncated", suffix = ".log"): () => void {
+    const { objects } = this.cluster.bucket;
+    const [prefix = ""] = objects.keys().flatMap((key) => /^.*\/0\//.exec(key) ?? []);
+    const segment = inspectPartition(objects, prefix).segments.find(
+      (one) => offset < one.endOffset,
+    );
+    const key = segment?.key.replace(/\.log$/, suffix) ?? "";
+    const original = objects.get(key);
+    assert.ok(original, `Offset ${offset} is uploaded`);
+    if (how === "lost") objects.delete(key);
+    else objects.set(key, how === "corrupt" ? original.toReversed() : original.subarray(0, 50));
+    return () => void objects.set(key, original);
   }
 
   /** `positions` has the fetch offset of each partition. */

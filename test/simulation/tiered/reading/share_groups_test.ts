@@ -18,9 +18,13 @@ const settings = {
   "transaction.state.log.num.partitions": 1,
   "errors.deadletterqueue.auto.create.topics.enable": "true",
 };
+const DEAD_LETTERS = {
+  "errors.deadletterqueue.topic.name": "dlq.workers",
+  "errors.deadletterqueue.copy.record.enable": "true",
+};
 const textOf = ({ value }: Delivery): string => new TextDecoder().decode(value ?? undefined);
 
-/** Starts a worker, and returns the list to which it adds each delivered value. */
+/** Starts a worker, and returns the list to which it adds each delivered value, and its error. */
 async function work(
   { cluster }: Readers,
   configs: Readonly<Record<string, string>> = {},
@@ -37,7 +41,8 @@ async function work(
   void cluster
     .connect("worker")
     .queue("workers")
-    .run([topic(TOPIC)], deliver, { concurrency: 8 });
+    .run([topic(TOPIC)], deliver, { concurrency: 8 })
+    .catch((error: unknown) => values.push(String(error)));
   return values;
 }
 
@@ -64,6 +69,27 @@ for (const reactors of [1, 3]) {
     await expectValues(readers, values, [0, 1, ...range(0, 22)].map(valueAt));
   });
 }
+
+test("a corrupt object stops a worker, and the next continues once it is restored", async () => {
+  const readers = await Readers.start({ settings });
+  const restore = readers.damage(5, "corrupt");
+  const values = await work(readers);
+  await readers.cluster.until("the worker fails", () => values.length > 5);
+  assert.match(values[5] ?? "", /Cannot read tiered-0.*fail their checksum/);
+  restore();
+  await expectValues(readers, await work(readers), range(5, 22).map(valueAt));
+});
+
+test("a lost object fails a group's fetches until its records are deleted", async () => {
+  const readers = await Readers.start({ settings });
+  const { cluster } = readers;
+  readers.damage(5, "lost");
+  const values = await work(readers);
+  await expectValues(readers, values, range(0, 5).map(valueAt));
+  await cluster.until("fetches fail", () => cluster.leader.traffic.failedShareFetchRequests > 2);
+  assert.is(await cluster.deleteRecords(10), "NONE");
+  await expectValues(readers, values, [...range(0, 5), ...range(10, 22)].map(valueAt));
+});
 
 test("read_committed skips the aborted records of both tiers", async () => {
   const readers = await Readers.start({ settings, records: 0 });
@@ -109,11 +135,7 @@ test("the order per key holds for remote records", async () => {
 test("a dead letter copies a remote record, even after an outage", async () => {
   const readers = await Readers.start({ settings });
   const { cluster } = readers;
-  const configs = {
-    "errors.deadletterqueue.topic.name": "dlq.workers",
-    "errors.deadletterqueue.copy.record.enable": "true",
-  };
-  await work(readers, configs, async ({ offset }) => {
+  await work(readers, DEAD_LETTERS, async ({ offset }) => {
     if (offset !== 3) return;
     cluster.bucket.faults = { isDown: true };
     cluster.storages.get(1)?.restart();
@@ -131,6 +153,19 @@ test("a dead letter copies a remote record, even after an outage", async () => {
     for await (const letter of consumer.consume(start)) return textOf(letter);
   };
   assert.is(await cluster.run(first()), valueAt(3));
+});
+
+test("the dead letter of a corrupt remote record has no content, as for a local one", async () => {
+  const readers = await Readers.start({ settings });
+  const { cluster } = readers;
+  await work(readers, DEAD_LETTERS, async ({ offset }) => {
+    if (offset !== 3) return;
+    readers.damage(3, "corrupt");
+    cluster.storages.get(1)?.restart();
+    throw new Rejected("invalid");
+  });
+  const line = /dead letter for offset 3 .* the record is corrupt/;
+  await cluster.until("it is written", () => cluster.logged(line).length > 0);
 });
 
 test.run();
