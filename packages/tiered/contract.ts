@@ -75,6 +75,11 @@ export interface RemoteLeadership {
   readonly brokerEpoch: number;
 }
 
+export interface LeadRequest extends RemoteLeadership {
+  /** A manifest that ends below it may be outdated, and permits no sweep. Default: 0. */
+  readonly localStartOffset?: number | undefined;
+}
+
 export interface UploadRequest extends RemoteLeadership {
   /** A closed, synced `.log` file. It is opened once, so it may be renamed during the upload. */
   readonly path: string;
@@ -200,7 +205,7 @@ export interface TieredStorage {
    * Fences earlier writers and returns the confirmed state. If this leadership already has a
    * writer, it sends no request to the store. Call it again after any failed write.
    */
-  lead(leadership: RemoteLeadership): Promise<StorageOutcome<RemoteLogState>>;
+  lead(request: LeadRequest): Promise<StorageOutcome<RemoteLogState>>;
   /** Cancels the writer's upload and deletions. A later leadership is not affected. */
   resign(leadership: RemoteLeadership): Promise<StorageOutcome<void>>;
   /**

@@ -27,16 +27,16 @@ export function divergence(
 }
 
 /**
- * Describes the offsets between the tiers that the store must have had; undefined if there are
- * none. A gap is no loss if the replica deleted those records before it knew of any upload.
+ * Describes the offsets between the tiers; undefined if there are none. A store without segments
+ * may start at the local start offset, unless the replica knows that it had earlier records.
  */
 export function missingRange(
   log: Pick<PartitionLog, "tier" | "logStartOffset" | "localStartOffset">,
   { endOffset, segmentCount }: Pick<RemoteLogState, "endOffset" | "segmentCount">,
 ): string | undefined {
   const { tier, logStartOffset, localStartOffset } = log;
-  if (endOffset >= localStartOffset || tier?.isAttached !== true) return undefined;
-  if (segmentCount === 0 && logStartOffset === localStartOffset) return undefined;
+  const expectsSegments = tier?.isAttached === true && logStartOffset < localStartOffset;
+  if (endOffset >= localStartOffset || (segmentCount === 0 && !expectsSegments)) return undefined;
   return (
     `offsets ${endOffset} to ${localStartOffset - 1} are neither on this broker nor in the ` +
     "store; check the bucket, its endpoint and rsm.config.key.prefix"

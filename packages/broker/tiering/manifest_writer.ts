@@ -25,7 +25,7 @@ export function wakeAll({ waiters, followers }: Partition): void {
 export class ManifestWriter {
   /** The last confirmed manifest. */
   state: RemoteLogState | undefined;
-  /** Why the log does not continue `state`. Nothing is uploaded or expired meanwhile. */
+  /** Why the log does not continue `state`. Nothing is uploaded meanwhile. */
   conflict: string | undefined;
   readonly #context: TieringContext;
   readonly #led: LedPartition;
@@ -45,7 +45,7 @@ export class ManifestWriter {
     const { storage, logger } = this.#context;
     const { partition, tier, leadership } = this.#led;
     const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
-    const reading = canWrite ? storage.lead(leadership) : storage.describe(query);
+    const reading = canWrite ? this.#lead() : storage.describe(query);
     const state = resultOf(await reading, this.#signal);
     const cause = divergence(partition.log, state);
     // Epochs must ascend, so a leader cannot continue the records of a later one.
@@ -69,17 +69,10 @@ export class ManifestWriter {
 
   /** Fences earlier leaders. It sends no request if the storage thread has done that already. */
   async confirm(): Promise<RemoteLogState> {
-    const { storage, logger } = this.#context;
-    const { partition, leadership } = this.#led;
-    const state = this.#adopt(await storage.lead(leadership));
-    const { localStartOffset } = partition.log;
+    const state = this.#adopt(await this.#lead());
+    const { localStartOffset } = this.#led.partition.log;
     if (this.conflict !== undefined || state.endOffset >= localStartOffset) return state;
-    if (state.segmentCount > 0) {
-      logger.warn(
-        `The log of ${partitionDirectoryName(partition)} now starts at ${localStartOffset}: this ` +
-          `replica deleted the offsets from ${state.endOffset} on before they were tiered`,
-      );
-    }
+    // A gap after a segment is a conflict, so this deletes nothing.
     return await this.#advanceStart(localStartOffset);
   }
 
@@ -100,12 +93,16 @@ export class ManifestWriter {
     const localOnlyBytes = await tier.backlog.measure();
     const { config } = partition.log;
     const { ms = -1, bytes = -1 } = config.tiering?.retention ?? {};
-    if (state === undefined || this.conflict !== undefined || (ms < 0 && bytes < 0)) return;
+    if (state === undefined || (ms < 0 && bytes < 0)) return;
+    // Segments below the log start offset still expire, which ends that conflict.
+    if (this.conflict !== undefined && state.endOffset >= partition.log.logStartOffset) return;
     const timestampMin = ms < 0 ? Number.NEGATIVE_INFINITY : clock.now() - ms;
     const retainedBytes = bytes < 0 ? Number.POSITIVE_INFINITY : bytes - localOnlyBytes;
     const request = { ...leadership, timestampMin, retainedBytes };
     let start = resultOf(await storage.retentionStart(request), this.#signal);
-    if (start >= state.endOffset) start = Math.max(start, tier.expiredEnd(partition));
+    if (start >= state.endOffset && this.conflict === undefined) {
+      start = Math.max(start, tier.expiredEnd(partition));
+    }
     if (start <= state.startOffset) return;
     // A segment that the previous reactor has published meanwhile would have counted twice.
     const { endOffset } = await this.confirm();
@@ -139,6 +136,12 @@ export class ManifestWriter {
     const { uploadId } = resultOf(uploaded, this.#signal);
     this.#adopt(await storage.publish({ ...leadership, uploadId }));
     return true;
+  }
+
+  #lead(): Promise<StorageOutcome<RemoteLogState>> {
+    const { partition, leadership } = this.#led;
+    const { localStartOffset } = partition.log;
+    return this.#context.storage.lead({ ...leadership, localStartOffset });
   }
 
   async #advanceStart(startOffset: number): Promise<RemoteLogState> {

@@ -57,6 +57,8 @@ export class PartitionWriter {
   #upload: Upload | undefined;
   #sweepOffsetMax = NO_SWEEP;
   #isSweeping = false;
+  /** As `LeadRequest.localStartOffset`. */
+  #localStartOffset = 0;
 
   constructor(options: PartitionWriterOptions) {
     const { objects, prefix, term } = options;
@@ -75,7 +77,8 @@ export class PartitionWriter {
     return hasKind(this.#ended.signal.reason, "not leading");
   }
 
-  async open(): Promise<LogManifest> {
+  async open(localStartOffset = 0): Promise<LogManifest> {
+    this.#localStartOffset = localStartOffset;
     if (this.confirmed === undefined) {
       this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
       await this.#opening;
@@ -135,7 +138,7 @@ export class PartitionWriter {
       const [before, after] = [totalsOf(current.entries), totalsOf(next.entries)];
       const expired = before.segmentCount - after.segmentCount;
       this.#addDeleteLag(before.sizeBytes - after.sizeBytes, expired);
-      if (expired > 0) this.#scheduleSweep(startOffset);
+      this.#scheduleSweep(expired > 0 ? startOffset : NO_SWEEP);
       return this.#current();
     });
   }
@@ -214,6 +217,9 @@ export class PartitionWriter {
   }
 
   #startSweeps(): void {
+    const { confirmed } = this;
+    // If a newer manifest was lost, the apparent orphans are the only copy of their records.
+    if (confirmed === undefined || endOffsetOf(confirmed) < this.#localStartOffset) return;
     if (!this.#isSweeping) this.#sweepUntilClean().catch(this.#options.report);
   }
 

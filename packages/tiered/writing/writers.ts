@@ -1,7 +1,7 @@
 // The writers of a node, one for each partition that it leads, and the source of their terms.
 
 import { atMost } from "@odradek/log/native/at_most";
-import type { RemoteLeadership } from "../contract.ts";
+import type { LeadRequest, RemoteLeadership } from "../contract.ts";
 import type { StorageCounters } from "../counters.ts";
 import { StorageError } from "../failure.ts";
 import { termOf } from "../format/keys.ts";
@@ -38,8 +38,8 @@ export class Writers {
     return this.#byPrefix.get(prefix)?.writer.confirmed;
   }
 
-  lead(prefix: string, leadership: RemoteLeadership): Promise<LogManifest> {
-    const { partition, leaderEpoch, brokerEpoch } = leadership;
+  lead(prefix: string, leadership: LeadRequest): Promise<LogManifest> {
+    const { partition, leaderEpoch, brokerEpoch, localStartOffset } = leadership;
     if (leaderEpoch < 0 || brokerEpoch < 0) throw notLeading(prefix);
     const led = this.#byPrefix.get(prefix);
     if (led !== undefined) {
@@ -48,7 +48,7 @@ export class Writers {
         const message = `This broker already leads "${prefix}" in a later epoch`;
         throw new StorageError("fenced", message, led.leaderEpoch);
       }
-      if (order === 0 && !led.writer.needsNewTerm) return led.writer.open();
+      if (order === 0 && !led.writer.needsNewTerm) return led.writer.open(localStartOffset);
       led.writer.end();
     }
     const counter = Number(Atomics.add(this.#options.termCounter, 0, 1n));
@@ -60,7 +60,7 @@ export class Writers {
       counters: this.#options.counters.of(partition),
     });
     this.#byPrefix.set(prefix, { partition, leaderEpoch, brokerEpoch, writer });
-    return writer.open();
+    return writer.open(localStartOffset);
   }
 
   /** Throws StorageError "not leading". */

@@ -219,4 +219,29 @@ test("tiering continues after moves between reactors", async () => {
   await cluster.expectRecords(0, count);
 });
 
+function manifestsOf({ bucket }: TieredCluster): [string, Uint8Array][] {
+  return [...bucket.objects].filter(([key]) => key.includes("/manifest/"));
+}
+
+/** The offsets below 20 are only in the store, whose manifest is rolled back to end at 10. */
+async function withOutdatedManifest(): Promise<TieredCluster> {
+  const cluster = await filled();
+  const { objects } = cluster.bucket;
+  const old = manifestsOf(cluster);
+  await cluster.produce(10);
+  await cluster.tiered();
+  await restart(cluster, () => {
+    for (const [key] of manifestsOf(cluster)) objects.delete(key);
+    for (const [key, bytes] of old) objects.set(key, bytes);
+  });
+  await halted(cluster, /offsets 10 to 19 are neither/);
+  return cluster;
+}
+
+test("an outdated manifest does not turn the later segments into orphans", async () => {
+  const cluster = await withOutdatedManifest();
+  await cluster.pass(5000);
+  assert.is(cluster.storedSegments, 4);
+});
+
 test.run();

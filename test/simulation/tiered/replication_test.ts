@@ -213,4 +213,23 @@ test("Redpanda 9072: a change of leader during an upload leaves no orphans", asy
   await cluster.expectRecords(0, 7);
 });
 
+test("a leader that starts beyond uploads unknown to it leaves them to retention", async () => {
+  const cluster = await TieredCluster.start({ brokers: 3 });
+  cluster.bucket.intercept = ({ client }) => {
+    if (client === "node-2" && !cluster.on(2).isLeader) throw new Error("access denied");
+  };
+  await cluster.produce(12);
+  await cluster.until("all is uploaded", () => cluster.status.uploadedOffset === 9);
+  cluster.on(2).log.advanceStart(11);
+  await cluster.elect(2);
+  await cluster.pass(5000);
+  assert.is(cluster.storedSegments, 2);
+  assert.match(cluster.status.haltReason ?? "", /offsets 10 to 10 are neither/);
+  await cluster.produce(1);
+  await cluster.alter({ "retention.ms": "5000" });
+  await cluster.until("the uploads have expired", () => cluster.storedSegments === 0);
+  assert.is(cluster.status.haltReason, null);
+  await cluster.expectRecords(11, 13);
+});
+
 test.run();

@@ -112,6 +112,7 @@ export class Tiering {
     const deadline = world.clock.schedule(FINISH_MS_MAX, () =>
       world.fail("liveness", `The tiered topics were not read within ${FINISH_MS_MAX} ms`),
     );
+    await this.#closeGaps();
     await checkUploaded(world, manifests);
     // Only a new term sweeps the objects of late PUTs. A restart also empties the caches.
     for (const { name } of machines) store.restartService(name);
@@ -122,6 +123,21 @@ export class Tiering {
       checkSwept(world, manifests),
     ]);
     deadline.cancel();
+  }
+
+  /**
+   * Replicas may start at different offsets when tiering is enabled, so an early election can halt
+   * it. This is the documented repair. `Manifests` fails if it deletes a retained record.
+   */
+  async #closeGaps(): Promise<void> {
+    const { manifests, admin } = this.#context;
+    for (const { partition: replica, remote } of [...manifests.replicas()]) {
+      const { topic, partition, isLeader } = replica;
+      const offset = replica.log.logStartOffset;
+      if (!isLeader || !remote?.highest.segments.length) continue;
+      if (offset <= remote.highest.endOffset) continue;
+      await admin.deleteRecords([{ topic, partition, offset }]);
+    }
   }
 
   #checkAtIntervals(): void {
