@@ -160,6 +160,8 @@ export interface RebuildState {
   /** The leader epochs of [logStartOffset, endOffset). */
   readonly epochs: readonly EpochEntry[];
   readonly producerSnapshot: Uint8Array;
+  /** With `listsAborted`: the transactions that are open at `endOffset`, and were aborted later. */
+  readonly aborted?: readonly AbortedTransaction[] | undefined;
 }
 
 export interface RemoteSegmentSummary {
@@ -247,7 +249,7 @@ export interface TieredStorage {
   ): Promise<StorageOutcome<RemoteSegmentSummary>>;
   /** The state at the end of the segment that contains `offset`. */
   rebuildState(
-    query: RemoteQuery & { readonly offset: number },
+    query: RemoteQuery & { readonly offset: number; readonly listsAborted?: boolean },
   ): Promise<StorageOutcome<RebuildState>>;
   /** Checks stored objects for a few seconds, bypassing the cache. */
   verify(request: RemoteVerifyRequest): Promise<StorageOutcome<VerifyResult>>;

@@ -183,7 +183,7 @@ export class StorageService implements StorageConnection {
     segmentAt: async (query) => this.#catalog.cachedEntry(this.#prefix(query), query.offset),
     rebuildState: (query) => {
       this.#counters.of(query.partition).rebuildRequests++;
-      return this.#query(query, (log) => rebuildState(log, query.offset));
+      return this.#query(query, (log) => rebuildState(log, query));
     },
     verify: (request) => {
       const { chunkBytes } = this.#tuning;
@@ -268,13 +268,18 @@ export class StorageService implements StorageConnection {
   }
 }
 
-async function rebuildState(log: RemoteLog, offset: number): Promise<RebuildState> {
+async function rebuildState(
+  log: RemoteLog,
+  { offset, listsAborted }: RequestOf<"rebuildState">,
+): Promise<RebuildState> {
   const segment = await log.segmentAt(offset);
   const { startOffset, epochs } = log.manifest;
+  const opened = listsAborted ? await log.open(segment) : undefined;
   return {
     logStartOffset: startOffset,
     endOffset: segment.endOffset,
     epochs: epochsWithin(epochs, startOffset, segment.endOffset),
     producerSnapshot: await readSnapshot(log.stored, segment),
+    aborted: opened?.index.abortedWithin(segment.endOffset, segment.endOffset),
   };
 }

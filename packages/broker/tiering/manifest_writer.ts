@@ -10,6 +10,7 @@ import { isFull } from "../partitions/writing/free_space.ts";
 import { auditDeletion } from "../partitions/writing/removal.ts";
 import { QUERY_WAIT_MS, resultOf, type TieringContext } from "./context.ts";
 import { divergence, missingRange } from "./lineage.ts";
+import { rewriteLostMarkers } from "./lost_markers.ts";
 
 export interface LedPartition {
   readonly partition: Partition;
@@ -42,14 +43,24 @@ export class ManifestWriter {
    * yet. One that cannot write to the store goes by the newest manifest.
    */
   async restore(canWrite: boolean): Promise<void> {
-    const { storage, logger } = this.#context;
-    const { partition, tier, leadership } = this.#led;
+    const { storage } = this.#context;
+    const { partition, leadership } = this.#led;
     const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
     const reading = canWrite ? this.#lead() : storage.describe(query);
     const state = resultOf(await reading, this.#signal);
-    const cause = divergence(partition.log, state);
     // Epochs must ascend, so a leader cannot continue the records of a later one.
-    if (cause === undefined || (state.epochs.at(-1)?.epoch ?? 0) > leadership.leaderEpoch) return;
+    if ((state.epochs.at(-1)?.epoch ?? 0) > leadership.leaderEpoch) return;
+    const cause = divergence(partition.log, state);
+    if (cause !== undefined) await this.#rebuild(state, cause);
+    if (state.segmentCount === 0 || state.endOffset < partition.log.localStartOffset) return;
+    const { endOffset } = state;
+    await rewriteLostMarkers(this.#context, { ...this.#led, endOffset, signal: this.#signal });
+  }
+
+  async #rebuild(state: RemoteLogState, cause: string): Promise<void> {
+    const { storage, logger } = this.#context;
+    const { partition, tier, leadership } = this.#led;
+    const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
     const { endOffset } = state;
     let replace = (): Promise<void> => partition.log.truncateFully(endOffset);
     if (state.segmentCount > 0) {
@@ -145,6 +156,10 @@ export class ManifestWriter {
   }
 
   async #advanceStart(startOffset: number): Promise<RemoteLogState> {
+    const { log } = this.#led.partition;
+    // After a power loss, a log that ended below the start would append records as deleted.
+    if (startOffset > log.recoveryPoint) await log.flush();
+    this.#signal.throwIfAborted();
     const request = { ...this.#led.leadership, startOffset };
     return this.#adopt(await this.#context.storage.advanceStart(request));
   }

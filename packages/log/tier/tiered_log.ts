@@ -99,7 +99,10 @@ export class TieredLog {
     const endOffset = core.endOf(segment);
     return core.tasks.run("upload", async (signal) => {
       if (segment.isGone) throw new TaskCancelled("the segment is gone");
-      const producerSnapshot = encodeSnapshot(await this.#syncBoundary(endOffset));
+      const producers = await this.#syncBoundary(endOffset);
+      // The upload fixes the outcome of these transactions, so their markers must be durable too.
+      if (producers.some((one) => one.transactionFirstOffset >= 0)) await core.durability.flush();
+      const producerSnapshot = encodeSnapshot(producers);
       const aborted = await whenWarm(
         { uses: (file) => core.segments.some((one) => one.uses(file)) },
         () => abortedBetween(core, startOffset, () => endOffset),

@@ -244,4 +244,19 @@ test("an outdated manifest does not turn the later segments into orphans", async
   assert.is(cluster.storedSegments, 4);
 });
 
+test("after DeleteRecords and a power loss, no record is appended below the start", async () => {
+  const cluster = await filled();
+  await cluster.produce(2);
+  assert.is(await cluster.deleteRecords(14), "NONE");
+  cluster.crash(1);
+  const release = hang(cluster);
+  await cluster.start(1);
+  assert.is(cluster.on(1).log.endOffset, 14);
+  release();
+  await cluster.leads(1);
+  await cluster.produce(7);
+  await cluster.tiered();
+  await cluster.expectRecords(14, 21);
+});
+
 test.run();

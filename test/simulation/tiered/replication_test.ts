@@ -1,7 +1,8 @@
 // Followers, elections and rebuilds of a tiered partition.
 // Runs in test:full, for about 8 s.
 
-import { textBatch } from "@odradek/log/testing/batches";
+import { markerBatch, textBatch } from "@odradek/log/testing/batches";
+import type { Batch } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { BATCH_BYTES, TieredCluster, valueAt } from "./tiered_cluster.ts";
@@ -231,5 +232,36 @@ test("a leader that starts beyond uploads unknown to it leaves them to retention
   assert.is(cluster.status.haltReason, null);
   await cluster.expectRecords(11, 13);
 });
+
+for (const isCommit of [true, false]) {
+  test(`an unclean leader keeps an uploaded ${isCommit ? "commit" : "abort"}`, async () => {
+    const configs = { ...KEEP_LOCAL, ...UNCLEAN };
+    const cluster = await TieredCluster.start({ brokers: 3, configs });
+    const producer = { producerId: 7, producerEpoch: 0, isTransactional: true };
+    const write = async (batch: Batch): Promise<void> => {
+      const { leader } = cluster;
+      await cluster.run(Promise.resolve(leader.appendOwn(batch, leader.leaderEpoch)));
+    };
+    await write(textBatch([valueAt(0)], { ...producer, baseSequence: 0 }));
+    await cluster.produce(5);
+    for (const id of [2, 3]) await cluster.stop(id);
+    await write(markerBatch({ ...producer, isCommit }));
+    await cluster.until("it is uploaded", () => cluster.status.uploadedOffset === 4);
+    const isMarkerSynced = cluster.leader.log.recoveryPoint === 7;
+    await cluster.stop(1);
+    for (const id of [2, 3]) await cluster.start(id);
+    await cluster.leads(2);
+    // The producer's next transaction has the other outcome.
+    await write(markerBatch({ ...producer, isCommit: !isCommit }));
+    await cluster.produce(1);
+    await cluster.elect(3);
+    const local = await cluster.consume();
+    assert.is(local.includes(valueAt(0)), isCommit);
+    await cluster.alter({ "local.retention.bytes": "1" });
+    await cluster.tiered();
+    assert.equal(await cluster.consume(), local);
+    assert.ok(isMarkerSynced);
+  });
+}
 
 test.run();
