@@ -168,5 +168,6 @@ function recoveredTier(
     startOffset: Math.min(tieredStartOffset ?? estimate, localStartOffset),
     isAttached: tieredStartOffset !== undefined,
     uploadedEndOffset: 0,
+    openedOffset: survey?.segments.at(-1)?.baseOffset,
   };
 }

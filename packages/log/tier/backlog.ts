@@ -1,7 +1,9 @@
 // The local records of a tiered log that are not uploaded, and since when they have been due.
 
+import { Fault } from "@odradek/base";
 import type { LogCore } from "../core.ts";
 import { whenWarm } from "../reading/cold.ts";
+import { segmentFileName } from "../segments/parts.ts";
 import type { Segment } from "../segments/segment.ts";
 import { TaskCancelled } from "../tasks/log_tasks.ts";
 
@@ -11,12 +13,16 @@ export interface UploadLimits {
   readonly isUrgent: boolean;
 }
 
+/** After a start, all segments appear due until the manifest is read, which may take this long. */
+const CONFIRMATION_MS = 10_000;
+
 export class UploadBacklog {
   readonly #core: LogCore;
   /** Replicas roll at different offsets, so another leader may have uploaded part of a segment. */
   #overlap:
     | { readonly segment: Segment; readonly offset: number; readonly bytes: number }
     | undefined;
+  #roll: { readonly segment: Segment; readonly ms: number } | undefined;
 
   constructor(core: LogCore) {
     this.#core = core;
@@ -75,13 +81,42 @@ export class UploadBacklog {
     return isOld || (copyLagBytes >= 0 && laterBytes >= copyLagBytes) ? first : undefined;
   }
 
-  /** Returns the ms for which the next segment has been due, as far as these calls have seen. */
+  /** Returns the ms for which the next segment has been due. Call it at intervals. */
   observeLag(limits: UploadLimits): number {
-    const { tier, clock } = this.#core;
+    const { tier, clock, config } = this.#core;
     if (tier === undefined) return 0;
+    if (config.tiering?.isCopyDisabled) tier.openedOffset = undefined;
     const now = clock.now();
     tier.dueSinceMs = this.due(limits) && (tier.dueSinceMs ?? now);
-    const closedMs = this.segments[1]?.createdMs ?? now;
-    return Math.max(0, now - Math.max(tier.dueSinceMs ?? now, closedMs));
+    const [, next] = this.segments;
+    if (tier.dueSinceMs === undefined || next === undefined) return 0;
+    const observedMs = Math.max(0, now - Math.max(tier.dueSinceMs, next.createdMs));
+    const isStarting = tier.confirmedEpoch === undefined && observedMs < CONFIRMATION_MS;
+    if (isStarting || next.baseOffset > (tier.openedOffset ?? -1)) return observedMs;
+    return Math.max(observedMs, now - this.#rolledMs(next) - this.#copyDelayMs);
+  }
+
+  /** The longest time from the roll of a segment until it is due. */
+  get #copyDelayMs(): number {
+    const { copyLagMs = 0, copyLagBytes = 0 } = this.#core.config.tiering ?? {};
+    if (copyLagMs >= 0) return copyLagMs;
+    return copyLagBytes > 0 ? Number.POSITIVE_INFINITY : 0;
+  }
+
+  /** `createdMs` does not survive a restart, but the snapshot that the roll wrote does. */
+  #rolledMs(segment: Segment): number {
+    if (this.#roll?.segment === segment) return this.#roll.ms;
+    const { files, directory } = this.#core;
+    const modifiedMs = (part: "snapshot" | "log"): number =>
+      files.modifiedMs(`${directory}/${segmentFileName(segment.baseOffset, part)}`) ??
+      segment.createdMs;
+    try {
+      this.#roll = { segment, ms: Math.min(modifiedMs("snapshot"), modifiedMs("log")) };
+      return this.#roll.ms;
+    } catch (error) {
+      // The upload reports a failing disk.
+      if (error instanceof Fault) return segment.createdMs;
+      throw error;
+    }
   }
 }

@@ -37,4 +37,6 @@ export interface TierState {
   confirmedEpoch?: number | undefined;
   /** Wall clock time since which an upload has been due without interruption. */
   dueSinceMs?: number | undefined;
+  /** The base offset of the active segment when the log was opened. Earlier ones may be overdue. */
+  openedOffset?: number | undefined;
 }

@@ -259,4 +259,20 @@ test("after DeleteRecords and a power loss, no record is appended below the star
   await cluster.expectRecords(14, 21);
 });
 
+test("the upload lag survives a restart, also if the manifest cannot be read", async () => {
+  const cluster = await filled();
+  const never = new Promise<void>(() => undefined);
+  cluster.bucket.intercept = ({ key }) => (key.endsWith(".log") ? never : undefined);
+  await cluster.pass(10_000);
+  await cluster.produce(5);
+  await cluster.pass(20_000);
+  await restart(cluster);
+  await cluster.until("the manifest is read", () => cluster.status.isConfirmed);
+  const { lagMs } = cluster.status;
+  assert.ok(lagMs >= 20_000 && lagMs < 30_000, `a lag of ${lagMs} ms`);
+  await restart(cluster, () => hang(cluster));
+  await cluster.pass(11_000);
+  assert.ok(cluster.status.lagMs > lagMs + 11_000);
+});
+
 test.run();
