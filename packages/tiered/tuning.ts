@@ -7,7 +7,7 @@ export interface Tuning {
   readonly readAheadBytes: number;
   /** The time for which readers can still use an object that has left the manifest. */
   readonly deleteDelayMs: number;
-  /** Entries per manifest page; at least 2. */
+  /** Segments per manifest page; at least 2. */
   readonly pageEntries: number;
   /** The target size of a block, the unit of indexing and of checksums. */
   readonly blockBytes: number;

@@ -122,7 +122,7 @@ test("a changed count, position or length of an index is rejected despite a vali
 
 test("pages keep exactly the segments from the log start on", async () => {
   const steps = fc.array(fc.tuple(fc.nat(20), fc.nat(25)), { maxLength: 6 });
-  const property = fc.asyncProperty(steps, fc.integer({ min: 2, max: 4 }), async (all, size) => {
+  const property = fc.asyncProperty(steps, fc.integer({ min: 2, max: 6 }), async (all, size) => {
     const log = new PagedLog();
     let model: SegmentEntry[] = [];
     for (const [appends, advance] of all) {
@@ -145,7 +145,7 @@ test("pages keep exactly the segments from the log start on", async () => {
 test("an upload writes as many bytes with 100,000 segments as with 10,000", async () => {
   const log = new PagedLog();
   let count = 0;
-  // The mean over one cycle of both levels of pages.
+  // The mean over whole cycles of the lowest levels of pages.
   const meanBytes = async (from: number): Promise<number> => {
     while (count < from) await log.append(2 * count++, DEFAULT_TUNING.pageEntries);
     let bytes = -log.pageBytes;
@@ -155,7 +155,11 @@ test("an upload writes as many bytes with 100,000 segments as with 10,000", asyn
     }
     return (bytes + log.pageBytes) / 1024;
   };
-  const [small, large] = [await meanBytes(10_000), await meanBytes(100_000)];
+  const small = await meanBytes(10_000);
+  // The upper levels are nearly full here, and spill at 98,305.
+  const peak = await meanBytes(97_000);
+  const large = await meanBytes(100_000);
+  assert.ok(peak < 1.35 * small, `${small} and ${peak} bytes`);
   assert.ok(large < 1.1 * small && large < 16_000, `${small} and ${large} bytes`);
 });
 

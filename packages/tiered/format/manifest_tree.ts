@@ -86,6 +86,9 @@ export function withSegment(
   };
 }
 
+/** Every upload rewrites half a run per level on average, so runs of pages are short. */
+const CHILD_PAGES_MAX = 4;
+
 /** `storePage` writes a page and returns its name. */
 export async function spillPages(
   manifest: LogManifest,
@@ -93,9 +96,10 @@ export async function spillPages(
   storePage: (startOffset: number, bytes: Uint8Array) => Promise<string>,
 ): Promise<LogManifest> {
   let { entries } = manifest;
+  let count = pageEntries;
   // The first segment stays, so that checking retention needs no page.
-  while (entries.length > pageEntries) {
-    const run = entries.slice(-pageEntries);
+  while (entries.length > count) {
+    const run = entries.slice(-count);
     const first = run[0] as ManifestEntry;
     if (run.some((entry) => levelOf(entry) !== levelOf(first))) break;
     const bytes = encodePage(run);
@@ -108,7 +112,8 @@ export async function spillPages(
       pageBytes: bytes.length,
       ...totalsOf(run),
     };
-    entries = [...entries.slice(0, -pageEntries), page];
+    entries = [...entries.slice(0, -count), page];
+    count = Math.min(pageEntries, CHILD_PAGES_MAX);
   }
   return { ...manifest, entries };
 }
