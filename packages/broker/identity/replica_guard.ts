@@ -158,10 +158,12 @@ export class ReplicaGuard implements FollowerWatch {
       const open = this.#options.partition(replica);
       if (open !== undefined) leave(open);
       if (isReported) assign(replica, LOST_DIRECTORY);
-      logger.error(
-        `Replica ${name}-${partition} is offline: Kafka has set remote.storage.enable=true ` +
-          "for its topic; reassign it to a Kafka broker before this broker restarts",
-      );
+      const tier = open?.log.tier;
+      const cause = tier
+        ? `an older controller has dropped the topic config odradek.tiering.id=${tier.id}; ` +
+          "see docs/recover/tiered_storage.md"
+        : "Kafka has set remote.storage.enable=true for its topic; reassign it to a Kafka broker";
+      logger.error(`Replica ${name}-${partition} is offline: ${cause} before this broker restarts`);
     }
   }
 }

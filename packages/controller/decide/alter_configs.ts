@@ -50,7 +50,7 @@ import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
 import { checkTieringDefaults } from "./tiering/settings.ts";
-import { decideTiering, withSweeps } from "./tiering/transitions.ts";
+import { decideTiering, isDroppedId, withSweeps } from "./tiering/transitions.ts";
 
 export type AlterConfigsReply = IncrementalAlterConfigsResponse["responses"][number];
 
@@ -133,11 +133,13 @@ function alterOne(
   const { config } = circumstances;
   const { resourceType, resourceName } = resource;
   const rules = rulesOf(resourceType, config);
-  const hidden = resource.configs.find(({ name }) => isHiddenKey(name));
+  const present = image.configs.get(configKey(resourceType, resourceName)) ?? new Map();
+  const hidden = resource.configs.find(
+    ({ name }) => isHiddenKey(name) && !isDroppedId(name, present),
+  );
   if (hidden !== undefined) {
     throw new Refusal("INVALID_CONFIG", `Cannot alter ${hidden.name}: the controller maintains it`);
   }
-  const present = image.configs.get(configKey(resourceType, resourceName)) ?? new Map();
   const alterations = command.isReplacement
     ? []
     : readAlterations(resource.configs as readonly RequestedAlteration[]);

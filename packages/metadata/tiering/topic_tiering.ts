@@ -6,7 +6,7 @@ import type { ResolvedConfig } from "../configs/resolved_config.ts";
 import { topicSetting } from "../configs/topic_config.ts";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../image.ts";
 
-/** A stored topic config without a definition, so clients can neither describe nor set it. */
+/** A stored topic config that clients cannot describe, and can set only if it was dropped. */
 export const TIERING_ID_KEY = "odradek.tiering.id";
 
 /** The value of `local.retention.*` that stands for the total retention. */

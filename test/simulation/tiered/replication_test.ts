@@ -2,10 +2,12 @@
 // Runs in test:full, for about 8 s.
 
 import { markerBatch, textBatch } from "@odradek/log/testing/batches";
+import { CONFIG_RESOURCE, TIERING_ID_KEY } from "@odradek/metadata";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { BATCH_BYTES, TieredCluster, valueAt } from "./tiered_cluster.ts";
+import { CONTROLLER } from "../scenarios/scripted_cluster.ts";
+import { BATCH_BYTES, TieredCluster, TOPIC, valueAt } from "./tiered_cluster.ts";
 
 const test = suite("tiered replication");
 
@@ -242,7 +244,8 @@ for (const isCommit of [true, false]) {
       const { leader } = cluster;
       await cluster.run(Promise.resolve(leader.appendOwn(batch, leader.leaderEpoch)));
     };
-    await write(textBatch([valueAt(0)], { ...producer, baseSequence: 0 }));
+    const timestamp = Math.floor(cluster.world.clock.now());
+    await write(textBatch([valueAt(0)], { ...producer, baseSequence: 0, timestamp }));
     await cluster.produce(5);
     for (const id of [2, 3]) await cluster.stop(id);
     await write(markerBatch({ ...producer, isCommit }));
@@ -263,5 +266,27 @@ for (const isCommit of [true, false]) {
     assert.ok(isMarkerSynced);
   });
 }
+
+test("a tiering id that an older controller has dropped can be restored", async () => {
+  const cluster = await TieredCluster.start({ brokers: 3 });
+  await cluster.produce(12);
+  await cluster.tiered();
+  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: TOPIC };
+  const record = { type: "ConfigRecord", ...resource, name: TIERING_ID_KEY, value: null } as const;
+  const controller = cluster.machine(CONTROLLER).program?.controller;
+  assert.ok(controller);
+  await cluster.run(controller.decide(() => ({ records: [record], reply: undefined })));
+  await cluster.pass(10_000);
+  const [, id = ""] = /odradek\.tiering\.id=([\w-]+)/.exec(cluster.lines.join()) ?? [];
+  await cluster.alter({ [TIERING_ID_KEY]: id });
+  for (const broker of cluster.brokers) {
+    await cluster.stop(broker);
+    await cluster.start(broker);
+  }
+  await cluster.until("it has a leader", () => cluster.replicas.some(({ isLeader }) => isLeader));
+  await cluster.produce(5);
+  await cluster.tiered();
+  await cluster.expectRecords(0, 17);
+});
 
 test.run();

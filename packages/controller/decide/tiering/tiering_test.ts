@@ -216,4 +216,17 @@ test("one request deletes thousands of tiered topics, and the ledger has them al
   assert.equal([completed.length, retired(imageOf(completed, after))], [21, []]);
 });
 
+test("a dropped id can be set again, unless it is malformed or retired", () => {
+  const image = alter(alter(TIERED, OFF).image, ON).image;
+  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: "t" };
+  const record = { type: "ConfigRecord", ...resource, name: TIERING_ID_KEY, value: null } as const;
+  const set = (id = "", more = {}) =>
+    alter(imageOf([record], image), { [record.name]: id, ...more });
+  const restored = set(idOf(image)).image;
+  assert.equal([idOf(restored), retired(restored)], [idOf(image), retired(image)]);
+  for (const { outcome } of [set("../x"), set(idOf(TIERED)), set(idOf(image), OFF)]) {
+    assert.match(outcome, /^INVALID_CONFIG/);
+  }
+});
+
 test.run();

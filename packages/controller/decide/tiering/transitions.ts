@@ -1,6 +1,6 @@
 // Enables and disables tiering for a topic: assigns its tiering id, and retires the id's prefix.
 
-import { randomUuid } from "@odradek/base";
+import { isUuid, randomUuid } from "@odradek/base";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
@@ -8,15 +8,17 @@ import {
   isTieredConfig,
   storedTopicConfigs,
   TIERING_ID_KEY,
+  tieringIdOf,
   type TopicImage,
   topicNamed,
 } from "@odradek/metadata";
 import { topicSetting } from "@odradek/metadata/configs/mod";
 import { checkTopicChanges } from "@odradek/metadata/guards/check";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
-import { sweepRecords } from "@odradek/metadata/tiering/sweep_ledger";
+import { sweepLedger, sweepRecords } from "@odradek/metadata/tiering/sweep_ledger";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
+import type { Configs } from "../compatible_configs.ts";
 import type { Circumstances } from "../decision.ts";
 import type { ConfigsChange } from "../guards/topic_configs.ts";
 import { clusterProblem } from "./nodes.ts";
@@ -32,6 +34,9 @@ export function decideTiering(
   const { config, random } = circumstances;
   const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
   const record = { type: "ConfigRecord", ...resource, name: TIERING_ID_KEY } as const;
+  if (after.get(TIERING_ID_KEY) !== before.get(TIERING_ID_KEY)) {
+    rejectIf(restoredIdProblem(image, after) ?? clusterProblem(image, circumstances));
+  }
   if (!isTieredConfig(after)) {
     if (isTieredConfig(before)) checkDisabling(change, circumstances);
     return before.has(TIERING_ID_KEY) ? [{ ...record, value: null }] : [];
@@ -47,6 +52,23 @@ export function decideTiering(
   if (isStateTopic(name)) rejectIf(`Topic ${name} holds the cluster's state, and cannot be tiered`);
   rejectIf(tieringProblems(after, config)[0]);
   return [{ ...record, value: randomUuid(random) }];
+}
+
+/** Whether a client may set this hidden key: an older controller's AlterConfigs drops the id. */
+export function isDroppedId(key: string, configs: Configs): boolean {
+  return key === TIERING_ID_KEY && isTieredByKafka(configs);
+}
+
+function restoredIdProblem(image: ClusterImage, configs: Configs): string | undefined {
+  const id = tieringIdOf(configs) ?? "";
+  if (!isUuid(id)) {
+    const expected = "the id in the topic's object keys, and remote.storage.enable=true";
+    return `Invalid ${TIERING_ID_KEY} ${configs.get(TIERING_ID_KEY)}: expected ${expected}`;
+  }
+  const isRetired = [...sweepLedger(image).values()].flat().some((one) => one.tieringId === id);
+  return isRetired
+    ? `The objects of tiering id ${id} are being deleted: use the later id`
+    : undefined;
 }
 
 function checkDisabling({ name, after }: ConfigsChange, { config }: Circumstances): void {
