@@ -30,6 +30,7 @@ export interface Holding {
   readonly what: string;
   /** Also if power is lost. */
   readonly mustBeDurable?: boolean;
+  readonly isTiered?: boolean;
 }
 
 export class Replicas {
@@ -100,15 +101,15 @@ export class Replicas {
 
   /** Who has a record where it should be. */
   holdersOf(
-    { offset, value, mustBeDurable }: Holding,
+    { offset, value, mustBeDurable, isTiered }: Holding,
     replicas: readonly ReplicaOnDisk[],
   ): readonly ReplicaOnDisk[] {
     return replicas.filter(({ log, lostEndOffset = 0 }) => {
       if (offset < lostEndOffset) return true;
       if (log.endOffset <= offset) return false;
       if (mustBeDurable === true && log.durableEndOffset <= offset) return false;
-      // Only a tiered log deletes records here. `tiering/manifests.ts` requires them in the store.
-      if (value === undefined || offset < log.startOffset) return true;
+      // `tiering/manifests.ts` requires the store to have what a tiered log has deleted.
+      if (value === undefined || (isTiered && offset < log.startOffset)) return true;
       const origin = log.recordAt(offset)?.origin;
       return origin !== undefined && originText(origin) === value;
     });

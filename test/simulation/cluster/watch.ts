@@ -74,6 +74,7 @@ export class ClusterWatch implements Witness {
   readonly #leader: OneLeader;
   readonly #highWatermark: HighWatermark;
   readonly #lastStable: LastStable;
+  readonly #tiered = new Set<string>();
   readonly #replicas: Replicas;
   readonly #inSync: InSync;
   readonly #snapshots: FetchedSnapshots;
@@ -236,7 +237,8 @@ export class ClusterWatch implements Witness {
       const log = logs.reread(name);
       return { node, log, lostEndOffset: this.#isSynced ? 0 : logs.lostEndOffset(name) };
     });
-    this.#replicas.checkHeld(record, replicas, IN_SYNC_MIN);
+    const isTiered = this.#tiered.has(name);
+    this.#replicas.checkHeld({ ...record, isTiered }, replicas, IN_SYNC_MIN);
   }
 
   #onDisks(find: (logs: ReplicaLogs) => DiskLog): ReplicaOnDisk[] {
@@ -299,6 +301,7 @@ export class ClusterWatch implements Witness {
     const before = this.#highWatermark.highest(name);
     // A rebuild empties a follower's log first. `in_sync` fails if that follower was needed.
     const { tier, endOffset } = partition.log;
+    if (tier !== undefined) this.#tiered.add(name);
     if (tier !== undefined && !isLeader && endOffset === 0) this.#highWatermark.emptied(partition);
     this.#highWatermark.seen(partition, highWatermark, { name, node });
     if (highWatermark <= before || !isUsed(name)) return;
