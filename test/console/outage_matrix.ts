@@ -78,7 +78,7 @@ export const COMMAND_ROWS: Readonly<Record<string, Row>> = {
 export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   "works on local files": [
     ...["start", "storage", "certificates", "dump-log", "metadata-shell"],
-    ...["coordinator-partition", "quorum recover", "profile", "completion"],
+    ...["coordinator-partition", "quorum recover", "tiered repair", "profile", "completion"],
     ...["features version-mapping", "features feature-dependencies"],
   ],
   "transfers records or schemas": [

@@ -1,7 +1,10 @@
-// odradek tiered status|verify: shows the uploads of tiered topics, and checks their objects.
+// odradek tiered status|verify|repair: shows uploads, checks objects and rebuilds manifests.
 
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
+import { gather, integer } from "../flags/values.ts";
+import { addPlanFlags } from "../operations/run_operation.ts";
+import type { TieredRepairFlags } from "./tiered/repair.ts";
 import { showTieredStatus, type TieredFlags } from "./tiered/status.ts";
 import { type TieredVerifyFlags, verifyTiered } from "./tiered/verify.ts";
 
@@ -21,5 +24,15 @@ export const tiered: CliCommand = {
     verb("verify", "check the objects in the store; exits with 1 if any is missing or corrupt")
       .option("--records", "also download every segment and verify its checksums")
       .action((flags: TieredVerifyFlags) => verifyTiered(flags, terminal));
+    addPlanFlags(program.command("repair"))
+      .description("rebuild a partition's lost or corrupt manifest from its segments")
+      .option("-c, --config <file>", "a broker's server.properties (default: as for start)")
+      .option("--override <key=value>", "override a configuration key", gather)
+      .requiredOption("--prefix <prefix>", "the partition's object keys, up to manifest/")
+      .requiredOption("--start-offset <offset>", "the partition's log start offset", integer)
+      .action(async (flags: TieredRepairFlags) => {
+        const { repairTiered } = await import("./tiered/repair.ts");
+        await repairTiered(flags, terminal);
+      });
   },
 };

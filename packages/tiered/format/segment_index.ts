@@ -145,6 +145,26 @@ export class SegmentIndex {
   }
 }
 
+/** Verifies a whole index object, and returns what a manifest would state about it. */
+export function describeIndexObject(
+  key: string,
+  bytes: Uint8Array,
+  segment: Omit<Extent, "endOffset">,
+): Pick<SegmentEntry, "endOffset" | "maxTimestamp" | "indexBytes" | "snapshotBytes"> {
+  const headerBytes = encodeFrame("index", new Uint8Array(0)).length;
+  if (bytes.length < headerBytes + ROW_BYTES) throw corruptObject(key, "it is truncated");
+  const field = (column: number): number => int64At(bytes, headerBytes + column * 8);
+  const indexBytes = headerBytes + (1 + field(0) + field(1)) * ROW_BYTES;
+  const endOffset = field(3);
+  const index = new SegmentIndex(key, bytes.subarray(0, indexBytes), { ...segment, endOffset });
+  decodeFrame("snapshot", key, bytes.subarray(indexBytes));
+  let maxTimestamp = -1;
+  for (let block = 0; block < index.blockCount; block++) {
+    maxTimestamp = Math.max(maxTimestamp, index.maxTimestamp(block));
+  }
+  return { endOffset, maxTimestamp, indexBytes, snapshotBytes: bytes.length - indexBytes };
+}
+
 /** Binary search for the number of leading indexes that satisfy a condition. */
 function countWhile(count: number, holds: (index: number) => boolean): number {
   let [low, high] = [0, count];

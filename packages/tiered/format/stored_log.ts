@@ -74,7 +74,7 @@ export async function readNewestManifest(log: StoredLog): Promise<NewestManifest
       if (!(await hasData(log))) return { manifest: EMPTY_MANIFEST, sizeBytes: 0, listed };
       // Segments follow the first manifest, but both may have been written since the listing.
       if (attempt === 1) continue;
-      const problem = "the partition has segments but no manifest; restore it";
+      const problem = "the partition has segments but no manifest; see odradek tiered repair";
       throw corruptObject(log.prefix + MANIFEST_FOLDER, problem);
     }
     const { key, sizeBytes } = newest;

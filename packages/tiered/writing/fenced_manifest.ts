@@ -44,6 +44,13 @@ export class FencedManifest {
     return listed.some(({ term }) => term !== this.term);
   }
 
+  /** Like `open`, but publishes a manifest that is built after the fence. */
+  async replace(build: () => Promise<LogManifest>): Promise<LogManifest> {
+    const rebuilt = await this.#writeFence().then(build);
+    await this.publish(rebuilt);
+    return rebuilt;
+  }
+
   /** Calls must not overlap. */
   async publish(manifest: LogManifest): Promise<void> {
     const key = this.#key(++this.#sequence);

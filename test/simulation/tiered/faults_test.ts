@@ -4,6 +4,8 @@
 import { isFull } from "@odradek/broker/partitions/writing/free_space";
 import { unwrap } from "@odradek/client";
 import { FENCE_SEQUENCE, manifestKey, termOf } from "@odradek/tiered/format/keys";
+import { repairManifest } from "@odradek/tiered/repair/manifest_repair";
+import { partitionPrefixes } from "@odradek/tiered/testing/inspect";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { backUp, restore, rollBack } from "../cluster/outages/backups.ts";
@@ -247,7 +249,7 @@ test("an outdated manifest does not turn the later segments into orphans", async
 test("after DeleteRecords and a power loss, no record is appended below the start", async () => {
   const cluster = await filled();
   await cluster.produce(2);
-  assert.is(await cluster.deleteRecords(14), "NONE");
+  assert.is(await cluster.deleteRecords(13), "NONE");
   cluster.crash(1);
   const release = hang(cluster);
   await cluster.start(1);
@@ -256,7 +258,7 @@ test("after DeleteRecords and a power loss, no record is appended below the star
   await cluster.leads(1);
   await cluster.produce(7);
   await cluster.tiered();
-  await cluster.expectRecords(14, 21);
+  await cluster.expectRecords(13, 21);
 });
 
 test("the upload lag survives a restart, also if the manifest cannot be read", async () => {
@@ -273,6 +275,26 @@ test("the upload lag survives a restart, also if the manifest cannot be read", a
   await restart(cluster, () => hang(cluster));
   await cluster.pass(11_000);
   assert.ok(cluster.status.lagMs > lagMs + 11_000);
+});
+
+test("a repair replaces an outdated manifest, and a lost one of a wiped leader", async () => {
+  const cluster = await withOutdatedManifest();
+  const { bucket, world } = cluster;
+  const [prefix = ""] = partitionPrefixes(bucket.objects);
+  const options = { startOffset: 0, nowMs: 0, random: world.chance(), progress: () => undefined };
+  const repair = async (): Promise<void> => {
+    await cluster.run(repairManifest({ objects: bucket.connect(), prefix }, options));
+    await restart(cluster);
+    await cluster.produce(6);
+    await cluster.tiered();
+  };
+  await repair();
+  await cluster.expectRecords(0, 28);
+  for (const [key] of manifestsOf(cluster)) bucket.objects.delete(key);
+  await cluster.wipe(1);
+  await cluster.until("it waits", () => cluster.logged(/but no manifest/).length > 0);
+  await repair();
+  await cluster.expectRecords(0, 31);
 });
 
 test.run();
