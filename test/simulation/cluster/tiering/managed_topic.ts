@@ -116,6 +116,8 @@ export class ManagedTopic {
       }
     } catch (error) {
       world.transcript.note(name, "failed", reason(error));
+      // Tiering may have been turned off since the last periodic check.
+      this.#context.manifests.check();
       if (position >= this.#records.firstOffset) checkNotReset(world, name, error);
     }
     const passed = this.#records.all.filter(
