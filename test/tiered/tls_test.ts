@@ -3,7 +3,9 @@
 // Runs in its own process.
 
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
+import { createServer } from "node:https";
 import { setDefaultCACertificates } from "node:tls";
 import { seededRandom } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";
@@ -17,7 +19,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster } from "../harness/cluster.ts";
 import { type Minio, minioBinary, startMinio } from "../harness/minio.ts";
-import { LOOPBACK } from "../harness/ports.ts";
+import { freePort, LOOPBACK } from "../harness/ports.ts";
 import { until } from "../harness/wait.ts";
 
 const tests = suite("S3 over TLS");
@@ -54,6 +56,33 @@ test("concurrent downloads on reused connections return the stored bytes", async
     }
   };
   await Promise.all(Array.from({ length: 16 }, read)).finally(() => objects.close());
+});
+
+test("downloads free their buffers, and resume after a stall and a disconnect", async () => {
+  setDefaultCACertificates([ca.certificate]);
+  const [bytes, port] = [randomBytes(2 ** 22), await freePort()];
+  let requests = 0;
+  await using mock = createServer({ cert: own.certificate, key: own.key }, (request, response) => {
+    const start = Number(/\d+/.exec(request.headers.range ?? "")?.[0]);
+    response.writeHead(206, { "content-range": `bytes ${start}-${bytes.length - 1}/*` });
+    const part = bytes.subarray(start, start + 300_000);
+    if (++requests === 1) response.write(part);
+    else if (requests === 2) response.write(part, () => response.destroy());
+    else response.end(bytes.subarray(start));
+  });
+  await once(mock.listen(port, LOOPBACK), "listening");
+  const endpoint = `https://${LOOPBACK}:${port}`;
+  const objects = new S3Objects({ ...(await server()).options, endpoint, stallMs: 2000 });
+  const target = new Uint8Array(bytes.length);
+  for (let i = 0; i < 4; i++) {
+    const before = process.memoryUsage().arrayBuffers;
+    await objects.get("a", 0, target.fill(0));
+    const garbage = process.memoryUsage().arrayBuffers - before;
+    assert.ok(garbage < bytes.length / 4, `${garbage} bytes of garbage`);
+    assert.ok(bytes.equals(target));
+  }
+  objects.close();
+  assert.is(requests, 6);
 });
 
 test("a broker with NODE_EXTRA_CA_CERTS uploads in parts, and serves the same bytes", () =>

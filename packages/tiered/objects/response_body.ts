@@ -5,6 +5,21 @@
 import type { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
 
+const TLS_RECORD_BYTES = 16 * 1024;
+
+/**
+ * The `onread` option of TLS sockets, which gives each read its own buffer. By default, the reads
+ * of all sockets share slabs, which none of them may free.
+ */
+export const UNSHARED_READS = {
+  buffer: new Uint8Array(TLS_RECORD_BYTES),
+  callback(this: Readable, length: number, bytes: Uint8Array): boolean {
+    const own = Buffer.allocUnsafeSlow(length);
+    own.set(bytes.subarray(0, length));
+    return this.push(own);
+  },
+};
+
 /** The bytes are valid only during the call of `take`. If it throws, the response is destroyed. */
 export async function readBody(
   body: Readable & { readonly socket?: Readable | null },
@@ -24,6 +39,7 @@ export async function readBody(
   await finished(body).finally(() => socket?.off("data", free));
 }
 
+/** A view of only a part of its buffer may share that with other reads. */
 function free({ buffer, length }: Uint8Array): void {
   if (length > 0 && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
 }

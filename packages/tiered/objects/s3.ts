@@ -18,7 +18,7 @@ import {
 } from "@aws-sdk/client-s3";
 import { missingObject, StorageError, truncatedObject } from "../failure.ts";
 import type { ListingPage, MultipartUpload, Objects } from "./objects.ts";
-import { readBody } from "./response_body.ts";
+import { readBody, UNSHARED_READS } from "./response_body.ts";
 import { codeOf, explainS3Error, isMd5Required, type S3Location } from "./s3_errors.ts";
 
 export interface S3Options extends S3Location {
@@ -69,7 +69,7 @@ function createClient(options: S3Options): S3Client {
       connectionTimeout: stallMs,
       socketTimeout: stallMs,
       httpAgent: agent,
-      httpsAgent: agent,
+      httpsAgent: { ...agent, onread: UNSHARED_READS },
     },
   });
 }
