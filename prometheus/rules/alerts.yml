@@ -275,6 +275,21 @@ groups:
         annotations:
           summary: On {{ $labels.broker }}, {{ $value | humanizePercentage }} of the {{ $labels.operation }} requests to the object store fail
           description: Uploads, deletions or consumers of old records wait. The broker's log names the error and the setting to check.
+      # A missing object is not an error of the store, so ObjectStoreFailing does not cover it.
+      - alert: RemoteReadsFailing
+        expr: rate(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic!=""}[5m]) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} cannot read remote records of {{ $labels.topic }}
+          description: Their consumers are blocked. Run `odradek tiered verify` to find missing objects.
+      # Each restart resets the counters of the store, which can hide its errors.
+      - alert: StorageThreadRestarting
+        expr: increase(odradek_tiered_thread_failures_total[15m]) > 2
+        labels: { severity: warning }
+        annotations:
+          summary: The tiered storage thread of {{ $labels.broker }} keeps restarting
+          description: Uploads and remote reads start again each time. The broker's log has the cause.
       - alert: CorruptRemoteObject
         expr: increase(odradek_tiered_corrupt_objects_total[15m]) > 0
         labels: { severity: critical }
