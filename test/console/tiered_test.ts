@@ -8,6 +8,7 @@ import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import type { Cluster } from "@odradek/client";
 import type { TieredStatus } from "@odradek/operations/tiered/status";
+import { verifyRemoteLog } from "@odradek/operations/tiered/verify";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
@@ -42,9 +43,13 @@ async function produce(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await producer.send({ topic: "orders", value });
 }
 
+async function readStatus(): Promise<TieredStatus> {
+  return JSON.parse(await odradek("tiered status --json")) as TieredStatus;
+}
+
 async function untilLocalStart(offset: number): Promise<void> {
   await eventually(async () => {
-    const { partitions } = JSON.parse(await odradek("tiered status --json")) as TieredStatus;
+    const { partitions } = await readStatus();
     assert.is(partitions[0]?.localStartOffset, offset);
   });
 }
@@ -94,6 +99,28 @@ test("status shows both sizes to a user with only Describe on the cluster", asyn
   await odradek("tiered verify", { user: "guest", exit: 1 });
   assert.match(await odradek("tiered status --topic other", { exit: 1 }), "does not exist");
   assert.match(await odradek("doctor"), "tiered storage: ok");
+});
+
+test("doctor reports that it lacks the permission to check", async () => {
+  await odradek(
+    "acls --remove --force --allow-principal User:guest --operation Describe --cluster",
+  );
+  await eventually(() => odradek("tiered status", { user: "guest", exit: 1 }));
+  const output = await odradek("doctor", { user: "guest" });
+  assert.match(output, "tiered storage: not checked: this user lacks Describe on the cluster");
+});
+
+test("replicas verify names the offsets that it skips", async () => {
+  const output = await odradek("replicas verify --topics-include orders");
+  assert.match(output, "from offset 4 to 4; offsets 0 to 3 are in tiered storage");
+});
+
+test("verify continues on another broker if the leader is gone", async () => {
+  const [report] = (await readStatus()).partitions;
+  assert.ok(report);
+  const options = { isDeep: false, progress() {} };
+  const { segments, error } = await verifyRemoteLog(cluster, { ...report, broker: 9 }, options);
+  assert.equal([segments, error], [4, null]);
 });
 
 test("an export has no tiering id, and a plan counts the remote records", async () => {
@@ -153,6 +180,29 @@ test("disabling warns of the loss, and no object outlives it or the topic", asyn
   await untilLocalStart(7);
   await odradek("topics --delete --topic orders");
   await eventually(async () => assert.equal(await objects(), []));
+});
+
+test("status shows paused uploads, and a deleted topic until its objects are gone", async () => {
+  await odradek("topics --create --topic orders --config remote.storage.enable=true");
+  await produce(1);
+  const alter = "configs --alter --topic orders --add-config";
+  await odradek(`${alter} local.retention.ms=1`);
+  await untilLocalStart(1);
+  assert.match(await odradek("replicas verify --topics-include orders"), "no local records");
+  await odradek(
+    `${alter} remote.log.copy.disable=true,local.retention.ms=-2,local.retention.bytes=-2`,
+  );
+  await eventually(async () => assert.match(await odradek("tiered status"), / paused$/m));
+  await eventually(async () => assert.is((await readStatus()).pendingDeletions, 0));
+  await rename(root, `${root}.away`);
+  await writeFile(root, "");
+  await odradek("topics --delete --topic orders");
+  const pending = "The objects of 1 deleted or untiered topic await deletion";
+  await eventually(async () => assert.match(await odradek("tiered status"), pending));
+  await rm(root);
+  await rename(`${root}.away`, root);
+  await eventually(async () => assert.is((await readStatus()).pendingDeletions, 0));
+  assert.equal(await objects(), []);
 });
 
 test.run();

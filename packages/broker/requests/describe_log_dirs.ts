@@ -3,6 +3,7 @@
 
 import type { DiskSpace, PartitionRef } from "@odradek/base";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import { sweepLedger } from "@odradek/metadata/tiering/sweep_ledger";
 import { CLUSTER, type Endpoint, endpoint } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -36,7 +37,10 @@ export function describeLogDirsEndpoint(
       const results = await describeLogDirs(services, request, (replica) =>
         request.includeTiering ? tieringDraft(replica, services) : null,
       );
-      return { errorCode: errors.NONE.code, results };
+      const response = { errorCode: errors.NONE.code, results };
+      if (!request.includeTiering) return response;
+      const prefixes = [...sweepLedger(services.image()).values()].flat();
+      return { ...response, pendingDeletions: prefixes.length };
     },
     refuse: (_, { code: errorCode }) => ({ errorCode, results: [] }),
   });

@@ -2,6 +2,7 @@
 
 import type { PartitionRef } from "@odradek/base";
 import { storedTopicConfigs, tieringIdOf } from "@odradek/metadata";
+import { topicSetting } from "@odradek/metadata/configs/topic_config";
 import type { DescribeLogDirsResponse } from "@odradek/protocol/messages/describe_log_dirs";
 import type { LocatedAnswer } from "../partitions/service.ts";
 import type { Services } from "./services.ts";
@@ -17,8 +18,9 @@ export function tieringDraft(
   { image, nodeId, config }: Pick<Services, "image" | "nodeId" | "config">,
 ): TieringDraft {
   const topic = tiering && image().topics.get(topicId);
-  const tieringId = topic && tieringIdOf(storedTopicConfigs(image(), topic.name));
-  if (tiering === undefined || tieringId === undefined) return null;
+  const configs = topic && storedTopicConfigs(image(), topic.name);
+  const tieringId = tieringIdOf(configs);
+  if (tiering === undefined || configs === undefined || tieringId === undefined) return null;
   // A new replica skips uploaded records only after OFFSET_MOVED_TO_TIERED_STORAGE.
   const skipsUploaded =
     tiering.logStartOffset < tiering.localStartOffset &&
@@ -28,6 +30,7 @@ export function tieringDraft(
     tieringId,
     isLeader: topic?.partitions[partition]?.leader === nodeId,
     isConfirmed: tiering.isConfirmed,
+    isCopyDisabled: topicSetting("remote.log.copy.disable", configs, config),
     logStartOffset: BigInt(tiering.logStartOffset),
     localStartOffset: BigInt(tiering.localStartOffset),
     uploadedOffset: BigInt(tiering.uploadedOffset),

@@ -33,6 +33,8 @@ interface Verified {
   readonly replicas: readonly number[];
   readonly from: number;
   readonly upTo: number;
+  /** Set if the records from this offset up to `from` are in tiered storage, and not compared. */
+  readonly remoteFrom?: number;
   readonly difference?: Difference;
   /** Why it could not be compared. */
   readonly problem?: string;
@@ -101,15 +103,15 @@ async function verify(
   const { replicas: ids = [] } = partitions[partition] ?? {};
   const of = { topic, partition, replicas: ids };
   try {
-    const [from, upTo] = await boundsOf(admin, { topic, partition });
-    const place = { topic, partition, from, upTo };
+    const bounds = await boundsOf(admin, { topic, partition });
+    const place = { topic, partition, ...bounds };
     const settings = { fetchBytes: flags.fetchSize, waitMs: flags.maxWaitMs };
     const piecesOf = isCompacted ? recordPieces : batchPieces;
     const difference = await firstDifference(
       ids.map((node) => ({ id: node, pieces: piecesOf(cluster, { ...place, ...settings, node }) })),
       { mayLack: isCompacted },
     );
-    return { ...of, from, upTo, ...(difference === undefined ? {} : { difference }) };
+    return { ...of, ...bounds, ...(difference === undefined ? {} : { difference }) };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return { ...of, from: -1, upTo: -1, problem: error.message };
@@ -120,7 +122,7 @@ async function verify(
 async function boundsOf(
   admin: Admin,
   which: { readonly topic: string; readonly partition: number },
-): Promise<[from: number, upTo: number]> {
+): Promise<Pick<Verified, "from" | "upTo" | "remoteFrom">> {
   const offsetAt = async (timestamp: number): Promise<number> => {
     const query = { ...which, timestamp };
     return unwrap((await admin.listOffsets([query])).get(query)).offset;
@@ -129,16 +131,25 @@ async function boundsOf(
     if (!(error instanceof BrokerRefused && error.error === "UNSUPPORTED_VERSION")) throw error;
     return offsetAt(OFFSET_TIMES.earliest);
   });
-  return [from, await offsetAt(OFFSET_TIMES.latest)];
+  // The log start is read second, so that retention in between does not look like remote records.
+  const start = from === 0 ? 0 : await offsetAt(OFFSET_TIMES.earliest);
+  const upTo = await offsetAt(OFFSET_TIMES.latest);
+  return { from, upTo, ...(start < from && { remoteFrom: start }) };
+}
+
+function rangeText({ from, upTo, remoteFrom }: Verified): string {
+  const local = from === upTo ? undefined : `from offset ${from} to ${upTo - 1}`;
+  if (remoteFrom === undefined) return local ?? "all empty";
+  const remote = `offsets ${remoteFrom} to ${from - 1} are in tiered storage, and not compared`;
+  return `${local ?? "with no local records"}; ${remote}`;
 }
 
 function show(one: Verified, terminal: Terminal): void {
-  const { topic, partition, replicas: ids, from, upTo, difference, problem } = one;
+  const { topic, partition, replicas: ids, difference, problem } = one;
   const name = `${topic}-${partition}`;
   if (problem !== undefined) return terminal.remark(`${name}: ${problem}`, "warning");
   if (difference === undefined) {
-    const range = from === upTo ? "all empty" : `from offset ${from} to ${upTo - 1}`;
-    return terminal.print(`${name}: replicas ${ids.join(",")} are the same, ${range}`);
+    return terminal.print(`${name}: replicas ${ids.join(",")} are the same, ${rangeText(one)}`);
   }
   const { id, other, offset, what } = difference;
   const has = `replica ${id} differs from replica ${other}: it has ${what}`;

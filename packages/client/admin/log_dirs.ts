@@ -28,6 +28,8 @@ export interface DescribedTiering {
   readonly isLeader: boolean;
   /** False until a new leader has reached the store. The remote size is unknown until then. */
   readonly isConfirmed: boolean;
+  /** Whether the topic has `remote.log.copy.disable=true`. The lag is then 0. */
+  readonly isCopyDisabled: boolean;
   readonly logStartOffset: number;
   readonly localStartOffset: number;
   /** The last uploaded offset; -1 if there is none. */

@@ -10,14 +10,15 @@ import type { Way } from "./way.ts";
 
 const HOP = "tiered storage";
 
-/** Empty without tiered partitions, or without Describe on the cluster. */
+/** Empty if the brokers report no tiered partition. */
 export async function tieredStorageFindings(cluster: Cluster, { nodes }: Way): Promise<Finding[]> {
   const skipped = nodes
     .filter(({ visit }) => visit.deadEnd || !visit.isMeant)
     .map(({ node }) => node.id);
   if (skipped.length === nodes.length) return [];
   const may = await ifAvailable(cluster, readAccess(cluster));
-  if (!may?.("Describe")) return [];
+  if (may === undefined) return [notChecked(HOP, "cannot read this user's permissions")];
+  if (!may("Describe")) return [notChecked(HOP, "this user lacks Describe on the cluster")];
   const { partitions, unknown } = await readTieredStatus(cluster, { skipped });
   if (partitions.length === 0) return [];
   const problems = tieringProblems(partitions);

@@ -72,6 +72,7 @@ export function tieredLogDirs(
     tieringId: "tiering",
     isLeader: true,
     isConfirmed: true,
+    isCopyDisabled: false,
     logStartOffset: 0,
     localStartOffset: 50,
     uploadedOffset: 89,

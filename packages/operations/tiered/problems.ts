@@ -4,7 +4,8 @@ import { keyOf, type TopicPartition } from "@odradek/base";
 import type { DescribedLogDir, DescribedTiering } from "@odradek/client";
 import { counted, placeName } from "../texts.ts";
 
-export type TieringState = "ok" | "starting" | "lagging" | "failing" | "halted" | "no-leader";
+export type TieringState =
+  "ok" | "starting" | "paused" | "lagging" | "failing" | "halted" | "no-leader";
 
 /** A partition as its leader reports it; in the state "no-leader", as another replica does. */
 export interface TieredPartitionReport extends TopicPartition, DescribedTiering {
@@ -60,7 +61,8 @@ function stateOf(tiering: DescribedTiering): TieringState {
   if (tiering.haltReason !== null) return "halted";
   if (tiering.storeError !== null) return "failing";
   if (tiering.lagMs > LAG_MINUTES_MAX * 60_000) return "lagging";
-  return tiering.isConfirmed ? "ok" : "starting";
+  if (!tiering.isConfirmed) return "starting";
+  return tiering.isCopyDisabled ? "paused" : "ok";
 }
 
 /** One problem for each unhealthy state, with the cause of its first partition. */

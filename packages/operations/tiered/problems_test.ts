@@ -15,6 +15,8 @@ const test = suite("tiered partitions");
 test("the leader's report decides the state, and only stuck uploads are a problem", () => {
   const cases: [Partial<DescribedTiering>, TieringState, RegExp][] = [
     [{ lagBytes: 1e9, lagMs: 60_000 }, "ok", /^$/],
+    [{ isCopyDisabled: true }, "paused", /^$/],
+    [{ isCopyDisabled: true, storeError: "timeout" }, "failing", /reports: timeout$/],
     [{ isConfirmed: false }, "starting", /^$/],
     [{ isConfirmed: false, lagMs: 1e6 }, "lagging", /15 minutes behind for 1 partition/],
     [{ storeError: "AccessDenied" }, "failing", /broker 2 reports: AccessDenied/],

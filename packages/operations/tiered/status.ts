@@ -3,6 +3,8 @@
 
 import { keyOf } from "@odradek/base";
 import type { Cluster, DescribedLogDir } from "@odradek/client";
+import { logDirsOf } from "@odradek/client/admin/log_dirs";
+import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
 import { ifResponding } from "../snapshot/read.ts";
 import { type Unknown, unresponsiveBroker } from "../snapshot/unknown.ts";
 import { counted, placeName } from "../texts.ts";
@@ -10,6 +12,8 @@ import { type TieredPartitionReport, tieredPartitions } from "./problems.ts";
 
 export interface TieredStatus {
   readonly partitions: readonly TieredPartitionReport[];
+  /** The number of deleted or untiered topics in the cluster whose objects may still exist. */
+  readonly pendingDeletions: number;
   readonly unknown: readonly Unknown[];
 }
 
@@ -31,8 +35,16 @@ export async function readTieredStatus(
   const { admin } = cluster;
   const ids = (await admin.describeCluster()).nodes.map(({ id }) => id);
   const unknown: Unknown[] = [];
+  let pendingDeletions = 0;
+  const describe = async (node: number): Promise<DescribedLogDir[]> => {
+    const request = { topics: null, includeTiering: true };
+    const response = await cluster.ask({ node }, DescribeLogDirs, request);
+    pendingDeletions = Math.max(pendingDeletions, response.pendingDeletions);
+    return logDirsOf(response);
+  };
   const read = async (id: number): Promise<[number, DescribedLogDir[]]> => {
-    const directories = await ifResponding(cluster, admin.describeLogDirs(id), TIMEOUT_MS);
+    const call = cluster.persist(() => describe(id));
+    const directories = await ifResponding(cluster, call, TIMEOUT_MS);
     if (directories === undefined) unknown.push(unresponsiveBroker(id));
     return [id, directories ?? []];
   };
@@ -48,5 +60,5 @@ export async function readTieredStatus(
     const names = [...new Set(missing.map((one) => one.topic))];
     unknown.push({ subject: "topics", cause: "response", names, message });
   }
-  return { partitions: tieredPartitions(brokers).filter(isWanted), unknown };
+  return { partitions: tieredPartitions(brokers).filter(isWanted), pendingDeletions, unknown };
 }

@@ -1,7 +1,7 @@
 // Has a broker verify the objects of a tiered partition, one slice per request.
 
 import { reason, safeInteger, type TopicPartition } from "@odradek/base";
-import type { Cluster } from "@odradek/client";
+import { BrokerRefused, type Cluster } from "@odradek/client";
 import { mayRetry, throwIfRefused } from "@odradek/client/refused";
 import { VerifyRemoteLog } from "@odradek/protocol/messages/odradek/verify_remote_log";
 import type { TieredPartitionReport } from "./problems.ts";
@@ -31,16 +31,22 @@ export async function verifyRemoteLog(
 ): Promise<RemoteLogVerification> {
   const { topic, partition, broker } = report;
   const result = { topic, partition, segments: 0, bytes: 0, problems: [] as string[] };
+  // The leaders spread the work, but any broker can continue it after a failure.
+  let target: "any" | { readonly node: number } = { node: broker };
+  const failOver = (error: unknown): never => {
+    if (!(error instanceof BrokerRefused)) target = "any";
+    throw error;
+  };
   const verifyFrom = async (fromOffset: bigint) => {
     const request = { topic, partition, fromOffset, isDeep };
-    const link = await cluster.link({ node: broker });
+    const link = await cluster.link(target);
     const response = await link.ask(VerifyRemoteLog, request, { isUnlisted: true });
     throwIfRefused(response.errorCode, response.errorMessage);
     return response;
   };
   try {
     for (let offset = 0n; result.problems.length < PROBLEMS_MAX; ) {
-      const slice = await cluster.persist(() => verifyFrom(offset));
+      const slice = await cluster.persist(() => verifyFrom(offset).catch(failOver));
       result.segments += slice.segments;
       result.bytes += safeInteger(slice.bytes);
       result.problems.push(...slice.problems);
@@ -53,7 +59,8 @@ export async function verifyRemoteLog(
     return { ...result, error: `stopped after ${PROBLEMS_MAX} problems` };
   } catch (error) {
     if (!mayRetry(error)) throw error;
-    return { ...result, error: reason(error) };
+    const hint = error instanceof BrokerRefused ? "" : "; check the broker and the object store";
+    return { ...result, error: reason(error) + hint };
   }
 }
 

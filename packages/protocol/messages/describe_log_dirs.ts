@@ -55,6 +55,8 @@ export const DescribeLogDirs = api({
     /** Of the request. Other errors stand at their directories. */
     errorCode: int16.since(3).ignorable(),
     results: array(logDir),
+    /** An extension of this project: the number of prefixes in the sweep ledger, if requested. */
+    pendingDeletions: int32.since(2).default(0).tag(TIERING_TAG).ignorable(),
   },
 });
 export type DescribeLogDirsRequest = Request<typeof DescribeLogDirs>;

@@ -19,19 +19,24 @@ export interface TieredFlags {
 export const NOTHING_TIERED = "No broker reports a partition that Odradek has tiered";
 
 const TITLES = "PARTITION LEADER LOCAL REMOTE START LOCAL-START UPLOADED LAG LAG-TIME STATE";
+const COLUMNS = TITLES.split(" ").map((title) => {
+  return { title, width: title.length, isRagged: title === "STATE" };
+});
 
 export async function showTieredStatus(flags: TieredFlags, terminal: Terminal): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
-  const { partitions, unknown } = await readSelected(cluster, flags);
+  const { partitions, pendingDeletions, unknown } = await readSelected(cluster, flags);
   const problems = tieringProblems(partitions);
-  if (flags.json === true) terminal.print(JSON.stringify({ partitions, problems, unknown }));
-  else if (partitions.length === 0) terminal.print(NOTHING_TIERED);
-  else {
-    const columns = TITLES.split(" ").map((title) => {
-      return { title, width: title.length, isRagged: title === "STATE" };
-    });
-    printTable(terminal, columns, partitions.map(rowOf));
+  if (flags.json === true) {
+    terminal.print(JSON.stringify({ partitions, pendingDeletions, problems, unknown }));
+  } else {
+    if (partitions.length === 0) terminal.print(NOTHING_TIERED);
+    else printTable(terminal, COLUMNS, partitions.map(rowOf));
+    if (pendingDeletions > 0 && flags.topic === undefined) {
+      const topics = `deleted or untiered ${pendingDeletions === 1 ? "topic" : "topics"}`;
+      terminal.print(`The objects of ${pendingDeletions} ${topics} await deletion`);
+    }
   }
   warnOfUnknown(unknown, terminal);
   for (const { fault, remedy } of problems) terminal.remark(`Error: ${fault}\n  ${remedy}`, "bad");
@@ -55,6 +60,7 @@ export async function readSelected(
 function rowOf(one: TieredPartitionReport): TableRow {
   const { state, isLeader } = one;
   const isKnown = isLeader && one.isConfirmed;
+  const look = state === "starting" || state === "paused" ? "warning" : "bad";
   return [
     placeName(one),
     isLeader ? one.broker : "-",
@@ -65,6 +71,6 @@ function rowOf(one: TieredPartitionReport): TableRow {
     isKnown && one.uploadedOffset >= 0 ? one.uploadedOffset : "-",
     isLeader ? sizeText(one.lagBytes) : "-",
     isLeader ? durationText(one.lagMs) : "-",
-    state === "ok" ? state : { value: state, look: state === "starting" ? "warning" : "bad" },
+    state === "ok" ? state : { value: state, look },
   ];
 }

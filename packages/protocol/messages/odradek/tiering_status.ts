@@ -12,6 +12,7 @@ export const tieringStatus = struct({
   tieringId: string,
   isLeader: boolean,
   isConfirmed: boolean,
+  isCopyDisabled: boolean,
   logStartOffset: int64,
   localStartOffset: int64,
   uploadedOffset: int64,
