@@ -5,6 +5,7 @@ import { moduleBeside, systemClock } from "@odradek/base";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import type { TieredPartitionStatus } from "@odradek/tiered";
+import { memoryBytes } from "../hosts.ts";
 import type { Family } from "../metrics/family.ts";
 import { briefly } from "../supervision.ts";
 import type { Threads } from "../threads.ts";
@@ -23,10 +24,19 @@ export interface NodeStorage {
   stop(): Promise<void>;
 }
 
+/** A configuration for Aiven's plugin may have the size of its cache on disk. */
+function cacheBytesOf({ config, logger }: NodeStorageOptions): number {
+  const key = "rsm.config.fetch.chunk.cache.size";
+  const [bytes, bytesMax] = [config.value(key), Math.floor(memoryBytes() / 2)];
+  if (bytes <= bytesMax) return bytes;
+  logger.warn(`${key}=${bytes} exceeds half of the memory, so ${bytesMax} is used; lower it`);
+  return bytesMax;
+}
+
 export function startNodeStorage(options: NodeStorageOptions): NodeStorage {
   const { config, threads, logger, ...settings } = options;
   const tuning = {
-    cacheBytes: config.value("rsm.config.fetch.chunk.cache.size"),
+    cacheBytes: cacheBytesOf(options),
     readAheadBytes: config.value("rsm.config.fetch.chunk.cache.prefetch.max.size"),
     deleteDelayMs: config.value("odradek.tiered.delete.delay.ms"),
   };

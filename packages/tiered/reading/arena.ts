@@ -1,8 +1,10 @@
-// Allocates contiguous ranges of one shared buffer. The search continues after the last
+// Allocates contiguous ranges of shared memory. The search continues after the last
 // allocation, so the oldest ranges are replaced first. Nothing here waits for a garbage collection.
 
 const UNITS = 4096;
 const ALIGNMENT_BYTES = 64;
+/** V8 truncates sizes and offsets to 32 bits when it sends a view to another thread. */
+const BUFFER_BYTES = 2 ** 30;
 
 export interface Vacancy<Owner> {
   readonly bytes: Uint8Array;
@@ -14,12 +16,15 @@ export class Arena<Owner> {
   readonly capacityBytes: number;
   readonly #unitBytes: number;
   readonly #owners: (Owner | undefined)[];
-  #memory: SharedArrayBuffer | undefined;
+  readonly #bufferUnits: number;
+  /** Each is allocated at its first use. */
+  readonly #buffers: SharedArrayBuffer[] = [];
   #cursor = 0;
 
   constructor(bytesMax: number) {
     this.#unitBytes = Math.ceil(bytesMax / UNITS / ALIGNMENT_BYTES) * ALIGNMENT_BYTES;
     this.#owners = new Array(Math.floor(bytesMax / this.#unitBytes)).fill(undefined);
+    this.#bufferUnits = Math.ceil(BUFFER_BYTES / this.#unitBytes);
     this.capacityBytes = this.#owners.length * this.#unitBytes;
   }
 
@@ -30,13 +35,12 @@ export class Arena<Owner> {
     for (let step = 0, run = 0; step < owners.length + needed; step++) {
       const unit = (this.#cursor + step) % owners.length;
       const owner = owners[unit];
-      if (unit === 0) run = 0;
+      if (unit % this.#bufferUnits === 0) run = 0;
       run = owner === undefined || isEvictable(owner) ? run + 1 : 0;
       if (run < needed) continue;
       const first = unit + 1 - needed;
-      this.#memory ??= new SharedArrayBuffer(this.capacityBytes);
       return {
-        bytes: new Uint8Array(this.#memory, first * this.#unitBytes, length),
+        bytes: this.#view(first, length),
         displaced: new Set(owners.slice(first, unit + 1).filter((one) => one !== undefined)),
       };
     }
@@ -51,9 +55,18 @@ export class Arena<Owner> {
     this.#assign(bytes, undefined);
   }
 
-  #assign({ byteOffset, length }: Uint8Array, owner: Owner | undefined): number {
-    const end = Math.ceil((byteOffset + length) / this.#unitBytes);
-    this.#owners.fill(owner, byteOffset / this.#unitBytes, end);
+  #view(unit: number, length: number): Uint8Array {
+    const index = Math.floor(unit / this.#bufferUnits);
+    const base = index * this.#bufferUnits;
+    const units = Math.min(this.#bufferUnits, this.#owners.length - base);
+    const buffer = (this.#buffers[index] ??= new SharedArrayBuffer(units * this.#unitBytes));
+    return new Uint8Array(buffer, (unit - base) * this.#unitBytes, length);
+  }
+
+  #assign({ buffer, byteOffset, length }: Uint8Array, owner: Owner | undefined): number {
+    const base = this.#buffers.indexOf(buffer as SharedArrayBuffer) * this.#bufferUnits;
+    const end = base + Math.ceil((byteOffset + length) / this.#unitBytes);
+    this.#owners.fill(owner, base + byteOffset / this.#unitBytes, end);
     return end;
   }
 }
