@@ -103,11 +103,16 @@ export class StorageService implements StorageConnection {
     const metadataBytes = METADATA_SHARE * this.#tuning.cacheBytes;
     const recordBytes = this.#tuning.cacheBytes - metadataBytes;
     this.#metadata = new CatalogCache(metadataBytes);
-    this.#chunks = new ChunkCache({ ...shared, capacityBytes: recordBytes });
+    // Only a read can tell a lost object from an outdated manifest, and it names the partition.
+    const reads = {
+      ...shared,
+      report: (error: unknown) => hasKind(error, "missing") || report(error),
+    };
+    this.#chunks = new ChunkCache({ ...reads, capacityBytes: recordBytes });
     const confirmed = (prefix: string) => this.#writers.confirmed(prefix);
     this.#catalog = new Catalog({ ...shared, cache: this.#metadata, confirmed });
     const caches = { catalog: this.#catalog, chunks: this.#chunks, recordBytes, metadataBytes };
-    this.#reader = new RecordReader({ ...shared, ...caches, quota: this.#fetchQuota });
+    this.#reader = new RecordReader({ ...reads, ...caches, quota: this.#fetchQuota });
   }
 
   async call<Name extends CallName>(
@@ -263,7 +268,8 @@ export class StorageService implements StorageConnection {
     if (this.#isClosed || EXPECTED.includes(kind)) return false;
     if (kind === "corrupt") this.#counters.corruptObjects++;
     const subject = partition ? ` for ${partition.topic}-${partition.partition}` : "";
-    this.#options.warn(kind, `Tiered storage failed${subject}: ${reason(error)}`);
+    const remedy = kind === "missing" ? "; run odradek tiered verify" : "";
+    this.#options.warn(kind, `Tiered storage failed${subject}: ${reason(error)}${remedy}`);
     return true;
   }
 }

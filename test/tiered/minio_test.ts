@@ -38,6 +38,8 @@ test("each wrong setting is named", async () => {
   await assertNames("aws.access.key.id", { credentials: { ...credentials, accessKeyId: "other" } });
   await assertNames("s3.bucket.name", { bucket: "other" });
   await assertNames("s3.region", { region: "eu-west-1" });
+  const endpoint = `${minio.options.endpoint}/${minio.options.bucket}`;
+  await assertNames(`s3.endpoint.url="${endpoint}"`, { endpoint });
   await minio.stop();
   await assertNames("s3.endpoint.url", {});
 });

@@ -110,5 +110,8 @@ function remedyByStatus(status: number | undefined, location: S3Location): strin
 
 /** The origin omits a password in the URL. */
 function addressSetting({ endpoint, region }: S3Location): string {
-  return endpoint ? `${ENDPOINT}="${new URL(endpoint).origin}"` : `${REGION}="${region}"`;
+  if (!endpoint) return `${REGION}="${region}"`;
+  const { origin, pathname } = new URL(endpoint);
+  if (pathname === "/") return `${ENDPOINT}="${origin}"`;
+  return `${ENDPOINT}="${origin}${pathname}", whose path must not include the bucket`;
 }

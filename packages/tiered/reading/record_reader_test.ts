@@ -171,6 +171,8 @@ test("Redpanda 15422: a reader does not hang when its segment is removed", async
   assert.is(await kindOf(follower.read(15)), "deleted");
   store.bucket.objects.delete(store.inspect().segments[0]?.key ?? "");
   assert.is(await kindOf(follower.read(20)), "missing");
+  assert.is(store.warnings.length, 1, "Only the lost object is logged");
+  assert.match(store.warnings.join(), /for orders-0: .* run odradek tiered verify/);
   assert.equal(await follower.consume(40, 60), range(40, 60));
 });
 
