@@ -55,7 +55,7 @@ test("a follower reloads the manifest for offsets that it lacks", async (store) 
   assert.equal(await follower.consume(0, 9), range(0, 9));
   const state = await valueIn(follower.client.rebuildState({ ...QUERY, offset: 6 }));
   const expected = { logStartOffset: 0, endOffset: 9, producerSnapshot: Uint8Array.of(9) };
-  assert.equal(state, { ...expected, epochs: epochs.slice(0, 1) });
+  assert.equal(state, { ...expected, epochs: epochs.slice(0, 1), aborted: undefined });
 });
 
 test("segmentAt sends no request", async (store) => {
