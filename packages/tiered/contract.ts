@@ -78,6 +78,8 @@ export interface RemoteLeadership {
 export interface LeadRequest extends RemoteLeadership {
   /** A manifest that ends below it may be outdated, and permits no sweep. Default: 0. */
   readonly localStartOffset?: number | undefined;
+  /** The leader may have lost records, so only the segments can show an outdated manifest. */
+  readonly isRecovering?: boolean | undefined;
 }
 
 export interface UploadRequest extends RemoteLeadership {

@@ -17,7 +17,12 @@ import { failureOf, hasKind, StorageError } from "./failure.ts";
 import { clusterPrefix, MANIFEST_FOLDER, partitionPrefix, topicPrefix } from "./format/keys.ts";
 import { stateOf } from "./format/manifest.ts";
 import { epochsWithin } from "./format/manifest_tree.ts";
-import { readNewestManifest, readSnapshot, type StoredLog } from "./format/stored_log.ts";
+import {
+  checkManifestIsCurrent,
+  readNewestManifest,
+  readSnapshot,
+  type StoredLog,
+} from "./format/stored_log.ts";
 import { intercepted } from "./objects/intercepted.ts";
 import type { Objects } from "./objects/objects.ts";
 import { Quota } from "./quota.ts";
@@ -160,6 +165,7 @@ export class StorageService implements StorageConnection {
   readonly #handlers: Handlers = {
     lead: async (request) => {
       this.#checkWritable();
+      if (request.isRecovering) await checkManifestIsCurrent(this.#stored(request));
       return stateOf(await this.#writers.lead(this.#prefix(request), request));
     },
     resign: async (request) => this.#writers.resign(this.#prefix(request), request),

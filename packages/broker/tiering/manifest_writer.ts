@@ -46,7 +46,7 @@ export class ManifestWriter {
     const { storage } = this.#context;
     const { partition, leadership } = this.#led;
     const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
-    const reading = canWrite ? this.#lead() : storage.describe(query);
+    const reading = canWrite ? this.#lead({ isRecovering: true }) : storage.describe(query);
     const state = resultOf(await reading, this.#signal);
     // Epochs must ascend, so a leader cannot continue the records of a later one.
     if ((state.epochs.at(-1)?.epoch ?? 0) > leadership.leaderEpoch) return;
@@ -149,10 +149,10 @@ export class ManifestWriter {
     return true;
   }
 
-  #lead(): Promise<StorageOutcome<RemoteLogState>> {
+  #lead({ isRecovering = false } = {}): Promise<StorageOutcome<RemoteLogState>> {
     const { partition, leadership } = this.#led;
     const { localStartOffset } = partition.log;
-    return this.#context.storage.lead({ ...leadership, localStartOffset });
+    return this.#context.storage.lead({ ...leadership, localStartOffset, isRecovering });
   }
 
   async #advanceStart(startOffset: number): Promise<RemoteLogState> {

@@ -9,6 +9,7 @@ import {
   FENCE_SEQUENCE,
   MANIFEST_FOLDER,
   type ManifestName,
+  parseDataKey,
   parseManifestKey,
 } from "./keys.ts";
 import {
@@ -16,6 +17,7 @@ import {
   decodeManifest,
   decodePage,
   EMPTY_MANIFEST,
+  endOffsetOf,
   type ManifestEntry,
   type LogManifest,
   type PageEntry,
@@ -88,6 +90,22 @@ export async function readNewestManifest(log: StoredLog): Promise<NewestManifest
       throw new StorageError("unavailable", `Manifest "${key}" was replaced while it was read`);
     }
   }
+}
+
+/**
+ * Rejects if a later manifest must have been lost. Every upload begins at the end of a confirmed
+ * manifest, so none begins beyond a manifest that is read afterwards. It lists all data objects.
+ */
+export async function checkManifestIsCurrent(log: StoredLog): Promise<void> {
+  let lastStart = 0;
+  for await (const page of listPages(log.objects, log.prefix + DATA_FOLDER)) {
+    for (const { key } of page) lastStart = parseDataKey(log.prefix, key)?.startOffset ?? lastStart;
+  }
+  if (lastStart === 0) return;
+  const endOffset = endOffsetOf((await readNewestManifest(log)).manifest);
+  if (lastStart <= endOffset) return;
+  const problem = `the manifest ends at offset ${endOffset}, but a segment begins at ${lastStart}`;
+  throw corruptObject(log.prefix + MANIFEST_FOLDER, `${problem}; see odradek tiered repair`);
 }
 
 async function hasData({ objects, prefix }: StoredLog): Promise<boolean> {

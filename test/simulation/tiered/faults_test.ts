@@ -246,6 +246,15 @@ test("an outdated manifest does not turn the later segments into orphans", async
   assert.is(cluster.storedSegments, 4);
 });
 
+test("a wiped leader does not continue after an outdated manifest", async () => {
+  const cluster = await withOutdatedManifest();
+  await cluster.wipe(1);
+  await cluster.pass(5000);
+  assert.is(cluster.storedSegments, 4);
+  assert.not(cluster.on(1).isLeader);
+  assert.match(cluster.logged(/is unavailable/).join(), /ends at offset 10, but .* 15; see/);
+});
+
 test("after DeleteRecords and a power loss, no record is appended below the start", async () => {
   const cluster = await filled();
   await cluster.produce(2);
