@@ -100,6 +100,8 @@ export class LogCore {
   isBeingCut = false;
   /** Whether the files are as a clean stop has left them, so that closing writes nothing. */
   isAsClosed: boolean;
+  /** Set once the log is being closed or abandoned. It never rejects. */
+  closing: Promise<void> | undefined;
   /** The number of files of removed segments that still exist. */
   doomedFiles = 0;
   /** The paths of those files that wait for the deletion delay, one list for each removal. */

@@ -4,7 +4,7 @@ import { readTopicId } from "@odradek/log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { logDirectory } from "../testing/directories.ts";
-import { testTopic, testUuid } from "../testing/images.ts";
+import { clusterImage, testTopic, testUuid } from "../testing/images.ts";
 import { ownedPartitions, writeTo } from "../testing/owned.ts";
 import { namesIn } from "../testing/world.ts";
 
@@ -114,6 +114,19 @@ test("Partitions.close lets go who waits, and leaves what a clean start needs", 
   assert.is(partition.log.recoveryPoint, 1);
   const files = await namesIn(owned.world, "/data/t-0");
   assert.ok(files.includes("00000000000000000001.snapshot"), files.join(" "));
+});
+
+test("a topic can be deleted at any moment of a shutdown", async () => {
+  for (let ticks = 0; ticks < 20; ticks++) {
+    const owned = ownedPartitions();
+    await owned.apply({ topics: [testTopic({})] });
+    await writeTo(owned, FIRST, "a");
+    const closing = owned.partitions.close();
+    for (let i = 0; i < ticks; i++) await Promise.resolve();
+    const deleting = owned.partitions.apply(clusterImage({ topics: [], endOffset: 2 }));
+    await owned.world.settle(Promise.all([closing, deleting]));
+    assert.not((await namesIn(owned.world, "/data")).includes("t-0"));
+  }
 });
 
 test("Partitions.apply tells where replicas lie when the cluster begins to keep that", async () => {

@@ -1,12 +1,31 @@
 // Ends an incarnation of a log. Afterwards it has no task, no sync in progress and no open file.
+// A shutdown and a deletion can both end the same log. The later one waits for the first.
 
 import { Fault } from "@odradek/base";
 import type { LogCore } from "../core.ts";
 import type { Survey } from "../opening/survey.ts";
 import { writeSnapshot } from "../producers/snapshot_files.ts";
 
-/** As `PartitionLog.close`. */
-export async function closeLog(core: LogCore): Promise<Omit<Survey, "topicId"> | undefined> {
+type ClosedSurvey = Omit<Survey, "topicId"> | undefined;
+
+const ignore = (): undefined => undefined;
+
+/** As `PartitionLog.close`. It writes nothing to a log that is abandoned or closed already. */
+export function closeLog(core: LogCore): Promise<ClosedSurvey> {
+  if (core.closing !== undefined) return core.closing.then(ignore);
+  const closed = completeFiles(core);
+  core.closing = closed.then(ignore, ignore);
+  return closed;
+}
+
+/** As `PartitionLog.abandon`. */
+export function abandonLog(core: LogCore): Promise<void> {
+  const abandoned = core.closing?.then(() => releaseFiles(core)) ?? releaseFiles(core);
+  core.closing = abandoned.catch(ignore);
+  return abandoned;
+}
+
+async function completeFiles(core: LogCore): Promise<ClosedSurvey> {
   const { durability, list, files, directory } = core;
   await core.tasks.close();
   await durability.settled();
@@ -30,8 +49,7 @@ export async function closeLog(core: LogCore): Promise<Omit<Survey, "topicId"> |
   return { segments, endOffset, epochs, producers, recovered: undefined };
 }
 
-/** As `PartitionLog.abandon`. */
-export async function abandonLog(core: LogCore): Promise<void> {
+async function releaseFiles(core: LogCore): Promise<void> {
   const { durability } = core;
   await core.tasks.close();
   await durability.drained();
