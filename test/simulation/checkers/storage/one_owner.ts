@@ -2,6 +2,7 @@
 
 import { idKeyOf } from "@odradek/base";
 import type { Partition } from "@odradek/broker/partitions/partition";
+import { TieredReplica } from "@odradek/broker/tiering/tiered_replica";
 import type { Coverage } from "../../cluster/coverage.ts";
 import type { World } from "../../world/world.ts";
 
@@ -35,6 +36,8 @@ export class OneOwner {
     const isUnique = new Set(keys).size === keys.length;
     this.#world.expect(isUnique, NAME, () => `${node} has a replica on two reactors`);
     for (const now of partitions) {
+      // A rebuild empties the log for a moment, so the comparison waits for its end.
+      if (now.tiering instanceof TieredReplica && now.tiering.follower?.isRebuilding) continue;
       const before = this.#inTransit.get(idKeyOf(now));
       this.#inTransit.delete(idKeyOf(now));
       // A new leader may have truncated the log since.
