@@ -34,7 +34,7 @@ const { values } = parseArgs({
     segments: { type: "string", default: "100000" },
     rounds: { type: "string", default: "5" },
     "phase-ms": { type: "string", default: "4000" },
-    "warm-up-s": { type: "string", default: "60" },
+    "warm-up-s": { type: "string", default: "120" },
     set: { type: "string", multiple: true, default: [] },
   },
 });
