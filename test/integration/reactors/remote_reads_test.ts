@@ -47,7 +47,8 @@ test("a backlog larger than the cache is read, and replicas verify skips it", as
     if (next.every((count) => count === RECORDS)) break;
   }
   const verified = await textOf("replicas", "verify", "--bootstrap-server", nodes.addresses);
-  assert.match(verified, "t-0: replicas 1 are the same, all empty");
+  const range = `with no local records; offsets 0 to ${RECORDS - 1} are in tiered storage`;
+  assert.match(verified, `t-0: replicas 1 are the same, ${range}`);
 });
 
 test.run();
