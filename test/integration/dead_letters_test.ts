@@ -29,7 +29,8 @@ interface House {
 const test = suite<House>("odradek dead-letters");
 
 test.before(async (house) => {
-  const config = ["group.initial.rebalance.delay.ms=0"];
+  // The records have a fixed timestamp, which retention would expire.
+  const config = ["group.initial.rebalance.delay.ms=0", "log.retention.ms=-1"];
   house.node = await startCluster({ nodes: 1, config });
   house.kafka = connect(house.node.addresses);
   await house.kafka.admin.createTopics([
