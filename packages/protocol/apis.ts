@@ -145,6 +145,10 @@ const OWN_NAMES: ReadonlyMap<number, string> = new Map([
   [30_104, "CheckSchemasEpoch"],
   [30_105, "CompleteSweeps"],
   [30_106, "VerifyRemoteLog"],
+  [30_107, "DescribeBackups"],
+  [30_108, "AlterBackups"],
+  [30_109, "VerifyBackup"],
+  [30_110, "BackUpPartitions"],
 ]);
 
 export function isOwnKey(key: number): boolean {

@@ -13,6 +13,7 @@ import { SASL } from "./tables/sasl.ts";
 import { SECURITY } from "./tables/security.ts";
 import { SHARE_GROUPS } from "./tables/share_groups.ts";
 import { STREAMS_GROUPS } from "./tables/streams_groups.ts";
+import { BACKUP } from "./tables/backup.ts";
 import { TIERED } from "./tables/tiered.ts";
 import { TOPIC_KEYS } from "./tables/topic_keys.ts";
 import { TOPICS } from "./tables/topics.ts";
@@ -25,6 +26,7 @@ export const BROKER_CONFIGS = {
   ...TOPICS,
   ...LOG,
   ...TIERED,
+  ...BACKUP,
   ...GROUPS,
   ...SHARE_GROUPS,
   ...STREAMS_GROUPS,

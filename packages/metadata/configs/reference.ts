@@ -14,6 +14,7 @@ import { SASL } from "./tables/sasl.ts";
 import { SECURITY } from "./tables/security.ts";
 import { SHARE_GROUPS } from "./tables/share_groups.ts";
 import { STREAMS_GROUPS } from "./tables/streams_groups.ts";
+import { BACKUP } from "./tables/backup.ts";
 import { TIERED } from "./tables/tiered.ts";
 import { TOPIC_KEYS } from "./tables/topic_keys.ts";
 import { TOPICS } from "./tables/topics.ts";
@@ -34,6 +35,7 @@ const SECTIONS: readonly (readonly [string, Keys])[] = [
   ["SASL authentication", SASL],
   ["Metrics", METRICS],
   ["Tiered storage", TIERED],
+  ["Backup", BACKUP],
   ["Odradek-specific keys", OWN],
 ];
 

@@ -9,6 +9,9 @@ import { HIDDEN } from "../parse.ts";
  * `type`: one of {@link CONFIG_RESOURCE}.
  */
 export function shownValue(type: number, name: string, value: string): string {
-  const isSecret = type === CONFIG_RESOURCE.broker && (brokerDefinition(name)?.sensitive ?? true);
-  return isSecret ? HIDDEN : value;
+  return isSecretConfig(type, name) ? HIDDEN : value;
+}
+
+export function isSecretConfig(type: number, name: string): boolean {
+  return type === CONFIG_RESOURCE.broker && (brokerDefinition(name)?.sensitive ?? true);
 }

@@ -1,0 +1,127 @@
+// The APIs of online backup. They are this project's own, and ApiVersions does not list them.
+// Clients send theirs to the backup coordinator: the live broker with the lowest id among those
+// with `odradek.backup.enable`.
+
+import { api, array, boolean, int16, int32, string, struct, uuid } from "../../schema/mod.ts";
+import {
+  BACKED_UP_GROUP,
+  BACKED_UP_PARTITION,
+  OBJECT_REF,
+  POINT_SUMMARY,
+  quantity,
+} from "../../schemas/backup.ts";
+
+const OUTCOME = {
+  throttleTimeMs: int32.default(0),
+  errorCode: int16.default(0),
+  errorMessage: string.nullable().default(null),
+};
+
+/** The coordinator responds from memory. */
+export const DescribeBackups = api({
+  key: 30_107,
+  name: "DescribeBackups",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {},
+  response: {
+    ...OUTCOME,
+    /** 0: there is no schedule. */
+    intervalMs: quantity.default(0),
+    /** -1: points do not expire. */
+    retentionMs: quantity.default(0),
+    /** The id of the next point; 0 if the catalog cannot be read, so that `points` is unknown. */
+    nextId: int32.default(0),
+    /** Oldest first. */
+    points: array(POINT_SUMMARY),
+    /** The counts restart when another coordinator takes over. */
+    running: struct({
+      id: int32,
+      startedMs: quantity,
+      partitionCount: int32,
+      completedPartitions: int32,
+      uploadedBytes: quantity,
+    }).nullable(),
+    /** A failure that is being retried. */
+    problem: string.nullable().default(null),
+  },
+});
+
+/** Both changes are idempotent. */
+export const AlterBackups = api({
+  key: 30_108,
+  name: "AlterBackups",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {
+    /** A point begins only if this is the next id, and no other point is in progress. */
+    pointId: int32,
+    /** Whether the point is deleted or cancelled, rather than begun. */
+    isDeletion: boolean.default(false),
+    /** Whether the new point shares no objects with earlier ones. */
+    isFull: boolean.default(false),
+  },
+  response: OUTCOME,
+});
+
+/** `partition` counts through all topics of the point. Both numbers are 0 at first. */
+const CURSOR = { partition: int32, offset: quantity };
+
+/** Checks a point's objects for a few seconds. */
+export const VerifyBackup = api({
+  key: 30_109,
+  name: "VerifyBackup",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {
+    pointId: int32,
+    from: struct(CURSOR),
+    /** Whether all records are downloaded. Otherwise only indexes and sizes are checked. */
+    isDeep: boolean,
+  },
+  response: {
+    ...OUTCOME,
+    segments: int32.default(0),
+    bytes: quantity.default(0),
+    problems: array(string),
+    /** Null at the end of the point. */
+    next: struct(CURSOR).nullable(),
+  },
+});
+
+/** The coordinator polls leaders with it. An upload stops if it is no longer polled. */
+export const BackUpPartitions = api({
+  key: 30_110,
+  name: "BackUpPartitions",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {
+    pointId: int32,
+    /** Identifies one coordinator's attempt, whose uploads must begin after it has read offsets. */
+    runId: uuid,
+    partitions: array({
+      topicId: uuid,
+      partition: int32,
+      leaderEpoch: int32,
+      /** The partition's manifest in the previous point. */
+      previous: struct(OBJECT_REF).nullable(),
+    }),
+  },
+  response: {
+    ...OUTCOME,
+    /** The end offset of the metadata that the broker has received. */
+    metadataOffset: quantity.default(0),
+    /** In the order of the request. */
+    partitions: array({
+      problem: string.nullable().default(null),
+      /** For `__transaction_state`: the committed transactions that still lack markers. */
+      committing: array(string),
+      /** For `__consumer_offsets`. */
+      groups: array(BACKED_UP_GROUP),
+      /** For other topics; null while the upload is in progress. */
+      log: struct(BACKED_UP_PARTITION).nullable(),
+      /** The bytes uploaded since the previous response. */
+      uploadedBytes: quantity.default(0),
+    }),
+  },
+});

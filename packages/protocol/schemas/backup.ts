@@ -1,0 +1,120 @@
+// The stored form of backups: see packages/tiered/backup/README.md. The backup APIs share these
+// structures. A new field must be tagged, so that older releases still read the objects.
+
+import {
+  array,
+  bytes,
+  type Decoded,
+  float64,
+  int32,
+  type MessageOf,
+  schema,
+  string,
+  struct,
+  uuid,
+} from "../schema/mod.ts";
+
+/** An offset, size or Unix time in ms. Like the numbers in manifests, it is exact below 2^53. */
+export const quantity = float64;
+
+export const OBJECT_REF = { name: string, sizeBytes: int32 };
+
+export const POINT_SUMMARY = {
+  id: int32,
+  /** The point has every record that was committed before this time. */
+  startedMs: quantity,
+  completedMs: quantity,
+  topicCount: int32,
+  partitionCount: int32,
+  /** The size of all record batches, including those shared with earlier points. */
+  sizeBytes: quantity,
+  /** The part of `sizeBytes` that was uploaded for this point. */
+  uploadedBytes: quantity,
+};
+
+export const BACKED_UP_PARTITION = {
+  leaderEpoch: int32,
+  startOffset: quantity,
+  /** The high watermark at the time of the upload. */
+  endOffset: quantity,
+  sizeBytes: quantity,
+  uploadedBytes: quantity,
+  /** Null if the two offsets are equal. */
+  manifest: struct(OBJECT_REF).nullable(),
+  /** For plans only: it lacks transactions whose markers were written but not yet committed. */
+  openTransactions: array({ producerId: quantity, firstOffset: quantity }),
+};
+
+const BACKED_UP_TOPIC = {
+  name: string,
+  topicId: uuid,
+  /** The values that the topic took from broker configs, for the keys that decide what it keeps. */
+  inheritedConfigs: array({ name: string, value: string }),
+  partitions: array(BACKED_UP_PARTITION),
+};
+
+export const BACKED_UP_GROUP = {
+  groupId: string,
+  /** As in ListGroups: classic, consumer, share or streams. */
+  type: string,
+  protocolType: string,
+  /** Committed offsets; for a share group, start offsets with epoch -1 and empty metadata. */
+  offsets: array({
+    topic: string,
+    partition: int32,
+    offset: quantity,
+    leaderEpoch: int32,
+    metadata: string,
+  }),
+};
+
+export const BackupPointSchema = schema({
+  name: "BackupPoint",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    clusterId: string,
+    summary: struct(POINT_SUMMARY),
+    topics: array(BACKED_UP_TOPIC),
+    /** The topics that were deleted before their upload, or were still being restored. */
+    skippedTopics: array(string),
+    groups: array(BACKED_UP_GROUP),
+    /** The metadata records without secrets, each preceded by its size as an int32. */
+    metadata: bytes,
+    /** The other metadata records, encrypted. */
+    sealedSecrets: bytes,
+  },
+});
+
+const CATALOG_ENTRY = { ...POINT_SUMMARY, object: struct(OBJECT_REF) };
+
+const PENDING_POINT = {
+  id: int32,
+  startedMs: quantity,
+  /** The newest complete point when this one began; null for a full backup. */
+  previous: struct(OBJECT_REF).nullable(),
+};
+
+export const BackupCatalogSchema = schema({
+  name: "BackupCatalog",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    nextId: int32,
+    /** When the latest point began, even if it was cancelled or deleted. */
+    lastStartedMs: quantity,
+    pending: struct(PENDING_POINT).nullable(),
+    /** The complete points, oldest first. */
+    points: array(CATALOG_ENTRY),
+  },
+});
+
+export type ObjectRef = Decoded<typeof OBJECT_REF>;
+export type PointSummary = Decoded<typeof POINT_SUMMARY>;
+export type BackedUpPartition = Decoded<typeof BACKED_UP_PARTITION>;
+export type BackedUpTopic = Decoded<typeof BACKED_UP_TOPIC>;
+export type BackedUpGroup = Decoded<typeof BACKED_UP_GROUP>;
+export type BackupPoint = MessageOf<typeof BackupPointSchema>;
+export type CatalogEntry = Decoded<typeof CATALOG_ENTRY>;
+export type PendingPoint = Decoded<typeof PENDING_POINT>;
+export type BackupCatalog = MessageOf<typeof BackupCatalogSchema>;

@@ -1,0 +1,109 @@
+// Reads backups with only the bucket. It never writes. A missing or damaged object causes a
+// StorageError "missing" or "corrupt" that names its key.
+
+import type { PartitionRef } from "@odradek/base";
+import type {
+  BackedUpPartition,
+  BackupCatalog,
+  BackupPoint,
+  ObjectRef,
+} from "@odradek/protocol/schemas/backup";
+import { corruptObject } from "../failure.ts";
+import { PIECE_BYTES_MAX } from "../format/frame.ts";
+import { MANIFEST_FOLDER } from "../format/keys.ts";
+import {
+  decodeManifest,
+  EMPTY_MANIFEST,
+  endOffsetOf,
+  type LogManifest,
+  type PageEntry,
+  type SegmentEntry,
+} from "../format/manifest.ts";
+import { walkSegments } from "../format/manifest_tree.ts";
+import { listManifests, readPage, type StoredLog } from "../format/stored_log.ts";
+import { getBytes, listPages, type Objects } from "../objects/objects.ts";
+import {
+  type BackupLocation,
+  CATALOGS_FOLDER,
+  catalogLog,
+  decodeCatalog,
+  decodePoint,
+  EMPTY_CATALOG,
+  partitionLog,
+  pointsPrefix,
+} from "./format.ts";
+
+export interface PointPartition extends BackedUpPartition, PartitionRef {
+  readonly topic: string;
+  /** Where its manifest and segments are. */
+  readonly log: StoredLog;
+}
+
+/** The ids of the clusters that have begun a backup. */
+export async function listClusters(store: Omit<BackupLocation, "clusterId">): Promise<string[]> {
+  const prefix = store.keyPrefix + CATALOGS_FOLDER;
+  const folders = new Set<string>();
+  for await (const page of listPages(store.objects, prefix)) {
+    for (const { key } of page) folders.add(key.slice(prefix.length).replace(/\/.*/s, ""));
+  }
+  const unescaped = (_: string, hex: string) => String.fromCharCode(Number.parseInt(hex, 16));
+  return [...folders].map((folder) => folder.replace(/=([\da-f]{4})/g, unescaped));
+}
+
+export async function readCatalog(location: BackupLocation): Promise<BackupCatalog> {
+  const newest = (await listManifests(catalogLog(location))).findLast((one) => one.sequence > 0);
+  if (newest === undefined) return EMPTY_CATALOG;
+  const { key, sizeBytes: length } = newest;
+  return decodeCatalog(key, await getBytes(location.objects, key, { length }));
+}
+
+/** `object` is that of a catalog entry. */
+export async function readPoint(location: BackupLocation, object: ObjectRef): Promise<BackupPoint> {
+  const folder = pointsPrefix(location);
+  return decodePoint(folder + object.name, await readObject(location.objects, folder, object));
+}
+
+export function partitionsOf(
+  location: BackupLocation,
+  { topics }: Pick<BackupPoint, "topics">,
+): PointPartition[] {
+  return topics.flatMap(({ name: topic, topicId, partitions }) =>
+    partitions.map((stored, partition) => {
+      const log = partitionLog(location, { topicId, partition });
+      return { ...stored, topic, topicId, partition, log };
+    }),
+  );
+}
+
+export async function readManifest(log: StoredLog, object: ObjectRef): Promise<LogManifest> {
+  const folder = log.prefix + MANIFEST_FOLDER;
+  return decodeManifest(folder + object.name, await readObject(log.objects, folder, object));
+}
+
+/** Checks that the manifest covers exactly the partition's offsets. */
+export async function readPartitionManifest(partition: PointPartition): Promise<LogManifest> {
+  const { log, manifest: object, startOffset, endOffset } = partition;
+  if (object === null) return { ...EMPTY_MANIFEST, startOffset };
+  const manifest = await readManifest(log, object);
+  if (manifest.startOffset === startOffset && endOffsetOf(manifest) === endOffset) return manifest;
+  const problem = `it does not cover offsets ${startOffset} to ${endOffset - 1}`;
+  throw corruptObject(log.prefix + MANIFEST_FOLDER + object.name, problem);
+}
+
+/** The segments that end after an offset, in order. The first may begin below the start offset. */
+export async function* segmentsOf(
+  partition: PointPartition,
+  fromOffset = 0,
+): AsyncGenerator<SegmentEntry> {
+  const manifest = await readPartitionManifest(partition);
+  const loadPage = (page: PageEntry) => readPage(partition.log, page);
+  yield* walkSegments(manifest, loadPage, ({ endOffset }) => endOffset > fromOffset);
+}
+
+function readObject(objects: Objects, folder: string, object: ObjectRef): Promise<Uint8Array> {
+  const { name, sizeBytes } = object;
+  if (!/^[\d-]+$/.test(name) || sizeBytes < 0 || sizeBytes > PIECE_BYTES_MAX) {
+    throw corruptObject(folder + name, `its name or its size of ${sizeBytes} bytes is invalid`);
+  }
+  return getBytes(objects, folder + name, { length: sizeBytes });
+}
