@@ -1,6 +1,8 @@
 // Producer ids for clients: taken from the controller a block at a time, given out one by one.
 
 import type { NodeId } from "@odradek/base";
+import type { ClusterImage } from "@odradek/metadata";
+import { producerIdRange } from "@odradek/metadata/copies";
 import { AllocateProducerIds } from "@odradek/protocol/messages/allocate_producer_ids";
 import { errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -9,6 +11,7 @@ import type { ControllerLink } from "./controller_link.ts";
 export interface ProducerIdsOptions {
   readonly nodeId: NodeId;
   readonly controller: ControllerLink;
+  readonly image: () => ClusterImage;
   /** Of this broker's registration. */
   readonly brokerEpoch: () => number;
 }
@@ -25,6 +28,9 @@ export class ProducerIds {
 
   /** An id that nobody has got before. */
   async next(): Promise<number> {
+    // After a jump, copied logs may have the ids of the cached block.
+    const { nextProducerId } = this.#options.image();
+    if (producerIdRange(nextProducerId) > producerIdRange(this.#end)) this.#next = this.#end;
     while (this.#next >= this.#end) {
       this.#block ??= this.#allocate().finally(() => (this.#block = undefined));
       await this.#block;

@@ -34,6 +34,8 @@ export interface LogConfig extends RollConfig {
   readonly deleteDelayMs: number;
   /** Whether bytes that were loaded for one sequential reader are evicted behind it. */
   readonly evictsScans?: boolean;
+  /** Whether appended batches may skip offsets although compaction is off. */
+  readonly receivesGaps?: boolean;
   /** Present if the topic is tiered. `retention` is then undefined. */
   readonly tiering?: TierConfig | undefined;
 }

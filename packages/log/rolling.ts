@@ -46,7 +46,8 @@ async function makeSuccessor(
   try {
     for (const mark of marks) await writeRollMark(files, directory, mark);
     // Other logs do not wait for the disk: recovery also detects their lost writes by the gap.
-    const mayHaveGaps = core.config.compaction !== undefined || core.compactedTo !== undefined;
+    const { compaction, receivesGaps } = core.config;
+    const mayHaveGaps = receivesGaps || compaction !== undefined || core.compactedTo !== undefined;
     if (mayHaveGaps && marks.length > 0) await files.syncDirectory(directory);
     return await makeSegment(core, baseOffset);
   } catch (error) {

@@ -14,6 +14,8 @@ export const EXTENSIONS_FEATURE = "odradek.extensions";
 
 /** The level of the extensions from which a node implements tiered storage. */
 export const TIERING_LEVEL = 2;
+/** The level from which a broker keeps incomplete copies closed: see copies.ts. */
+export const COPY_LEVEL = 3;
 
 export interface RegisteredFeature {
   readonly name: string;
@@ -23,7 +25,7 @@ export interface RegisteredFeature {
 
 /** The features with which this node registers as a broker or controller. */
 export function registeredFeatures(): RegisteredFeature[] {
-  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: TIERING_LEVEL }] as const].map(
+  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: COPY_LEVEL }] as const].map(
     ([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }),
   );
 }

@@ -137,7 +137,7 @@ export function apiByName(name: string): ApiKey<ApiName> | undefined {
 }
 
 /** Keys of this project's own APIs, far above Kafka's. ApiVersions does not list them. */
-const OWN_NAMES: ReadonlyMap<number, string> = new Map([
+const ownRows = [
   [30_100, "NodeReport"],
   [30_101, "BrokerLoad"],
   [30_102, "FetchSchemas"],
@@ -149,7 +149,15 @@ const OWN_NAMES: ReadonlyMap<number, string> = new Map([
   [30_108, "AlterBackups"],
   [30_109, "VerifyBackup"],
   [30_110, "BackUpPartitions"],
-]);
+  [30_116, "CreateCopy"],
+  [30_117, "AppendCopy"],
+  [30_118, "CompleteCopy"],
+  [30_119, "CopyScramCredentials"],
+] as const;
+
+export type OwnApiName = (typeof ownRows)[number][1];
+
+const OWN_NAMES: ReadonlyMap<number, string> = new Map(ownRows);
 
 export function isOwnKey(key: number): boolean {
   return OWN_NAMES.has(key);

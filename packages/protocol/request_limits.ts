@@ -29,6 +29,7 @@ const EXCEPTIONS: readonly [limit: number, names: string][] = [
   // Kafka's controller writes at most 10,000 records for one of these requests.
   [50_000, "CreateTopics DeleteTopics CreatePartitions AlterConfigs IncrementalAlterConfigs"],
   [50_000, "CreateAcls DeleteAcls AlterClientQuotas AlterUserScramCredentials"],
+  [10_000, "CreateCopy.configs CompleteCopy CopyScramCredentials"],
   // The members or tasks of one group.
   [100_000, "StreamsGroupHeartbeat"],
   [50_000, "LeaveGroup SyncGroup StreamsGroupTopologyDescriptionUpdate"],

@@ -192,7 +192,8 @@ export class PartitionCore implements Mobility {
 
   private lead(image: PartitionImage): void {
     const { endOffset: startOffset } = this.log;
-    this.log.assignEpoch(image.leaderEpoch, startOffset);
+    // A copy still receives batches of earlier epochs.
+    if (!this.config.isCopying) this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.#leadership = new Leadership(image, {
       self: this.nodeId,
       nowMs: this.clock.monotonic(),

@@ -7,6 +7,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { RemotePartition } from "@odradek/tiered/contract";
 import type { Throttle } from "../replication/throttle.ts";
 import type { Partition } from "./partition.ts";
+import { checkComplete } from "./replica/checks.ts";
 import { remotePartitionOf } from "./replica/tiering.ts";
 
 export interface FetchWish {
@@ -84,6 +85,7 @@ export function fetchFrom(
   const { log } = partition;
   if (terms.mayReadFollower === true) partition.checkReplica(wish.leaderEpoch);
   else partition.checkLeader(wish.leaderEpoch);
+  if (terms.replicaId < 0) checkComplete(partition);
   if (terms.rack) partition.checkNear();
   if (terms.replicaId < 0 && !partition.isLeader) partition.readAsFollower();
   if (wish.fetchOffset < log.logStartOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");

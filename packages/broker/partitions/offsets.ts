@@ -8,6 +8,7 @@ import {
 } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "./partition.ts";
+import { checkComplete } from "./replica/checks.ts";
 import { uploadedEndOf } from "./replica/tiering.ts";
 
 /** Negative timestamps with a meaning of their own. `SINCE` has their first ListOffsets version. */
@@ -72,6 +73,7 @@ export async function offsetFor(
   if (since === undefined || since > version) throw new Refusal("UNSUPPORTED_VERSION");
   if (replicaId === DEBUGGING_REPLICA) partition.checkEpoch(question.leaderEpoch);
   else partition.checkLeader(question.leaderEpoch);
+  if (replicaId < 0) checkComplete(partition);
   const { log, leaderEpoch } = partition;
   if (timestamp === SPECIAL.earliest) return withEpoch(partition, log.logStartOffset);
   if (timestamp === SPECIAL.earliestLocal) return withEpoch(partition, log.localStartOffset);
@@ -134,5 +136,6 @@ export function endOfEpoch(
   { leaderEpoch, epoch }: { readonly leaderEpoch: number; readonly epoch: number },
 ): EpochEnd {
   partition.checkLeader(leaderEpoch);
+  checkComplete(partition);
   return partition.log.endOffsetForEpoch(epoch);
 }

@@ -198,6 +198,11 @@ export class Partition {
     return this.#core.activity.writes.take(work);
   }
 
+  /** Follows a leader's append within `holdWrites`. As `PartitionCore.written`. */
+  written(): Promise<void> | undefined {
+    return this.#core.written(this.log.endOffset);
+  }
+
   /**
    * Refuses an older epoch than the leader's with FENCED_LEADER_EPOCH and a newer one with
    * UNKNOWN_LEADER_EPOCH. Accepts -1, which means that the client does not know the epoch. Refuses
@@ -286,10 +291,7 @@ export class Partition {
     inSyncEnded(this.#core, change, outcome);
   }
 
-  /**
-   * Adopts the high watermark and the log start that the leader of an epoch has told, as far as
-   * this follower's log reaches.
-   */
+  /** Adopts a leader's high watermark and log start offset, as far as this log reaches. */
   followLeader(leaderEpoch: number, offsets: LeaderOffsets): void {
     this.#core.followLeader(leaderEpoch, offsets);
   }
@@ -339,10 +341,7 @@ export class Partition {
     return endTransactions(this.#core, markers);
   }
 
-  /**
-   * Refuses like `checkLeader`, and with NOT_ENOUGH_REPLICAS if too few are in sync. Fault if the
-   * log has failed.
-   */
+  /** Rejects like `checkLeader`, with NOT_ENOUGH_REPLICAS, or with the Fault of a failed log. */
   checkOwnAppend(leaderEpoch: number): void {
     checkOwnAppend(this.#core, leaderEpoch);
   }

@@ -52,6 +52,20 @@ export interface AppendAtResult {
   readonly conflicts: number;
 }
 
+/** As the request of AppendCopy. */
+export interface CopyCall extends PartitionRef {
+  readonly offset: number;
+  /** Valid until the call settles. */
+  readonly records: Uint8Array;
+  readonly logStartOffset: number;
+}
+
+export interface CopyResult {
+  readonly endOffset: number;
+  readonly leaderEpoch: number;
+  readonly aborted: readonly AbortedTransaction[];
+}
+
 export interface CommittedReadCall extends PartitionRef {
   /** -1: the log start offset. */
   readonly offset: number;
@@ -221,6 +235,8 @@ export interface PartitionService {
   endTransactions(calls: readonly EndCall[], terms: EndTerms): Promise<Outcomes<EndAnswer>>;
   /** Conditional appends, which resolve when committed: see `serving/conditional_appends.ts`. */
   appendAt(calls: readonly AppendAtCall[], terms: AppendTerms): Promise<Outcomes<AppendAtResult>>;
+  /** Fills incomplete copies: see `serving/copy_appends.ts`. */
+  appendCopy(calls: readonly CopyCall[]): Promise<Outcomes<CopyResult>>;
   /** Reads at the leader, up to a high watermark that includes every acknowledged append. */
   readCommitted(calls: readonly CommittedReadCall[]): Promise<Outcomes<CommittedBatches>>;
   /** The producers that any replica knows, leader or not. */

@@ -295,7 +295,7 @@ export class Serving {
       groups: new Coordinators(GROUPS, { service: coordinators, image }),
       transactions: new Coordinators(TRANSACTIONS, { service: coordinators, image }),
       controller,
-      producerIds: new ProducerIds({ nodeId, controller, brokerEpoch: shared.brokerEpoch }),
+      producerIds: new ProducerIds({ nodeId, controller, image, brokerEpoch: shared.brokerEpoch }),
       creation,
       links: this.#options.links,
       shareState: share.state,

@@ -21,6 +21,11 @@ import { ElectLeaders } from "@odradek/protocol/messages/elect_leaders";
 import {
   ListPartitionReassignments,
 } from "@odradek/protocol/messages/list_partition_reassignments";
+import {
+  CompleteCopy,
+  CopyScramCredentials,
+  CreateCopy,
+} from "@odradek/protocol/messages/odradek/copies";
 import { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
@@ -32,6 +37,16 @@ import type { Services } from "./services.ts";
 
 /** Before that an answer to ElectLeaders has only the errors of partitions. */
 const ELECTION_ERROR_SINCE = 1;
+
+const SINGLE_ERROR_APIS = [
+  UnregisterBroker,
+  UnregisterController,
+  AddRaftVoter,
+  RemoveRaftVoter,
+  CreateCopy,
+  CompleteCopy,
+  CopyScramCredentials,
+];
 
 type ForwardedServices = Pick<Services, "controller">;
 
@@ -54,7 +69,7 @@ export function forwardedEndpoints(services: ForwardedServices): Endpoint[] {
       results: [],
     })),
     electLeadersEndpoint(services),
-    ...[UnregisterBroker, UnregisterController, AddRaftVoter, RemoveRaftVoter].map((api) =>
+    ...SINGLE_ERROR_APIS.map((api) =>
       forwarded<AnyApi>(services, api, (_, { code, message }) => ({
         errorCode: code,
         errorMessage: message,

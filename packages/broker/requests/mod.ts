@@ -15,6 +15,7 @@ import { advertisedEndpoints } from "./advertised_versions.ts";
 import { alterConfigsEndpoint, incrementalAlterConfigsEndpoint } from "./alter_configs.ts";
 import { alterReplicaLogDirsEndpoint } from "./alter_replica_log_dirs.ts";
 import { alterShareGroupOffsetsEndpoint } from "./alter_share_group_offsets.ts";
+import { appendCopyEndpoint } from "./append_copy.ts";
 import { consumerGroupDescribeEndpoint } from "./consumer_group_describe.ts";
 import { consumerGroupHeartbeatEndpoint } from "./consumer_group_heartbeat.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
@@ -82,6 +83,7 @@ export function brokerEndpoints(
     createTopicsEndpoint(services),
     deleteTopicsEndpoint(services),
     deleteRecordsEndpoint(services),
+    appendCopyEndpoint(services),
     initProducerIdEndpoint(services),
     offsetForLeaderEpochEndpoint(services),
     describeClusterEndpoint(services),

@@ -12,8 +12,7 @@ import {
 } from "@odradek/protocol/messages/odradek/schema_log";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { Refusal } from "@odradek/protocol/refusal";
-import { isRefused } from "../partitions/refused.ts";
-import type { Outcomes } from "../partitions/service.ts";
+import { onlyOutcome } from "../partitions/refused.ts";
 import { confirmLeadership, type LeadershipServices } from "../schemas/leadership.ts";
 import { APPEND_TIMEOUT_MS, failedAppend, failedFetch } from "../schemas/routed_log.ts";
 import type { Services } from "./services.ts";
@@ -30,7 +29,7 @@ export function schemaLogEndpoints(services: SchemaLogServices): Endpoint[] {
         const partition = findPartition(services, context, offset < 0n ? undefined : topicId);
         await confirmLeadership(services, partition.topicId);
         const call = { ...partition, offset: Number(offset), lastEpoch, bytesMax: FETCH_BYTES_MAX };
-        const { batches, highWatermark } = only(await partitions.readCommitted([call]));
+        const { batches, highWatermark } = onlyOutcome(await partitions.readCommitted([call]));
         return { topicId: partition.topicId, highWatermark: BigInt(highWatermark), batches };
       },
       refuse: (_, refusal) => failedFetch(refusal),
@@ -41,7 +40,7 @@ export function schemaLogEndpoints(services: SchemaLogServices): Endpoint[] {
         if (records.length === 0) throw new Refusal("INVALID_REQUEST", "There are no records");
         const batch = buildBatch(records, { timestamp: clock.now() });
         const call = { ...partition, offset: Number(offset), batch };
-        return only(await partitions.appendAt([call], { timeoutMs: APPEND_TIMEOUT_MS }));
+        return onlyOutcome(await partitions.appendAt([call], { timeoutMs: APPEND_TIMEOUT_MS }));
       },
       refuse: (_, refusal) => failedAppend(refusal),
     }),
@@ -76,10 +75,4 @@ function findPartition(
   if (topicId === ZERO_UUID) throw new Refusal("UNKNOWN_TOPIC_OR_PARTITION");
   if (knownId === undefined || knownId === topicId) return { topicId, partition: 0 };
   throw new Refusal("OFFSET_OUT_OF_RANGE", `${SCHEMAS_TOPIC} was deleted and created again`);
-}
-
-function only<T extends object>([outcome]: Outcomes<T>): T {
-  if (outcome === undefined) throw new Refusal("UNKNOWN_SERVER_ERROR");
-  if (isRefused(outcome)) throw new Refusal(outcome.refused, outcome.detail);
-  return outcome;
 }

@@ -69,6 +69,7 @@ export function fakePartitions(answers: FakeAnswers = {}): FakePartitions {
     deleteRecords: (calls) => Promise.resolve(each("deleteRecords", calls, deleteRecords)),
     endTransactions: (calls) =>
       Promise.resolve(each("endTransactions", calls, endTransactions)),
+    appendCopy: async (calls) => each<unknown, never>("appendCopy", calls, undefined),
     appendAt: async (calls) => each<unknown, never>("appendAt", calls, undefined),
     readCommitted: async (calls) => each<unknown, never>("readCommitted", calls, undefined),
     producers: (calls) => each("producers", calls, producers),

@@ -12,6 +12,7 @@ import type { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import type { DeleteTopics } from "@odradek/protocol/messages/delete_topics";
 import type { ElectLeaders } from "@odradek/protocol/messages/elect_leaders";
 import type { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
+import type { CompleteCopy, CreateCopy } from "@odradek/protocol/messages/odradek/copies";
 import type { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import type { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import type { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
@@ -37,6 +38,16 @@ export const CLUSTER_RULES: AuditRules = {
         yield { type: "Topic", name, errorCode, values };
       }
     },
+  }),
+  CreateCopy: rule<typeof CreateCopy>({
+    resources: ({ name, source, sourceTopic }) => [
+      { type: "Topic", name, values: () => ({ source, sourceTopic }) },
+    ],
+  }),
+  CompleteCopy: rule<typeof CompleteCopy>({
+    resources: ({ topicId }, _, view) => [
+      { type: "Topic", name: view.topicName(topicId) ?? topicId },
+    ],
   }),
   DeleteTopics: rule<typeof DeleteTopics>({
     *resources(_, { responses }, view) {

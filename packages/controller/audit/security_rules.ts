@@ -15,6 +15,7 @@ import type { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import type { CreateDelegationToken } from "@odradek/protocol/messages/create_delegation_token";
 import type { DeleteAcls } from "@odradek/protocol/messages/delete_acls";
 import type { ExpireDelegationToken } from "@odradek/protocol/messages/expire_delegation_token";
+import type { CopyScramCredentials } from "@odradek/protocol/messages/odradek/copies";
 import type { RenewDelegationToken } from "@odradek/protocol/messages/renew_delegation_token";
 
 const MECHANISMS = ["UNKNOWN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
@@ -44,6 +45,13 @@ export const SECURITY_RULES: AuditRules = {
           host: filter.hostFilter,
         };
         yield { ...aclResource(unmatched, errorCode), type: "AclFilter" };
+      }
+    },
+  }),
+  CopyScramCredentials: rule<typeof CopyScramCredentials>({
+    *resources({ credentials }) {
+      for (const { name, mechanism } of credentials) {
+        yield { type: "User", name, values: () => ({ mechanism: MECHANISMS[mechanism] }) };
       }
     },
   }),

@@ -39,7 +39,7 @@ export function decideAlterUserScramCredentials(
   const records: MetadataRecordDraft[] = [];
   const changes = [
     ...deletions.map((deletion) => ({ name: deletion.name, make: () => removed(next, deletion) })),
-    ...upsertions.map((upsertion) => ({ name: upsertion.name, make: () => set(upsertion) })),
+    ...upsertions.map((one) => ({ name: one.name, make: () => credentialRecord(one) })),
   ];
   const byUser = Map.groupBy(changes, ({ name }) => name);
   const reply = [...byUser].map(([user, [change, ...more]]): Answer => {
@@ -70,7 +70,8 @@ function removed(image: ClusterImage, credential: Named): MetadataRecordDraft {
   throw new Refusal("RESOURCE_NOT_FOUND", why);
 }
 
-function set(credential: NewCredential): MetadataRecordDraft {
+/** Throws Refusal if the credential is invalid. */
+export function credentialRecord(credential: NewCredential): MetadataRecordDraft {
   checkNamed(credential);
   const { iterations, storedKey } = credential;
   if (iterations < ITERATIONS.min) throw unacceptable("Too few iterations");

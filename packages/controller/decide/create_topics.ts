@@ -1,7 +1,14 @@
 // New topics: each is judged for itself, in the order of the request, and one that is refused does
 // not keep the others from being made.
 
-import { METADATA_TOPIC, type NodeId, randomUuid, ZERO_UUID } from "@odradek/base";
+import {
+  type Epoch,
+  METADATA_TOPIC,
+  type NodeId,
+  randomUuid,
+  type Uuid,
+  ZERO_UUID,
+} from "@odradek/base";
 import {
   applyRecord,
   type ClusterImage,
@@ -29,7 +36,10 @@ import { newPartitionRecord, placeableBrokers } from "./new_partitions.ts";
 import { newTopicConfigs } from "./new_topic_configs.ts";
 import { decideTiering } from "./tiering/transitions.ts";
 
-type Requested = CreateTopicsRequest["topics"][number];
+type Requested = CreateTopicsRequest["topics"][number] & {
+  /** Absent: a random id, and epoch 0. */
+  readonly origin?: { readonly topicId: Uuid; readonly leaderEpoch: Epoch };
+};
 type Created = CreateTopicsResponse["topics"][number];
 
 export interface CreateTopicsCommand {
@@ -75,6 +85,18 @@ export function decideCreateTopics(
     throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
   }
   return { records, reply, violations };
+}
+
+/** Checks and creates one topic by the rules of CreateTopics. Throws Refusal. */
+export function newTopicRecords(
+  image: ClusterImage,
+  topic: Requested,
+  circumstances: Circumstances,
+): MetadataRecordDraft[] {
+  checkTotal([topic], circumstances);
+  checkRequest(topic.name, 1);
+  checkName(image, topic.name);
+  return makeTopic(image, topic, circumstances).records;
 }
 
 export function refusedTopic(name: string, { code, message }: Refusal): Created {
@@ -136,7 +158,7 @@ function makeTopic(
   const configs = withRequiredConfigs(topic.name, requested as Configs, config);
   const counts = { partitions: replicas.length, replicas: replicas[0]?.length ?? 0 };
   checkNewTopic({ name: topic.name, ...counts, configs }, config);
-  const topicId = randomUuid(circumstances.random);
+  const { topicId = randomUuid(circumstances.random), leaderEpoch } = topic.origin ?? {};
   const records: MetadataRecordDraft[] = [
     { type: "TopicRecord", name: topic.name, topicId },
     ...[...configs].map(([name, value]): MetadataRecordDraft => ({
@@ -148,7 +170,7 @@ function makeTopic(
     })),
     ...tiering,
     ...replicas.map((ids, partitionId) =>
-      newPartitionRecord(image, { topicId, partitionId, replicas: ids })
+      newPartitionRecord(image, { topicId, partitionId, replicas: ids, leaderEpoch })
     ),
   ];
   const reply = {

@@ -16,6 +16,7 @@ export interface NewPartition {
   readonly partitionId: number;
   /** The preferred leader first. */
   readonly replicas: readonly NodeId[];
+  readonly leaderEpoch?: Epoch | undefined;
 }
 
 const FIRST_EPOCH: Epoch = epoch(0);
@@ -23,7 +24,7 @@ const FIRST_EPOCH: Epoch = epoch(0);
 /** In sync are those that are alive; the first of them leads. */
 export function newPartitionRecord(
   image: ClusterImage,
-  { topicId, partitionId, replicas }: NewPartition,
+  { topicId, partitionId, replicas, leaderEpoch = FIRST_EPOCH }: NewPartition,
 ): MetadataRecordDraft {
   const isr = replicas.filter((id) => {
     const broker = image.brokers.get(id);
@@ -38,7 +39,7 @@ export function newPartitionRecord(
     removingReplicas: [],
     addingReplicas: [],
     leader: leaderCandidates(isr, maintenanceBrokers(image))[0] ?? NO_NODE,
-    leaderEpoch: FIRST_EPOCH,
+    leaderEpoch,
     partitionEpoch: 0,
     directories: hasDirectories(image) ? replicas.map((id) => directoryOf(image, id)) : [],
   };

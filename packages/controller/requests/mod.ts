@@ -45,6 +45,7 @@ import { brokerLoadEndpoint } from "./broker_load.ts";
 import { brokerRegistrationEndpoint } from "./broker_registration.ts";
 import { completeSweepsEndpoint } from "./complete_sweeps.ts";
 import { controllerRegistrationEndpoint } from "./controller_registration.ts";
+import { copyEndpoints } from "./copies.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
 import { createTopicsEndpoint } from "./create_topics.ts";
 import { delegationTokenEndpoints } from "./delegation_tokens.ts";
@@ -178,6 +179,7 @@ function ofClients(services: ControllerServices, isForwarded = false): Endpoint[
     alterClientQuotasEndpoint(controller, hooks, services.lookup),
     alterUserScramCredentialsEndpoint(controller, hooks),
     ...aclEndpoints(controller, hooks, config),
+    ...copyEndpoints(controller, hooks),
     updateFeaturesEndpoint(controller, hooks, { nodeId, quorum }),
     electLeadersEndpoint(controller, hooks),
     unregisterBrokerEndpoint(controller, hooks),

@@ -1,6 +1,7 @@
 // What a topic's configuration means to the data plane, and which settings a topic may be given.
 // A topic's own value counts before the broker's key that gives its default.
 
+import { COPY_SOURCE_KEY } from "../copies.ts";
 import {
   TOPIC_CONFIGS,
   type TopicConfigName,
@@ -47,6 +48,8 @@ export interface TopicConfig {
   /** `partition:broker` each; "*": all of them. */
   readonly leaderThrottledReplicas: readonly string[];
   readonly followerThrottledReplicas: readonly string[];
+  /** Whether the topic is an incomplete copy: see copies.ts. */
+  readonly isCopying: boolean;
 }
 
 export interface TopicCompression {
@@ -99,6 +102,7 @@ export function topicConfig(
     compactionLagMaxMs: read("max.compaction.lag.ms"),
     leaderThrottledReplicas: read("leader.replication.throttled.replicas"),
     followerThrottledReplicas: read("follower.replication.throttled.replicas"),
+    isCopying: overrides.has(COPY_SOURCE_KEY),
   };
 }
 

@@ -39,6 +39,7 @@ test("topicConfig holds Kafka's defaults", () => {
     compactionLagMaxMs: Number.MAX_SAFE_INTEGER,
     leaderThrottledReplicas: [],
     followerThrottledReplicas: [],
+    isCopying: false,
   });
 });
 

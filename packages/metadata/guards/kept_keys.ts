@@ -2,6 +2,7 @@
 // state and policies, so these configs stay.
 
 import type { BrokerConfigName } from "../configs/catalogue.ts";
+import { COPY_SOURCE_KEY } from "../copies.ts";
 import { CONFIG_RESOURCE } from "../image.ts";
 import { TIERING_ID_KEY } from "../tiering/topic_tiering.ts";
 
@@ -16,7 +17,7 @@ export const SWEEP_KEY_PREFIX = "odradek.tiered.sweep.";
 
 /** Whether only the controller writes the key. Clients can neither describe nor alter it. */
 export function isHiddenKey(key: string): boolean {
-  return key === TIERING_ID_KEY || key.startsWith(SWEEP_KEY_PREFIX);
+  return key === TIERING_ID_KEY || key === COPY_SOURCE_KEY || key.startsWith(SWEEP_KEY_PREFIX);
 }
 
 export function isKeptIfOmitted(

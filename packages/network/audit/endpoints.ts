@@ -2,7 +2,7 @@
 // response is sent. Other endpoints are returned as they are, so they pay nothing.
 
 import { reason } from "@odradek/base";
-import type { ApiName } from "@odradek/protocol/apis";
+import type { ApiName, OwnApiName } from "@odradek/protocol/apis";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Principal, RequestContext } from "../context.ts";
@@ -17,7 +17,7 @@ import {
 } from "./event.ts";
 import type { AuditRule, AuditView, ChangedResource } from "./rule.ts";
 
-export type AuditRules = Readonly<Partial<Record<ApiName, AuditRule>>>;
+export type AuditRules = Readonly<Partial<Record<ApiName | OwnApiName, AuditRule>>>;
 
 export interface AuditingOptions {
   readonly rules: AuditRules;

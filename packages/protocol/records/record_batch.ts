@@ -181,6 +181,10 @@ export class Batch {
     this.bytes[22] = attributes;
     setInt64At(this.bytes, 35, timestamp);
   }
+  /** Changes the CRC, like `setMaxTimestamp`. */
+  setProducerId(producerId: number): void {
+    setInt64At(this.bytes, 43, producerId);
+  }
   updateCrc(): void {
     setInt32At(this.bytes, 17, this.computeCrc());
   }

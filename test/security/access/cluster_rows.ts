@@ -30,6 +30,12 @@ import { ListConfigResources } from "@odradek/protocol/messages/list_config_reso
 import { ListPartitionReassignments } from "@odradek/protocol/messages/list_partition_reassignments";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
 import { CompleteSweeps } from "@odradek/protocol/messages/odradek/complete_sweeps";
+import {
+  AppendCopy,
+  CompleteCopy,
+  CopyScramCredentials,
+  CreateCopy,
+} from "@odradek/protocol/messages/odradek/copies";
 import { VerifyRemoteLog } from "@odradek/protocol/messages/odradek/verify_remote_log";
 import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import {
@@ -171,6 +177,32 @@ export const CLUSTER: readonly AccessRow[] = [
   broker(FetchSchemas, 0, {
     body: () => ({ topicId: ZERO_UUID, offset: -1n, lastEpoch: -1 }),
     needs: NODE,
+  }),
+  ...both(CreateCopy, 0, {
+    body: ({ topic }) => ({
+      ...{ name: topic, source: "a test", sourceTopic: topic, sourceEpoch: 0, nextProducerId: -1n },
+      ...{ topicId: ZERO_UUID, replacedId: ZERO_UUID, numPartitions: 1, replicationFactor: 1 },
+      ...{ configs: [], validateOnly: true },
+    }),
+    needs: [needs("Alter Cluster"), needs("Read Topic"), needs("Write Topic")],
+  }),
+  broker(AppendCopy, 0, {
+    body: () => ({
+      topicId: ZERO_UUID,
+      partition: 0,
+      offset: 0n,
+      records: null,
+      logStartOffset: -1n,
+    }),
+    needs: [needs("Alter Cluster")],
+  }),
+  ...both(CompleteCopy, 0, {
+    body: () => ({ topicId: ZERO_UUID, leaderEpochs: [] }),
+    needs: [needs("Alter Cluster")],
+  }),
+  ...both(CopyScramCredentials, 0, {
+    body: () => ({ credentials: [] }),
+    needs: [needs("Alter Cluster")],
   }),
   broker(CheckSchemasEpoch, 0, {
     body: () => ({ topicId: ZERO_UUID, leaderEpoch: 0 }),

@@ -30,7 +30,7 @@ const ADMINISTRATIVE = words(`CreateTopics DeleteTopics CreatePartitions DeleteR
   CreateDelegationToken RenewDelegationToken ExpireDelegationToken ElectLeaders UpdateFeatures
   AlterPartitionReassignments AlterReplicaLogDirs UnregisterBroker UnregisterController AddRaftVoter
   RemoveRaftVoter DeleteGroups OffsetDelete OffsetCommit AlterShareGroupOffsets
-  DeleteShareGroupOffsets LeaveGroup WriteTxnMarkers`);
+  DeleteShareGroupOffsets LeaveGroup WriteTxnMarkers CreateCopy CompleteCopy CopyScramCredentials`);
 const NOT_AUDITED = {
   reads: words(`Fetch ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups
     OffsetForLeaderEpoch DescribeAcls DescribeConfigs DescribeLogDirs DescribeDelegationToken
@@ -40,7 +40,7 @@ const NOT_AUDITED = {
     DescribeShareGroupOffsets NodeReport VerifyRemoteLog`),
   applications: words(`Produce JoinGroup Heartbeat SyncGroup InitProducerId AddPartitionsToTxn
     AddOffsetsToTxn EndTxn TxnOffsetCommit ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch
-    ShareAcknowledge StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate`),
+    ShareAcknowledge StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate AppendCopy`),
   connections: words(`SaslHandshake SaslAuthenticate ApiVersions GetTelemetrySubscriptions
     PushTelemetry`),
   betweenNodes: words(`Vote BeginQuorumEpoch EndQuorumEpoch AlterPartition Envelope FetchSnapshot
@@ -76,6 +76,9 @@ const FIELDS: Readonly<Record<string, object>> = {
   AlterConfigs: { resources: SECRET_RESOURCES },
   IncrementalAlterConfigs: { resources: SECRET_RESOURCES },
   AlterUserScramCredentials: { upsertions: [{ name: "dana", ...CREDENTIAL }] },
+  CopyScramCredentials: {
+    credentials: [{ name: "eve", ...CREDENTIAL, storedKey: SECRET_BYTES, serverKey: SECRET_BYTES }],
+  },
   OffsetCommit: commitOf(NAMES.topic, 0n),
   LeaveGroup: { members: [{ memberId: "", groupInstanceId: "one", reason: SECRET }] },
 };

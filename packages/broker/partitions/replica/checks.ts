@@ -24,6 +24,12 @@ export function checkReplica(core: PartitionCore, leaderEpoch: number): void {
   if (core.leaderId < 0) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
 }
 
+/** Rejects the clients of an incomplete copy, with an error that all clients retry in every API. */
+export function checkComplete(replica: Pick<PartitionCore, "topic" | "config">): void {
+  if (!replica.config.isCopying) return;
+  throw new Refusal("NOT_LEADER_OR_FOLLOWER", `Topic ${replica.topic} is being restored`);
+}
+
 /** As `Partition.checkNear`. */
 export function checkNear(core: PartitionCore): void {
   if (!core.isLeader && !core.isInSync) throw new Refusal("NOT_LEADER_OR_FOLLOWER");

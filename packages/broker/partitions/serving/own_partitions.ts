@@ -19,6 +19,8 @@ import type {
   AppendTerms,
   CommittedBatches,
   CommittedReadCall,
+  CopyCall,
+  CopyResult,
   DeleteAnswer,
   DeleteCall,
   DeleteTerms,
@@ -66,8 +68,16 @@ export interface OwnPartitionsOptions {
   readonly eviction?: CacheEviction | undefined;
 }
 
+let copyAppends: typeof import("./copy_appends.ts") | undefined;
+
+/** A simulation calls this in advance, because an import does not run in simulated time. */
+export async function loadCopyAppends(): Promise<NonNullable<typeof copyAppends>> {
+  return (copyAppends ??= await import("./copy_appends.ts"));
+}
+
 export class OwnPartitions implements PartitionService {
   readonly #partitions: Partitions;
+  readonly #clock: Clock;
   readonly #access: PartitionAccess;
   readonly #appends: Appends;
   readonly #fetches: Fetches;
@@ -80,6 +90,7 @@ export class OwnPartitions implements PartitionService {
   constructor(partitions: Partitions, options: OwnPartitionsOptions) {
     const { clock, throttle, board } = options;
     this.#partitions = partitions;
+    this.#clock = clock;
     this.#access = new PartitionAccess(partitions);
     this.#appends = new Appends(this.#access, options);
     this.#fetches = new Fetches(this.#access, throttle);
@@ -176,6 +187,13 @@ export class OwnPartitions implements PartitionService {
 
   appendAt(calls: readonly AppendAtCall[], terms: AppendTerms): Promise<Outcomes<AppendAtResult>> {
     return this.#conditional.append(calls, terms);
+  }
+
+  appendCopy(calls: readonly CopyCall[]): Promise<Outcomes<CopyResult>> {
+    const context = { access: this.#access, deletions: this.#deletions, clock: this.#clock };
+    const append = async (partition: Partition, call: CopyCall) =>
+      (await loadCopyAppends()).appendCopy(partition, call, context);
+    return Promise.all(calls.map((call) => this.#access.answer(call, (one) => append(one, call))));
   }
 
   readCommitted(calls: readonly CommittedReadCall[]): Promise<Outcomes<CommittedBatches>> {

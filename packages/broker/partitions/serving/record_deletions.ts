@@ -3,6 +3,7 @@
 
 import type { Clock } from "@odradek/base";
 import type { Partition } from "../partition.ts";
+import { checkComplete } from "../replica/checks.ts";
 import { uploadedEndOf } from "../replica/tiering.ts";
 import type { DeleteAnswer, DeleteCall, DeleteTerms, Outcomes } from "../service.ts";
 import { waitFor } from "../waiters.ts";
@@ -22,14 +23,17 @@ export class RecordDeletions {
   async answer(calls: readonly DeleteCall[], terms: DeleteTerms): Promise<Outcomes<DeleteAnswer>> {
     return await Promise.all(
       calls.map((call) =>
-        this.#access.answer(call, (partition) => this.#delete(partition, call, terms)),
+        this.#access.answer(call, (partition) => {
+          checkComplete(partition);
+          return this.deleteBefore(partition, call.offset, terms);
+        }),
       ),
     );
   }
 
-  async #delete(
+  async deleteBefore(
     partition: Partition,
-    { offset }: DeleteCall,
+    offset: number,
     { timeoutMs }: DeleteTerms,
   ): Promise<DeleteAnswer> {
     const { leaderEpoch, tiering } = partition;

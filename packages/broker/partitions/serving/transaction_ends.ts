@@ -3,6 +3,7 @@
 
 import type { Clock } from "@odradek/base";
 import type { Partition } from "../partition.ts";
+import { checkComplete } from "../replica/checks.ts";
 import type { EndAnswer, EndCall, EndTerms, Outcomes } from "../service.ts";
 import { untilCommitted } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
@@ -29,6 +30,7 @@ export class TransactionEnds {
     { markers }: EndCall,
     { timeoutMs }: EndTerms,
   ): Promise<EndAnswer> {
+    checkComplete(partition);
     const { leaderEpoch } = partition;
     const { nextOffset, refusals } = await partition.endTransactions(markers);
     const wanted = { partition, leaderEpoch, nextOffset };

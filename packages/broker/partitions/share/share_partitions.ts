@@ -161,7 +161,7 @@ export class SharePartitions implements ShareService {
     let partition: Partition | undefined;
     try {
       partition = this.#access.find(call);
-      if (this.#isClosed || !partition.isLeader) return NOT_LEADER;
+      if (this.#isClosed || !partition.isLeader || partition.config.isCopying) return NOT_LEADER;
       const { groupId } = options;
       const share = this.#table.get(partition)?.get(groupId) ?? this.#add(partition, groupId);
       const result = share.acquire(options);

@@ -74,6 +74,7 @@ const CALLS: CallTable = {
     deleteRecords: { route: eachPartition() },
     endTransactions: { route: eachPartition() },
     appendAt: { route: eachPartition() },
+    appendCopy: { route: eachPartition() },
     readCommitted: { route: eachPartition() },
     producers: { route: eachPartition() },
     located: { route: eachPartition() },

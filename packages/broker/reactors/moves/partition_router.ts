@@ -79,6 +79,9 @@ export class PartitionRouter implements PartitionService {
   readonly appendAt: PartitionService["appendAt"] = async (calls, terms) =>
     await this.#write(calls, (some) => this.#all.appendAt(some, terms));
 
+  readonly appendCopy: PartitionService["appendCopy"] = async (calls) =>
+    await this.#write(calls, (some) => this.#all.appendCopy(some));
+
   readonly readCommitted: PartitionService["readCommitted"] = async (calls) =>
     await this.#read(calls, () => this.#all.readCommitted(calls));
 

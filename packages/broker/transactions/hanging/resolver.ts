@@ -119,6 +119,8 @@ export class HangingTransactionResolver {
     for (const replica of partitions()) {
       const { log, topic, partition, leaderEpoch } = replica;
       if (log.producerCount === 0 || !replica.isLeader) continue;
+      // The markers of a copy's open transactions are still to come.
+      if (replica.config.isCopying) continue;
       for (const producer of log.producers.withOpenTransaction()) {
         const { producerId, epoch, transactionFirstOffset: firstOffset } = producer;
         const key = `${idKeyOf(replica)} ${leaderEpoch} ${producerId} ${epoch} ${firstOffset}`;

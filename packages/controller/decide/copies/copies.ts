@@ -1,0 +1,141 @@
+// Creates and completes copies of topics (see metadata/copies.ts), and copies users. Each decision
+// is one batch, so no broker sees a copy without its mark.
+
+import { epoch, METADATA_TOPIC_ID, randomUuid, type Uuid, ZERO_UUID } from "@odradek/base";
+import {
+  applyRecord,
+  type ClusterImage,
+  CONFIG_RESOURCE,
+  EXTENSIONS_FEATURE,
+  isInternalTopicName,
+  storedTopicConfigs,
+  type TopicImage,
+  topicNamed,
+} from "@odradek/metadata";
+import { scramCredentialsOfUser } from "@odradek/metadata/access/scram_users";
+import { COPY_LEVEL } from "@odradek/metadata/compatibility";
+import { COPY_EPOCH_GAP, COPY_SOURCE_KEY, copySourceOf } from "@odradek/metadata/copies";
+import type {
+  CompleteCopy,
+  CopyScramCredentials,
+  CreateCopy,
+} from "@odradek/protocol/messages/odradek/copies";
+import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { Request, ResponseDraft } from "@odradek/protocol/schema/mod";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
+import { credentialRecord } from "../alter_user_scram_credentials.ts";
+import { newTopicRecords } from "../create_topics.ts";
+import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "../decision.ts";
+import { jumpProducerIds } from "./producer_ids.ts";
+
+type CreateRequest = Request<typeof CreateCopy>;
+type CreateResponse = ResponseDraft<typeof CreateCopy>;
+
+/** It leaves half of the 31 bits for later elections. */
+const SOURCE_EPOCH_MAX = 2 ** 30;
+
+export function decideCreateCopy(
+  next: ClusterImage,
+  request: CreateRequest,
+  circumstances: Circumstances,
+): MetadataDecision<CreateResponse> {
+  const { name, source, sourceEpoch, nextProducerId } = request;
+  const existing = topicNamed(next, name);
+  const records: MetadataRecordDraft[] = [];
+  let image = next;
+  if (existing !== undefined) {
+    const isReplaced = name === SCHEMAS_TOPIC && existing.id === request.replacedId;
+    if (!isReplaced) return { records, reply: findCopy(next, existing, request) };
+    const removal = { type: "RemoveTopicRecord", topicId: existing.id } as const;
+    records.push(removal);
+    image = applyRecord(next, { ...removal, version: 0 });
+  }
+  checkBrokers(next);
+  checkRequest(next, request);
+  const topicId =
+    request.topicId === ZERO_UUID ? randomUuid(circumstances.random) : request.topicId;
+  const origin = { topicId, leaderEpoch: epoch(sourceEpoch + COPY_EPOCH_GAP) };
+  if (nextProducerId >= 0n) records.push(...jumpProducerIds(next, Number(nextProducerId)));
+  records.push(
+    ...newTopicRecords(image, { ...request, assignments: [], origin }, circumstances),
+    sourceRecord(name, source),
+  );
+  if (records.length > BATCH_RECORDS_MAX) {
+    const limit = `at most ${BATCH_RECORDS_MAX} partitions and configs together`;
+    throw new Refusal("POLICY_VIOLATION", `Cannot copy topic ${name}: a copy may have ${limit}`);
+  }
+  const reply = { topicId, isNew: true, isComplete: false };
+  return { records: request.validateOnly ? [] : records, reply };
+}
+
+function findCopy(image: ClusterImage, topic: TopicImage, request: CreateRequest): CreateResponse {
+  const source = copySourceOf(storedTopicConfigs(image, topic.name));
+  const isComplete = source === undefined;
+  if (isComplete ? topic.id === request.topicId : source === request.source) {
+    return { topicId: topic.id, isNew: false, isComplete };
+  }
+  const state = isComplete ? "already exists" : `is an incomplete copy of ${source}`;
+  throw new Refusal("TOPIC_ALREADY_EXISTS", `Topic ${topic.name} ${state}`);
+}
+
+/** A broker that does not know the mark would serve an incomplete log. */
+function checkBrokers({ brokers }: ClusterImage): void {
+  const old = [...brokers.values()]
+    .filter(({ features }) => (features.get(EXTENSIONS_FEATURE)?.max ?? 0) < COPY_LEVEL)
+    .map(({ id }) => id);
+  if (old.length === 0) return;
+  throw new Refusal(
+    "UNSUPPORTED_VERSION",
+    `Some brokers run Kafka or an older release (${old.join(", ")}): upgrade them first`,
+  );
+}
+
+function checkRequest(image: ClusterImage, { name, topicId, sourceEpoch }: CreateRequest): void {
+  if (isInternalTopicName(name)) {
+    throw new Refusal("INVALID_TOPIC_EXCEPTION", `Internal topic ${name} cannot be a copy`);
+  }
+  if (topicId === METADATA_TOPIC_ID || image.topics.has(topicId)) {
+    throw new Refusal("INVALID_REQUEST", `Topic id ${topicId} is in use`);
+  }
+  if (sourceEpoch < 0 || sourceEpoch > SOURCE_EPOCH_MAX) {
+    throw new Refusal("INVALID_REQUEST", `Invalid leader epoch ${sourceEpoch}: expected 0 to 2^30`);
+  }
+}
+
+/** Every partition begins a new epoch, which its leader records, and which ends pending appends. */
+export function decideCompleteCopy(
+  next: ClusterImage,
+  { topicId, leaderEpochs }: Request<typeof CompleteCopy>,
+): MetadataDecision<object> {
+  const { name, partitions } = findTopic(next, topicId);
+  if (copySourceOf(storedTopicConfigs(next, name)) === undefined) return { records: [], reply: {} };
+  // An unclean election may have shortened a log since it was sealed.
+  if (leaderEpochs.some((sealed, i) => sealed !== partitions[i]?.leaderEpoch)) {
+    throw new Refusal("FENCED_LEADER_EPOCH");
+  }
+  const elections = partitions.map(({ partition: partitionId, leader }): MetadataRecordDraft => {
+    return { type: "PartitionChangeRecord", topicId, partitionId, leader };
+  });
+  return { records: [sourceRecord(name, null), ...elections], reply: {} };
+}
+
+function findTopic({ topics }: ClusterImage, topicId: Uuid): TopicImage {
+  const topic = topics.get(topicId);
+  if (topic === undefined) throw new Refusal("UNKNOWN_TOPIC_ID");
+  return topic;
+}
+
+function sourceRecord(resourceName: string, value: string | null): MetadataRecordDraft {
+  const resourceType = CONFIG_RESOURCE.topic;
+  return { type: "ConfigRecord", resourceType, resourceName, name: COPY_SOURCE_KEY, value };
+}
+
+/** Existing users are left alone: the nodes and the requester authenticate as some of them. */
+export function decideCopyScramCredentials(
+  next: ClusterImage,
+  { credentials }: Request<typeof CopyScramCredentials>,
+): MetadataDecision<object> {
+  const added = credentials.filter(({ name }) => scramCredentialsOfUser(next, name).length === 0);
+  return { records: added.map(credentialRecord), reply: {} };
+}

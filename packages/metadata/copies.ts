@@ -1,0 +1,21 @@
+// A copy is a topic that is being filled with the batches of another log, at their original offsets
+// and leader epochs, as in a restore. Until it is complete, it serves no client, its leaders do not
+// record their own epochs, and retention and compaction are off.
+
+/** A hidden topic config that describes the source. Only an incomplete copy has it. */
+export const COPY_SOURCE_KEY = "odradek.copy.source";
+
+/** A copy's leader epochs begin this far above the source's, which may have advanced since. */
+export const COPY_EPOCH_GAP = 1_000_000;
+
+/** A cluster that takes over another's producers issues ids from a later range of this size. */
+export const PRODUCER_ID_RANGE = 2 ** 32;
+
+/** Undefined unless the topic with these stored configs is an incomplete copy. */
+export function copySourceOf(configs: ReadonlyMap<string, string> | undefined): string | undefined {
+  return configs?.get(COPY_SOURCE_KEY);
+}
+
+export function producerIdRange(producerId: number): number {
+  return Math.floor(producerId / PRODUCER_ID_RANGE);
+}
