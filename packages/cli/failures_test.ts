@@ -18,6 +18,7 @@ const PLANNING: readonly (readonly string[])[] = [
   ["balance"],
   ["decommission", "1"],
   ["maintenance", "on", "1"],
+  ["restore"],
   ["rolling-restart", "--run", "true"],
 ];
 const ASKING: readonly (readonly string[])[] = [

@@ -187,6 +187,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/maintenance.ts")).maintenance,
   },
   {
+    name: "restore",
+    summary: "restore a cluster or one topic from a backup",
+    load: async () => (await import("./commands/restore.ts")).restore,
+  },
+  {
     name: "rolling-restart",
     summary: "restart the nodes one at a time without an outage",
     load: async () => (await import("./commands/rolling_restart.ts")).rollingRestart,

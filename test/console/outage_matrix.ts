@@ -89,6 +89,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
     "schemas",
     "dead-letters list",
     "dead-letters show",
+    "restore",
   ],
   "prints responses without a verdict": [
     ...["log-dirs", "get-offsets", "api-versions", "cluster cluster-id", "cluster api-versions"],

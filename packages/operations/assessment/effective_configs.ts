@@ -77,6 +77,21 @@ export async function readBrokerResets(
   }
 }
 
+/** The values that a topic inherits. A key is absent if brokers differ, or cannot be read. */
+export async function readTopicDefaults(
+  cluster: Cluster,
+  keys: readonly string[],
+): Promise<Map<string, string>> {
+  const brokers = await readBrokers(cluster, [], { wanted: keys, isClusterWide: true });
+  return new Map(
+    keys.flatMap((key) => {
+      const values = brokers.map(({ defaults }) => defaults && resolve(key, defaults));
+      const [value, ...others] = new Set(values);
+      return typeof value === "string" && others.length === 0 ? [[key, value]] : [];
+    }),
+  );
+}
+
 function keysOf({ set = {}, unset = [] }: ConfigChange): string[] {
   return [...Object.keys(set), ...unset];
 }

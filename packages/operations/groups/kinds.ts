@@ -58,19 +58,27 @@ export function withUncommitted(
 /** More than fit in a commit with the default `message.max.bytes`. */
 const OFFSETS_PER_COMMIT = 25_000;
 
+/** Like `commitGroupOffsets`, without leader epochs and metadata. */
+export function writeGroupOffsets(
+  admin: Admin,
+  group: TypedGroup,
+  resets: readonly GroupOffset[],
+): Promise<void> {
+  const offsets = resets.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+  return commitGroupOffsets(admin, group, offsets);
+}
+
 /**
  * Creates the group if it is missing. Offsets that do not fit in one commit are written in several.
  * Throws BrokerRefused for the first rejected partition.
  */
-export async function writeGroupOffsets(
+export async function commitGroupOffsets(
   admin: Admin,
   group: TypedGroup,
   resets: readonly GroupOffset[],
 ): Promise<void> {
   for (let written = 0, size = OFFSETS_PER_COMMIT; written < resets.length; ) {
-    const offsets = resets
-      .slice(written, written + size)
-      .map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+    const offsets = resets.slice(written, written + size);
     const outcomes =
       kindOf(group) === "share"
         ? await admin.alterShareGroupOffsets(group.groupId, offsets)

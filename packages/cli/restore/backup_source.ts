@@ -1,0 +1,98 @@
+// Selects a backup point in a bucket, and presents it as the source of a restore.
+
+import { assert, Fault, idKeyOf } from "@odradek/base";
+import { decodeBackupImage } from "@odradek/metadata/backup/image";
+import type { RestoreSource } from "@odradek/operations/restore/source";
+import { counted } from "@odradek/operations/texts";
+import type { BackupPoint } from "@odradek/protocol/schemas/backup";
+import { Malformed } from "@odradek/protocol/wire/malformed";
+import { downloadPartition } from "@odradek/tiered/backup/download";
+import type { BackupLocation } from "@odradek/tiered/backup/format";
+import { listClusters, partitionsOf, readCatalog, readPoint } from "@odradek/tiered/backup/reader";
+import { unsealSecrets } from "@odradek/tiered/backup/secrets";
+import { StorageError } from "@odradek/tiered/failure";
+
+type Store = Omit<BackupLocation, "clusterId">;
+
+export interface PointChoice {
+  /** Default: the only cluster in the bucket. */
+  readonly clusterId?: string | undefined;
+  /** Default: the newest point that has `topic`. */
+  readonly pointId?: number | undefined;
+  readonly topic?: string | undefined;
+  /** Without it, the source has no secrets. */
+  readonly secret?: string | undefined;
+  /** The size of each download and append. */
+  readonly chunkBytes?: number | undefined;
+}
+
+/** Throws Fault "configuration" if there is no such point, and otherwise like `read`. */
+export async function openBackup(store: Store, choice: PointChoice = {}): Promise<RestoreSource> {
+  try {
+    const location = await locateBackups(store, choice.clusterId);
+    return sourceOf(location, await findPoint(location, choice), choice);
+  } catch (error) {
+    throw asFault(error);
+  }
+}
+
+export async function locateBackups(store: Store, wanted?: string): Promise<BackupLocation> {
+  const { objects, keyPrefix } = store;
+  const ids = await listClusters(store);
+  const [clusterId, ...others] = ids.filter((id) => id === (wanted ?? id));
+  if (clusterId !== undefined && others.length === 0) return { objects, keyPrefix, clusterId };
+  throw new Fault(
+    "configuration",
+    ids.length === 0
+      ? `The bucket has no backups with rsm.config.key.prefix="${keyPrefix}"`
+      : `Set --from-cluster to one of the clusters with backups in the bucket: ${ids.join(", ")}`,
+  );
+}
+
+async function findPoint(location: BackupLocation, choice: PointChoice): Promise<BackupPoint> {
+  const { pointId, topic } = choice;
+  const points = (await readCatalog(location)).points.toReversed();
+  for (const { object } of points.filter(({ id }) => id === (pointId ?? id))) {
+    const point = await readPoint(location, object);
+    if (topic === undefined || point.topics.some(({ name }) => name === topic)) return point;
+  }
+  const which = pointId === undefined ? "complete backup point" : `backup point ${pointId}`;
+  const content = topic === undefined ? "" : ` with topic ${topic}`;
+  const ids = points.map(({ id }) => String(id));
+  const others = ids.length === 0 ? "" : `; it has ${counted("point", ids)}`;
+  throw new Fault(
+    "configuration",
+    `Cluster ${location.clusterId} has no ${which}${content}${others}`,
+  );
+}
+
+function sourceOf(
+  location: BackupLocation,
+  point: BackupPoint,
+  choice: PointChoice,
+): RestoreSource {
+  const secrets = choice.secret === undefined ? undefined : unsealSecrets(point, choice.secret);
+  const partitions = new Map(partitionsOf(location, point).map((one) => [idKeyOf(one), one]));
+  return {
+    point,
+    image: decodeBackupImage(point.metadata, secrets),
+    hasSecrets: secrets !== undefined,
+    async *read(ref, offset) {
+      const partition = partitions.get(idKeyOf(ref));
+      assert(partition !== undefined, "A restored partition is in its point");
+      try {
+        yield* downloadPartition(partition, offset, choice.chunkBytes);
+      } catch (error) {
+        throw asFault(error);
+      }
+    },
+  };
+}
+
+/** Converts the errors of a bucket, so that commands print them and clients retry them. */
+export function asFault(error: unknown): unknown {
+  if (error instanceof Malformed) return new Fault("corrupt", `Invalid backup: ${error.message}`);
+  if (!(error instanceof StorageError)) return error;
+  const kind = error.kind === "missing" || error.kind === "corrupt" ? "corrupt" : "network";
+  return new Fault(kind, error.message, { cause: error });
+}

@@ -1,0 +1,68 @@
+// Restores group offsets. That happens while their topics are still closed, so no consumer starts
+// without them, and a resumed restore never rewinds a group in a topic that is open.
+
+import { keyOf } from "@odradek/base";
+import { BrokerRefused, type Cluster } from "@odradek/client";
+import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
+import { clampOffset } from "../groups/copied_offsets.ts";
+import { commitGroupOffsets, readPositions } from "../groups/kinds.ts";
+import { listReachableGroups } from "../groups/listing.ts";
+import { type OperationContext, OperationFailed } from "../operation.ts";
+import { counted } from "../texts.ts";
+import { persist } from "./requests.ts";
+import type { RestoreFindings } from "./source.ts";
+import type { TopicRestore } from "./topics.ts";
+
+/** Returns the offsets to write, under the new names of the topics. */
+export async function planGroups(
+  cluster: Cluster,
+  backup: { readonly groups: readonly BackedUpGroup[]; readonly topics: readonly TopicRestore[] },
+  { obstacles }: RestoreFindings,
+): Promise<BackedUpGroup[]> {
+  const topics = new Map(backup.topics.map((one) => [one.stored.name, one]));
+  const { groups: listed } = await listReachableGroups(cluster);
+  const withMembers = listed.filter(({ state }) => state !== "Empty" && state !== "Dead");
+  const active = new Set(withMembers.map(({ groupId }) => groupId));
+  const planned: BackedUpGroup[] = [];
+  const blocked: string[] = [];
+  for (const stored of backup.groups) {
+    const offsets = stored.offsets.flatMap((committed) => {
+      const topic = topics.get(committed.topic);
+      const log = topic?.stored.partitions[committed.partition];
+      if (topic === undefined || log === undefined || committed.offset < 0) return [];
+      return [{ ...clampOffset(committed, log), topic: topic.name }];
+    });
+    if (offsets.length === 0) continue;
+    const group = { ...stored, offsets };
+    if (!active.has(group.groupId)) planned.push(group);
+    else if (!(await isRestored(cluster, group))) blocked.push(group.groupId);
+  }
+  if (blocked.length > 0) {
+    obstacles.push(`Cannot set the offsets of ${counted("active group", blocked)}: ${STOP}`);
+  }
+  return planned;
+}
+
+const STOP = "stop the consumers until the offsets are restored";
+
+async function isRestored({ admin }: Cluster, group: BackedUpGroup): Promise<boolean> {
+  const positions = await readPositions(admin, group);
+  const current = new Map(positions.map((one) => [keyOf(one), one.offset]));
+  return group.offsets.every((one) => current.get(keyOf(one)) === one.offset);
+}
+
+export async function restoreGroups(
+  context: OperationContext,
+  groups: readonly BackedUpGroup[],
+): Promise<void> {
+  for (const group of groups) {
+    try {
+      await persist(context, () => commitGroupOffsets(context.cluster.admin, group, group.offsets));
+    } catch (error) {
+      if (!(error instanceof BrokerRefused)) throw error;
+      const isActive = error.error === "UNKNOWN_MEMBER_ID" || error.error === "NON_EMPTY_GROUP";
+      const problem = isActive ? `it is active; ${STOP}` : error.message;
+      throw new OperationFailed(`Cannot restore group ${group.groupId}: ${problem}`);
+    }
+  }
+}

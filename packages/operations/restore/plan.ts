@@ -1,0 +1,122 @@
+// Plans the restore of a cluster or of one topic. All progress is in the target cluster, so the
+// plan of an interrupted restore has only what is left.
+
+import { unlessAborted } from "@odradek/base";
+import type { Cluster } from "@odradek/client";
+import { isStateTopic } from "@odradek/metadata/guards/state_topics";
+import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
+import type { OperationContext, OperationPlan } from "../operation.ts";
+import { counted, placeName, sizeText } from "../texts.ts";
+import { planGroups } from "./groups.ts";
+import { planSettings, type RestoredSettings } from "./settings.ts";
+import type { RestoreFindings, RestoreRequest } from "./source.ts";
+import { planTopics, type TopicRestore } from "./topics.ts";
+
+export interface RestorePlan extends OperationPlan {
+  readonly point: { readonly clusterId: string; readonly id: number; readonly startedMs: number };
+  readonly topics: readonly PlannedRestore[];
+}
+
+export interface PlannedRestore extends Pick<TopicRestore, "name" | "sizeBytes" | "state"> {
+  readonly partitions: number;
+  readonly replicationFactor: number;
+}
+
+/** What is left to do. Unlike the plan, it has secrets. */
+export interface RestoreWork {
+  readonly plan: RestorePlan;
+  readonly topics: readonly TopicRestore[];
+  readonly groups: readonly BackedUpGroup[];
+  readonly settings: RestoredSettings | undefined;
+}
+
+export async function planRestore(
+  context: OperationContext,
+  request: RestoreRequest,
+): Promise<RestorePlan> {
+  return (await unlessAborted(findRestoreWork(context, request), context.signal)).plan;
+}
+
+export async function findRestoreWork(
+  context: OperationContext,
+  request: RestoreRequest,
+): Promise<RestoreWork> {
+  const { cluster } = context;
+  const { source, withOffsets } = request;
+  const { point } = source;
+  const isCluster = request.topic === undefined;
+  const findings: RestoreFindings = { warnings: [], obstacles: [] };
+  const allSettings = isCluster ? await planSettings(cluster, source, findings) : undefined;
+  const clusterConfigs = allSettings?.clusterConfigs ?? {};
+  const all = await planTopics(context, { ...request, clusterConfigs }, findings);
+  const topics = all.filter(({ state }) => state !== "complete");
+  // Settings precede the first complete topic, and may have been changed deliberately since.
+  const settings = topics.length === all.length ? allSettings : undefined;
+  const hasGroups = isCluster || withOffsets === true;
+  const groups = hasGroups ? await planGroups(cluster, { ...point, topics }, findings) : [];
+  if (isCluster) findings.obstacles.unshift(...(await clusterObstacles(cluster, request, all)));
+  findings.warnings.push(...contentWarnings(request, topics));
+  const plan = {
+    ...findings,
+    steps: [...stepsOf({ topics, groups, settings })],
+    clusterId: cluster.view.clusterId,
+    point: { clusterId: point.clusterId, id: point.summary.id, startedMs: point.summary.startedMs },
+    topics: all.map(
+      ({ name, sizeBytes, state, creation: { numPartitions, replicationFactor } }) => {
+        return { name, partitions: numPartitions, replicationFactor, sizeBytes, state };
+      },
+    ),
+  };
+  return { plan, topics, groups, settings };
+}
+
+async function clusterObstacles(
+  cluster: Cluster,
+  { source }: RestoreRequest,
+  topics: readonly TopicRestore[],
+): Promise<string[]> {
+  const remedy = "restore into a new cluster, or use --topic";
+  if (cluster.view.clusterId === source.point.clusterId) {
+    const problem = "This cluster has the backup's cluster id, so it could overwrite the backup";
+    return [`${problem}: restore into a new cluster with another id, or use --topic`];
+  }
+  if (topics.some(({ state }) => state === "incomplete" || state === "complete")) return [];
+  const names = (await cluster.admin.listTopics()).map(({ name }) => name);
+  const existing = names.filter((name) => !isStateTopic(name));
+  return existing.length > 0 ? [`This cluster has ${counted("topic", existing)}: ${remedy}`] : [];
+}
+
+function* contentWarnings({ source, topic, as }: RestoreRequest, topics: readonly TopicRestore[]) {
+  const { skippedTopics } = source.point;
+  if (topic === undefined && skippedTopics.length > 0) {
+    const skipped = counted("topic", skippedTopics);
+    yield `The point lacks ${skipped}, deleted or being restored at the time`;
+  }
+  if (as !== undefined && as !== topic && source.image.acls.size > 0) {
+    yield `The ACLs of ${topic} do not protect its records in ${as}: check who may read that topic`;
+  }
+  const cut = topics.flatMap(({ name, stored }) =>
+    stored.partitions.flatMap(({ openTransactions }, partition) =>
+      openTransactions.length > 0 ? placeName({ topic: name, partition }) : [],
+    ),
+  );
+  if (cut.length === 0) return;
+  yield `Transactions are open at the end of ${counted("partition", cut)}. They will be aborted ` +
+    "there, even if another partition has their commit";
+}
+
+function* stepsOf({ topics, groups, settings }: Omit<RestoreWork, "plan">): Generator<string> {
+  const created = topics.filter(({ state }) => state !== "incomplete").map(({ name }) => name);
+  if (created.length > 0) yield `Create ${counted("topic", created)}, closed to clients`;
+  const groupIds = groups.map(({ groupId }) => groupId);
+  if (groups.length > 0) yield `Set the offsets of ${counted("group", groupIds)}`;
+  if (settings !== undefined) {
+    const { users, quotas, acls } = settings;
+    yield `Restore dynamic configs, SCRAM users (${users.length}), quotas (${quotas.length}) ` +
+      `and ACLs (${acls.length}); existing users keep their passwords`;
+  }
+  if (topics.length === 0) return;
+  const size = sizeText(topics.reduce((sum, one) => sum + one.sizeBytes, 0));
+  const amount = created.length < topics.length ? `the rest of ${size}` : size;
+  yield `Copy ${amount} of records, and open each topic once it is complete`;
+}

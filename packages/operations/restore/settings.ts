@@ -1,0 +1,164 @@
+// Restores a cluster's dynamic configs, users, quotas and ACLs. Except for SCRAM credentials, it
+// uses Kafka's APIs, so the usual validation, authorization and audit apply. It removes nothing.
+
+import { BrokerRefused, type Cluster, type ConfigChange, unwrap } from "@odradek/client";
+import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
+import { throwIfRefused } from "@odradek/client/refused";
+import { type ClusterImage, configKey } from "@odradek/metadata";
+import type { AclImage } from "@odradek/metadata/access/acls";
+import type { ScramUserRecord } from "@odradek/metadata/access/scram_users";
+import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
+import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
+import type { ClientQuotaImage } from "@odradek/metadata/quotas/client_quotas";
+import { AlterClientQuotas } from "@odradek/protocol/messages/alter_client_quotas";
+import { CreateAcls } from "@odradek/protocol/messages/create_acls";
+import { CopyScramCredentials } from "@odradek/protocol/messages/odradek/copies";
+import type { OperationContext } from "../operation.ts";
+import { counted } from "../texts.ts";
+import { persist, send } from "./requests.ts";
+import type { RestoreFindings, RestoreSource } from "./source.ts";
+
+export interface RestoredSettings {
+  readonly clusterConfigs: Readonly<Record<string, string>>;
+  /** The configs of groups and client metrics subscriptions. */
+  readonly otherConfigs: readonly ConfigChange[];
+  /** The credentials of each user. */
+  readonly users: readonly (readonly ScramUserRecord[])[];
+  readonly quotas: readonly ClientQuotaImage[];
+  readonly acls: readonly AclImage[];
+}
+
+/** These describe the old cluster itself: its name, brokers, moves and backups. */
+const OLD_CLUSTER_KEYS =
+  /^odradek\.(backup\.|cluster\.name|balancing\.state|maintenance\.|tiered\.copies\.)|throttled/;
+const ITEMS_PER_REQUEST = 500;
+
+export async function planSettings(
+  cluster: Cluster,
+  { image, hasSecrets }: RestoreSource,
+  { warnings }: RestoreFindings,
+): Promise<RestoredSettings> {
+  let acls = [...image.acls.values()];
+  if (acls.length > 0 && !(await hasAuthorizer(cluster))) {
+    warnings.push(
+      "ACLs are not restored, so every client can read every topic: " +
+        "this cluster has no authorizer.class.name",
+    );
+    acls = [];
+  }
+  if (!hasSecrets) warnings.push("SCRAM users are not restored without odradek.backup.secret");
+  if (image.delegationTokens.size > 0) warnings.push("Delegation tokens are not restored");
+  return {
+    clusterConfigs: await planClusterConfigs(cluster, image, warnings),
+    otherConfigs: [...configsOf(image, "group"), ...configsOf(image, "client-metrics")],
+    users: [...Map.groupBy(image.scramUsers.values(), ({ name }) => name).values()],
+    quotas: [...image.clientQuotas.values()],
+    acls,
+  };
+}
+
+async function hasAuthorizer({ admin }: Cluster): Promise<boolean> {
+  try {
+    await admin.describeAcls({ resourceType: "cluster" });
+    return true;
+  } catch (error) {
+    if (error instanceof BrokerRefused && error.error === "SECURITY_DISABLED") return false;
+    throw error;
+  }
+}
+
+function configsOf({ configs }: ClusterImage, type: ConfigChange["type"]) {
+  const prefix = configKey(RESOURCE_TYPES[type], "");
+  return [...configs]
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, set]) => ({ type, name: key.slice(prefix.length), set: Object.fromEntries(set) }));
+}
+
+/** A value that does not suit this cluster must not prevent the restore of its records. */
+async function planClusterConfigs(cluster: Cluster, image: ClusterImage, warnings: string[]) {
+  const accepted: Record<string, string> = {};
+  const skipped = new Set<string>();
+  for (const { type, name, set } of configsOf(image, "broker")) {
+    for (const [key, value] of Object.entries(set)) {
+      if (isHiddenKey(key)) continue;
+      if (name !== "" || brokerDefinition(key)?.scope !== "both" || OLD_CLUSTER_KEYS.test(key)) {
+        skipped.add(key);
+        continue;
+      }
+      const change = { type, name, set: { ...accepted, [key]: value } };
+      const problem = await cluster.persist(() => alterConfigs(cluster, change, true));
+      if (problem === undefined) accepted[key] = value;
+      else warnings.push(`The broker config ${key} is not restored: ${problem}`);
+    }
+  }
+  if (skipped.size > 0) {
+    warnings.push(`Not restored: ${counted("config", [...skipped])} specific to the old brokers`);
+  }
+  return accepted;
+}
+
+/** Returns why a value is invalid, and throws other errors. */
+async function alterConfigs(
+  { admin }: Cluster,
+  change: ConfigChange,
+  validateOnly = false,
+): Promise<string | undefined> {
+  const [outcome] = (await admin.alterConfigs([change], { validateOnly })).values();
+  if (!(outcome instanceof BrokerRefused)) return undefined;
+  if (["INVALID_CONFIG", "INVALID_REQUEST"].includes(outcome.error)) return outcome.message;
+  throw outcome;
+}
+
+export async function restoreConfigs(
+  context: OperationContext,
+  { clusterConfigs, otherConfigs }: RestoredSettings,
+): Promise<void> {
+  const { cluster, report } = context;
+  const change = { type: "broker", name: "", set: clusterConfigs } as const;
+  // Topics rely on these defaults, so a failure is fatal.
+  await persist(context, async () => (await cluster.admin.alterConfigs([change])).forEach(unwrap));
+  for (const other of otherConfigs) {
+    const problem = await persist(context, () => alterConfigs(cluster, other));
+    if (problem === undefined) continue;
+    const message = `The configs of ${other.type} ${other.name} are not restored: ${problem}`;
+    report({ type: "warning", message });
+  }
+}
+
+export async function restoreAccess(
+  context: OperationContext,
+  { users, quotas, acls }: RestoredSettings,
+): Promise<void> {
+  const { cluster } = context;
+  await inRequests(context, users, async (some) => [
+    await send(context, CopyScramCredentials, { credentials: some.flat() }),
+  ]);
+  // A request may name an entity only once.
+  for (const ofKey of Map.groupBy(quotas, ({ key }) => key).values()) {
+    await inRequests(context, ofKey, async (some) => {
+      const entries = some.map(({ entity, ...op }) => ({
+        entity,
+        ops: [{ ...op, remove: false }],
+      }));
+      return (await cluster.ask("any", AlterClientQuotas, { entries, validateOnly: false }))
+        .entries;
+    });
+  }
+  await inRequests(context, acls, async (some) => {
+    const creations = some.map((acl) => ({ ...acl, resourcePatternType: acl.patternType }));
+    return (await cluster.ask("any", CreateAcls, { creations })).results;
+  });
+}
+
+async function inRequests<Item>(
+  context: OperationContext,
+  items: readonly Item[],
+  request: (some: Item[]) => Promise<readonly { errorCode: number; errorMessage: string | null }[]>,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += ITEMS_PER_REQUEST) {
+    await persist(context, async () => {
+      const results = await request(items.slice(at, at + ITEMS_PER_REQUEST));
+      for (const { errorCode, errorMessage } of results) throwIfRefused(errorCode, errorMessage);
+    });
+  }
+}

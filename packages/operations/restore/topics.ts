@@ -1,0 +1,177 @@
+// Plans the topics of a restore: their names, replicas and configs. The controller validates each,
+// and reports whether an earlier run has created or completed it.
+
+import { type Uuid, ZERO_UUID } from "@odradek/base";
+import { BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client";
+import { isTieredConfig, storedTopicConfigs } from "@odradek/metadata";
+import { ignoredTopicConfigs } from "@odradek/metadata/compatibility";
+import { topicDefinition } from "@odradek/metadata/configs/catalogue";
+import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
+import { CreateCopy } from "@odradek/protocol/messages/odradek/copies";
+import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
+import type { Request } from "@odradek/protocol/schema/mod";
+import type { BackedUpTopic } from "@odradek/protocol/schemas/backup";
+import { readTopicDefaults } from "../assessment/effective_configs.ts";
+import type { OperationContext } from "../operation.ts";
+import { counted, durationText } from "../texts.ts";
+import { send } from "./requests.ts";
+import type { RestoreFindings, RestoreRequest } from "./source.ts";
+
+export interface TopicRestore {
+  readonly name: string;
+  readonly stored: BackedUpTopic;
+  readonly sizeBytes: number;
+  readonly creation: Request<typeof CreateCopy>;
+  readonly state: "new" | "incomplete" | "complete" | "rejected";
+}
+
+export interface TopicsRequest extends RestoreRequest {
+  /** The cluster-wide broker configs that the restore sets. */
+  readonly clusterConfigs: Readonly<Record<string, string>>;
+}
+
+interface Planning extends TopicsRequest, RestoreFindings {
+  readonly brokerCount: number;
+  readonly defaults: ReadonlyMap<string, string>;
+}
+
+/** Throttles name the old brokers, and without uploads a tiered topic might fill the disks. */
+const DROPPED_KEYS = /\.throttled\.replicas$|^remote\.log\.copy\.disable$/;
+
+export async function planTopics(
+  context: OperationContext,
+  request: TopicsRequest,
+  findings: RestoreFindings,
+): Promise<TopicRestore[]> {
+  const { cluster } = context;
+  // Consumers of the other topics need the schemas.
+  const selected = request.source.point.topics
+    .filter(({ name }) => name === (request.topic ?? name))
+    .sort((a, b) => Number(b.name === SCHEMAS_TOPIC) - Number(a.name === SCHEMAS_TOPIC));
+  const keys = new Set(selected.flatMap((one) => one.inheritedConfigs.map(({ name }) => name)));
+  const planning = {
+    ...request,
+    ...findings,
+    brokerCount: (await cluster.persist(() => cluster.nodes())).length,
+    defaults: await cluster.persist(() => readTopicDefaults(cluster, [...keys])),
+  };
+  const topics: TopicRestore[] = [];
+  for (const stored of selected) {
+    const { creation, state } = await validated(context, creationOf(stored, planning), planning);
+    const sizeBytes = stored.partitions.reduce((sum, one) => sum + one.sizeBytes, 0);
+    topics.push({ name: creation.name, stored, sizeBytes, creation, state });
+  }
+  findings.warnings.push(...topicWarnings(topics, request, cluster.clock.now()));
+  return topics;
+}
+
+function creationOf(stored: BackedUpTopic, planning: Planning): TopicRestore["creation"] {
+  const { source, as: name = stored.name, replicationFactor, brokerCount } = planning;
+  const { clusterId, summary } = source.point;
+  const isCluster = planning.topic === undefined;
+  const point = `point ${summary.id} of cluster ${clusterId}`;
+  return {
+    name,
+    source: isCluster ? point : `topic ${stored.name} in ${point}`,
+    sourceTopic: stored.name,
+    sourceEpoch: stored.partitions.reduce((max, one) => Math.max(max, one.leaderEpoch), 0),
+    nextProducerId: BigInt(isCluster ? source.image.nextProducerId : -1),
+    // In a running cluster, a stopped broker may still have replicas with the old id.
+    topicId: isCluster ? stored.topicId : ZERO_UUID,
+    replacedId: ZERO_UUID,
+    numPartitions: stored.partitions.length,
+    replicationFactor: replicationFactor ?? Math.min(replicasOf(stored, planning), brokerCount),
+    configs: Array.from(configsOf(stored, planning), ([key, value]) => ({ name: key, value })),
+    validateOnly: false,
+  };
+}
+
+function replicasOf({ topicId }: BackedUpTopic, { source }: RestoreRequest): number {
+  const partitions = source.image.topics.get(topicId)?.partitions ?? [];
+  return Math.max(1, ...partitions.map((one) => one.replicas.length - one.removing.length));
+}
+
+function configsOf(stored: BackedUpTopic, planning: Planning): Map<string, string> {
+  const { source, defaults, clusterConfigs, topicConfigs = [], warnings } = planning;
+  const own = [...(storedTopicConfigs(source.image, stored.name) ?? [])];
+  const configs = new Map(own.filter(([key]) => !isHiddenKey(key) && !DROPPED_KEYS.test(key)));
+  for (const { name, problem } of ignoredTopicConfigs(configs)) {
+    warnings.push(`Topic ${stored.name} is restored without its config ${name}: ${problem}`);
+    configs.delete(name);
+  }
+  // Another default in this cluster could delete the restored records.
+  for (const { name, value } of stored.inheritedConfigs) {
+    const current = defaults.get(name);
+    const restored = clusterConfigs[topicDefinition(name)?.broker ?? ""] ?? current;
+    // The limits of a tiered topic are validated before the cluster's configs are restored.
+    const differs = restored !== value || (isTieredConfig(configs) && current !== value);
+    if (differs && !configs.has(name)) configs.set(name, value);
+  }
+  return stored.name === SCHEMAS_TOPIC ? configs : new Map([...configs, ...topicConfigs]);
+}
+
+async function validated(
+  context: OperationContext,
+  creation: TopicRestore["creation"],
+  planning: Planning,
+): Promise<Pick<TopicRestore, "creation" | "state">> {
+  const { cluster, signal } = context;
+  const { name } = creation;
+  try {
+    const validate = () => send(context, CreateCopy, { ...creation, validateOnly: true });
+    const { isNew, isComplete } = await cluster.persist(validate, { signal });
+    return { creation, state: isNew ? "new" : isComplete ? "complete" : "incomplete" };
+  } catch (error) {
+    if (!(error instanceof BrokerRefused) || error.isRetriable) throw error;
+    if (["CLUSTER_AUTHORIZATION_FAILED", "UNSUPPORTED_VERSION"].includes(error.error)) throw error;
+    const mayReplace = name === SCHEMAS_TOPIC && creation.replacedId === ZERO_UUID;
+    if (mayReplace && error.error === "TOPIC_ALREADY_EXISTS") {
+      const replacedId = await emptySchemasId(cluster);
+      if (replacedId) return await validated(context, { ...creation, replacedId }, planning);
+    }
+    const problem = error.message.replace(/\.$/, "");
+    planning.obstacles.push(`Cannot restore topic ${name}: ${problem}${remedyOf(error, planning)}`);
+    return { creation, state: "rejected" };
+  }
+}
+
+/** The registry of a new cluster creates its topic when it starts. */
+async function emptySchemasId(cluster: Cluster): Promise<Uuid | undefined> {
+  const { topicId, partitions } = await cluster.persist(() => cluster.topic(SCHEMAS_TOPIC));
+  const query = { topic: SCHEMAS_TOPIC, partition: 0, timestamp: OFFSET_TIMES.latest };
+  const end = (await cluster.admin.listOffsets([query])).get(query);
+  const isEmpty = partitions.length === 1 && !(end instanceof BrokerRefused) && end?.offset === 0;
+  return isEmpty ? topicId : undefined;
+}
+
+function remedyOf({ error, message }: BrokerRefused, { topic }: RestoreRequest): string {
+  if (error === "TOPIC_ALREADY_EXISTS") {
+    return `. A restore never overwrites a topic: delete it${topic ? ", or use --as NAME" : ""}`;
+  }
+  if (error !== "INVALID_CONFIG") return "";
+  const config = /tier/i.test(message) ? "remote.storage.enable=false" : "KEY=VALUE";
+  return `. To restore it anyway, add --topic-config ${config}`;
+}
+
+/** A point that is older than this share of a topic's retention loses a noticeable part. */
+const RETENTION_SHARE = 0.1;
+
+function* topicWarnings(topics: readonly TopicRestore[], request: RestoreRequest, nowMs: number) {
+  const namesOf = (matches: (topic: TopicRestore) => boolean): string[] =>
+    topics.filter((one) => one.state === "new" && matches(one)).map(({ name }) => name);
+  const reduced = namesOf(
+    (one) => one.creation.replicationFactor < replicasOf(one.stored, request),
+  );
+  if (reduced.length > 0) yield `${counted("topic", reduced)} will have fewer replicas than before`;
+  const ageMs = nowMs - request.source.point.summary.startedMs;
+  const expiring = namesOf(({ creation, stored }) => {
+    const configs = [...creation.configs, ...stored.inheritedConfigs];
+    const setting = (key: string) => configs.find(({ name }) => name === key)?.value ?? "-1";
+    const retentionMs = Number(setting("retention.ms"));
+    const expires = setting("cleanup.policy").includes("delete") && retentionMs >= 0;
+    return expires && ageMs > RETENTION_SHARE * retentionMs;
+  });
+  if (expiring.length === 0) return;
+  yield `The point is ${durationText(ageMs)} old, so retention may at once delete restored ` +
+    `records of ${counted("topic", expiring)}. To keep them, add --topic-config retention.ms=-1`;
+}
