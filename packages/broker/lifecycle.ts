@@ -25,8 +25,8 @@ export interface LifecycleOptions {
   readonly incarnationId: Uuid;
   readonly rack: string | null;
   readonly listeners: readonly AdvertisedListener[];
-  /** Identifies the object store; absent without tiered storage. */
-  readonly storeFeature?: RegisteredFeature | undefined;
+  /** They identify the object store; empty without one. */
+  readonly storeFeatures?: readonly RegisteredFeature[] | undefined;
   readonly directoryIds: readonly Uuid[];
   /** The failed log directories. Resolves when no thread of this node uses them any more. */
   readonly offlineDirectoryIds: () => Promise<readonly Uuid[]>;
@@ -238,7 +238,7 @@ export class Lifecycle {
         clusterId: options.clusterId,
         incarnationId: options.incarnationId,
         listeners: options.listeners,
-        features: registeredFeatures().concat(options.storeFeature ?? []),
+        features: registeredFeatures().concat(options.storeFeatures ?? []),
         rack: options.rack,
         logDirs: options.directoryIds,
         previousBrokerEpoch: BigInt(options.previousBrokerEpoch),

@@ -88,6 +88,8 @@ export class LogCore {
   lowerCheckpoints: LowerCheckpoints | undefined;
   /** The number of truncations since the log was opened. */
   truncations = 0;
+  /** The number of segments that rewrites have swapped in since the log was opened. */
+  swaps = 0;
   #producers: ProducerStates | undefined;
   config: LogConfig;
   /** Undefined: the log is not tiered. */

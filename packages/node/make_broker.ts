@@ -13,7 +13,7 @@ import type { ClusterImage } from "@odradek/metadata";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { cordonedPaths, LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
-import { storeFeature } from "@odradek/metadata/tiering/registered_store";
+import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
 import type { NodeParts, NodeThreads } from "./parts.ts";
 
 /** The security protocols; the index is their number in registrations. */
@@ -30,7 +30,7 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
     clusterId,
     incarnationId,
     rack: node.rack,
-    storeFeature: store && storeFeature(store),
+    storeFeatures: store ? storeFeatures(store, config.value("odradek.backup.enable")) : [],
     listeners: places.advertised.map(({ name, host, port, protocol }) => ({
       name,
       host,

@@ -35,6 +35,7 @@ export class StorageClient implements TieredStorage {
   readonly verify = this.#method("verify");
   readonly forget = this.#method("forget");
   readonly sweepPrefix = this.#method("sweepPrefix");
+  readonly backup = this.#method("backup");
   readonly #clock: Clock;
   readonly #pending = new Set<(failure: StorageFailure) => void>();
   #connection: StorageConnection | undefined;

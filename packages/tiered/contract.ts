@@ -3,6 +3,7 @@
 
 import type { Lease } from "@odradek/base";
 import type { AbortedTransaction, EpochEntry, TimestampedOffset } from "@odradek/log";
+import type { BackupCall } from "./backup/contract.ts";
 
 /** One period in which a topic is tiered. It determines a prefix in the bucket. */
 export interface RemoteTopic {
@@ -260,6 +261,9 @@ export interface TieredStorage {
   forget(request: { readonly partition: RemotePartition }): Promise<StorageOutcome<void>>;
   /** Deletes all objects and unfinished uploads of a topic, and returns their number. */
   sweepPrefix(topic: RemoteTopic): Promise<StorageOutcome<number>>;
+
+  /** One of the calls in `backup/contract.ts`. */
+  backup(call: BackupCall): Promise<StorageOutcome<unknown>>;
 }
 
 /** A tiered partition as its leader reports it for metrics, even while the store is down. */

@@ -1,5 +1,6 @@
 // The counts behind the metrics of the storage service. They restart at zero with its thread.
 
+import type { BackupMetrics } from "./backup/contract.ts";
 import type { RemotePartition } from "./contract.ts";
 import type { StoreOperation } from "./objects/intercepted.ts";
 
@@ -31,6 +32,7 @@ export interface StorageMetrics {
   readonly corruptObjects: number;
   readonly cacheBytes: number;
   readonly isReadOnly: boolean;
+  readonly backup?: BackupMetrics | undefined;
 }
 
 export class StorageCounters {

@@ -3,6 +3,7 @@
 
 import type { Files } from "@odradek/base";
 import type { PinnedFile } from "@odradek/log/disk/pinned_file";
+import { BackupStorage } from "./backup/service.ts";
 import { StorageClient } from "./client.ts";
 import type { StorageMetrics } from "./counters.ts";
 import { StorageService, type StorageServiceOptions } from "./service.ts";
@@ -22,6 +23,7 @@ export class LocalStorage {
   constructor({ files, logger, ...options }: LocalStorageOptions) {
     this.#options = {
       ...options,
+      Backup: BackupStorage,
       termCounter: new BigInt64Array(1),
       openSource: (path) => openSource(files, path),
       warn: (_, message) => logger.warn(message),

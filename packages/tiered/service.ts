@@ -1,8 +1,9 @@
 // The storage service of a node. It owns all writers, transfers and caches, dispatches the calls of
 // the reactors, and logs and counts their failures. Nothing in it needs to survive a restart.
 
-import { type Clock, reason } from "@odradek/base";
+import { assert, type Clock, reason } from "@odradek/base";
 import { atMost } from "@odradek/log/native/at_most";
+import type { BackupStorage } from "./backup/service.ts";
 import type { CallName, Notice, RequestOf, StorageConnection, CallValue } from "./calls.ts";
 import type {
   FailureKind,
@@ -46,6 +47,8 @@ export interface StorageServiceOptions {
   readonly openSource: UploaderOptions["openSource"];
   readonly termCounter: WritersOptions["termCounter"];
   readonly tuning?: Partial<Tuning> | undefined;
+  /** Absent: backups are off, and their modules are not loaded. */
+  readonly Backup?: typeof BackupStorage | undefined;
   /** Called for every failure, so it should limit the rate of log lines. */
   readonly warn: (kind: FailureKind, message: string) => void;
 }
@@ -90,6 +93,7 @@ export class StorageService implements StorageConnection {
   readonly #chunks: ChunkCache;
   readonly #catalog: Catalog;
   readonly #reader: RecordReader;
+  readonly #backup: BackupStorage | undefined;
   #readOnlyReason: string | undefined;
   #isClosed = false;
 
@@ -118,6 +122,9 @@ export class StorageService implements StorageConnection {
     this.#catalog = new Catalog({ ...shared, cache: this.#metadata, confirmed });
     const caches = { catalog: this.#catalog, chunks: this.#chunks, recordBytes, metadataBytes };
     this.#reader = new RecordReader({ ...reads, ...caches, quota: this.#fetchQuota });
+    const checkWritable = (): void => this.#checkWritable();
+    const host = { ...shared, keyPrefix, clusterId, openSource, termCounter, checkWritable };
+    this.#backup = options.Backup && new options.Backup(host);
   }
 
   async call<Name extends CallName>(
@@ -153,12 +160,18 @@ export class StorageService implements StorageConnection {
   metrics(): StorageMetrics {
     const cacheBytes = this.#chunks.sizeBytes + this.#metadata.sizeBytes;
     const isReadOnly = this.#readOnlyReason !== undefined;
-    return { ...this.#counters.snapshot(), cacheBytes, isReadOnly };
+    return {
+      ...this.#counters.snapshot(),
+      cacheBytes,
+      isReadOnly,
+      backup: this.#backup?.metrics(),
+    };
   }
 
   /** Sends no further request. Those in flight may still take effect, as after a crash. */
   close(): void {
     this.#isClosed = true;
+    this.#backup?.close();
     this.#dropUnder(this.#cluster);
   }
 
@@ -210,6 +223,10 @@ export class StorageService implements StorageConnection {
       const prefix = topicPrefix(this.#cluster, topic);
       this.#dropUnder(prefix);
       return sweepPrefix(this.#objects, prefix);
+    },
+    backup: (call) => {
+      assert(this.#backup !== undefined, "Only a broker with backups calls them");
+      return this.#backup.call(call);
     },
   };
 

@@ -1,4 +1,4 @@
-// Checks that the objects of a partition's newest manifest exist and are intact. It only reads.
+// Checks that the objects of a partition's manifest exist and are intact. It only reads.
 
 import type { Clock } from "@odradek/base";
 import type { RemoteVerifyRequest, VerifyResult } from "./contract.ts";
@@ -7,6 +7,7 @@ import { dataKey } from "./format/keys.ts";
 import {
   type ManifestEntry,
   endOffsetOf,
+  type LogManifest,
   type PageEntry,
   type SegmentEntry,
 } from "./format/manifest.ts";
@@ -23,6 +24,8 @@ import { getBytes } from "./objects/objects.ts";
 export interface VerifyOptions extends Omit<RemoteVerifyRequest, "partition"> {
   readonly clock: Clock;
   readonly chunkBytes: number;
+  /** Default: the newest manifest. */
+  readonly readManifest?: () => Promise<LogManifest>;
 }
 
 const SLICE_MS = 2000;
@@ -33,7 +36,7 @@ export async function verifySlice(log: StoredLog, options: VerifyOptions): Promi
   try {
     return await new Verification(log, options).run();
   } catch (error) {
-    if (!hasKind(error, "corrupt")) throw error;
+    if (!hasKind(error, "missing", "corrupt")) throw error;
     return { segments: 0, bytes: 0, problems: [error.message], endOffset: -1, nextOffset: -1 };
   }
 }
@@ -51,7 +54,7 @@ class Verification {
   }
 
   async run(): Promise<VerifyResult> {
-    const { manifest } = await readNewestManifest(this.#log);
+    const manifest = await this.#manifest();
     const loadPage = async (page: PageEntry) =>
       (await this.#noting(page, readPage(this.#log, page))) ?? [];
     const isAhead = (entry: ManifestEntry): boolean => entry.endOffset > this.#options.fromOffset;
@@ -69,6 +72,10 @@ class Verification {
       }
     }
     return { segments, bytes, problems: await this.#currentProblems(), endOffset, nextOffset };
+  }
+
+  async #manifest(): Promise<LogManifest> {
+    return this.#options.readManifest?.() ?? (await readNewestManifest(this.#log)).manifest;
   }
 
   get #isOver(): boolean {
@@ -111,7 +118,7 @@ class Verification {
   /** Omits the objects that retention has removed during the check. */
   async #currentProblems(): Promise<string[]> {
     if (this.#problems.length === 0) return [];
-    const [first] = (await readNewestManifest(this.#log)).manifest.entries;
+    const [first] = (await this.#manifest()).entries;
     if (first === undefined) return [];
     return this.#problems
       .filter(({ entry }) => entry.name === first.name || entry.startOffset > first.startOffset)

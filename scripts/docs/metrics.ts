@@ -3,6 +3,7 @@
 import { connect } from "@odradek/client";
 import { certificateFamilies } from "@odradek/node/metrics/families/certificates";
 import { MetricsText } from "@odradek/node/metrics/metrics";
+import { backupFamilies } from "@odradek/node/tiered/backup_families";
 import { tieredFamilies } from "@odradek/node/tiered/families";
 import { StorageCounters } from "@odradek/tiered/counters";
 import { eventually, until } from "../../test/harness/wait.ts";
@@ -14,6 +15,7 @@ const SECTIONS = Object.entries({
   "Consumer groups and consumer lag": /_group_|consumergroup/,
   "Share groups": /share/,
   "Tiered storage": /_tiered_|brokertopicmetrics_(build)?remote/,
+  Backup: /_backup_/,
   Throughput: /brokertopicmetrics/,
   Transactions: /transaction/,
   "KRaft quorum and controller": /raft|kafka_controller|failover/,
@@ -39,7 +41,9 @@ export async function metricTables(port: number): Promise<string[]> {
   const tls = certificateFamilies(new Map([["", [{ expiryMs: 0, hasReloadFailed: false }]]]));
   const storage = { ...new StorageCounters().snapshot(), cacheBytes: 0, isReadOnly: false };
   const tiered = tieredFamilies({ partitions: [], storage, failures: 0 });
-  const optional = Buffer.concat(await new MetricsText().of([...tls, ...tiered]));
+  const counts = { intervalMs: 0, points: 1, uploadedBytes: 0, errors: 0 };
+  const backup = backupFamilies({ ...counts, lastPointMs: 1, isInProgress: false }, 1);
+  const optional = Buffer.concat(await new MetricsText().of([...tls, ...tiered, ...backup]));
   const scrape = (path: string, expected: readonly RegExp[]) =>
     until(async () => {
       const text = `${await get(port + 1, path)}${optional}`;

@@ -20,6 +20,7 @@ import type { DeleteRecords } from "@odradek/protocol/messages/delete_records";
 import type { DeleteShareGroupOffsets } from "@odradek/protocol/messages/delete_share_group_offsets";
 import type { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
 import type { LeaveGroup } from "@odradek/protocol/messages/leave_group";
+import type { AlterBackups } from "@odradek/protocol/messages/odradek/backup";
 import type { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import type { OffsetDelete } from "@odradek/protocol/messages/offset_delete";
 import type { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
@@ -52,6 +53,10 @@ const named = <T extends { readonly topicName: string }>(one: T) => ({
 });
 
 const RULES: AuditRules = {
+  AlterBackups: rule<typeof AlterBackups>({
+    details: ({ isDeletion }) => ({ action: isDeletion ? "delete" : "create" }),
+    resources: ({ pointId }) => [{ type: "Backup", name: String(pointId) }],
+  }),
   DeleteRecords: rule<typeof DeleteRecords>({
     resources: (request, response) =>
       partitionResources(request.topics, response.topics, ({ offset }) => ({ offset })),

@@ -39,6 +39,12 @@ export function isRefused<T extends object>(outcome: CallOutcome<T>): outcome is
   return (outcome as Partial<Refused>).refused !== undefined;
 }
 
+/** Throws Refusal if the call was rejected. */
+export function accepted<Value extends object>(outcome: CallOutcome<Value>): Value {
+  if (isRefused(outcome)) throw new Refusal(outcome.refused, outcome.detail);
+  return outcome;
+}
+
 /** As `isRefused`. Fetch has a copy of its own, so that V8 sees only a few shapes in it. */
 export function isReadRefused<T extends { readonly sizeBytes: number }>(
   outcome: CallOutcome<T>,

@@ -36,8 +36,7 @@ import { SessionCache } from "../sessions/session_cache.ts";
 import { ShareSessions } from "../sessions/share_sessions.ts";
 import type { ShareStateServices } from "../share/services.ts";
 import type { TopicCreation } from "../topic_creation.ts";
-import type { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
-import { type DataPlane, loadTiering } from "./data_plane.ts";
+import type { DataPlane } from "./data_plane.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
 import { routedOver } from "./link/routed.ts";
@@ -51,6 +50,7 @@ import type { ReactorOptions } from "./reactor_options.ts";
 import { QuotaFollower } from "./quota_follower.ts";
 import { relocationBy } from "./relocation.ts";
 import { SelfConnections } from "./self_connections.ts";
+import { StoreTasks } from "./store_tasks.ts";
 
 export interface ServingOptions {
   readonly reactor: ReactorOptions;
@@ -87,12 +87,11 @@ export class Serving {
   readonly #schemas: SchemaValidation;
   /** Only on the first reactor. */
   readonly #load: LoadReporter | undefined;
-  /** Only on the first reactor of a broker with an object store. */
-  #sweeper: PrefixSweeper | undefined;
-  #followed: ClusterImage | undefined;
+  readonly #storeTasks: StoreTasks;
 
   constructor(options: ServingOptions) {
     this.#options = options;
+    this.#storeTasks = new StoreTasks(options);
     this.#schemas = this.#makeSchemaValidation();
     const {
       reactor: {
@@ -163,8 +162,7 @@ export class Serving {
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
     this.#load?.configured();
-    this.#followed = image;
-    this.#sweeper?.follow(image);
+    this.#storeTasks.follow(image);
     if (shareVersion(image) > 0) return;
     this.#options.data.shares.dropAll();
     this.shareSessions.closeAll();
@@ -172,7 +170,7 @@ export class Serving {
 
   /** Takes connections from now on. Fault "in use". */
   async open(places: readonly ListenerPlace[], startup: ResolvedConfig): Promise<void> {
-    if (this.#options.reactor.ports.tiered !== undefined) await this.#startSweeper();
+    if (this.#options.reactor.ports.tiered !== undefined) await this.#storeTasks.start();
     // If only some listeners open, their requests still need connections to this broker.
     await this.#listeners.open(places, startup).finally(() => this.#self.open());
   }
@@ -189,33 +187,15 @@ export class Serving {
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
     this.#load?.stop();
-    this.#sweeper?.stop();
+    this.#storeTasks.stop();
     await Promise.all([this.#listeners.close(), this.#self.close()]);
   }
 
   destroy(): void {
     this.#load?.stop();
-    this.#sweeper?.stop();
+    this.#storeTasks.stop();
     this.#self.destroy();
     this.#listeners.destroy();
-  }
-
-  /** The first image must be applied, since that makes the store of a copied node read-only. */
-  async #startSweeper(): Promise<void> {
-    const { reactor, config, controller } = this.#options;
-    const { index, broker, ports, shared, diagnostics } = reactor;
-    if (index > 0 || ports.tiered === undefined) return;
-    const loaded = await loadTiering();
-    this.#sweeper ??= new loaded.PrefixSweeper({
-      nodeId: broker.node.nodeId,
-      brokerEpoch: shared.brokerEpoch,
-      config,
-      storage: ports.tiered,
-      controller,
-      clock: ports.clock,
-      logger: diagnostics.logger,
-    });
-    if (this.#followed !== undefined) this.#sweeper.follow(this.#followed);
   }
 
   #makeLoadReporter({ partitions }: ReactorServices): LoadReporter | undefined {
@@ -263,7 +243,7 @@ export class Serving {
   }
 
   #makeDispatch(
-    { partitions, shares, coordinators }: ReactorServices,
+    { partitions, shares, coordinators, backup }: ReactorServices,
     doConnectionsMove: boolean,
   ): Dispatch {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
@@ -314,6 +294,7 @@ export class Serving {
       bounds: this.#bounds,
       tellReport,
       tiered,
+      backup,
     });
     const all = auditedOnBroker(own, { image, logger, interBrokerListener });
     const endpoints = reactor.interpose === undefined ? all : all.map(reactor.interpose);
@@ -374,6 +355,7 @@ export class Serving {
         clock,
       }),
       coordinators,
+      backup: this.#storeTasks.backupService,
       connections: { take: (connection) => this.#listeners.take(connection) },
     };
     for (const neighbour of neighbours) neighbour?.serve(own);

@@ -16,6 +16,7 @@ import { alterConfigsEndpoint, incrementalAlterConfigsEndpoint } from "./alter_c
 import { alterReplicaLogDirsEndpoint } from "./alter_replica_log_dirs.ts";
 import { alterShareGroupOffsetsEndpoint } from "./alter_share_group_offsets.ts";
 import { appendCopyEndpoint } from "./append_copy.ts";
+import { backupEndpoints } from "./backup.ts";
 import { consumerGroupDescribeEndpoint } from "./consumer_group_describe.ts";
 import { consumerGroupHeartbeatEndpoint } from "./consumer_group_heartbeat.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
@@ -107,6 +108,7 @@ export function brokerEndpoints(
     ...groupEndpoints(services),
     ...shareGroupStateEndpoints(services),
     ...schemaLogEndpoints(services),
+    ...backupEndpoints(services),
     addPartitionsToTxnEndpoint(services),
     addOffsetsToTxnEndpoint(services),
     endTxnEndpoint(services),

@@ -14,6 +14,7 @@ import type {
   ThreadCounters,
 } from "@odradek/network";
 import type { TieredStorage } from "@odradek/tiered/contract";
+import type { BackupService } from "../backup/service.ts";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
 import type { GroupTypes } from "../groups/fold.ts";
@@ -74,6 +75,7 @@ export interface Services {
   readonly logger: Pick<Logger, "warn" | "audit">;
   readonly counters?: Pick<ThreadCounters, "violatedPolicy"> | undefined;
   readonly logDirs: LogDirs;
+  readonly backup: BackupService;
   /** Absent without tiered storage. */
   readonly tiered?: Pick<TieredStorage, "verify"> | undefined;
   readonly clock: Clock;

@@ -30,6 +30,7 @@ export async function swapIn(core: LogCore, cleaned: CleanedSegment): Promise<vo
   const createdMs = sources[0]?.createdMs ?? core.clock.now();
   const segment = await openSegment(files, directory, { baseOffset, createdMs, ending: SWAP });
   list.replace(sources, segment);
+  core.swaps++;
   const baseOffsets = sources.map((source) => source.baseOffset);
   let doomed: readonly string[];
   try {

@@ -18,6 +18,8 @@ export interface EncodedImage {
   readonly secrets: Uint8Array;
 }
 
+const URL_WITH_CREDENTIALS = /:\/\/[^/]*@/;
+
 /** Yields after each record, so that the caller can pause. */
 export function* encodeBackupImage(image: ClusterImage): Generator<void, EncodedImage, undefined> {
   const [metadata, secrets] = [new Writer(), new Writer()];
@@ -47,6 +49,9 @@ export function decodeBackupImage(metadata: Uint8Array, secrets?: Uint8Array): C
 }
 
 function hasSecret(record: MetadataRecordDraft): boolean {
-  if (record.type === "ConfigRecord") return isSecretConfig(record.resourceType, record.name);
+  if (record.type === "ConfigRecord") {
+    const { resourceType, name, value } = record;
+    return isSecretConfig(resourceType, name) || URL_WITH_CREDENTIALS.test(value ?? "");
+  }
   return record.type === "UserScramCredentialRecord" || record.type === "DelegationTokenRecord";
 }

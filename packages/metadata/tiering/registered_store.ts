@@ -7,6 +7,7 @@ import type { ObjectStoreConfig } from "../configs/node/object_store.ts";
 import type { BrokerImage } from "../image.ts";
 
 const STORE_FEATURE = "odradek.tiered.store";
+export const BACKUP_FEATURE = "odradek.backup.store";
 
 /** The fingerprint of every folder. Those of buckets are larger. */
 export const FOLDER_STORE = 1;
@@ -21,6 +22,14 @@ export function storeFeature(store: ObjectStoreConfig): RegisteredFeature {
   const location = new TextEncoder().encode(`${store.bucket}/${store.keyPrefix}`);
   const hash = crcOf(CRC32_POLYNOMIAL)(location) >>> 0;
   return { ...feature, maxSupportedVersion: FOLDER_STORE + 1 + (hash % BUCKET_FINGERPRINTS) };
+}
+
+export function storeFeatures(
+  store: ObjectStoreConfig,
+  takesBackups: boolean,
+): RegisteredFeature[] {
+  const feature = storeFeature(store);
+  return takesBackups ? [feature, { ...feature, name: BACKUP_FEATURE }] : [feature];
 }
 
 /** The fingerprint of the broker's store; undefined if it has none. */

@@ -15,6 +15,7 @@ async function host(main: MessagePort, options: StorageThreadOptions): Promise<v
   // Checksums and signatures must not delay a reactor that shares the core.
   runInBackground();
   const lines = new RareLines(clock, createLogger(options.logging));
+  const backup = options.takesBackups ? await import("@odradek/tiered/backup/service") : undefined;
   const service = new StorageService({
     objects: await openObjects(store),
     keyPrefix: store.keyPrefix,
@@ -23,6 +24,7 @@ async function host(main: MessagePort, options: StorageThreadOptions): Promise<v
     termCounter,
     clock,
     openSource: openPinned,
+    Backup: backup?.BackupStorage,
     warn: (kind, text) => lines.write(kind, { level: "warn", fields: {}, text }),
   });
   for (const port of options.ports) {

@@ -9,6 +9,7 @@ export interface StorageSettings {
   /** It contains secrets. */
   readonly store: StoreOptions & { readonly keyPrefix: string };
   readonly clusterId: string;
+  readonly takesBackups?: boolean;
   readonly tuning: Partial<Tuning>;
   readonly logging: LoggingOptions;
 }

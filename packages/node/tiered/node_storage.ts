@@ -4,11 +4,12 @@
 import { moduleBeside, systemClock } from "@odradek/base";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
-import type { TieredPartitionStatus } from "@odradek/tiered";
+import type { StorageMetrics, TieredPartitionStatus } from "@odradek/tiered";
 import { memoryBytes } from "../hosts.ts";
 import type { Family } from "../metrics/family.ts";
 import { briefly } from "../supervision.ts";
 import type { Threads } from "../threads.ts";
+import { backupFamilies } from "./backup_families.ts";
 import { tieredFamilies } from "./families.ts";
 import type { StorageSettings } from "./messages.ts";
 import { StorageSupervisor } from "./supervisor.ts";
@@ -42,7 +43,7 @@ export function startNodeStorage(options: NodeStorageOptions): NodeStorage {
   };
   const supervisor = new StorageSupervisor({
     entry: moduleBeside(import.meta.url, "main"),
-    settings: { ...settings, tuning },
+    settings: { ...settings, tuning, takesBackups: config.value("odradek.backup.enable") },
     reactorCount: threads.reactorCount,
     connect: threads.connectStorage,
     clock: systemClock,
@@ -50,13 +51,18 @@ export function startNodeStorage(options: NodeStorageOptions): NodeStorage {
   });
   // A busy reactor keeps its last report: a lag that dropped to zero would reset an alert.
   const reports: (readonly TieredPartitionStatus[])[] = [];
+  let backup: StorageMetrics["backup"];
   return {
     families: async () => {
       const updates = threads.reactors.map(async (reactor, i) => {
         reports[i] = (await briefly(reactor.tieredPartitions())) ?? reports[i] ?? [];
       });
       const [storage] = await Promise.all([supervisor.metrics(), ...updates]);
-      return tieredFamilies({ partitions: reports.flat(), storage, failures: supervisor.failures });
+      backup = storage?.backup ?? backup;
+      return [
+        ...tieredFamilies({ partitions: reports.flat(), storage, failures: supervisor.failures }),
+        ...(backup === undefined ? [] : backupFamilies(backup, systemClock.now())),
+      ];
     },
     stop: () => supervisor.stop(),
   };

@@ -69,7 +69,7 @@ export async function createBackup(
     if (status.running === null && status.nextId > pointId) {
       throw new BrokerRefused("RESOURCE_NOT_FOUND", `Backup ${pointId} was cancelled`);
     }
-    if (status.nextId === pointId) await send(cluster, AlterBackups, { pointId, isFull });
+    if (status.running === null) await send(cluster, AlterBackups, { pointId, isFull });
     await sleep(cluster.clock, POLL_MS, signal);
   }
 }
@@ -148,7 +148,9 @@ async function findCoordinator(cluster: Cluster): Promise<number | undefined> {
   for (const node of brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)) {
     const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: String(node) };
     const resources = [{ ...resource, configurationKeys: [ENABLE] }];
-    const { results } = await cluster.ask({ node }, DescribeConfigs, { resources });
+    // After a failure, the next attempt must start from the brokers that are live then.
+    const link = await cluster.link({ node });
+    const { results } = await link.ask(DescribeConfigs, { resources });
     for (const { errorCode, errorMessage, configs } of results) {
       throwIfRefused(errorCode, errorMessage);
       if (configs.some(({ name, value }) => name === ENABLE && value === "true")) return node;

@@ -103,6 +103,8 @@ export const BackupCatalogSchema = schema({
     nextId: int32,
     /** When the latest point began, even if it was cancelled or deleted. */
     lastStartedMs: quantity,
+    /** Some directory and topic ids at that time. They tell clusters with the same id apart. */
+    lineage: array(uuid),
     pending: struct(PENDING_POINT).nullable(),
     /** The complete points, oldest first. */
     points: array(CATALOG_ENTRY),

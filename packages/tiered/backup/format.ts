@@ -6,13 +6,14 @@ import {
   BackupCatalogSchema,
   type BackupPoint,
   BackupPointSchema,
+  type ObjectRef,
 } from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { corruptObject } from "../failure.ts";
 import { decodeFrame, encodeFrame } from "../format/frame.ts";
 import { clusterPrefix, DATA_FOLDER, leaderEpochOf, type Term } from "../format/keys.ts";
-import type { StoredLog } from "../format/stored_log.ts";
-import type { Objects } from "../objects/objects.ts";
+import type { ManifestCodec, StoredLog } from "../format/stored_log.ts";
+import type { ListedObject, Objects } from "../objects/objects.ts";
 
 export interface BackupLocation {
   readonly objects: Objects;
@@ -25,11 +26,11 @@ export const CATALOGS_FOLDER = "backup/catalog/";
 const LOGS_FOLDER = "backup/logs/";
 const SCHEMA_VERSION = 0;
 
-export const EMPTY_CATALOG: BackupCatalog = {
-  nextId: 1,
-  lastStartedMs: 0,
-  pending: null,
-  points: [],
+export const CATALOG: ManifestCodec<BackupCatalog> = {
+  empty: { nextId: 1, lastStartedMs: 0, lineage: [], pending: null, points: [] },
+  encode: encodeCatalog,
+  decode: decodeCatalog,
+  lossProblem: "there are backups but no catalog; restore it, or move the backup folder away",
 };
 
 /** It is laid out like a partition: catalogs are its manifests, and points are its data. */
@@ -55,12 +56,16 @@ export function pointIdOf(term: Term): number {
   return leaderEpochOf(term);
 }
 
-export function encodeCatalog(catalog: BackupCatalog): Uint8Array {
+export function objectRefOf({ key, sizeBytes }: ListedObject): ObjectRef {
+  return { name: key.slice(key.lastIndexOf("/") + 1), sizeBytes };
+}
+
+function encodeCatalog(catalog: BackupCatalog): Uint8Array {
   return encodeFrame("manifest", BackupCatalogSchema.encode(catalog, SCHEMA_VERSION));
 }
 
 /** Throws StorageError "corrupt". */
-export function decodeCatalog(key: string, bytes: Uint8Array): BackupCatalog {
+function decodeCatalog(key: string, bytes: Uint8Array): BackupCatalog {
   const payload = decodeFrame("manifest", key, bytes);
   const catalog = decoded(key, () => BackupCatalogSchema.decode(payload, SCHEMA_VERSION));
   const { points, pending, nextId } = catalog;

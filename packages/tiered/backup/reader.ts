@@ -6,9 +6,10 @@ import type {
   BackedUpPartition,
   BackupCatalog,
   BackupPoint,
+  CatalogEntry,
   ObjectRef,
 } from "@odradek/protocol/schemas/backup";
-import { corruptObject } from "../failure.ts";
+import { corruptObject, hasKind } from "../failure.ts";
 import { PIECE_BYTES_MAX } from "../format/frame.ts";
 import { MANIFEST_FOLDER } from "../format/keys.ts";
 import {
@@ -20,15 +21,15 @@ import {
   type SegmentEntry,
 } from "../format/manifest.ts";
 import { walkSegments } from "../format/manifest_tree.ts";
-import { listManifests, readPage, type StoredLog } from "../format/stored_log.ts";
+import { readNewest, readPage, type StoredLog } from "../format/stored_log.ts";
 import { getBytes, listPages, type Objects } from "../objects/objects.ts";
 import {
   type BackupLocation,
+  CATALOG,
   CATALOGS_FOLDER,
   catalogLog,
-  decodeCatalog,
   decodePoint,
-  EMPTY_CATALOG,
+  objectRefOf,
   partitionLog,
   pointsPrefix,
 } from "./format.ts";
@@ -50,11 +51,28 @@ export async function listClusters(store: Omit<BackupLocation, "clusterId">): Pr
   return [...folders].map((folder) => folder.replace(/=([\da-f]{4})/g, unescaped));
 }
 
-export async function readCatalog(location: BackupLocation): Promise<BackupCatalog> {
-  const newest = (await listManifests(catalogLog(location))).findLast((one) => one.sequence > 0);
-  if (newest === undefined) return EMPTY_CATALOG;
-  const { key, sizeBytes: length } = newest;
-  return decodeCatalog(key, await getBytes(location.objects, key, { length }));
+/**
+ * With `warn`, a lost or corrupt catalog is rebuilt in memory from the point objects. It may then
+ * list deleted points, whose other objects are missing.
+ */
+export async function readCatalog(
+  location: BackupLocation,
+  warn?: (message: string) => void,
+): Promise<BackupCatalog> {
+  const skip = (error: unknown): undefined => {
+    if (warn === undefined || !hasKind(error, "missing", "corrupt")) throw error;
+    warn(error.message);
+  };
+  const newest = await readNewest(catalogLog(location), CATALOG).catch(skip);
+  if (newest !== undefined) return newest.manifest;
+  const points = new Map<number, CatalogEntry>();
+  for await (const page of listPages(location.objects, pointsPrefix(location))) {
+    for (const object of page.map(objectRefOf)) {
+      const point = await readPoint(location, object).catch(skip);
+      if (point !== undefined) points.set(point.summary.id, { ...point.summary, object });
+    }
+  }
+  return { ...CATALOG.empty, points: [...points.values()] };
 }
 
 /** `object` is that of a catalog entry. */

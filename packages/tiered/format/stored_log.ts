@@ -18,6 +18,7 @@ import {
   decodePage,
   EMPTY_MANIFEST,
   endOffsetOf,
+  encodeManifest,
   type ManifestEntry,
   type LogManifest,
   type PageEntry,
@@ -33,8 +34,25 @@ export interface StoredLog {
 
 export type ListedManifest = ListedObject & ManifestName;
 
-export interface NewestManifest {
-  readonly manifest: LogManifest;
+/** The content of a manifest folder: a partition's segments, or the catalog of backups. */
+export interface ManifestCodec<Manifest> {
+  readonly empty: Manifest;
+  readonly encode: (manifest: Manifest) => Uint8Array;
+  /** Throws StorageError "corrupt". */
+  readonly decode: (key: string, bytes: Uint8Array) => Manifest;
+  /** The message for data without a manifest. */
+  readonly lossProblem: string;
+}
+
+export const LOG_MANIFEST: ManifestCodec<LogManifest> = {
+  empty: EMPTY_MANIFEST,
+  encode: encodeManifest,
+  decode: decodeManifest,
+  lossProblem: "the partition has segments but no manifest; see odradek tiered repair",
+};
+
+export interface NewestManifest<Manifest = LogManifest> {
+  readonly manifest: Manifest;
   readonly sizeBytes: number;
   /** The fences and manifests among which it was found. */
   readonly listed: readonly ListedManifest[];
@@ -67,23 +85,29 @@ function unorderedListing(prefix: string): StorageError {
   return new StorageError("unavailable", `The listing of "${prefix}" is not ordered; ${remedy}`);
 }
 
+export function readNewestManifest(log: StoredLog): Promise<NewestManifest> {
+  return readNewest(log, LOG_MANIFEST);
+}
+
 /** A corrupt or lost manifest is an error: with an older or empty one, sweeps lose records. */
-export async function readNewestManifest(log: StoredLog): Promise<NewestManifest> {
+export async function readNewest<Manifest>(
+  log: StoredLog,
+  codec: ManifestCodec<Manifest>,
+): Promise<NewestManifest<Manifest>> {
   for (let attempt = 1; ; attempt++) {
     const listed = await listManifests(log);
     const newest = listed.findLast(({ sequence }) => sequence !== FENCE_SEQUENCE);
     if (newest === undefined) {
-      if (!(await hasData(log))) return { manifest: EMPTY_MANIFEST, sizeBytes: 0, listed };
+      if (!(await hasData(log))) return { manifest: codec.empty, sizeBytes: 0, listed };
       // Segments follow the first manifest, but both may have been written since the listing.
       if (attempt === 1) continue;
-      const problem = "the partition has segments but no manifest; see odradek tiered repair";
-      throw corruptObject(log.prefix + MANIFEST_FOLDER, problem);
+      throw corruptObject(log.prefix + MANIFEST_FOLDER, codec.lossProblem);
     }
     const { key, sizeBytes } = newest;
     checkManifestSize(key, sizeBytes);
     try {
       const bytes = await getBytes(log.objects, key, { length: sizeBytes });
-      return { manifest: decodeManifest(key, bytes), sizeBytes, listed };
+      return { manifest: codec.decode(key, bytes), sizeBytes, listed };
     } catch (error) {
       if (!hasKind(error, "missing")) throw error;
       if (attempt < ATTEMPTS_MAX) continue;

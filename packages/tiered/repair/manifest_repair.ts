@@ -8,6 +8,7 @@ import { dataKey, dataName, type Term, termOf } from "../format/keys.ts";
 import { endOffsetOf, type LogManifest, type SegmentEntry, totalsOf } from "../format/manifest.ts";
 import { epochsWithin, spillPages, walkSegments } from "../format/manifest_tree.ts";
 import {
+  LOG_MANIFEST,
   listManifests,
   readNewestManifest,
   readPage,
@@ -83,7 +84,8 @@ export async function repairManifest(
     .map(Number);
   const step = 1 + options.random.below(COUNTER_STEP_MAX);
   const term = termOf(leaderEpoch, brokerEpoch, Math.max(counter, COUNTER_MIN) + step);
-  return await new FencedManifest(log, term).replace(() => rebuildManifest(log, term, options));
+  const writer = new FencedManifest(log, term, LOG_MANIFEST);
+  return await writer.replace(() => rebuildManifest(log, term, options));
 }
 
 async function highestTerm(log: StoredLog): Promise<Term> {

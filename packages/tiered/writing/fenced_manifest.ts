@@ -4,28 +4,30 @@
 
 import { StorageError } from "../failure.ts";
 import { FENCE_SEQUENCE, leaderEpochOf, manifestKey, type Term } from "../format/keys.ts";
-import { decodeManifest, encodeManifest, type LogManifest } from "../format/manifest.ts";
 import {
   type ListedManifest,
   listManifests,
-  readNewestManifest,
+  type ManifestCodec,
+  readNewest,
   type StoredLog,
 } from "../format/stored_log.ts";
 
-export class FencedManifest {
+export class FencedManifest<Manifest> {
   readonly term: Term;
   readonly #log: StoredLog;
+  readonly #codec: ManifestCodec<Manifest>;
   #sequence = FENCE_SEQUENCE;
-  #confirmed: LogManifest | undefined;
+  #confirmed: Manifest | undefined;
   #superseded: string[] = [];
 
-  constructor(log: StoredLog, term: Term) {
+  constructor(log: StoredLog, term: Term, codec: ManifestCodec<Manifest>) {
+    this.#codec = codec;
     this.#log = log;
     this.term = term;
   }
 
   /** Every later writer starts from this manifest, or from one that was derived from it. */
-  get confirmed(): LogManifest | undefined {
+  get confirmed(): Manifest | undefined {
     return this.#confirmed;
   }
 
@@ -37,7 +39,7 @@ export class FencedManifest {
   /** Takes over the newest manifest. Returns whether the partition had a writer before. */
   async open(): Promise<boolean> {
     await this.#writeFence();
-    const { manifest, listed } = await readNewestManifest(this.#log);
+    const { manifest, listed } = await readNewest(this.#log, this.#codec);
     this.#checkHighest(listed);
     // Otherwise a predecessor's late manifest could become the newest, and name swept segments.
     await this.publish(manifest);
@@ -45,18 +47,18 @@ export class FencedManifest {
   }
 
   /** Like `open`, but publishes a manifest that is built after the fence. */
-  async replace(build: () => Promise<LogManifest>): Promise<LogManifest> {
+  async replace(build: () => Promise<Manifest>): Promise<Manifest> {
     const rebuilt = await this.#writeFence().then(build);
     await this.publish(rebuilt);
     return rebuilt;
   }
 
   /** Calls must not overlap. */
-  async publish(manifest: LogManifest): Promise<void> {
+  async publish(manifest: Manifest): Promise<void> {
     const key = this.#key(++this.#sequence);
-    const bytes = encodeManifest(manifest);
+    const bytes = this.#codec.encode(manifest);
     // A manifest that cannot be read back would make the whole remote log unreadable.
-    decodeManifest(key, bytes);
+    this.#codec.decode(key, bytes);
     await this.#log.objects.put(key, bytes);
     await this.#confirm(key);
     this.#confirmed = manifest;

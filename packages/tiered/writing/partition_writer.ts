@@ -10,7 +10,7 @@ import { hasKind, StorageError } from "../failure.ts";
 import { dataKey, dataName, type Term } from "../format/keys.ts";
 import { endOffsetOf, type LogManifest, type SegmentEntry, totalsOf } from "../format/manifest.ts";
 import * as tree from "../format/manifest_tree.ts";
-import { readPage, type StoredLog } from "../format/stored_log.ts";
+import { LOG_MANIFEST, readPage, type StoredLog } from "../format/stored_log.ts";
 import { cancellable } from "../objects/intercepted.ts";
 import type { Tuning } from "../tuning.ts";
 import { FencedManifest } from "./fenced_manifest.ts";
@@ -47,7 +47,7 @@ export class PartitionWriter {
   readonly #ended = new AbortController();
   /** Sends no request after the term has ended. */
   readonly #log: StoredLog;
-  readonly #manifests: FencedManifest;
+  readonly #manifests: FencedManifest<LogManifest>;
   /** Serializes the changes of the manifest. */
   readonly #turn = atMost(1);
   readonly #loadPage: tree.LoadPage = (page) => readPage(this.#log, page);
@@ -64,7 +64,7 @@ export class PartitionWriter {
     const { objects, prefix, term } = options;
     this.#options = options;
     this.#log = { objects: cancellable(objects, this.#ended.signal), prefix };
-    this.#manifests = new FencedManifest(this.#log, term);
+    this.#manifests = new FencedManifest(this.#log, term, LOG_MANIFEST);
   }
 
   /** Undefined before the first confirmation, and after the term has ended. */

@@ -26,6 +26,8 @@ export class SegmentSource {
   /** The blocks that `read` has yielded. */
   readonly blocks: IndexedBlock[] = [];
   firstTimestamp = -1;
+  /** The records in those blocks. A message of the old formats counts as one. */
+  recordCount = 0;
   readonly #file: PinnedFile;
   readonly #range: SourceRange;
   readonly #blockBytes: number;
@@ -120,6 +122,7 @@ export class SegmentSource {
       this.firstTimestamp = batch.maxTimestamp;
     }
     this.#checkEpoch(batch);
+    this.recordCount += batch.magic === MAGIC ? batch.recordCount : 1;
     this.#nextOffset = batch.nextOffset;
     return true;
   }

@@ -44,15 +44,23 @@ export class Uploader {
   }
 
   /** After a failure, the caller must delete the objects with the target's name. */
-  upload(segment: LocalSegment, target: UploadTarget): Promise<SegmentEntry> {
-    const { openSource, tuning } = this.#options;
+  async upload(segment: LocalSegment, target: UploadTarget): Promise<SegmentEntry> {
+    return (await this.uploadFrom(this.#options.openSource, segment, target)).entry;
+  }
+
+  uploadFrom(
+    openSource: UploaderOptions["openSource"],
+    segment: LocalSegment,
+    target: UploadTarget,
+  ): Promise<{ readonly entry: SegmentEntry; readonly recordCount: number }> {
+    const { tuning } = this.#options;
     return this.#slots(async () => {
       target.signal.throwIfAborted();
       try {
         const file = await openSource(segment.path);
         const source = new SegmentSource(file, segment, tuning.blockBytes);
         await this.#putRecords(source, segment.sizeBytes, target).finally(() => file.close());
-        return await putIndex(source, segment, target);
+        return { entry: await putIndex(source, segment, target), recordCount: source.recordCount };
       } catch (error) {
         throw error instanceof Fault ? new StorageError("source unreadable", error.message) : error;
       }

@@ -28,6 +28,12 @@ import { Fetch } from "@odradek/protocol/messages/fetch";
 import { FetchSnapshot } from "@odradek/protocol/messages/fetch_snapshot";
 import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
 import { ListPartitionReassignments } from "@odradek/protocol/messages/list_partition_reassignments";
+import {
+  AlterBackups,
+  BackUpPartitions,
+  DescribeBackups,
+  VerifyBackup,
+} from "@odradek/protocol/messages/odradek/backup";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
 import { CompleteSweeps } from "@odradek/protocol/messages/odradek/complete_sweeps";
 import {
@@ -168,6 +174,16 @@ export const CLUSTER: readonly AccessRow[] = [
   }),
   controller(CompleteSweeps, 0, {
     body: () => ({ brokerId: 4711, brokerEpoch: 0n, keys: [] }),
+    needs: [needs("ClusterAction Cluster")],
+  }),
+  broker(DescribeBackups, 0, { body: () => ({}), needs: [needs("DescribeConfigs Cluster")] }),
+  broker(AlterBackups, 0, { body: () => ({ pointId: 1 }), needs: [needs("Alter Cluster")] }),
+  broker(VerifyBackup, 0, {
+    body: () => ({ pointId: 1, from: { partition: 0, offset: 0 }, isDeep: false }),
+    needs: [needs("Alter Cluster")],
+  }),
+  broker(BackUpPartitions, 0, {
+    body: () => ({ pointId: 1, runId: ZERO_UUID, partitions: [] }),
     needs: [needs("ClusterAction Cluster")],
   }),
   broker(VerifyRemoteLog, 0, {

@@ -30,14 +30,15 @@ const ADMINISTRATIVE = words(`CreateTopics DeleteTopics CreatePartitions DeleteR
   CreateDelegationToken RenewDelegationToken ExpireDelegationToken ElectLeaders UpdateFeatures
   AlterPartitionReassignments AlterReplicaLogDirs UnregisterBroker UnregisterController AddRaftVoter
   RemoveRaftVoter DeleteGroups OffsetDelete OffsetCommit AlterShareGroupOffsets
-  DeleteShareGroupOffsets LeaveGroup WriteTxnMarkers CreateCopy CompleteCopy CopyScramCredentials`);
+  DeleteShareGroupOffsets LeaveGroup WriteTxnMarkers CreateCopy CompleteCopy CopyScramCredentials
+  AlterBackups`);
 const NOT_AUDITED = {
   reads: words(`Fetch ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups
     OffsetForLeaderEpoch DescribeAcls DescribeConfigs DescribeLogDirs DescribeDelegationToken
     ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum
     DescribeCluster DescribeProducers DescribeTransactions ListTransactions ConsumerGroupDescribe
     ListConfigResources DescribeTopicPartitions ShareGroupDescribe StreamsGroupDescribe
-    DescribeShareGroupOffsets NodeReport VerifyRemoteLog`),
+    DescribeShareGroupOffsets NodeReport VerifyRemoteLog DescribeBackups VerifyBackup`),
   applications: words(`Produce JoinGroup Heartbeat SyncGroup InitProducerId AddPartitionsToTxn
     AddOffsetsToTxn EndTxn TxnOffsetCommit ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch
     ShareAcknowledge StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate AppendCopy`),
@@ -47,7 +48,7 @@ const NOT_AUDITED = {
     BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration UpdateRaftVoter
     AssignReplicasToDirs InitializeShareGroupState ReadShareGroupState WriteShareGroupState
     DeleteShareGroupState ReadShareGroupStateSummary BrokerLoad FetchSchemas AppendSchemas
-    CompleteSweeps CheckSchemasEpoch`),
+    CompleteSweeps CheckSchemasEpoch BackUpPartitions`),
 };
 
 const SECRET = "planted-secret-0123456789abcdefg";

@@ -2,6 +2,7 @@
 // and what it lends or transfers. To add a call, add the method to its service and a row here.
 
 import type { MovedConnection } from "@odradek/network";
+import type { BackupService } from "../../backup/service.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
 import type { MaybePromise, PartitionService } from "../../partitions/service.ts";
 import type { ShareService } from "../../partitions/share/service.ts";
@@ -29,6 +30,7 @@ export interface ReactorServices {
   readonly coordinators: CoordinatorService;
   readonly connections: ConnectionService;
   readonly moves: MoveService;
+  readonly backup: BackupService;
 }
 
 /** Takes connections whose clients ask for what a reactor owns. */
@@ -112,6 +114,13 @@ const CALLS: CallTable = {
     acquire: { route: namedReactor() },
     release: { route: namedReactor() },
     finish: { route: namedReactor() },
+  },
+  backup: {
+    describe: { route: namedReactor() },
+    alter: { route: namedReactor() },
+    verify: { route: namedReactor() },
+    metadataOffsets: { route: everyReactor() },
+    poll: { route: eachPartition() },
   },
 };
 

@@ -35,6 +35,7 @@ export class ReactorLink implements ReactorServices {
   readonly partitions: ReactorServices["partitions"];
   readonly sessions: ReactorServices["sessions"];
   readonly shares: ReactorServices["shares"];
+  readonly backup: ReactorServices["backup"];
   readonly shareSessions: ReactorServices["shareSessions"];
   readonly coordinators: ReactorServices["coordinators"];
   readonly connections: ReactorServices["connections"];
@@ -59,6 +60,7 @@ export class ReactorLink implements ReactorServices {
     this.partitions = hot === undefined ? partitions : { ...partitions, ...hotCalls(hot) };
     this.sessions = others.sessions;
     this.shares = others.shares;
+    this.backup = others.backup;
     this.shareSessions = others.shareSessions;
     this.coordinators = others.coordinators;
     this.connections = others.connections;

@@ -54,6 +54,7 @@ async function between(
     connections: {} as Served["connections"],
     moves: {} as Served["moves"],
     shares: {} as Served["shares"],
+    backup: {} as Served["backup"],
     shareSessions: {} as Served["shareSessions"],
     ...served,
     partitions: fakePartitions(served.partitions),

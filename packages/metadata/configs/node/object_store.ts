@@ -39,15 +39,20 @@ const ENDPOINT = "rsm.config.storage.s3.endpoint.url";
 const KEY_ID = "rsm.config.storage.aws.access.key.id";
 const SECRET = "rsm.config.storage.aws.secret.access.key";
 const ENCRYPTION = "rsm.config.encryption.enabled";
+const BACKUP = "odradek.backup.enable";
+const BACKUP_SECRET = "odradek.backup.secret";
+
+/** The key is derived without stretching, so the secret must not be a password. */
+const SECRET_LENGTH_MIN = 32;
 
 /** S3 allows keys of 1,024 bytes, and a file name has at most 255. */
 const PREFIX_LENGTH_MAX = 200;
 
 /** Undefined if tiered storage is off or the node is no broker. Throws Fault "configuration". */
 export function readObjectStore(config: ResolvedConfig): ObjectStoreConfig | undefined {
-  if (!config.value(ENABLE) || config.value("process.roles")?.includes("broker") === false) {
-    return undefined;
-  }
+  if (config.value("process.roles")?.includes("broker") === false) return undefined;
+  if (config.value(BACKUP)) checkBackup(config);
+  if (!config.value(ENABLE)) return undefined;
   if (config.value(ENCRYPTION)) {
     const remedy = "remove the key, and enable the bucket's default encryption";
     refuseKeys(config, [ENCRYPTION], `client-side encryption is not supported; ${remedy}`);
@@ -62,6 +67,15 @@ export function readObjectStore(config: ResolvedConfig): ObjectStoreConfig | und
   if (bucket && !root) return { kind: "s3", keyPrefix, bucket, ...readS3Access(config) };
   const why = "tiered storage needs one object store, and Java plugins cannot be loaded";
   refuseKeys(config, [ENABLE, BUCKET, ROOT], `${why}; set either the bucket or the root folder`);
+}
+
+function checkBackup(config: ResolvedConfig): void {
+  if (!config.value(ENABLE)) {
+    refuseKeys(config, [BACKUP], `backups need an object store; set ${ENABLE}=true and ${BUCKET}`);
+  }
+  if ((config.value(BACKUP_SECRET) ?? "").length >= SECRET_LENGTH_MIN) return;
+  const expected = `at least ${SECRET_LENGTH_MIN} random characters (openssl rand -hex 32)`;
+  refuseKeys(config, [BACKUP], `set ${BACKUP_SECRET} to ${expected}, and keep a copy for restores`);
 }
 
 function readKeyPrefix(config: ResolvedConfig): string {

@@ -97,7 +97,7 @@ export const BackUpPartitions = api({
   flexibleSince: 0,
   request: {
     pointId: int32,
-    /** Identifies one coordinator's attempt, whose uploads must begin after it has read offsets. */
+    /** Identifies one step of one coordinator, which must not get the results of an earlier one. */
     runId: uuid,
     partitions: array({
       topicId: uuid,
@@ -111,14 +111,14 @@ export const BackUpPartitions = api({
     ...OUTCOME,
     /** The end offset of the metadata that the broker has received. */
     metadataOffset: quantity.default(0),
-    /** In the order of the request. */
+    /** In the order of the request. All that can be null is null while work is in progress. */
     partitions: array({
       problem: string.nullable().default(null),
       /** For `__transaction_state`: the committed transactions that still lack markers. */
-      committing: array(string),
+      committing: array(string).nullable(),
       /** For `__consumer_offsets`. */
-      groups: array(BACKED_UP_GROUP),
-      /** For other topics; null while the upload is in progress. */
+      groups: array(BACKED_UP_GROUP).nullable(),
+      /** For other topics. */
       log: struct(BACKED_UP_PARTITION).nullable(),
       /** The bytes uploaded since the previous response. */
       uploadedBytes: quantity.default(0),

@@ -1,0 +1,72 @@
+// The changes of the backup catalog, as pure functions. Each returns the same object if there is
+// nothing to change.
+
+import type { Uuid } from "@odradek/base";
+import type { ClusterImage } from "@odradek/metadata";
+import type { BackupCatalog, CatalogEntry } from "@odradek/protocol/schemas/backup";
+
+export interface BeginOptions {
+  readonly nowMs: number;
+  readonly isFull: boolean;
+  readonly image: ClusterImage;
+}
+
+const LINEAGE_IDS_MAX = 128;
+
+export function withPending(catalog: BackupCatalog, options: BeginOptions): BackupCatalog {
+  if (catalog.pending !== null) return catalog;
+  const { nextId: id, points } = catalog;
+  const startedMs = Math.floor(options.nowMs);
+  const previous = options.isFull ? null : (points.at(-1)?.object ?? null);
+  return {
+    nextId: id + 1,
+    lastStartedMs: startedMs,
+    lineage: randomIdsOf(options.image).take(LINEAGE_IDS_MAX).toArray(),
+    pending: { id, startedMs, previous },
+    points,
+  };
+}
+
+/** A point that was cancelled must stay out, because its objects may have been swept. */
+export function withCompleted(catalog: BackupCatalog, point: CatalogEntry): BackupCatalog {
+  if (catalog.pending?.id !== point.id) return catalog;
+  return { ...catalog, pending: null, points: [...catalog.points, point] };
+}
+
+export function withoutPoint(catalog: BackupCatalog, pointId: number): BackupCatalog {
+  if (catalog.pending?.id === pointId) return { ...catalog, pending: null };
+  return keeping(catalog, ({ id }) => id !== pointId);
+}
+
+export function withoutExpired(catalog: BackupCatalog, completedMsMin: number): BackupCatalog {
+  const newest = catalog.points.at(-1);
+  return keeping(catalog, (point) => point === newest || point.completedMs >= completedMsMin);
+}
+
+/** The time until the next scheduled point. A start far in the future came from a wrong clock. */
+export function msUntilDue(catalog: BackupCatalog, intervalMs: number, nowMs: number): number {
+  if (intervalMs === 0 || catalog.pending !== null) return Infinity;
+  const elapsedMs = nowMs - catalog.lastStartedMs;
+  return catalog.nextId === 1 || Math.abs(elapsedMs) >= intervalMs ? 0 : intervalMs - elapsedMs;
+}
+
+/**
+ * Whether another cluster with the same id wrote the catalog. A cluster that is formatted again
+ * after a disaster would otherwise back up nothing, and let the real points expire.
+ */
+export function isForeign({ lineage, points }: BackupCatalog, image: ClusterImage): boolean {
+  if (lineage.length === 0 || points.length === 0) return false;
+  const known = new Set(lineage);
+  return !randomIdsOf(image).some((id) => known.has(id));
+}
+
+/** It has ids of both kinds, because all disks can be replaced, or all topics deleted. */
+function* randomIdsOf({ brokers, topics }: ClusterImage): Generator<Uuid> {
+  for (const { directories } of brokers.values()) yield* directories.slice(0, 1);
+  for (const { id } of topics.values()) yield id;
+}
+
+function keeping(catalog: BackupCatalog, isKept: (point: CatalogEntry) => boolean): BackupCatalog {
+  const points = catalog.points.filter(isKept);
+  return points.length === catalog.points.length ? catalog : { ...catalog, points };
+}

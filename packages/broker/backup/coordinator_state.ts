@@ -1,0 +1,83 @@
+// Reads what a backup needs from the group or transaction coordinator of one partition. Both
+// functions reject with Refusal, for example while the coordinator is loading.
+
+import type { PartitionRef } from "@odradek/base";
+import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
+import type { CallTypes } from "../coordinators/coordinators.ts";
+import type { GroupTypes } from "../groups/fold.ts";
+import { accepted } from "../partitions/refused.ts";
+import { mapInSlices } from "../requests/long_lists.ts";
+import { Slices } from "../slices.ts";
+import type { TransactionTypes } from "../transactions/types.ts";
+import type { BackupContext } from "./context.ts";
+
+type Offsets = BackedUpGroup["offsets"];
+type GroupQueries = ReturnType<typeof queriesOf<GroupTypes>>;
+
+/** Identifies the transactions whose commit is decided, but whose markers may not be written. */
+export async function readCommitting(context: BackupContext, ref: PartitionRef): Promise<string[]> {
+  const query = queriesOf<TransactionTypes>(context, ref);
+  const filter = {
+    states: ["PrepareCommit"],
+    producerIds: [],
+    startedBeforeMs: undefined,
+  } as const;
+  const { transactions } = await query({ type: "listTransactions", ...filter });
+  return await mapInSlices(context.clock, transactions, async ({ transactionalId, producerId }) => {
+    const described = await query({ type: "describeTransaction", transactionalId });
+    return `producer ${producerId}, begun at ${described.transactionStartTimeMs}`;
+  });
+}
+
+export async function readGroups(
+  context: BackupContext,
+  ref: PartitionRef,
+  signal: AbortSignal,
+): Promise<BackedUpGroup[]> {
+  const query = queriesOf<GroupTypes>(context, ref);
+  const slices = new Slices(context.clock, signal);
+  const { groups } = await query({ type: "listGroups", states: [], types: [] });
+  const result: BackedUpGroup[] = [];
+  for (const { groupId, groupType = "classic", protocolType } of groups) {
+    const type = groupType.toLowerCase();
+    const offsets = await (type === "share"
+      ? startOffsets(context, query, groupId)
+      : committedOffsets(query, groupId));
+    result.push({ groupId, type, protocolType, offsets: offsets.filter((one) => one.offset >= 0) });
+    if (slices.isOver) await slices.pause();
+  }
+  return result;
+}
+
+async function committedOffsets(query: GroupQueries, groupId: string): Promise<Offsets> {
+  const all = { groupId, topics: undefined, requireStable: false };
+  const { topics } = await query({ type: "fetchOffsets", ...all });
+  return topics.flatMap(({ topic, partitions }) =>
+    partitions.map(({ partition, offset, leaderEpoch, metadata }) => {
+      return { topic, partition, offset: Number(offset), leaderEpoch, metadata };
+    }),
+  );
+}
+
+async function startOffsets(
+  { metadata, shareState, clock }: BackupContext,
+  query: GroupQueries,
+  groupId: string,
+): Promise<Offsets> {
+  const { topics } = await query({ type: "initializedSharePartitions", groupId });
+  const existing = topics.flatMap(({ topicId, partitions }) => {
+    const topic = metadata.newest.topics.get(topicId)?.name;
+    return topic ? partitions.map((partition) => ({ topic, topicId, partition })) : [];
+  });
+  return await mapInSlices(clock, existing, async ({ topic, topicId, partition }) => {
+    const { startOffset } = accepted(await shareState.summary({ groupId, topicId, partition }));
+    return { topic, partition, offset: startOffset, leaderEpoch: -1, metadata: "" };
+  });
+}
+
+function queriesOf<T extends CallTypes>({ coordinators }: BackupContext, ref: PartitionRef) {
+  return async <Query extends T["query"]>(query: Query) => {
+    const reply = accepted(await coordinators.query(ref, query));
+    return reply as T["replies"][Query["type"] & keyof T["replies"]];
+  };
+}

@@ -1,0 +1,71 @@
+// A reactor's work on the object store that needs its listeners: backups, and the sweeps of deleted
+// topics. Their modules are loaded only if they are enabled.
+
+import type { ClusterImage } from "@odradek/metadata";
+import type { BackupContext } from "../backup/context.ts";
+import { loadBackup, optionalBackup } from "../backup/load.ts";
+import type { ReactorBackup } from "../backup/reactor_backup.ts";
+import type { ControllerLink } from "../controller_link.ts";
+import type { ShareStateServices } from "../share/services.ts";
+import type { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
+import { type DataPlane, loadTiering } from "./data_plane.ts";
+import type { ReactorOptions } from "./reactor_options.ts";
+
+export interface StoreTasksOptions
+  extends Pick<BackupContext, "config" | "metadata" | "links" | "coordinators"> {
+  readonly reactor: ReactorOptions;
+  readonly controller: ControllerLink;
+  readonly share: ShareStateServices;
+  readonly data: DataPlane;
+}
+
+export class StoreTasks {
+  readonly backupService = optionalBackup(() => this.#backup?.service);
+  readonly #options: StoreTasksOptions;
+  #backup: ReactorBackup | undefined;
+  /** Only on the first reactor. */
+  #sweeper: PrefixSweeper | undefined;
+  #followed: ClusterImage | undefined;
+  #isStopped = false;
+
+  constructor(options: StoreTasksOptions) {
+    this.#options = options;
+  }
+
+  /** The first image must be applied, since that makes the store of a copied node read-only. */
+  async start(): Promise<void> {
+    const { reactor, share, data, ...parts } = this.#options;
+    const { index, broker, ports, shared, diagnostics } = reactor;
+    if (ports.tiered === undefined) return;
+    const { PrefixSweeper } = await loadTiering();
+    const Backup = parts.config().value("odradek.backup.enable") && (await loadBackup());
+    if (this.#isStopped) return;
+    const context: BackupContext & typeof parts = {
+      ...parts,
+      nodeId: broker.node.nodeId,
+      clusterId: broker.clusterId,
+      brokerEpoch: shared.brokerEpoch,
+      partition: ({ topicId, partition }) => data.partitions.get(topicId, partition),
+      shareState: share.state,
+      storage: ports.tiered,
+      clock: ports.clock,
+      random: ports.random,
+      logger: diagnostics.logger,
+    };
+    if (index === 0) this.#sweeper ??= new PrefixSweeper({ ...context, storage: ports.tiered });
+    if (Backup) this.#backup ??= new Backup(context, index === 0);
+    if (this.#followed !== undefined) this.follow(this.#followed);
+  }
+
+  follow(image: ClusterImage): void {
+    this.#followed = image;
+    this.#sweeper?.follow(image);
+    this.#backup?.follow();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#sweeper?.stop();
+    this.#backup?.stop();
+  }
+}

@@ -1,0 +1,112 @@
+// The backup calls from reactors to the storage thread. This module has only types.
+
+import type { PartitionRef } from "@odradek/base";
+import type { EpochEntry } from "@odradek/log";
+import type { SegmentRange } from "@odradek/log/tier/backup_source";
+import type {
+  BackedUpPartition,
+  BackupCatalog,
+  BackupPoint,
+  ObjectRef,
+} from "@odradek/protocol/schemas/backup";
+
+export interface BackupSettings {
+  readonly intervalMs: number;
+  readonly bytesPerSecond: number;
+}
+
+export interface BackupMetrics {
+  readonly intervalMs: number;
+  /** The start of the newest complete point; 0 if none is known. */
+  readonly lastPointMs: number;
+  readonly points: number;
+  readonly isInProgress: boolean;
+  readonly uploadedBytes: number;
+  readonly errors: number;
+}
+
+export interface VerifyCursor {
+  /** An index into the partitions of all topics. */
+  readonly partition: number;
+  readonly offset: number;
+}
+
+export interface PointVerification {
+  readonly segments: number;
+  readonly bytes: number;
+  readonly problems: readonly string[];
+  /** Null at the end of the point. */
+  readonly next: VerifyCursor | null;
+}
+
+/** The manifest that a partition's upload can continue. */
+export interface UploadBase {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  /** The leader epoch of the last offset; -1 if it has none. */
+  readonly lastEpoch: number;
+  readonly sizeBytes: number;
+}
+
+export interface AppendRequest {
+  /** A range of a pinned file, or the tiered segment in which the manifest ends. */
+  readonly source: SegmentRange | { readonly tieringId: string };
+  readonly epochs: readonly EpochEntry[];
+}
+
+export interface AppendedSegment {
+  readonly endOffset: number;
+  readonly sizeBytes: number;
+  /** Whether every offset has its record, so that compaction has removed nothing. */
+  readonly isGapless: boolean;
+}
+
+export type SavedUpload = Omit<BackedUpPartition, "leaderEpoch" | "openTransactions">;
+
+type OfUpload = { readonly uploadId: string };
+type OfBroker = { readonly brokerEpoch: number };
+
+export interface BackupCalls {
+  configure(settings: BackupSettings): Promise<void>;
+
+  /** The newest catalog, which may not be confirmed. */
+  readCatalog(request: undefined): Promise<BackupCatalog>;
+  /** Publishes and confirms `next`. Fails with "conflict" unless `expected` is the newest. */
+  replaceCatalog(
+    request: OfBroker & { readonly expected: BackupCatalog; readonly next: BackupCatalog },
+  ): Promise<void>;
+  /** The point is invisible until a catalog names it. */
+  writePoint(request: OfBroker & { readonly point: BackupPoint }): Promise<ObjectRef>;
+  /** The manifests of a point's partitions, by topic id. */
+  manifestsOf(point: ObjectRef): Promise<ReadonlyMap<string, readonly (ObjectRef | null)[]>>;
+  verify(request: {
+    readonly point: ObjectRef;
+    readonly from: VerifyCursor;
+    readonly isDeep: boolean;
+  }): Promise<PointVerification>;
+  /** The catalog must be confirmed, but need not be the newest. Returns the deleted objects. */
+  sweep(catalog: BackupCatalog): Promise<number>;
+
+  /** Loads an interrupted upload for this point, or else `previous`. The caller must `end` it. */
+  begin(
+    request: OfBroker &
+      PartitionRef & { readonly pointId: number; readonly previous: ObjectRef | null },
+  ): Promise<OfUpload & { readonly base: UploadBase }>;
+  /** Raises the manifest's start offset. Without `keepsSegments`, it is empty at that offset. */
+  startAt(
+    request: OfUpload & { readonly offset: number; readonly keepsSegments: boolean },
+  ): Promise<void>;
+  /** Opens files, so that they outlast compaction and retention. It closes those pinned before. */
+  pin(request: OfUpload & { readonly paths: readonly string[] }): Promise<void>;
+  /** Uploads a segment, and adds it to the manifest in memory. */
+  append(request: OfUpload & AppendRequest): Promise<AppendedSegment>;
+  /** Writes the manifest, unless it is unchanged or empty. */
+  save(request: OfUpload): Promise<SavedUpload>;
+  /** Cancels a call in progress, and closes the files. */
+  end(request: OfUpload): Promise<void>;
+}
+
+export interface BackupCall<Name extends keyof BackupCalls = keyof BackupCalls> {
+  readonly name: Name;
+  readonly request: Parameters<BackupCalls[Name]>[0];
+}

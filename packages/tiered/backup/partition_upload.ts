@@ -1,0 +1,175 @@
+// Builds the manifest of one partition for one point. Its objects have a term of their own and are
+// never overwritten, so uploads of the same partition need no fencing. The partition's leader
+// decides what is added: see packages/broker/backup/log_upload.ts.
+
+import type { Clock } from "@odradek/base";
+import type { PinnedFile } from "@odradek/log/disk/pinned_file";
+import { atMost } from "@odradek/log/native/at_most";
+import type { SegmentRange } from "@odradek/log/tier/backup_source";
+import type { ObjectRef } from "@odradek/protocol/schemas/backup";
+import { StorageError } from "../failure.ts";
+import { dataKey, dataName, manifestKey, parseDataName, type Term } from "../format/keys.ts";
+import {
+  decodeManifest,
+  EMPTY_MANIFEST,
+  encodeManifest,
+  endOffsetOf,
+  type LogManifest,
+  type ManifestEntry,
+  type PageEntry,
+  stateOf,
+} from "../format/manifest.ts";
+import { spillPages, walkSegments, withSegment, withStartOffset } from "../format/manifest_tree.ts";
+import {
+  listManifests,
+  readNewestManifest,
+  readPage,
+  type StoredLog,
+} from "../format/stored_log.ts";
+import { cancellable } from "../objects/intercepted.ts";
+import type { Uploader, UploaderOptions } from "../writing/uploader.ts";
+import type { AppendedSegment, AppendRequest, SavedUpload, UploadBase } from "./contract.ts";
+import { objectRefOf, pointIdOf } from "./format.ts";
+import { readManifest } from "./reader.ts";
+
+export interface PartitionUploadOptions extends Pick<UploaderOptions, "openSource"> {
+  readonly log: StoredLog;
+  readonly term: Term;
+  /** The partition's prefix in tiered storage. */
+  readonly tieredPrefix: (tieringId: string) => string;
+  readonly uploader: Uploader;
+  readonly pageEntries: number;
+  readonly clock: Clock;
+}
+
+type Source = Omit<SegmentRange, "position"> & Pick<PinnedFile, "read">;
+
+/** A restore derives both from the batches. */
+const NO_PRODUCER_STATE = { aborted: [], producerSnapshot: new Uint8Array(0) };
+
+export class PartitionUpload {
+  readonly #options: PartitionUploadOptions;
+  readonly #ending = new AbortController();
+  readonly #log: StoredLog;
+  readonly #pinned = new Map<string, PinnedFile>();
+  /** Keeps `end` from closing files that are being opened or read. */
+  readonly #usingFiles = atMost(1);
+  readonly #loadPage = (page: PageEntry) => readPage(this.#log, page);
+  #manifest = EMPTY_MANIFEST;
+  #saved: { readonly manifest: LogManifest; readonly object: ObjectRef } | undefined;
+  #serial = 0;
+
+  constructor(options: PartitionUploadOptions) {
+    this.#options = options;
+    this.#log = { ...options.log, objects: cancellable(options.log.objects, this.#ending.signal) };
+  }
+
+  get base(): UploadBase {
+    const { startOffset, endOffset, sizeBytes, epochs } = stateOf(this.#manifest);
+    return { startOffset, endOffset, sizeBytes, lastEpoch: epochs.at(-1)?.epoch ?? -1 };
+  }
+
+  async load(previous: ObjectRef | null): Promise<void> {
+    const listed = await listManifests(this.#log);
+    const interrupted = listed.findLast(({ term }) => this.#isOfThisPoint(term));
+    const object = interrupted === undefined ? previous : objectRefOf(interrupted);
+    if (object === null) return;
+    this.#manifest = await readManifest(this.#log, object);
+    this.#saved = { manifest: this.#manifest, object };
+  }
+
+  async startAt(offset: number, keepsSegments: boolean): Promise<void> {
+    if (!keepsSegments) this.#manifest = { ...EMPTY_MANIFEST, startOffset: offset };
+    else if (offset > this.#manifest.startOffset) {
+      this.#manifest = await withStartOffset(this.#manifest, offset, this.#loadPage);
+    }
+  }
+
+  pin(paths: readonly string[]): Promise<void> {
+    return this.#usingFiles(async () => {
+      const previous = [...this.#pinned.values()];
+      this.#pinned.clear();
+      await Promise.all(previous.map((file) => file.close()));
+      for (const path of paths) this.#pinned.set(path, await this.#options.openSource(path));
+    });
+  }
+
+  async append({ source, epochs }: AppendRequest): Promise<AppendedSegment> {
+    const { uploader, clock, pageEntries } = this.#options;
+    const { read, ...range } =
+      "tieringId" in source ? await this.#tiered(source.tieringId) : this.#local(source);
+    const file = { read, size: async () => range.sizeBytes, close: async () => undefined };
+    const segment = { ...range, ...NO_PRODUCER_STATE, epochs, modifiedMs: clock.now() };
+    const name = this.#newName(range.startOffset);
+    const target = { ...this.#log, name, signal: this.#ending.signal };
+    const { entry, recordCount } = await this.#usingFiles(() =>
+      uploader.uploadFrom(async () => file, segment, target),
+    );
+    const extended = withSegment(this.#manifest, entry, epochs);
+    this.#manifest = await spillPages(extended, pageEntries, async (offset, bytes) => {
+      const page = this.#newName(offset);
+      await this.#log.objects.put(dataKey(this.#log.prefix, page, "page"), bytes);
+      return page;
+    });
+    const { startOffset, endOffset, sizeBytes } = entry;
+    return { endOffset, sizeBytes, isGapless: recordCount === endOffset - startOffset };
+  }
+
+  async save(): Promise<SavedUpload> {
+    const manifest = this.#manifest;
+    const { startOffset, endOffset, sizeBytes } = stateOf(manifest);
+    const isNew = ({ name }: ManifestEntry) => this.#isOfThisPoint(parseDataName(name)?.term ?? "");
+    let uploadedBytes = 0;
+    for await (const segment of walkSegments(manifest, this.#loadPage, isNew)) {
+      uploadedBytes += segment.sizeBytes;
+    }
+    const object = startOffset === endOffset ? null : await this.#write(manifest);
+    return { startOffset, endOffset, sizeBytes, uploadedBytes, manifest: object };
+  }
+
+  end(): Promise<void> {
+    this.#ending.abort(new StorageError("not leading", "The upload was cancelled"));
+    return this.pin([]);
+  }
+
+  async #write(manifest: LogManifest): Promise<ObjectRef> {
+    if (this.#saved?.manifest === manifest) return this.#saved.object;
+    const { objects, prefix } = this.#log;
+    const key = manifestKey(prefix, { term: this.#options.term, sequence: ++this.#serial });
+    const bytes = encodeManifest(manifest);
+    // A manifest that cannot be read back must fail the backup, not its restore.
+    decodeManifest(key, bytes);
+    await objects.put(key, bytes);
+    this.#saved = { manifest, object: objectRefOf({ key, sizeBytes: bytes.length }) };
+    return this.#saved.object;
+  }
+
+  #local({ position, ...range }: SegmentRange): Source {
+    const file = this.#pinned.get(range.path);
+    if (file === undefined) throw new StorageError("conflict", `"${range.path}" is not pinned`);
+    return { ...range, read: (target, at) => file.read(target, position + at) };
+  }
+
+  async #tiered(tieringId: string): Promise<Source> {
+    const log = { objects: this.#log.objects, prefix: this.#options.tieredPrefix(tieringId) };
+    const startOffset = endOffsetOf(this.#manifest);
+    const { manifest } = await readNewestManifest(log);
+    const contains = (entry: ManifestEntry): boolean =>
+      entry.startOffset <= startOffset && startOffset < entry.endOffset;
+    for await (const entry of walkSegments(manifest, (page) => readPage(log, page), contains)) {
+      const path = dataKey(log.prefix, entry.name, "log");
+      const read: Source["read"] = (target, at) =>
+        log.objects.get(path, at, target).then(() => target.length);
+      return { path, startOffset, endOffset: entry.endOffset, sizeBytes: entry.sizeBytes, read };
+    }
+    throw new StorageError("deleted", `Tiered storage no longer has offset ${startOffset}`);
+  }
+
+  #newName(startOffset: number): string {
+    return dataName({ startOffset, term: this.#options.term, serial: ++this.#serial });
+  }
+
+  #isOfThisPoint(term: Term): boolean {
+    return pointIdOf(term) === pointIdOf(this.#options.term);
+  }
+}

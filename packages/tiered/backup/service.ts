@@ -1,0 +1,187 @@
+// The storage thread's part of backups: it implements `contract.ts`. After a restart of the thread,
+// calls for earlier uploads fail, and their leaders begin again from the last saved manifest.
+
+import { isDeepStrictEqual } from "node:util";
+import type { Clock } from "@odradek/base";
+import { hasKind, StorageError } from "../failure.ts";
+import { clusterPrefix, leaderEpochOf, partitionPrefix, termOf } from "../format/keys.ts";
+import { listManifests } from "../format/stored_log.ts";
+import { Quota } from "../quota.ts";
+import type { Tuning } from "../tuning.ts";
+import { FencedManifest } from "../writing/fenced_manifest.ts";
+import { deleteObjects } from "../writing/sweeps.ts";
+import { Uploader, type UploaderOptions } from "../writing/uploader.ts";
+import type { BackupCall, BackupCalls, BackupMetrics } from "./contract.ts";
+import {
+  type BackupLocation,
+  CATALOG,
+  catalogLog,
+  encodePoint,
+  partitionLog,
+  pointsPrefix,
+} from "./format.ts";
+import { PartitionUpload } from "./partition_upload.ts";
+import { partitionsOf, readCatalog, readPoint } from "./reader.ts";
+import { BackupSweeper } from "./sweeper.ts";
+import { verifyPoint } from "./verify.ts";
+
+/** What the storage service shares with backups. */
+export interface BackupHost extends BackupLocation, Pick<UploaderOptions, "openSource"> {
+  readonly tuning: Tuning;
+  /** As `WritersOptions.termCounter`. */
+  readonly termCounter: BigInt64Array;
+  readonly clock: Clock;
+  /** Throws StorageError "read only". */
+  readonly checkWritable: () => void;
+  /** Logs a failure that no call returns. */
+  readonly report: (error: unknown) => void;
+}
+
+type RequestOf<Name extends keyof BackupCalls> = BackupCall<Name>["request"];
+
+export class BackupStorage {
+  readonly #host: BackupHost;
+  readonly #quota: Quota;
+  /** Separate from that of tiered storage, whose uploads must not wait for the backup's quota. */
+  readonly #uploader: Uploader;
+  readonly #sweeper: BackupSweeper;
+  readonly #uploads = new Map<string, PartitionUpload>();
+  readonly #counts = { uploadedBytes: 0, errors: 0 };
+  #catalog = CATALOG.empty;
+  #intervalMs: number | undefined;
+
+  constructor(host: BackupHost) {
+    this.#host = host;
+    this.#quota = new Quota(host.clock);
+    this.#uploader = new Uploader({ ...host, quota: this.#quota });
+    this.#sweeper = new BackupSweeper(host, (error) => this.#reportDamage(error));
+  }
+
+  async call({ name, request }: BackupCall): Promise<unknown> {
+    try {
+      return await this.#calls[name](request as never);
+    } catch (error) {
+      if (!hasKind(error, "not leading", "conflict", "fenced", "deleted")) this.#counts.errors++;
+      throw error;
+    }
+  }
+
+  metrics(): BackupMetrics | undefined {
+    if (this.#intervalMs === undefined) return undefined;
+    const { points, pending } = this.#catalog;
+    return {
+      ...this.#counts,
+      intervalMs: this.#intervalMs,
+      lastPointMs: points.at(-1)?.startedMs ?? 0,
+      points: points.length,
+      isInProgress: pending !== null,
+    };
+  }
+
+  close(): void {
+    for (const uploadId of this.#uploads.keys()) {
+      this.#calls.end({ uploadId }).catch(this.#host.report);
+    }
+  }
+
+  readonly #calls: BackupCalls = {
+    configure: async ({ intervalMs, bytesPerSecond }) => {
+      this.#intervalMs = intervalMs;
+      this.#quota.bytesPerSecond = bytesPerSecond;
+    },
+    readCatalog: async () => (this.#catalog = await readCatalog(this.#host)),
+    replaceCatalog: (request) => this.#replaceCatalog(request),
+    writePoint: async ({ point, brokerEpoch }) => {
+      const name = this.#newTerm(point.summary.id, brokerEpoch);
+      const bytes = encodePoint(point);
+      await this.#host.objects.put(pointsPrefix(this.#host) + name, bytes);
+      return { name, sizeBytes: bytes.length };
+    },
+    manifestsOf: async (object) => {
+      const point = await readPoint(this.#host, object).catch((error) => this.#reportDamage(error));
+      return new Map(
+        point?.topics.map((topic) => [topic.topicId, topic.partitions.map((one) => one.manifest)]),
+      );
+    },
+    verify: (request) => this.#verify(request),
+    sweep: (catalog) => {
+      this.#host.checkWritable();
+      return this.#sweeper.sweep(catalog);
+    },
+    begin: (request) => this.#begin(request),
+    startAt: (request) => this.#upload(request).startAt(request.offset, request.keepsSegments),
+    pin: (request) => this.#upload(request).pin(request.paths),
+    append: async (request) => {
+      const appended = await this.#upload(request).append(request);
+      this.#counts.uploadedBytes += appended.sizeBytes;
+      return appended;
+    },
+    save: (request) => this.#upload(request).save(),
+    end: async ({ uploadId }) => {
+      const upload = this.#uploads.get(uploadId);
+      this.#uploads.delete(uploadId);
+      await upload?.end();
+    },
+  };
+
+  /** Each change takes a term above all others, so coordinators need no epoch of their own. */
+  async #replaceCatalog({ expected, next, brokerEpoch }: RequestOf<"replaceCatalog">) {
+    const log = catalogLog(this.#host);
+    const highest = (await listManifests(log)).at(-1)?.term ?? "0";
+    const term = this.#newTerm(leaderEpochOf(highest) + 1, brokerEpoch);
+    const writer = new FencedManifest(log, term, CATALOG);
+    await writer.open();
+    if (!isDeepStrictEqual(writer.confirmed, expected)) {
+      throw new StorageError("conflict", "Another broker has changed the backup catalog");
+    }
+    if (next !== expected) await writer.publish(next);
+    this.#catalog = next;
+    await deleteObjects(log.objects, writer.takeSuperseded()).catch(this.#host.report);
+  }
+
+  async #verify({ point, ...options }: RequestOf<"verify">) {
+    try {
+      const partitions = partitionsOf(this.#host, await readPoint(this.#host, point));
+      return await verifyPoint(partitions, { ...options, clock: this.#host.clock });
+    } catch (error) {
+      if (!hasKind(error, "missing", "corrupt")) throw error;
+      return { segments: 0, bytes: 0, problems: [error.message], next: null };
+    }
+  }
+
+  async #begin({ pointId, brokerEpoch, previous, ...partition }: RequestOf<"begin">) {
+    const { keyPrefix, clusterId, tuning, openSource, clock } = this.#host;
+    const cluster = clusterPrefix(keyPrefix, clusterId);
+    const term = this.#newTerm(pointId, brokerEpoch);
+    const upload = new PartitionUpload({
+      log: partitionLog(this.#host, partition),
+      term,
+      tieredPrefix: (tieringId) => partitionPrefix(cluster, { ...partition, topic: "", tieringId }),
+      uploader: this.#uploader,
+      pageEntries: tuning.pageEntries,
+      openSource,
+      clock,
+    });
+    await upload.load(previous).catch((error) => this.#reportDamage(error));
+    this.#uploads.set(term, upload);
+    return { uploadId: term, base: upload.base };
+  }
+
+  #upload({ uploadId }: { readonly uploadId: string }): PartitionUpload {
+    const upload = this.#uploads.get(uploadId);
+    if (upload !== undefined) return upload;
+    throw new StorageError("not leading", "The upload was cancelled, or its thread has restarted");
+  }
+
+  #newTerm(epoch: number, brokerEpoch: number): string {
+    this.#host.checkWritable();
+    return termOf(epoch, brokerEpoch, Number(Atomics.add(this.#host.termCounter, 0, 1n)));
+  }
+
+  /** Damage to an earlier point must not prevent the next. Rethrows other errors. */
+  #reportDamage(error: unknown): undefined {
+    if (!hasKind(error, "missing", "corrupt")) throw error;
+    this.#counts.errors++;
+    this.#host.report(error);
+  }
+}

@@ -1,0 +1,145 @@
+// The schedule, retention and sweeps of backups, and changes of their coordinator.
+// Runs in test:full, for about 5 s.
+
+import { reason } from "@odradek/base";
+import { unwrap } from "@odradek/client";
+import { createBackup, deleteBackup, describeBackups } from "@odradek/operations/backup/backups";
+import { readCatalog } from "@odradek/tiered/backup/reader";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { BATCH_BYTES, TieredCluster, TOPIC } from "../tiered/tiered_cluster.ts";
+import { BackupCluster } from "./backup_cluster.ts";
+
+const test = suite("backup coordinator");
+
+test("the next coordinator continues a rate-limited point from its saved manifest", async () => {
+  const settings = { "odradek.backup.max.bytes.per.second": 5 * BATCH_BYTES };
+  const backups = await BackupCluster.start({ brokers: 3, settings });
+  const { cluster } = backups;
+  await cluster.produce(40);
+  const { created } = await backups.createUntilPut(/data\/0+30-.*\.log$/);
+  const { points, running } = await backups.status();
+  assert.equal(points, []);
+  assert.ok(cluster.world.clock.now() - Number(running?.startedMs) > 4000);
+  cluster.crash(1);
+  assert.is((await cluster.run(created)).id, 1);
+  await backups.expectRecords(1, 0, 40);
+  const uploaded = [2, 3].map((id) => cluster.storages.get(id)?.metrics().backup?.uploadedBytes);
+  assert.equal(uploaded.sort(), [0, 10 * BATCH_BYTES]);
+});
+
+test("a request during a backup waits for a new one", async () => {
+  const backups = await BackupCluster.start();
+  await backups.cluster.produce(1);
+  const { release } = await backups.createUntilPut(/\.log$/);
+  await backups.cluster.produce(1);
+  const second = createBackup(backups.client);
+  await backups.cluster.pass(500);
+  release();
+  await backups.expectRecords((await backups.cluster.run(second)).id, 0, 2);
+});
+
+test("deleting the previous point during a backup keeps the shared objects", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster, client } = backups;
+  await cluster.produce(7);
+  await backups.create();
+  await cluster.produce(7);
+  const { created, release } = await backups.createUntilPut(/\.index$/);
+  await cluster.run(deleteBackup(client, 1));
+  await cluster.pass(3000);
+  release();
+  await cluster.run(created);
+  await cluster.pass(3000);
+  await backups.expectRecords(2, 0, 14);
+  await cluster.run(deleteBackup(client, 2));
+  await cluster.until("only the catalog is left", () => backups.keys(/./).length === 1);
+});
+
+test("a cancelled point stays invisible when its last PUT lands late", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster, client } = backups;
+  await cluster.produce(7);
+  const { created, release } = await backups.createUntilPut(/catalog.*data/);
+  await cluster.run(deleteBackup(client, 1));
+  assert.is(await cluster.run(created.catch(reason)), "Backup 1 was cancelled");
+  await cluster.until("it is swept", () => backups.keys(/logs/).length === 0);
+  release();
+  await cluster.pass(1000);
+  assert.equal((await backups.status()).points, []);
+});
+
+test("a topic that is deleted during its upload is reported", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster } = backups;
+  await cluster.produce(7);
+  const { created, release } = await backups.createUntilPut(/\.log$/);
+  (await cluster.run(cluster.admin.deleteTopics([TOPIC]))).forEach(unwrap);
+  await cluster.pass(500);
+  release();
+  await cluster.run(created);
+  assert.equal((await backups.point(1)).skippedTopics, [TOPIC]);
+});
+
+test("scheduled points stay complete and expire while the store and its thread fail", async () => {
+  const settings = { "odradek.backup.interval.ms": 1000, "odradek.backup.retention.ms": 5000 };
+  const backups = await BackupCluster.start({ settings });
+  const { cluster } = backups;
+  const faults = { errorRate: 0.02, lostResponseRate: 0.02, latePutRate: 0.03, lateMsMax: 8000 };
+  for (let round = 1; round <= 20; round++) {
+    cluster.bucket.faults = { ...faults, jitterMs: 10 };
+    await cluster.produce(3);
+    if (round % 4 === 0) await cluster.deleteRecords(2 * round);
+    if (round % 3 === 0) cluster.storages.get(1)?.restart();
+    await cluster.pass(2000);
+    cluster.bucket.faults = {};
+    for (const { id } of (await backups.status()).points.slice(-2)) {
+      const [stored] = (await backups.point(id)).topics[0]?.partitions ?? [];
+      if (stored) await backups.expectRecords(id, stored.startOffset, stored.endOffset);
+    }
+  }
+  await cluster.pass(20_000);
+  const { points, problem } = await backups.status();
+  assert.ok(problem === null && points.length >= 3 && points.length <= 7);
+  await backups.expectRecords(points.at(-1)?.id ?? 0, 40, 60);
+  assert.equal(backups.keys(/data\/0+[0-3]\d-.*\.log$/), []);
+});
+
+test("a new cluster with the same id leaves the backups alone", async () => {
+  const old = await BackupCluster.start();
+  await old.cluster.produce(3);
+  await old.create();
+  const backups = await BackupCluster.start({ seed: 2 });
+  const { objects } = backups.cluster.bucket;
+  await backups.status();
+  objects.clear();
+  for (const [key, bytes] of old.cluster.bucket.objects) objects.set(key, bytes);
+  assert.match(String(await backups.create().catch(reason)), /another cluster with the same/);
+  await backups.cluster.pass(3000);
+  assert.equal(objects, old.cluster.bucket.objects);
+});
+
+test("without its catalog, nothing is swept and a restore still finds the points", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster, location } = backups;
+  await cluster.produce(3);
+  await backups.create();
+  const { points } = await cluster.run(readCatalog(location));
+  for (const key of backups.keys(/catalog.*manifest/)) cluster.bucket.objects.delete(key);
+  const keys = backups.keys(/./);
+  await cluster.pass(3000);
+  assert.match((await backups.status()).problem ?? "", /backups but no catalog/);
+  assert.equal(backups.keys(/./), keys);
+  const warnings: string[] = [];
+  const found = await cluster.run(readCatalog(location, (line) => warnings.push(line)));
+  assert.equal([found.points, warnings.length], [points, 1]);
+});
+
+test("a cluster without backups says so, and writes none", async () => {
+  const backups = new BackupCluster(await TieredCluster.start());
+  assert.is(await backups.cluster.run(describeBackups(backups.client)), undefined);
+  assert.match(String(await backups.create().catch(reason)), /set odradek.backup.enable/);
+  assert.equal(backups.keys(/./), []);
+});
+
+test.run();
