@@ -124,7 +124,8 @@ export class StorageService implements StorageConnection {
     this.#reader = new RecordReader({ ...reads, ...caches, quota: this.#fetchQuota });
     const checkWritable = (): void => this.#checkWritable();
     const host = { ...shared, keyPrefix, clusterId, openSource, termCounter, checkWritable };
-    this.#backup = options.Backup && new options.Backup(host);
+    const reportBackup = (error: unknown): void => void this.#report(error, undefined, true);
+    this.#backup = options.Backup && new options.Backup({ ...host, report: reportBackup });
   }
 
   async call<Name extends CallName>(
@@ -138,7 +139,8 @@ export class StorageService implements StorageConnection {
     try {
       return { ok: true, value: await this.#handlers[name](request) };
     } catch (error) {
-      if (this.#report(error, partition) && errors && counters) counters[errors]++;
+      const isUnexpected = this.#report(error, partition, name === "backup");
+      if (isUnexpected && errors && counters) counters[errors]++;
       return failureOf(error);
     }
   }
@@ -286,13 +288,15 @@ export class StorageService implements StorageConnection {
   }
 
   /** Logs an unexpected error, and returns whether it is one. */
-  #report(error: unknown, partition?: RemotePartition): boolean {
+  #report(error: unknown, partition?: RemotePartition, isBackup = false): boolean {
     const { kind } = failureOf(error);
     if (this.#isClosed || EXPECTED.includes(kind)) return false;
     if (kind === "corrupt") this.#counters.corruptObjects++;
     const subject = partition ? ` for ${partition.topic}-${partition.partition}` : "";
-    const remedy = kind === "missing" ? "; run odradek tiered verify" : "";
-    this.#options.warn(kind, `Tiered storage failed${subject}: ${reason(error)}${remedy}`);
+    const command = isBackup ? "backup" : "tiered";
+    const remedy = kind === "missing" ? `; run odradek ${command} verify` : "";
+    const activity = isBackup ? "A backup operation" : "Tiered storage";
+    this.#options.warn(kind, `${activity} failed${subject}: ${reason(error)}${remedy}`);
     return true;
   }
 }

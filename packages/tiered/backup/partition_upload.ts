@@ -2,7 +2,7 @@
 // never overwritten, so uploads of the same partition need no fencing. The partition's leader
 // decides what is added: see packages/broker/backup/log_upload.ts.
 
-import type { Clock } from "@odradek/base";
+import { type Clock, Fault } from "@odradek/base";
 import type { PinnedFile } from "@odradek/log/disk/pinned_file";
 import { atMost } from "@odradek/log/native/at_most";
 import type { SegmentRange } from "@odradek/log/tier/backup_source";
@@ -90,7 +90,7 @@ export class PartitionUpload {
       const previous = [...this.#pinned.values()];
       this.#pinned.clear();
       await Promise.all(previous.map((file) => file.close()));
-      for (const path of paths) this.#pinned.set(path, await this.#options.openSource(path));
+      for (const path of paths) this.#pinned.set(path, await this.#open(path));
     });
   }
 
@@ -142,6 +142,13 @@ export class PartitionUpload {
     await objects.put(key, bytes);
     this.#saved = { manifest, object: objectRefOf({ key, sizeBytes: bytes.length }) };
     return this.#saved.object;
+  }
+
+  /** Compaction or retention may just have removed the file. The coordinator reports retries. */
+  #open(path: string): Promise<PinnedFile> {
+    return this.#options.openSource(path).catch((error: unknown) => {
+      throw error instanceof Fault ? new StorageError("conflict", error.message) : error;
+    });
   }
 
   #local({ position, ...range }: SegmentRange): Source {

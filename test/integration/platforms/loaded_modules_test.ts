@@ -18,6 +18,7 @@ const UNUSED = [
   /\/packages\/(node\/tiered\/|broker\/reactors\/link\/storage_link)/,
   /\/packages\/(broker\/tiering|log\/tier)\//,
   /\/packages\/broker\/sweeping\//,
+  /\/packages\/(broker|metadata)\/backup\/(?!load\.ts)/,
   /\/packages\/schemas\/(?!wire\.ts)/,
   /\/packages\/operations\/(?!groups\/(lag|record_times)\.ts|input_limits\.ts)/,
   /\/packages\/client\/(admin|consumer|groups|producer|queue)\//,

@@ -1,4 +1,5 @@
 // What a backup point contains, and what it shares with the previous one.
+// Runs in test:full, for about 6 s.
 
 import { Producer, unwrap } from "@odradek/client";
 import { decodeBackupImage } from "@odradek/metadata/backup/image";

@@ -31,6 +31,13 @@ test("an endpoint implies path-style URLs, and instance metadata is opt-in", () 
   });
 });
 
+test("backups need a store and a long secret, which no message shows", () => {
+  const [backup, secret] = ["odradek.backup.enable=true", "odradek.backup.secret=hunter2"];
+  assert.throws(() => read(backup), /set remote.log.storage.system.enable=true/);
+  assert.throws(() => read(ENABLE, BUCKET, backup, secret), /^(?!.*hunter2).*at least 32 random/s);
+  assert.ok(readObjectStore(read(ENABLE, BUCKET, backup, secret + "0".repeat(25))));
+});
+
 test("a mistake names its key, and prevents startup only if tiered storage is enabled", () => {
   const mistakes = [
     "rsm.config.storage.s3.bucket.name=",
