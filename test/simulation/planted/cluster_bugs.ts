@@ -106,8 +106,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // KIP-98: followers know producers as their leader does.
     name: "producers_forgotten_by_new_leader",
     file: CORE,
-    text: "    this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
-    instead: `    this.log.assignEpoch(image.leaderEpoch, startOffset);
+    text: "this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
+    instead: `this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.log.producers.expire(Number.MAX_SAFE_INTEGER, 0);
 `,
     caughtBy: ["history"],
@@ -169,8 +169,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // What a new leader has above its high watermark is not committed yet.
     name: "new_leader_commits_all_it_has",
     file: CORE,
-    text: "    this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
-    instead: `    this.log.assignEpoch(image.leaderEpoch, startOffset);
+    text: "this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
+    instead: `this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.#highWatermark = startOffset;
 `,
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
