@@ -1,7 +1,7 @@
 // odradek restore: copies a backup point into a new cluster, or one of its topics into any cluster.
 
 import { unlessAborted } from "@odradek/base";
-import type { Cluster } from "@odradek/client";
+import type { OperationContext } from "@odradek/operations/operation";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { planRestore, type RestorePlan } from "@odradek/operations/restore/plan";
 import type { RestoreRequest, RestoreSource } from "@odradek/operations/restore/source";
@@ -77,7 +77,7 @@ async function run(flags: RestoreFlags, terminal: Terminal): Promise<void> {
       const { cluster, signal } = context;
       await cluster.persist(() => cluster.refresh(), { signal });
       const bucket = resources.use(await openBucket(flags, terminal));
-      const source = await unlessAborted(openSource(bucket, flags, cluster), signal);
+      const source = await unlessAborted(openSource(bucket, flags, context), signal);
       request = { ...flags, source, topicConfigs: flags.topicConfig };
       return await planRestore(context, request);
     },
@@ -100,7 +100,7 @@ async function run(flags: RestoreFlags, terminal: Terminal): Promise<void> {
 async function openSource(
   bucket: BackupBucket,
   flags: RestoreFlags,
-  { view }: Cluster,
+  { cluster: { view }, report }: OperationContext,
 ): Promise<RestoreSource> {
   const { topic, point: pointId } = flags;
   const needsSecret = topic === undefined && flags.withoutSecrets !== true;
@@ -112,7 +112,8 @@ async function openSource(
   const likely = ids.filter((id) => (id === view.clusterId) === (topic !== undefined));
   const clusterId = flags.fromCluster ?? (likely.length === 1 ? likely[0] : undefined);
   const secret = needsSecret ? bucket.secret : undefined;
-  return await openBackup(bucket, { clusterId, pointId, topic, secret });
+  const warn = (message: string): void => report({ type: "warning", message });
+  return await openBackup(bucket, { clusterId, pointId, topic, secret, warn });
 }
 
 function printDetails({ point, topics }: RestorePlan, terminal: Terminal): void {

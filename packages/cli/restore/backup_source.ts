@@ -22,6 +22,8 @@ export interface PointChoice {
   readonly topic?: string | undefined;
   /** Without it, the source has no secrets. */
   readonly secret?: string | undefined;
+  /** With it, a lost or corrupt catalog is reported, and the points are found by a listing. */
+  readonly warn?: ((message: string) => void) | undefined;
   /** The size of each download and append. */
   readonly chunkBytes?: number | undefined;
 }
@@ -51,7 +53,7 @@ export async function locateBackups(store: Store, wanted?: string): Promise<Back
 
 async function findPoint(location: BackupLocation, choice: PointChoice): Promise<BackupPoint> {
   const { pointId, topic } = choice;
-  const points = (await readCatalog(location)).points.toReversed();
+  const points = (await readCatalog(location, choice.warn)).points.toReversed();
   for (const { object } of points.filter(({ id }) => id === (pointId ?? id))) {
     const point = await readPoint(location, object);
     if (topic === undefined || point.topics.some(({ name }) => name === topic)) return point;

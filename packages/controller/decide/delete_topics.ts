@@ -1,7 +1,8 @@
 // Topics are deleted, by name or by id; one that cannot be does not keep the others.
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
-import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import { type ClusterImage, storedTopicConfigs, topicNamed } from "@odradek/metadata";
+import { copySourceOf } from "@odradek/metadata/copies";
 import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import type {
   DeleteTopicsRequest,
@@ -55,7 +56,9 @@ export function decideDeleteTopics(
     try {
       const { id, name, partitions } = find(next, one, given);
       if (!rightsOn(name).mayDelete) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-      checkTopicChanges(name, [{ kind: "delete" }], config);
+      // Deleting an incomplete copy cancels its restore, and loses nothing.
+      const isCopy = copySourceOf(storedTopicConfigs(next, name)) !== undefined;
+      if (!isCopy) checkTopicChanges(name, [{ kind: "delete" }], config);
       budget.take(partitions.length);
       records.push({ type: "RemoveTopicRecord", topicId: id });
       reply.push({ name, topicId: id, errorCode: errors.NONE.code, errorMessage: null });

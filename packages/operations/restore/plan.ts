@@ -77,7 +77,7 @@ async function clusterObstacles(
 ): Promise<string[]> {
   const remedy = "restore into a new cluster, or use --topic";
   if (cluster.view.clusterId === source.point.clusterId) {
-    const problem = "This cluster has the backup's cluster id, so it could overwrite the backup";
+    const problem = "This cluster has the backup's cluster id, and so would share its objects";
     return [`${problem}: restore into a new cluster with another id, or use --topic`];
   }
   if (topics.some(({ state }) => state === "incomplete" || state === "complete")) return [];

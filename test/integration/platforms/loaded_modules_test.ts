@@ -25,6 +25,7 @@ const UNUSED = [
   /\/packages\/cli\/(program\.ts|commands\/(?!start\.ts))/,
   /\/security\/(tls\/(stores\/|handshake\.ts|material)|sasl\/(server\/offered|tokens\/signed))/,
   /\/packages\/node\/(metrics\/metrics|logging\/audit_file|report\/sections)\.ts/,
+  /\/(decide\/copies\/|serving\/copy_appends\.ts)/,
   /\/dist\/bundle\/chunk-/,
   /^node:(tls|https)$/,
 ];
