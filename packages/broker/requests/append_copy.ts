@@ -7,12 +7,13 @@ import { retain } from "@odradek/network/incoming/spare_buffers";
 import { AppendCopy } from "@odradek/protocol/messages/odradek/copies";
 import { Refusal } from "@odradek/protocol/refusal";
 import { onlyOutcome } from "../partitions/refused.ts";
+import { countOwner } from "./belonging.ts";
 import type { Services } from "./services.ts";
 
-export function appendCopyEndpoint({
-  hooks,
-  partitions,
-}: Pick<Services, "hooks" | "partitions">): Endpoint {
+export function appendCopyEndpoint(
+  services: Pick<Services, "hooks" | "partitions" | "ownerOf">,
+): Endpoint {
+  const { hooks, partitions } = services;
   return endpoint(AppendCopy, {
     readsInPlace: true,
     async handle({ topicId, partition, offset, records, logStartOffset }, context) {
@@ -22,6 +23,7 @@ export function appendCopyEndpoint({
       const offsets = { offset: safeInteger(offset), logStartOffset: safeInteger(logStartOffset) };
       const { bytes, release } = retain(records ?? new Uint8Array(0));
       const call = { topicId, partition, ...offsets, records: bytes };
+      countOwner(services, context, [{ call }]);
       const result = onlyOutcome(await partitions.appendCopy([call]).finally(release));
       return {
         endOffset: BigInt(result.endOffset),
