@@ -38,9 +38,11 @@ export function withoutPoint(catalog: BackupCatalog, pointId: number): BackupCat
   return keeping(catalog, ({ id }) => id !== pointId);
 }
 
-export function withoutExpired(catalog: BackupCatalog, completedMsMin: number): BackupCatalog {
+/** Age counts up to the newest point, so that stalled backups do not use up the older ones. */
+export function withoutExpired(catalog: BackupCatalog, retentionMs: number): BackupCatalog {
   const newest = catalog.points.at(-1);
-  return keeping(catalog, (point) => point === newest || point.completedMs >= completedMsMin);
+  if (newest === undefined || retentionMs < 0) return catalog;
+  return keeping(catalog, ({ completedMs }) => newest.completedMs - completedMs <= retentionMs);
 }
 
 /** The time until the next scheduled point. A start far in the future came from a wrong clock. */

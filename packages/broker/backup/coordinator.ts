@@ -55,7 +55,7 @@ export class BackupCoordinator {
     const retentionMs = config().value("odradek.backup.retention.ms");
     try {
       const updated = await this.#update((catalog) => {
-        const kept = withoutExpired(catalog, retentionMs < 0 ? 0 : clock.now() - retentionMs);
+        const kept = withoutExpired(catalog, retentionMs);
         return msUntilDue(kept, intervalMs, clock.now()) > 0 ? kept : this.#begin(kept, false);
       });
       return Math.min(intervalMs || Infinity, msUntilDue(updated, intervalMs, clock.now()));

@@ -2,6 +2,7 @@
 // the signal aborts, and they follow leader changes.
 
 import { Fault, type NodeId, randomUuid, sleep, type Uuid, unlessAborted } from "@odradek/base";
+import { atMost, type Gate } from "@odradek/log/native/at_most";
 import type { ClusterImage } from "@odradek/metadata";
 import { backupProblemOf } from "@odradek/metadata/backup/brokers";
 import { errorName } from "@odradek/protocol/errors";
@@ -28,6 +29,8 @@ export class LeaderPolls {
   readonly #signal: AbortSignal;
   /** The last failure of each step or task that has made no progress since. */
   readonly #problems = new Map<object, string>();
+  /** A broker gets one pass at a time, so that `WINDOW` holds. */
+  readonly #turns = new Map<NodeId, Gate>();
 
   constructor(context: BackupContext, pointId: number, signal: AbortSignal) {
     this.#context = context;
@@ -72,26 +75,29 @@ export class LeaderPolls {
   }
 
   /** Resolves when each task is done or its topic is deleted. No result predates the call. */
-  async complete(tasks: readonly LeaderTask[]): Promise<void> {
-    const { clock, random } = this.#context;
-    const runId = randomUuid(random);
+  async complete(tasks: readonly LeaderTask[], runId = randomUuid(this.#context.random)) {
     const remaining = new Set(tasks);
     const finish = (task: LeaderTask): void => {
       remaining.delete(task);
       this.#problems.delete(task);
     };
     for (let pass = 0; remaining.size > 0; pass++) {
-      if (pass > 0) await sleep(clock, backoffMs(pass - 1), this.#signal);
+      if (pass > 0) await sleep(this.#context.clock, backoffMs(pass - 1), this.#signal);
       const byLeader = Map.groupBy(remaining, (task) => this.#imageOf(task)?.leader);
-      const passes = [...byLeader].map(async ([leader, own]) => {
-        if (leader === undefined) return own.forEach(finish);
-        try {
-          for await (const task of this.#pollLeader(leader, runId, own)) finish(task);
-        } catch (error) {
-          for (const task of own) if (remaining.has(task)) this.#failed(task, error);
-        }
+      if (byLeader.size > 1) {
+        // The retries for one leader do not wait for the uploads of another.
+        await Promise.all([...byLeader.values()].map((own) => this.complete(own, runId)));
+        return;
+      }
+      const [leader] = byLeader.keys();
+      if (leader === undefined) return remaining.forEach(finish);
+      const turn = this.#turns.get(leader) ?? atMost(1);
+      this.#turns.set(leader, turn);
+      await turn(async () => {
+        for await (const task of this.#pollLeader(leader, runId, [...remaining])) finish(task);
+      }).catch((error: unknown) => {
+        for (const task of remaining) this.#failed(task, error);
       });
-      await Promise.all(passes);
     }
   }
 
@@ -100,8 +106,9 @@ export class LeaderPolls {
     if (leader === NO_LEADER) throw new Refusal("LEADER_NOT_AVAILABLE", "It has no leader");
     const active = new Set<LeaderTask>();
     for (let next = 0; next < tasks.length || active.size > 0; ) {
-      while (active.size < WINDOW && next < tasks.length)
+      while (active.size < WINDOW && next < tasks.length) {
         active.add(tasks[next++] as LeaderTask);
+      }
       const polled = [...active];
       const { partitions } = await this.#send(leader, runId, polled);
       for (const [i, task] of polled.entries()) {

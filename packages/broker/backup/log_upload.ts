@@ -26,6 +26,7 @@ export interface LogUploadOptions extends Pick<PartitionPoll, "leaderEpoch" | "p
 
 /** A compacted log is uploaded again once its backup is this many times as large. */
 const GROWTH_MAX = 2;
+const REMEDY = "If this recurs, raise odradek.backup.max.bytes.per.second";
 
 export class LogUpload {
   readonly #context: BackupContext;
@@ -74,11 +75,17 @@ export class LogUpload {
     const { log, leaderEpoch } = this.#partition;
     await this.#startFrom(this.#continues(base) ? base : undefined);
     let target = this.#target();
+    let wasOvertaken = false;
     while (this.#endOffset < target.endOffset) {
       // Compaction may have removed records in favour of ones beyond the previous target.
       if (target.swaps !== this.#source.swaps) target = this.#target();
-      if (this.#endOffset < log.logStartOffset) await this.#startFrom(undefined);
-      else await this.#uploadNext(target.endOffset);
+      if (this.#endOffset >= log.logStartOffset) await this.#uploadNext(target.endOffset);
+      else {
+        // A target that moved every time might never be reached.
+        if (!wasOvertaken) target = this.#target();
+        wasOvertaken = true;
+        await this.#skipDeleted();
+      }
     }
     const saved = await this.#save();
     return { ...saved, leaderEpoch, openTransactions: target.openTransactions };
@@ -114,6 +121,20 @@ export class LogUpload {
     this.#checkLeader();
   }
 
+  #skipDeleted(): Promise<void> {
+    const { topic, partition, log } = this.#partition;
+    const lack = `${topic}-${partition} below offset ${log.logStartOffset}`;
+    this.#context.logger.warn(
+      `Backup ${this.#options.pointId} lacks ${lack}, deleted during the upload. ${REMEDY}`,
+    );
+    return this.#startFrom(undefined);
+  }
+
+  #startAgain(): Promise<void> {
+    if (this.#swapsAtStart === undefined) return this.#startFrom(undefined);
+    throw new Refusal("OFFSET_NOT_AVAILABLE", `Compaction has overtaken the upload. ${REMEDY}`);
+  }
+
   async #uploadNext(upTo: number): Promise<void> {
     const { swaps } = this.#source;
     if (this.#isEmpty) this.#swapsAtStart = swaps;
@@ -125,7 +146,7 @@ export class LogUpload {
       const { endOffset, sizeBytes, isGapless } = await callStore(this.#context, "append", request);
       this.#checkLeader();
       this.#options.progress(sizeBytes);
-      if (!isGapless && !allowsGaps) return await this.#startFrom(undefined);
+      if (!isGapless && !allowsGaps) return await this.#startAgain();
       this.#endOffset = endOffset;
       this.#isEmpty = false;
       const intervalMs = config().value("remote.log.manager.task.interval.ms");

@@ -30,8 +30,16 @@ import { Slices } from "../slices.ts";
 import { type BackupContext, callStore } from "./context.ts";
 import { LeaderPolls, type LeaderTask } from "./leader_polls.ts";
 
-/** Other defaults in the restored cluster would delete records. */
-const RETENTION_KEYS = ["cleanup.policy", "retention.ms", "retention.bytes"];
+/** Other defaults in the restored cluster would delete, reject or restamp records. */
+const INHERITED_KEYS = [
+  "cleanup.policy",
+  "retention.ms",
+  "retention.bytes",
+  "delete.retention.ms",
+  "min.compaction.lag.ms",
+  "max.message.bytes",
+  "message.timestamp.type",
+];
 
 export class PointRun {
   readonly progress = { partitionCount: 0, completedPartitions: 0, uploadedBytes: 0 };
@@ -62,8 +70,12 @@ export class PointRun {
     const image = await this.#awaitMarkers();
     const all = [...image.topics.values()].filter(({ name }) => !isInternalTopicName(name));
     const wanted = all.filter(({ name }) => !isBeingRestored(image, name));
+    this.progress.completedPartitions = 0;
     this.progress.partitionCount = sum(wanted, ({ partitions }) => partitions.length);
     await this.#upload(wanted.filter(({ name }) => name !== SCHEMAS_TOPIC));
+    const schemasId = (await this.polls.syncMetadata()).topicIds.get(SCHEMAS_TOPIC);
+    // The first schema was registered during the uploads. The next attempt continues from them.
+    if (schemasId !== image.topicIds.get(SCHEMAS_TOPIC)) return await this.take();
     await this.#upload(wanted.filter(({ name }) => name === SCHEMAS_TOPIC));
     const topics = wanted.flatMap((topic) => this.#backedUp(image, topic) ?? []);
     const ids = new Set<Uuid | undefined>(topics.map(({ topicId }) => topicId));
@@ -145,7 +157,7 @@ export class PointRun {
     const partitions = this.#uploaded.get(topic.id) ?? [];
     if (topic.partitions.some((_, i) => partitions[i] === undefined)) return undefined;
     const stored = storedTopicConfigs(image, topic.name);
-    const inheritedConfigs = RETENTION_KEYS.flatMap((name) => {
+    const inheritedConfigs = INHERITED_KEYS.flatMap((name) => {
       const value = stored?.has(name) ? null : inheritedOfTopic(name, this.#context.config());
       return value === null ? [] : [{ name, value }];
     });

@@ -81,6 +81,20 @@ test("a topic that is deleted during its upload is reported", async () => {
   assert.equal((await backups.point(1)).skippedTopics, [TOPIC]);
 });
 
+test("a point notices records deleted and a schemas topic created meanwhile", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster } = backups;
+  await cluster.produce(90);
+  const { created, release } = await backups.createUntilPut(/\.log$/);
+  await cluster.produce(5);
+  await cluster.deleteRecords(92);
+  (await cluster.run(cluster.admin.createTopics([{ name: "_schemas" }]))).forEach(unwrap);
+  release();
+  const { topicCount, sizeBytes } = await cluster.run(created);
+  assert.equal([topicCount, sizeBytes], [2, 3 * BATCH_BYTES]);
+  assert.ok(cluster.logged(/Backup 1 lacks tiered-0 below offset 92/).length > 0);
+});
+
 test("scheduled points stay complete and expire while the store and its thread fail", async () => {
   const settings = { "odradek.backup.interval.ms": 1000, "odradek.backup.retention.ms": 5000 };
   const backups = await BackupCluster.start({ settings });

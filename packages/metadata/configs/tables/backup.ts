@@ -21,7 +21,7 @@ export const BACKUP = table({
   "odradek.backup.retention.ms": long(
     604_800_000,
     { min: -1, scope: "both" },
-    "Time, in ms, for which a backup is kept after it completes; -1: no limit. The newest stays.",
+    "A backup is deleted once it is this many ms older than the newest; -1: no limit.",
   ),
   "odradek.backup.max.bytes.per.second": long(
     52_428_800,
