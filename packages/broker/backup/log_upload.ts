@@ -26,6 +26,7 @@ export interface LogUploadOptions extends Pick<PartitionPoll, "leaderEpoch" | "p
 
 /** A compacted log is uploaded again once its backup is this many times as large. */
 const GROWTH_MAX = 2;
+const LOST_RACES_MAX = 5;
 const REMEDY = "If this recurs, raise odradek.backup.max.bytes.per.second";
 
 export class LogUpload {
@@ -41,6 +42,8 @@ export class LogUpload {
   /** The log's `swaps` when the manifest was last empty; undefined if it came from the bucket. */
   #swapsAtStart: number | undefined;
   #savedMs: number;
+  /** The captures since the last upload whose segments changed before they were open. */
+  #lostRaces = 0;
 
   constructor(context: BackupContext, partition: Partition, options: LogUploadOptions) {
     this.#context = context;
@@ -149,6 +152,7 @@ export class LogUpload {
       if (!isGapless && !allowsGaps) return await this.#startAgain();
       this.#endOffset = endOffset;
       this.#isEmpty = false;
+      this.#lostRaces = 0;
       const intervalMs = config().value("remote.log.manager.task.interval.ms");
       if (clock.monotonic() - this.#savedMs >= intervalMs) await this.#save();
     }
@@ -159,8 +163,13 @@ export class LogUpload {
     if (tier !== undefined && this.#endOffset < localStartOffset) return [{ tieringId: tier.id }];
     const captured = await this.#source.capture(this.#endOffset, upTo);
     const paths = captured?.ranges.map(({ path }) => path) ?? [];
-    await callStore(this.#context, "pin", { uploadId: this.#uploadId, paths });
+    await callStore(this.#context, "pin", { uploadId: this.#uploadId, paths }).catch((error) => {
+      if (captured?.isCurrent() !== false) throw error;
+    });
     if (captured?.isCurrent() === true) return captured.ranges;
+    this.#checkLeader();
+    // Failing at once would discard the segments since the last saved manifest.
+    if (++this.#lostRaces < LOST_RACES_MAX) return [];
     throw new Refusal("OFFSET_NOT_AVAILABLE", "The segments changed while they were opened");
   }
 
