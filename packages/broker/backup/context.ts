@@ -22,7 +22,7 @@ export interface BackupContext {
   /** Finds a replica that this reactor owns. */
   readonly partition: (ref: PartitionRef) => Partition | undefined;
   readonly coordinators: Pick<CoordinatorService, "query">;
-  readonly shareState: Pick<ShareStateServices["state"], "summary">;
+  readonly shareState: Pick<ShareStateServices["state"], "summary" | "read">;
   readonly storage: Pick<TieredStorage, "backup">;
   readonly links: BrokerLinks;
   readonly clock: Clock;

@@ -5,14 +5,18 @@ import type { PartitionRef } from "@odradek/base";
 import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
 import type { CallTypes } from "../coordinators/coordinators.ts";
 import type { GroupTypes } from "../groups/fold.ts";
-import { accepted } from "../partitions/refused.ts";
+import { accepted, isRefused } from "../partitions/refused.ts";
 import { mapInSlices } from "../requests/long_lists.ts";
+import type { SharePartitionRef } from "../share/state.ts";
 import { Slices } from "../slices.ts";
 import type { TransactionTypes } from "../transactions/types.ts";
 import type { BackupContext } from "./context.ts";
 
 type Offsets = BackedUpGroup["offsets"];
 type GroupQueries = ReturnType<typeof queriesOf<GroupTypes>>;
+
+/** The delivery states Acknowledged and Archived. */
+const FINISHED = [2, 4];
 
 /** Identifies the transactions whose commit is decided, but whose markers may not be written. */
 export async function readCommitting(context: BackupContext, ref: PartitionRef): Promise<string[]> {
@@ -54,25 +58,44 @@ async function committedOffsets(query: GroupQueries, groupId: string): Promise<O
   const { topics } = await query({ type: "fetchOffsets", ...all });
   return topics.flatMap(({ topic, partitions }) =>
     partitions.map(({ partition, offset, leaderEpoch, metadata }) => {
-      return { topic, partition, offset: Number(offset), leaderEpoch, metadata };
+      return { topic, partition, offset: Number(offset), leaderEpoch, metadata, finished: [] };
     }),
   );
 }
 
 async function startOffsets(
-  { metadata, shareState, clock }: BackupContext,
+  context: BackupContext,
   query: GroupQueries,
   groupId: string,
 ): Promise<Offsets> {
+  const { metadata, clock } = context;
   const { topics } = await query({ type: "initializedSharePartitions", groupId });
   const existing = topics.flatMap(({ topicId, partitions }) => {
     const topic = metadata.newest.topics.get(topicId)?.name;
     return topic ? partitions.map((partition) => ({ topic, topicId, partition })) : [];
   });
   return await mapInSlices(clock, existing, async ({ topic, topicId, partition }) => {
-    const { startOffset } = accepted(await shareState.summary({ groupId, topicId, partition }));
-    return { topic, partition, offset: startOffset, leaderEpoch: -1, metadata: "" };
+    const { startOffset, stateBatches } = await shareStateOf(context, {
+      groupId,
+      topicId,
+      partition,
+    });
+    const finished = stateBatches.filter(({ deliveryState }) => FINISHED.includes(deliveryState));
+    return { topic, partition, offset: startOffset, leaderEpoch: -1, metadata: "", finished };
   });
+}
+
+/** A read fences lower leader epochs, so it uses the stored one wherever that is accepted. */
+async function shareStateOf({ shareState, metadata }: BackupContext, ref: SharePartitionRef) {
+  const { startOffset, leaderEpoch, deliveryCompleteCount } = accepted(
+    await shareState.summary(ref),
+  );
+  if (startOffset < 0 || deliveryCompleteCount === 0) return { startOffset, stateBatches: [] };
+  const stored = await shareState.read({ ...ref, leaderEpoch });
+  if (!isRefused(stored) || stored.refused !== "FENCED_LEADER_EPOCH") return accepted(stored);
+  // A reset of the offsets clears the stored epoch, but not the fence.
+  const current = metadata.newest.topics.get(ref.topicId)?.partitions[ref.partition];
+  return accepted(await shareState.read({ ...ref, leaderEpoch: current?.leaderEpoch ?? 0 }));
 }
 
 function queriesOf<T extends CallTypes>({ coordinators }: BackupContext, ref: PartitionRef) {

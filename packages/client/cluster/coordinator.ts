@@ -10,7 +10,7 @@ import type { DraftFor, Link, LinkAskOptions } from "./link.ts";
 import type { Lane } from "./links.ts";
 
 /** What a coordinator keeps, with its `key_type` in FindCoordinator. */
-const KEY_TYPES = { group: 0, transaction: 1 } as const;
+const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const;
 
 export interface CoordinatorOptions {
   /** Default: "group". */

@@ -7,11 +7,29 @@ export interface EpochOffset {
   readonly leaderEpoch: number;
 }
 
+export interface OffsetRange {
+  readonly firstOffset: number;
+  /** Inclusive. */
+  readonly lastOffset: number;
+}
+
+interface LogExtent {
+  readonly startOffset: number;
+  readonly endOffset: number;
+}
+
 /** A moved offset loses its leader epoch, which a consumer would take for a truncation. */
-export function clampOffset<Offset extends EpochOffset>(
-  committed: Offset,
-  log: { readonly startOffset: number; readonly endOffset: number },
-): Offset {
+export function clampOffset<Offset extends EpochOffset>(committed: Offset, log: LogExtent): Offset {
   const offset = Math.max(log.startOffset, Math.min(log.endOffset, committed.offset));
   return offset === committed.offset ? committed : { ...committed, offset, leaderEpoch: -1 };
+}
+
+/** A finished range beyond the end of the log would make a share group skip new records. */
+export function clampRanges(ranges: readonly OffsetRange[], log: LogExtent): OffsetRange[] {
+  return ranges
+    .map(({ firstOffset, lastOffset }) => ({
+      firstOffset: Math.max(firstOffset, log.startOffset),
+      lastOffset: Math.min(lastOffset, log.endOffset - 1),
+    }))
+    .filter(({ firstOffset, lastOffset }) => firstOffset <= lastOffset);
 }

@@ -32,7 +32,7 @@ export async function executeRestore(
     report({ type: "progress", unit: "partitions", done, total });
   }
   cluster.invalidate();
-  await restoreGroups(context, groups);
+  await restoreGroups(context, groups, new Map(created.map((one) => [one.name, one.topicId])));
   if (groups.length > 0) step("Restored the group offsets");
   if (settings !== undefined) {
     await restoreConfigs(context, settings);

@@ -1,15 +1,16 @@
 // Restores group offsets. That happens while their topics are still closed, so no consumer starts
 // without them, and a resumed restore never rewinds a group in a topic that is open.
 
-import { keyOf } from "@odradek/base";
+import { keyOf, type Uuid } from "@odradek/base";
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
-import { clampOffset } from "../groups/copied_offsets.ts";
+import { clampOffset, clampRanges } from "../groups/copied_offsets.ts";
 import { commitGroupOffsets, readPositions } from "../groups/kinds.ts";
 import { listReachableGroups } from "../groups/listing.ts";
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { counted } from "../texts.ts";
 import { persist } from "./requests.ts";
+import { writeFinished } from "./share_state.ts";
 import type { RestoreFindings } from "./source.ts";
 import type { TopicRestore } from "./topics.ts";
 
@@ -30,7 +31,8 @@ export async function planGroups(
       const topic = topics.get(committed.topic);
       const log = topic?.stored.partitions[committed.partition];
       if (topic === undefined || log === undefined || committed.offset < 0) return [];
-      return [{ ...clampOffset(committed, log), topic: topic.name }];
+      const finished = clampRanges(committed.finished, log);
+      return [{ ...clampOffset(committed, log), topic: topic.name, finished }];
     });
     if (offsets.length === 0) continue;
     const group = { ...stored, offsets };
@@ -54,15 +56,38 @@ async function isRestored({ admin }: Cluster, group: BackedUpGroup): Promise<boo
 export async function restoreGroups(
   context: OperationContext,
   groups: readonly BackedUpGroup[],
+  topicIds: ReadonlyMap<string, Uuid>,
 ): Promise<void> {
   for (const group of groups) {
     try {
       await persist(context, () => commitGroupOffsets(context.cluster.admin, group, group.offsets));
+      await restoreFinished(context, group, topicIds);
     } catch (error) {
       if (!(error instanceof BrokerRefused)) throw error;
       const isActive = error.error === "UNKNOWN_MEMBER_ID" || error.error === "NON_EMPTY_GROUP";
       const problem = isActive ? `it is active; ${STOP}` : error.message;
       throw new OperationFailed(`Cannot restore group ${group.groupId}: ${problem}`);
     }
+  }
+}
+
+async function restoreFinished(
+  context: OperationContext,
+  { groupId, offsets }: BackedUpGroup,
+  topicIds: ReadonlyMap<string, Uuid>,
+): Promise<void> {
+  try {
+    for (const { topic, partition, finished } of offsets.filter((one) => one.finished.length > 0)) {
+      const records = { groupId, topicId: topicIds.get(topic) as Uuid, partition, finished };
+      await persist(context, () => writeFinished(context.cluster, records));
+    }
+  } catch (error) {
+    const isDenied =
+      error instanceof BrokerRefused && error.error === "CLUSTER_AUTHORIZATION_FAILED";
+    if (!isDenied) throw error;
+    const message =
+      `Share group ${groupId} will repeat the records that it had acknowledged beyond its start ` +
+      "offsets: restoring those needs ClusterAction on the cluster";
+    context.report({ type: "warning", message });
   }
 }

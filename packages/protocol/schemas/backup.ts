@@ -65,6 +65,8 @@ export const BACKED_UP_GROUP = {
     offset: quantity,
     leaderEpoch: int32,
     metadata: string,
+    /** The ranges beyond the offset that a share group has acknowledged or archived. */
+    finished: array({ firstOffset: quantity, lastOffset: quantity }),
   }),
 };
 

@@ -218,9 +218,10 @@ test("a cluster gets clamped offsets, its schemas, and new producer ids", async 
   assert.is(await newId(), 0n);
   const topics = ["_schemas", "stray"].map((name) => ({ name, replicas: [[1]] }));
   (await target.run(admin.createTopics(topics))).forEach(unwrap);
-  const groups = Object.entries({ behind: 2, within: 7, ahead: 50, share: 8 }).map(
+  const groups = Object.entries({ behind: 2, within: 7, ahead: 50, share: 6 }).map(
     ([id, offset]) => {
-      const offsets = [{ ...PARTITION, offset, leaderEpoch: 0, metadata: id }];
+      const finished = id === "share" ? [{ firstOffset: 7, lastOffset: 20 }] : [];
+      const offsets = [{ ...PARTITION, offset, leaderEpoch: 0, metadata: id, finished }];
       return { groupId: id, type: id === "share" ? id : "classic", protocolType: "", offsets };
     },
   );
@@ -239,7 +240,8 @@ test("a cluster gets clamped offsets, its schemas, and new producer ids", async 
     const [found] = await target.run(admin.listGroupOffsets(id));
     assert.equal([found?.offset, found?.leaderEpoch, found?.metadata], [...expected, id]);
   }
-  assert.is((await target.run(admin.listShareGroupOffsets("share")))[0]?.startOffset, 8);
+  const [share] = await target.run(admin.listShareGroupOffsets("share"));
+  assert.equal([share?.startOffset, share?.lag], [6, 1]);
   assert.match(await target.failure({ source, topic: "_schemas" }), /never overwrites a topic/);
 });
 
