@@ -4,13 +4,13 @@ import { assert, Fault, idKeyOf } from "@odradek/base";
 import { decodeBackupImage } from "@odradek/metadata/backup/image";
 import type { RestoreSource } from "@odradek/operations/restore/source";
 import { counted } from "@odradek/operations/texts";
-import type { BackupPoint } from "@odradek/protocol/schemas/backup";
+import type { BackedUpTopic, BackupPoint, CatalogEntry } from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { downloadPartition } from "@odradek/tiered/backup/download";
 import type { BackupLocation } from "@odradek/tiered/backup/format";
 import { listClusters, partitionsOf, readCatalog, readPoint } from "@odradek/tiered/backup/reader";
 import { unsealSecrets } from "@odradek/tiered/backup/secrets";
-import { StorageError } from "@odradek/tiered/failure";
+import { hasKind, StorageError } from "@odradek/tiered/failure";
 
 type Store = Omit<BackupLocation, "clusterId">;
 
@@ -54,9 +54,20 @@ export async function locateBackups(store: Store, wanted?: string): Promise<Back
 async function findPoint(location: BackupLocation, choice: PointChoice): Promise<BackupPoint> {
   const { pointId, topic } = choice;
   const points = (await readCatalog(location, choice.warn)).points.toReversed();
-  for (const { object } of points.filter(({ id }) => id === (pointId ?? id))) {
-    const point = await readPoint(location, object);
-    if (topic === undefined || point.topics.some(({ name }) => name === topic)) return point;
+  for (const entry of points.filter(({ id }) => id === (pointId ?? id))) {
+    const point = await readPoint(location, entry.object).catch((error: unknown) => {
+      if (!hasKind(error, "missing", "corrupt")) throw error;
+      throw new Fault("corrupt", `${error.message}. Select another --point than ${entry.id}`);
+    });
+    if (topic === undefined) return point;
+    const found = point.topics.find(({ name }) => name === topic);
+    if (found === undefined) continue;
+    const older = pointId === undefined ? points.filter(({ id }) => id < entry.id) : [];
+    const previous = await findPredecessor(location, found, older);
+    if (previous !== undefined) {
+      choice.warn?.(`Topic ${topic} was created again: the deleted one is in --point ${previous}`);
+    }
+    return point;
   }
   const which = pointId === undefined ? "complete backup point" : `backup point ${pointId}`;
   const content = topic === undefined ? "" : ` with topic ${topic}`;
@@ -66,6 +77,28 @@ async function findPoint(location: BackupLocation, choice: PointChoice): Promise
     "configuration",
     `Cluster ${location.clusterId} has no ${which}${content}${others}`,
   );
+}
+
+/**
+ * The newest point with another topic of this name, since a client may have created a deleted topic
+ * again. A topic's points are consecutive, so a binary search finds the one before them.
+ */
+async function findPredecessor(
+  location: BackupLocation,
+  { name, topicId }: BackedUpTopic,
+  newestFirst: readonly CatalogEntry[],
+): Promise<number | undefined> {
+  let found: number | undefined;
+  for (let [low, high] = [0, newestFirst.length]; low < high; ) {
+    const middle = (low + high) >>> 1;
+    const { id, object } = newestFirst[middle] as CatalogEntry;
+    // Damage to another point must not prevent this restore.
+    const point = await readPoint(location, object).catch(() => undefined);
+    const other = point?.topics.find((topic) => topic.name === name);
+    if (other?.topicId === topicId) low = middle + 1;
+    else [high, found] = [middle, other === undefined ? found : id];
+  }
+  return found;
 }
 
 function sourceOf(

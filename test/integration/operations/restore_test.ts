@@ -42,6 +42,8 @@ let folder: string;
 let source: NodeProcess;
 let target: NodeProcess;
 let facts: string[];
+/** The objects of the first point. */
+let firstKeys: string[];
 
 /** Returns all that the command prints. In its line, @NAME is a file in the test's folder. */
 async function command(node: NodeProcess, line: string, status = 0): Promise<string> {
@@ -75,6 +77,7 @@ test.before(async () => {
   facts = await factsOf(source);
   await using cluster = connect(source.address);
   await createBackup(cluster);
+  firstKeys = await objects();
 });
 
 test.after(async () => {
@@ -109,12 +112,14 @@ test("a deleted topic returns with its offsets, from the last point that has it"
   assert.not.match(await command(source, "topics --list"), "orders");
   await command(source, `${line} --execute`);
   assert.equal(await factsOf(source), facts);
+  await createBackup(cluster);
+  assert.match(await command(source, `${line} --as old`), "the deleted one is in --point 1");
 });
 
 test("a cluster is restored once its damaged object is repaired", async () => {
   await source.stop();
   const keys = await objects();
-  const key = keys.findLast((one) => one.endsWith(".log")) ?? "";
+  const key = firstKeys.findLast((one) => one.endsWith(".log")) ?? "";
   const path = join(folder, "bucket", key);
   const bytes = await readFile(path);
   const line = "restore --config @full --point 1 --execute";
@@ -134,12 +139,16 @@ test("a point is found without its catalog", async () => {
   const catalogs = (await objects()).filter((key) => /catalog.*manifest./.test(key));
   for (const key of catalogs) await rm(join(folder, "bucket", key));
   const text = await command(target, "restore --config @public --topic orders --as other");
-  assert.match(text, /Backup: point 1 .*Warning: .*catalog/s);
+  assert.match(text, /Backup: point 3 .*Warning: .*catalog/s);
 });
 
 test("deleting an incomplete topic cancels its restore", async () => {
-  await rm(join(folder, "bucket", (await objects()).find((one) => one.endsWith(".index")) ?? ""));
-  await command(target, "restore --config @public --topic orders --as partial --execute", 1);
+  await rm(join(folder, "bucket", firstKeys.find((one) => one.endsWith(".index")) ?? ""));
+  await command(
+    target,
+    "restore --config @public --topic orders --as partial --point 1 --execute",
+    1,
+  );
   assert.match(await command(target, "topics --list"), "partial");
   await command(target, "topics --delete --topic partial");
   assert.not.match(await command(target, "topics --list"), "partial");

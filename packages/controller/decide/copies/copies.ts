@@ -110,6 +110,10 @@ export function decideCompleteCopy(
 ): MetadataDecision<object> {
   const { name, partitions } = findTopic(next, topicId);
   if (copySourceOf(storedTopicConfigs(next, name)) === undefined) return { records: [], reply: {} };
+  // Partitions that were added since the creation began at epoch 0, and have nothing to copy.
+  if ((partitions[leaderEpochs.length]?.leaderEpoch ?? 0) >= COPY_EPOCH_GAP) {
+    throw new Refusal("INVALID_REQUEST", `Partition ${leaderEpochs.length} is not sealed`);
+  }
   // An unclean election may have shortened a log since it was sealed.
   if (leaderEpochs.some((sealed, i) => sealed !== partitions[i]?.leaderEpoch)) {
     throw new Refusal("FENCED_LEADER_EPOCH");
