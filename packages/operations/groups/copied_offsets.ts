@@ -7,7 +7,7 @@ export interface EpochOffset {
   readonly leaderEpoch: number;
 }
 
-export interface OffsetRange {
+export interface FinishedRange {
   readonly firstOffset: number;
   /** Inclusive. */
   readonly lastOffset: number;
@@ -25,7 +25,7 @@ export function clampOffset<Offset extends EpochOffset>(committed: Offset, log: 
 }
 
 /** A finished range beyond the end of the log would make a share group skip new records. */
-export function clampRanges(ranges: readonly OffsetRange[], log: LogExtent): OffsetRange[] {
+export function clampRanges(ranges: readonly FinishedRange[], log: LogExtent): FinishedRange[] {
   return ranges
     .map(({ firstOffset, lastOffset }) => ({
       firstOffset: Math.max(firstOffset, log.startOffset),

@@ -7,11 +7,11 @@ import { Coordinator } from "@odradek/client/cluster/coordinator";
 import { noAnswer, throwIfRefused } from "@odradek/client/refused";
 import { ReadShareGroupStateSummary } from "@odradek/protocol/messages/read_share_group_state_summary";
 import { WriteShareGroupState } from "@odradek/protocol/messages/write_share_group_state";
-import type { OffsetRange } from "../groups/copied_offsets.ts";
+import type { FinishedRange } from "../groups/copied_offsets.ts";
 
 export interface FinishedRecords extends PartitionRef {
   readonly groupId: string;
-  readonly finished: readonly OffsetRange[];
+  readonly finished: readonly FinishedRange[];
 }
 
 const ACKNOWLEDGED = { deliveryState: 2, deliveryCount: 1 };
