@@ -25,6 +25,8 @@ const ASKING: readonly (readonly string[])[] = [
   ...PLANNING,
   ["health", "--can-stop", "1"],
   ["maintenance", "status"],
+  ["backup", "create"],
+  ["backup", "list"],
   ["migrate", "status"],
   ["tiered", "status"],
   ["tiered", "verify"],

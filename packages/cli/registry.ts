@@ -177,6 +177,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/decommission.ts")).decommission,
   },
   {
+    name: "backup",
+    summary: "create, list, verify and delete online backups",
+    load: async () => (await import("./commands/backup.ts")).backup,
+  },
+  {
     name: "tiered",
     summary: "show the uploads of tiered topics, and verify their objects",
     load: async () => (await import("./commands/tiered.ts")).tiered,

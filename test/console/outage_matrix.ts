@@ -81,6 +81,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
     ...["coordinator-partition", "quorum recover", "tiered repair", "profile", "completion"],
     ...["features version-mapping", "features feature-dependencies"],
   ],
+  "reports what the backup coordinator returns": ["backup"],
   "transfers records or schemas": [
     "produce",
     "consume",
@@ -164,5 +165,6 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
     ...["topics.create", "topics.addPartitions", "quotas.set"],
     ...["records.produce", "groups.delete", "transactions.abort"],
   ],
+  "reports what the backup coordinator returns": ["overview.backup"],
   "manages the plans of other routes": ["tasks.list", "tasks.start", "tasks.dismiss"],
 };

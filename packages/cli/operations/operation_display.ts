@@ -55,8 +55,13 @@ export class OperationDisplay implements Disposable {
   }
 
   #show(progress: OperationProgress): void {
+    const rate = this.#ratePerSecond(progress, this.#clock.monotonic());
+    this.showProgress(progressText(progress, rate));
+  }
+
+  /** For progress that has no known total. */
+  showProgress(line: string): void {
     const atMs = this.#clock.monotonic();
-    const line = progressText(progress, this.#ratePerSecond(progress, atMs));
     if (this.#terminal.seesStatus) return this.#terminal.status(line);
     if (atMs - this.#loggedMs < LOG_EVERY_MS) return;
     this.#loggedMs = atMs;

@@ -40,7 +40,7 @@ export interface OperationRun {
 type Status = "planned" | "unchanged" | "blocked" | "done" | "interrupted" | "failed";
 
 /** The exit status of a process that SIGINT ended. */
-const INTERRUPTED = 130;
+export const INTERRUPTED = 130;
 const RESUME = "Run the same command again to resume.";
 
 export function addPlanFlags(command: Command): Command {

@@ -4,6 +4,7 @@
 import { keyOf } from "@odradek/base";
 import type { Cluster, DescribedCluster, DescribedQuorum, TopicView } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
+import { type BackupStatus, describeBackups } from "@odradek/operations/backup/backups";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { findingOfUnknown } from "@odradek/operations/diagnosis/unchecked";
 import { checkAvailability, checkInDepth } from "@odradek/operations/diagnosis/live";
@@ -60,6 +61,7 @@ export class ClusterReadings implements Disposable {
   readonly groups: CachedReading<ReachableGroups>;
   readonly lags: CachedReading<ReadonlyMap<string, GroupWithTrend>>;
   readonly traffic: CachedReading<ClusterTraffic>;
+  readonly backups: CachedReading<BackupStatus | undefined>;
   readonly history: CachedReading<readonly HistoryPoint[]>;
   readonly diagnosis: CachedReading<readonly ReportFinding[]>;
   /** The brokers and the quorum, if they do not respond. */
@@ -108,6 +110,10 @@ export class ClusterReadings implements Disposable {
     this.history = every(
       5000,
       requiring("DescribeConfigs", () => readHistory(cluster)),
+    );
+    this.backups = every(
+      STATE_MS,
+      requiring("DescribeConfigs", () => describeBackups(cluster)),
     );
     this.isQuorumLost = every(STATE_MS, () => confirmLostQuorum(cluster));
     this.#availability = every(12_000, () => checkAvailability(cluster));

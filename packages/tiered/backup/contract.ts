@@ -34,7 +34,7 @@ export interface VerifyCursor {
 export interface PointVerification {
   readonly segments: number;
   readonly bytes: number;
-  readonly problems: readonly string[];
+  readonly problems: string[];
   /** Null at the end of the point. */
   readonly next: VerifyCursor | null;
 }

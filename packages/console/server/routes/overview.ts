@@ -2,6 +2,7 @@
 // affects only that panel.
 
 import { HttpError } from "@odradek/http";
+import { backupHealth } from "@odradek/operations/backup/health";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates } from "@odradek/operations/traffic/rates";
 import { TIERING_SUBJECT, tieringFindings } from "@odradek/operations/diagnosis/tiered_storage";
@@ -110,6 +111,13 @@ const quorum = route({
   },
 });
 
+const backup = route({
+  input: NO_INPUT,
+  needs: () => [["DescribeConfigs", "cluster"]],
+  run: async (_, { cluster, readings }) =>
+    backupHealth(await readings.backups.get(), cluster.clock.now()),
+});
+
 const search = route({
   input: object({ search: text() }),
   async run(input, { readings }) {
@@ -135,5 +143,6 @@ export const OVERVIEW_ROUTES = {
   "overview.findings": findings,
   "overview.history": history,
   "overview.quorum": quorum,
+  "overview.backup": backup,
   "overview.search": search,
 };

@@ -40,7 +40,10 @@ export function OverviewPage(): VNode {
   const isCurrent = summary.error === undefined;
   const isComplete = isCurrent && summary.data?.unknown.length === 0;
   return page(
-    { title: "Overview", description: ["Cluster ", span("mono", activeSession().clusterId)] },
+    {
+      title: "Overview",
+      description: ["Cluster ", span("mono", activeSession().clusterId), h(LastBackup, {})],
+    },
     summary.data?.topics === 0 &&
       summary.data.unknown.length === 0 &&
       section("card", firstRecordGuide()),
@@ -61,6 +64,14 @@ export function OverviewPage(): VNode {
       h(Quorum, {}),
     ),
   );
+}
+
+function LastBackup(): VNode | null {
+  const { data, error } = useQuery("overview.backup", {}, 15_000);
+  if (error?.status === 403 || data?.state === "off") return null;
+  if (error) return span("", " · ", status("The state of backups is unknown", "warning"));
+  if (data === undefined) return null;
+  return span("", " · ", status(data.summary, data.state === "ok" ? "good" : "warning"));
 }
 
 function totals(summary: Summary, isCurrent: boolean): VNode {

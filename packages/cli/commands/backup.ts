@@ -1,0 +1,41 @@
+// odradek backup create|list|verify|delete: manages the backup points of a cluster.
+
+import type { CliCommand } from "../command.ts";
+import { addBucketFlags } from "../flags/bucket.ts";
+import { addConnectionFlags } from "../flags/connection.ts";
+import { integer } from "../flags/values.ts";
+import { addOperationFlags } from "../operations/run_operation.ts";
+import type { CatalogFlags } from "./backup/catalog.ts";
+import { type CreateFlags, createPoint, type DeleteFlags, deletePoint } from "./backup/change.ts";
+import { checkPoint, listPoints, type VerifyFlags } from "./backup/inspect.ts";
+
+export const backup: CliCommand = {
+  name: "backup",
+  hasProgress: true,
+  examples: [
+    "odradek backup create",
+    "odradek backup verify --records --config server.properties",
+    "odradek backup delete --point 12 --execute",
+  ],
+  describe(program, terminal) {
+    const verb = (name: string, description: string) => {
+      const command = program.command(name).description(description);
+      addConnectionFlags(command);
+      return command.option("--json", "output as JSON");
+    };
+    verb("create", "take a backup, and wait until it is complete")
+      .option("--full", "upload everything again, instead of only the changes")
+      .action((flags: CreateFlags) => createPoint(flags, terminal));
+    addBucketFlags(verb("list", "list the backups; with --config, without a cluster")).action(
+      (flags: CatalogFlags) => listPoints(flags, terminal),
+    );
+    addBucketFlags(verb("verify", "check a backup's objects; exits with 1 if any is damaged"))
+      .option("--point <id>", "the backup point (default: the newest)", integer)
+      .option("--records", "also download every segment and verify its checksums")
+      .action((flags: VerifyFlags) => checkPoint(flags, terminal));
+    addOperationFlags(program.command("delete"))
+      .description("delete a backup, or cancel one in progress")
+      .requiredOption("--point <id>", "the backup point", integer)
+      .action((flags: DeleteFlags) => deletePoint(flags, terminal));
+  },
+};

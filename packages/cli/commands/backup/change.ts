@@ -1,0 +1,70 @@
+// odradek backup create and delete.
+
+import { unlessAborted } from "@odradek/base";
+import { type BackupStatus, createBackup, deleteBackup } from "@odradek/operations/backup/backups";
+import type { OperationPlan } from "@odradek/operations/operation";
+import { Failure } from "../../failure.ts";
+import { connection } from "../../flags/connection.ts";
+import { OperationDisplay } from "../../operations/operation_display.ts";
+import { INTERRUPTED, type OperationFlags, runOperation } from "../../operations/run_operation.ts";
+import type { Terminal } from "../../terminal.ts";
+import { findPoint, readStatus } from "./catalog.ts";
+import { printPoints, runningText } from "./inspect.ts";
+
+export interface CreateFlags {
+  readonly full?: boolean;
+  readonly json?: boolean;
+}
+
+export interface DeleteFlags extends OperationFlags {
+  readonly point: number;
+}
+
+export async function createPoint(flags: CreateFlags, terminal: Terminal): Promise<void> {
+  const { json: isJson = false, full: isFull } = flags;
+  const { cluster } = await connection({ ...flags }, { terminal });
+  await using _ = cluster;
+  using display = new OperationDisplay(terminal, { isJson });
+  const signal = terminal.interruption();
+  let reported: string | undefined;
+  const progress = ({ running, problem }: BackupStatus): void => {
+    if (problem !== null && problem !== reported) {
+      display.report({ type: "warning", message: `Retrying: ${problem}` });
+      reported = problem;
+    }
+    if (running !== null) display.showProgress(runningText(running));
+  };
+  try {
+    const point = await unlessAborted(createBackup(cluster, { isFull, progress, signal }), signal);
+    display.clear();
+    if (isJson) terminal.print(JSON.stringify(point));
+    else printPoints([point], terminal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    const hint = "A backup that has begun continues: see odradek backup list and delete.";
+    throw new Failure(`Interrupted. ${hint}`, { exitCode: INTERRUPTED });
+  }
+}
+
+export function deletePoint(flags: DeleteFlags, terminal: Terminal): Promise<void> {
+  return runOperation(flags, terminal, {
+    async plan({ cluster, signal }) {
+      const reading = Promise.all([readStatus(cluster), cluster.admin.describeCluster()]);
+      const [status, { clusterId }] = await unlessAborted(reading, signal);
+      return { ...planDeletion(status, flags.point), clusterId };
+    },
+    execute: (_, { cluster, signal }) => unlessAborted(deleteBackup(cluster, flags.point), signal),
+  });
+}
+
+function planDeletion({ points, running }: BackupStatus, id: number): OperationPlan {
+  if (running?.id === id) {
+    return { steps: [`Cancel backup ${runningText(running)}`], warnings: [], obstacles: [] };
+  }
+  const time = new Date(findPoint(points, id).startedMs).toJSON();
+  return {
+    steps: [`Delete backup point ${id} of ${time}, and the objects that no other point needs`],
+    warnings: points.length === 1 ? ["This is the only complete backup of the cluster"] : [],
+    obstacles: [],
+  };
+}

@@ -1,0 +1,88 @@
+// odradek backup list and verify.
+
+import { systemClock } from "@odradek/base";
+import type { BackupStatus } from "@odradek/operations/backup/backups";
+import { backupHealth } from "@odradek/operations/backup/health";
+import { durationText, sizeText } from "@odradek/operations/texts";
+import type { PointSummary } from "@odradek/protocol/schemas/backup";
+import { Failure } from "../../failure.ts";
+import { printTable } from "../../groups/table.ts";
+import { OperationDisplay } from "../../operations/operation_display.ts";
+import type { Terminal } from "../../terminal.ts";
+import { type CatalogFlags, findPoint, withCatalog } from "./catalog.ts";
+
+export interface VerifyFlags extends CatalogFlags {
+  readonly point?: number;
+  readonly records?: boolean;
+}
+
+const TITLES = ["POINT", "STARTED", "DURATION", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED"];
+
+export async function listPoints(flags: CatalogFlags, terminal: Terminal): Promise<void> {
+  const { points, status } = await withCatalog(flags, terminal, (catalog) => catalog);
+  const health = status && backupHealth(status, systemClock.now());
+  if (flags.json === true) {
+    terminal.print(JSON.stringify({ ...status, points, state: health?.state }));
+  } else {
+    printPoints(points, terminal);
+    if (status !== undefined) printSchedule(status, terminal);
+  }
+  if (status?.problem) terminal.remark(`Warning: ${status.problem}`, "warning");
+  if (health?.state === "overdue") throw new Failure(health.summary);
+}
+
+export function printPoints(points: readonly PointSummary[], terminal: Terminal): void {
+  if (points.length === 0) return terminal.print("No complete backup");
+  const columns = TITLES.map((title) => {
+    return { title, width: title.length, isRagged: title === TITLES.at(-1) };
+  });
+  const rows = points.map((point) => [
+    point.id,
+    new Date(point.startedMs).toJSON(),
+    durationText(point.completedMs - point.startedMs),
+    point.topicCount,
+    point.partitionCount,
+    sizeText(point.sizeBytes),
+    sizeText(point.uploadedBytes),
+  ]);
+  printTable(terminal, columns, rows);
+}
+
+function printSchedule(status: BackupStatus, terminal: Terminal): void {
+  const { intervalMs, retentionMs, running } = status;
+  const schedule = intervalMs > 0 ? `every ${durationText(intervalMs)}` : "none";
+  const retention = retentionMs < 0 ? "unlimited" : durationText(retentionMs);
+  terminal.print(`Schedule: ${schedule}. Retention: ${retention}.`);
+  if (running !== null) terminal.print(`In progress: ${runningText(running)}`);
+}
+
+export function runningText(running: NonNullable<BackupStatus["running"]>): string {
+  const { id, completedPartitions: done, partitionCount: total, uploadedBytes } = running;
+  if (total === 0) return `point ${id}, reading metadata and group offsets`;
+  return `point ${id}, ${done} of ${total} partitions, ${sizeText(uploadedBytes)} uploaded`;
+}
+
+export async function checkPoint(flags: VerifyFlags, terminal: Terminal): Promise<void> {
+  const { json: isJson = false, records: isDeep = false } = flags;
+  const result = await withCatalog(flags, terminal, async ({ points, verify }) => {
+    const { id, sizeBytes: total } = findPoint(points, flags.point);
+    using display = new OperationDisplay(terminal, { isJson });
+    let done = 0;
+    const progress = (bytes: number): void => {
+      done += bytes;
+      display.report({ type: "progress", unit: "bytes", done, total });
+    };
+    return { id, ...(await verify(id, { isDeep, progress })) };
+  });
+  const { id, bytes, problems, isComplete } = result;
+  if (isJson) terminal.print(JSON.stringify(result));
+  else for (const problem of problems) terminal.print(problem);
+  if (problems.length > 0) {
+    throw new Failure(
+      `Backup point ${id} is damaged${isComplete ? "" : ", and was not checked to its end"}. ` +
+        "Later points may share these objects: run odradek backup create --full",
+    );
+  }
+  const scope = isDeep ? "all records are intact" : "all objects exist (--records checks the data)";
+  if (!isJson) terminal.print(`Backup point ${id}: ${sizeText(bytes)}, ${scope}`);
+}

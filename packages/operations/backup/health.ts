@@ -1,0 +1,28 @@
+// Judges the age of the last backup for the console and the command line.
+
+import { durationText } from "../texts.ts";
+import type { BackupStatus } from "./backups.ts";
+
+export interface BackupHealth {
+  /** "failing": an error is being retried, but the last backup is not overdue. */
+  readonly state: "off" | "unknown" | "none" | "overdue" | "failing" | "ok";
+  readonly summary: string;
+}
+
+/** The alert BackupOverdue has the same limit. */
+const AGE_INTERVALS_MAX = 2;
+
+export function backupHealth(status: BackupStatus | undefined, nowMs: number): BackupHealth {
+  if (status === undefined) return { state: "off", summary: "Backups are off" };
+  const { nextId, points, intervalMs, problem } = status;
+  if (nextId === 0) return { state: "unknown", summary: "The list of backups cannot be read" };
+  const last = points.at(-1);
+  if (last === undefined) return { state: "none", summary: "No complete backup" };
+  const ageMs = nowMs - last.startedMs;
+  const summary = `Last backup ${durationText(ageMs)} ago`;
+  if (intervalMs > 0 && ageMs > AGE_INTERVALS_MAX * intervalMs) {
+    return { state: "overdue", summary: `${summary}, but due every ${durationText(intervalMs)}` };
+  }
+  if (problem !== null) return { state: "failing", summary: `${summary}; retrying after an error` };
+  return { state: "ok", summary };
+}
