@@ -251,6 +251,17 @@ groups:
           summary: Client {{ $labels.client_id }} of user {{ $labels.user }} is throttled by {{ $value | humanize }} ms per request on {{ $labels.broker }}
           description: Show its quota with `odradek configs --describe`, and raise it if the usage is legitimate.
 
+  - name: odradek-backup
+    rules:
+      # It also fires during a first backup that takes longer than `for`.
+      - alert: BackupOverdue
+        expr: max by (cluster) (odradek_backup_interval_seconds) > 0 unless min by (cluster) (odradek_backup_age_seconds) <= 2 * max by (cluster) (odradek_backup_interval_seconds)
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Cluster {{ $labels.cluster }} has no complete backup from the last two intervals of {{ $value | humanizeDuration }}
+          description: Run `odradek backup list` for the cause. If backups are only slow, raise odradek.backup.max.bytes.per.second or the interval.
+
   - name: odradek-tiered-storage
     rules:
       # Tune: well below the time in which producers fill the free disk space.

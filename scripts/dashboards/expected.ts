@@ -5,6 +5,7 @@
 export const COMING: readonly string[] = [];
 
 const NO_QUOTA = "only clients with a quota have these series";
+const NO_BACKUP = "only clusters with backups have these series";
 const NO_TIERING = "only clusters with tiered topics have these series";
 
 /** Panels that may have no data although their metrics exist, and metrics without series. */
@@ -27,6 +28,10 @@ export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
   "odradek_tiered_store_requests_total": NO_TIERING,
   "odradek_tiered_store_errors_total": NO_TIERING,
   "odradek_tiered_corrupt_objects_total": NO_TIERING,
+  "odradek_backup_age_seconds": NO_BACKUP,
+  "odradek_backup_interval_seconds": NO_BACKUP,
+  "odradek_backup_uploaded_bytes_total": NO_BACKUP,
+  "odradek_backup_errors_total": NO_BACKUP,
   "Odradek / Latency: JoinGroup": "no consumer has joined a group in the last minute",
   "Odradek / Latency: OffsetCommit": "no consumer has committed in the last minute",
   "Odradek / Latency: FetchFollower Breakdown": "a single node has no followers",

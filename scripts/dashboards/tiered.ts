@@ -12,7 +12,7 @@ const LOCAL_SIZE = `${of("kafka_log_log_size")} and on (topic) ${REMOTE_SIZE}`;
 export const tiered: Dashboard = {
   uid: "odradek-tiered",
   title: "Odradek / Tiered Storage",
-  description: "Local and remote sizes, uploads and remote reads",
+  description: "Local and remote sizes, uploads, remote reads and backups",
   variables: ["broker"],
   sections: {
     "Sizes": [
@@ -57,6 +57,18 @@ export const tiered: Dashboard = {
         graph("Store Errors", sumBy("operation", rate("odradek_tiered_store_errors_total")), {
           unit: "ops",
         }),
+      ],
+    ],
+    "Backups": [
+      [
+        graph("Backup Age", [{ expr: `min(${of("odradek_backup_age_seconds")})`, legend: "age" }], {
+          unit: "s",
+          about: "Time since the newest complete backup began",
+        }),
+        graph("Backup Uploads", [byBroker(rate("odradek_backup_uploaded_bytes_total"))], {
+          unit: "Bps",
+        }),
+        graph("Backup Errors", [byBroker(rate("odradek_backup_errors_total"))], { unit: "ops" }),
       ],
     ],
   },
