@@ -82,6 +82,14 @@ tieredStorage:
   endpoint: ""
   keyPrefix: ""
 
+# Online backups to the bucket of tieredStorage (docs/recover/backup.md). They need
+# odradek.backup.secret in secretConfig.
+backup:
+  enabled: false
+  # 0: only on request.
+  intervalMinutes: 60
+  retentionDays: 7
+
 # The service account of the pods that run brokers, for example to assume a role for the bucket.
 serviceAccount:
   create: false

@@ -61,6 +61,14 @@ rsm.config.{{ $key }}={{ include "odradek.text" . }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if ($values.backup).enabled }}
+{{- if not (and ($values.tieredStorage).bucket (hasKey ($values.secretConfig | default dict) "odradek.backup.secret")) }}
+{{- fail "backup.enabled needs tieredStorage.bucket, and odradek.backup.secret in secretConfig" }}
+{{- end }}
+odradek.backup.enable=true
+odradek.backup.interval.ms={{ mul (dig "intervalMinutes" 60 $values.backup) 60000 }}
+odradek.backup.retention.ms={{ mul (dig "retentionDays" 7 $values.backup) 86400000 }}
+{{- end }}
 {{- if ($values.schemaRegistry).enabled }}
 odradek.schema.registry.listener=:8081
 odradek.schema.registry.security.listener=CLIENTS

@@ -373,6 +373,18 @@ helmTest("the console is off by default, and leaves the pod only with a sign-in"
   assert.match(textOf(render({ console, ...SECURE }), "NetworkPolicy/kafka"), "9480");
 });
 
+helmTest("the guide's values schedule backups, which need a bucket and a secret", async () => {
+  const values = await valuesIn("Enable backups", "docs/recover/backup.md");
+  const rendered = render({ ...values, ...POOLS });
+  const secrets = podOf(rendered, "kafka-broker").containers[0]?.env.slice(3) ?? [];
+  const environment = Object.fromEntries(secrets.map(({ name }) => [name, "s".repeat(32)]));
+  const { config } = configOf(rendered, "kafka-broker-0", environment);
+  assert.ok(config.value("odradek.backup.enable"));
+  assert.is(Number(config.value("odradek.backup.interval.ms")), 3_600_000);
+  assert.is(Number(config.value("odradek.backup.retention.ms")), 604_800_000);
+  assert.throws(() => render({ ...values, secretConfig: {} }), /backup.enabled needs/);
+});
+
 helmTest("the guide's values give brokers a bucket, its keys and a service account", async () => {
   const values = await valuesIn("Compose and Helm", "docs/operate/tiered_storage.md");
   const rendered = render({ ...values, ...POOLS });
