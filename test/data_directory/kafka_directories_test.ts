@@ -10,7 +10,7 @@ import type { TestCluster } from "../harness/cluster.ts";
 import { connectAlice, DENIED, UNAUTHENTICATED, writeAsAlice } from "./alice.ts";
 import { openArchive, readArchived, segmentsOf } from "./archives.ts";
 import { assertSameContents, type Contents, readContents } from "./contents.ts";
-import { fetchLog, recordsOf } from "./partition_log.ts";
+import { fetchLog, recordsOf } from "../harness/wire/partition_log.ts";
 
 const test = suite("Kafka's data directories");
 

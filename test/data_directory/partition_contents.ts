@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { Admin, type Cluster, OFFSET_TIMES, type TopicPartition, unwrap } from "@odradek/client";
 import type { IsolationLevel } from "@odradek/client/consumer/record";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
-import { abortedAt, fetchLog, recordsOf } from "./partition_log.ts";
+import { abortedAt, fetchLog, recordsOf } from "../harness/wire/partition_log.ts";
 
 export function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;

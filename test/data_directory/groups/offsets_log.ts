@@ -2,7 +2,7 @@
 
 import { Admin, type Cluster, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { pause } from "../../harness/wait.ts";
-import { fetchLog, recordsOf } from "../partition_log.ts";
+import { fetchLog, recordsOf } from "../../harness/wire/partition_log.ts";
 
 /** What compaction does with tombstones. */
 export type Tombstones = "kept" | "removed";

@@ -7,7 +7,7 @@ import { ReadShareGroupState } from "@odradek/protocol/messages/read_share_group
 import { ShareGroupDescribe } from "@odradek/protocol/messages/share_group_describe";
 import { decodeShareRecord } from "@odradek/protocol/schemas/share/mod";
 import { until } from "../../harness/wait.ts";
-import { fetchLog, recordsOf, type SeenRecord } from "../partition_log.ts";
+import { fetchLog, recordsOf, type SeenRecord } from "../../harness/wire/partition_log.ts";
 
 const STATE_TOPIC = "__share_group_state";
 

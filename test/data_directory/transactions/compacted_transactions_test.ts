@@ -6,7 +6,7 @@ import { sleep, systemClock } from "@odradek/base";
 import { Admin, type Cluster, connect, OFFSET_TIMES, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { fetchLog, recordsOf } from "../partition_log.ts";
+import { fetchLog, recordsOf } from "../../harness/wire/partition_log.ts";
 import { waitForEnds } from "./written_transactions.ts";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";

@@ -6,7 +6,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { openArchive } from "../archives.ts";
 import { nameOf } from "../partition_contents.ts";
-import { fetchLog, recordsOf } from "../partition_log.ts";
+import { fetchLog, recordsOf } from "../../harness/wire/partition_log.ts";
 import { endLeftOpen } from "./written_transactions.ts";
 
 const ID = "od-tx-open";

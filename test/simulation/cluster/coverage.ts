@@ -38,6 +38,16 @@ export const TIERING_EVENTS = [
   "tiered replicas moved",
 ] as const;
 
+export const BACKUP_EVENTS = [
+  "backups under faults",
+  "backups deleted",
+  "backup objects swept",
+  "topics restored",
+  "clusters restored",
+  "restores resumed",
+  "transactions cut",
+] as const;
+
 export const COVERED = [
   ...FAULTS,
   "flapping connections",
@@ -92,7 +102,7 @@ export const COVERED = [
   ...TIERING_EVENTS,
 ] as const;
 
-export type Covered = typeof COVERED[number];
+export type Covered = typeof COVERED[number] | typeof BACKUP_EVENTS[number];
 
 export class Coverage extends Counts<Covered> {
   constructor() {

@@ -1,6 +1,6 @@
-// The two profiles of the cluster simulation: `--cluster` and `--cluster --tiered`.
+// The profiles of the cluster simulation: `--cluster` alone, with `--tiered` and with `--backup`.
 
-import { type Covered, FAULTS, TIERING_EVENTS } from "./coverage.ts";
+import { BACKUP_EVENTS, type Covered, FAULTS, TIERING_EVENTS } from "./coverage.ts";
 import { TERMS } from "./terms.ts";
 
 export interface ClusterExtent {
@@ -32,6 +32,7 @@ export interface Profile {
   readonly opensWithTakeover?: boolean;
   /** The weight of wiped volumes among the isolated outages. The others add up to 20. */
   readonly wipeWeight: number;
+  readonly hasBackups?: boolean;
   /** The counts to report. Default: all. */
   readonly covered?: readonly Covered[];
 }
@@ -74,4 +75,15 @@ export const TIERED: Profile = {
     "transactions aborted",
     ...TIERING_EVENTS,
   ],
+};
+
+export const BACKUP: Profile = {
+  ...TIERED,
+  extent: { faultsMs: 150_000, least: { faults: 8, acknowledged: 200, leaderChanges: 2 } },
+  tieredTopics: () => ["topic-2"],
+  takeoverWeight: 2,
+  opensWithTakeover: false,
+  wipeWeight: 4,
+  hasBackups: true,
+  covered: [...FAULTS, "wiped volumes", "store outages", "late PUTs", ...BACKUP_EVENTS],
 };

@@ -17,6 +17,7 @@ import { Machine } from "../world/machine.ts";
 import { watchUnhandled } from "../world/unhandled.ts";
 import { World } from "../world/world.ts";
 import { Aging, isAgedSeed } from "./age/aging.ts";
+import { Backups } from "./backup/backups.ts";
 import { auditGroup, electPreferred, makeTopics } from "./clients/admin.ts";
 import { consume } from "./clients/consumers.ts";
 import { Probes } from "./clients/probes.ts";
@@ -27,7 +28,7 @@ import { checkAll } from "./ending.ts";
 import { ClusterFaults } from "./faults.ts";
 import { beMember } from "./clients/members.ts";
 import { produce } from "./clients/producers.ts";
-import { type ClusterExtent, GENERAL, type Profile, TIERED } from "./profiles.ts";
+import { BACKUP, type ClusterExtent, GENERAL, type Profile, TIERED } from "./profiles.ts";
 import { type ClusterProperties, clusterProperties, hostOf, NODES } from "./properties.ts";
 import { ReplicaFaults } from "./moments/replica_faults.ts";
 import { staleDns } from "./moments/stale_dns.ts";
@@ -66,6 +67,10 @@ export function simulateTieredCluster(seed: number, options?: ClusterOptions): P
   return simulateCluster(seed, { ...options, profile: TIERED });
 }
 
+export function simulateBackups(seed: number, options?: ClusterOptions): Promise<Outcome> {
+  return simulateCluster(seed, { ...options, profile: BACKUP });
+}
+
 class ClusterSimulation {
   readonly #world: World;
   readonly #profile: Profile;
@@ -78,6 +83,7 @@ class ClusterSimulation {
   readonly #outages: Outages;
   readonly #administrator: Administrator | undefined;
   readonly #tiering: Tiering | undefined;
+  readonly #backups: Backups | undefined;
   readonly #latest: LatestValues;
   readonly #surroundings: ClientSurroundings;
   readonly #stopping = new AbortController();
@@ -137,6 +143,7 @@ class ClusterSimulation {
       tieredTopics: topics,
       firstOffset: (name) => this.#aging.firstOffset(name),
     });
+    if (profile.hasBackups) this.#backups = this.#tiering && new Backups(this.#tiering.context);
   }
 
   #makeMachine(id: number, properties: ClusterProperties): Machine<SimulatedNode> {
@@ -147,8 +154,9 @@ class ClusterSimulation {
       start: async (process, fatal) => {
         await this.#aging.beforeStart(name, process);
         const logger = transcriptLogger(world, process);
+        const more = { ...this.#tiering?.properties, ...this.#backups?.properties };
         return await startNode(process, {
-          properties: properties.textOf(id, this.#tiering?.properties),
+          properties: properties.textOf(id, more),
           logger,
           onRelease: (...released) => this.#watch.released(name, ...released),
           starting: (partitions) => this.#watch.starting(name, partitions),
@@ -247,6 +255,7 @@ class ClusterSimulation {
       ...names("mover", counts.mover).map((name) => transact(name, surroundings)),
       ...names("worker", counts.worker).map((name) => work(name, surroundings)),
       this.#tiering?.run() ?? [],
+      this.#backups?.run() ?? [],
     ].flat();
     const running = [this.#injectFaults(), ...clients]
       .map((one) => watchedClient(this.#world, one));
@@ -277,6 +286,7 @@ class ClusterSimulation {
     world.expect(checked !== undefined, "liveness", () =>
       `${HEALED_MS} ms were not enough to write and read all, with all replicas in sync`);
     // Their checks have their own deadlines.
+    if (this.#backups) await world.runFor(watchedClient(world, this.#backups.finish()), Infinity);
     const finishing = [this.#administrator?.finish() ?? [], this.#tiering?.finish() ?? []].flat();
     await world.runFor(Promise.all(finishing.map((one) => watchedClient(world, one))), Infinity);
     await world.runUntil(world.clock.monotonic() + 2000);

@@ -3,7 +3,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { simulateCluster, simulateTieredCluster } from "./simulation.ts";
+import { simulateBackups, simulateCluster, simulateTieredCluster } from "./simulation.ts";
 
 const test = suite("simulation of a cluster");
 
@@ -39,6 +39,12 @@ test("simulateTieredCluster uploads segments and reads them from the store", asy
   for (const event of ["segments uploaded", "remote reads", "share deliveries"]) {
     assert.ok(coverage[event], event);
   }
+});
+
+test("simulateBackups restores a topic and a cluster", async () => {
+  const { failure, coverage = {} } = await simulateBackups(1, { extent: SHORT });
+  assert.is(failure, undefined, failure?.message);
+  assert.ok(coverage["topics restored"] && coverage["clusters restored"]);
 });
 
 test.run();

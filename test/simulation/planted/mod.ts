@@ -29,6 +29,7 @@ export const NODE_BUGS: readonly PlantedBug[] = [
   tornTailKept,
 ];
 
+export { BACKUP_BUGS } from "../cluster/backup/planted_bugs.ts";
 export { CLUSTER_BUGS, CLUSTER_TERMS } from "./cluster_bugs.ts";
 export { CONTROLLER_BUGS } from "./controller_bugs.ts";
 export { DURABILITY_BUGS } from "./durability_bugs.ts";

@@ -30,6 +30,7 @@ SIMULATION
   --controllers  three controllers and three brokers of a control plane, and the network between
   --cluster    three nodes, replicas of each partition on all, and the network between
   --cluster --tiered  shorter seeds of the same, concentrated on tiered storage
+  --cluster --backup  shorter seeds of the same, with backups and restores
   --starts     nodes start with missing volumes or wrong directories, which is then corrected
   --client     the model test of @odradek/client: random API calls on one or three nodes
   --groups     classic, consumer, mixed and streams groups on one or three nodes
@@ -90,7 +91,8 @@ function commandOf(given: Omit<ReturnType<typeof parsed>, "reactors" | "bugs">):
 
 function parsed(argv: readonly string[]) {
   const { seed, seeds, from, reactors, planted, terms, bugs, ...flags } = valuesOf(argv);
-  const simulation = Object.keys(flags).sort().join(" --");
+  const simulation = Object.keys(flags)
+    .sort((a, b) => Number(isSimulation(b)) - Number(isSimulation(a))).join(" --");
   if (!isSimulation(simulation)) {
     const known = Object.keys(SIMULATIONS).map((name) => `--${name}`).join(", ");
     throw unusable(`say which simulation to run, one of ${known}`);

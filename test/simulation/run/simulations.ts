@@ -4,6 +4,7 @@ import { CLIENT_BUGS } from "../client/planted_bugs.ts";
 import { GROUP_BUGS } from "../groups/planted_bugs.ts";
 import type { PlantedBug } from "../planted/planted_bug.ts";
 import {
+  BACKUP_BUGS,
   CLUSTER_BUGS,
   CLUSTER_TERMS,
   CONTROLLER_BUGS,
@@ -67,6 +68,12 @@ export const SIMULATIONS = {
     load: async () => (await import("../cluster/simulation.ts")).simulateTieredCluster,
     planted: TIERING_BUGS,
     plantedSeeds: 200,
+    hasReactors: true,
+  },
+  "cluster --backup": {
+    load: async () => (await import("../cluster/simulation.ts")).simulateBackups,
+    planted: BACKUP_BUGS,
+    plantedSeeds: 100,
     hasReactors: true,
   },
   starts: {

@@ -127,6 +127,7 @@ export class Manifests {
       ...live.values().flatMap((prefix) => inspectPartition(objects, prefix).unreferencedKeys),
       ...objects
         .keys()
+        .filter((key) => key.startsWith(CLUSTER))
         .filter((key) => !live.has(prefixOf(key)) && !this.#keysAfterSweeps.has(key)),
     ];
   }

@@ -100,7 +100,9 @@ export class Store {
   /** Must be called after each change of the bucket. */
   count(kind: "put" | "delete", key: string): void {
     if (kind === "put" && this.#failedKeys.delete(key)) this.#coverage.count("late PUTs");
-    if (!key.endsWith(".log")) return;
+    const isBackup = key.startsWith("backup/logs/");
+    if (isBackup && kind === "delete") this.#coverage.count("backup objects swept");
+    if (isBackup || !key.endsWith(".log")) return;
     this.#coverage.count(kind === "put" ? "segments uploaded" : "remote segments deleted");
   }
 

@@ -54,6 +54,10 @@ export class Tiering {
     this.#unclean = new UncleanTopic(this.#context);
   }
 
+  get context(): TieringContext {
+    return this.#context;
+  }
+
   /** The lowest of the numbers of uploads, remote reads and rebuilds. */
   get leastActivity(): number {
     const events = ["segments uploaded", "remote reads", "replicas rebuilt"] as const;

@@ -37,7 +37,7 @@ export async function fetchLog(cluster: Cluster, request: LogRequest): Promise<F
   const batches: Batch[] = [];
   const aborted = new Map<string, AbortedRange>();
   await cluster.partition(request);
-  for (let offset = from; offset < to;) {
+  for (let offset = from; offset < to; ) {
     const { view } = cluster;
     const draft = fetchDraft([{ ...request, offset }], view, { ...SETTINGS, isolationLevel });
     const answer = await cluster.ask({ leaderOf: request }, Fetch, draft);
@@ -74,10 +74,12 @@ export type SeenRecord = Omit<ConsumerRecord, "topic" | "partition">;
 /** What a consumer that begins at an offset sees of it. */
 export function recordsOf({ batches, aborted }: FetchedLog, from: number): SeenRecord[] {
   return [...visibleBatches(batches, aborted)].flatMap((batch) =>
-    [...readRecords(batch)].filter(({ offset }) => offset >= from).map((record) => ({
-      ...record,
-      timestampType: batch.timestampType,
-      leaderEpoch: batch.leaderEpoch,
-    }))
+    [...readRecords(batch)]
+      .filter(({ offset }) => offset >= from)
+      .map((record) => ({
+        ...record,
+        timestampType: batch.timestampType,
+        leaderEpoch: batch.leaderEpoch,
+      })),
   );
 }

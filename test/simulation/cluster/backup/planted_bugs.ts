@@ -1,0 +1,30 @@
+// Bugs of backups, sweeps and restores that the checkers must catch.
+
+import type { PlantedBug } from "../../planted/planted_bug.ts";
+
+export const BACKUP_BUGS: readonly PlantedBug[] = [
+  {
+    name: "compacted_log_extended",
+    file: "packages/broker/backup/log_upload.ts",
+    text: "!isGapless && !allowsGaps",
+    instead: "false",
+    caughtBy: ["restored_logs"],
+    says: "Resurrected key",
+  },
+  {
+    name: "shared_objects_swept",
+    file: "packages/tiered/backup/sweeper.ts",
+    text: "id >= pointId",
+    instead: "id === pointId",
+    caughtBy: ["backup_points"],
+    says: "Damaged point",
+  },
+  {
+    name: "cut_transactions_committed",
+    file: "packages/broker/partitions/serving/copy_appends.ts",
+    text: "isCommit: false",
+    instead: "isCommit: true",
+    caughtBy: ["restored_logs"],
+    says: "Unexpected committed record",
+  },
+];
