@@ -10,6 +10,7 @@ const SEEDS = {
   controllers: 100,
   cluster: 100,
   "cluster --tiered": 300,
+  "cluster --backup": 100,
   starts: 200,
   client: 500,
   groups: 200,
@@ -134,6 +135,17 @@ export const FAULT_TASKS: readonly Task[] = [
     needs: ["MinIO", "Kafka", "kcat"],
     smoke: { runs: ["--mb 24 --local-mb 1 --kills 1 --outage-s 1"], seconds: 25 },
     scheduled: ["--mb 2048 --reactors 3"],
+  },
+  {
+    name: "backup-drill",
+    purpose: "Backs up a cluster under load and a release's data to MinIO, and restores them",
+    module: "test/backup/main.ts",
+    usage:
+      "[--only disaster|released] [--mb N] [--targets NODES,…] [--clients NAME,…] [--archive FILE]",
+    details: "--archive is a tar file of one node's directory. By default it is that of 0.3.0.",
+    needs: ["MinIO", "Kafka", "kcat", "Go"],
+    smoke: { runs: ["--only disaster --mb 12 --targets 1 --clients kcat"], seconds: 40 },
+    scheduled: [""],
   },
   {
     name: "report",

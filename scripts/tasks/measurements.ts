@@ -217,6 +217,15 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--only size"], seconds: 10 },
   },
   {
+    name: "bench-backup",
+    purpose: "Measures backup and restore beside rclone: speed, memory, increments and latency",
+    module: "test/backup/bench.ts",
+    usage: "[--mb N] [--rounds N] [--phase-ms N]",
+    details: "It needs an idle machine, and up to four times --mb (default: 10 GB) of disk.",
+    needs: ["MinIO", "rclone", "Linux"],
+    smoke: { runs: ["--mb 32 --rounds 1 --phase-ms 200"], seconds: 15 },
+  },
+  {
     name: "bench-tiered",
     purpose: "Measures tiered storage: remote reads beside Kafka, latency, rebuilds and memory",
     module: "test/tiered/bench/main.ts",

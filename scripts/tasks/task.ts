@@ -9,6 +9,7 @@ export type Requirement =
   | "Chromium"
   | "nginx"
   | "MinIO"
+  | "rclone"
   | "strace"
   | "GNU time"
   | "Prometheus"

@@ -25,10 +25,14 @@ export async function readSchemas(has: Features): Promise<Contents> {
 }
 
 /** `request` is a method and a path. */
-export async function registry(request: string, json?: object): Promise<unknown> {
+export async function registry(
+  request: string,
+  json?: object,
+  address = REGISTRY,
+): Promise<unknown> {
   const [method = "", path] = request.split(" ");
   const [headers, body] = [{ "content-type": "application/json" }, JSON.stringify(json)];
-  const response = await fetch(`http://${REGISTRY}${path}`, { method, headers, body });
+  const response = await fetch(`http://${address}${path}`, { method, headers, body });
   assert.ok(response.ok, `${request}: status ${response.status}`);
   return await response.json();
 }

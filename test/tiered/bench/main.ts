@@ -2,13 +2,11 @@
 
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { table } from "../../../scripts/docs/table.ts";
 import { unusable, wholeNumber } from "../../harness/command_line.ts";
 import { Verdicts } from "../../harness/verdicts.ts";
-import { numberText } from "../../measure/bench/table.ts";
 import { PROMPT_TIERING } from "../brokers.ts";
 import { MB, progress } from "../progress.ts";
-import type { Part, Result, Sizes } from "./part.ts";
+import { judge, type Part, printResults, type Sizes } from "./part.ts";
 import { producerLatency } from "./producers.ts";
 import { besideKafka, manyReaders, withDelay } from "./reads.ts";
 import { idlePartition, wipedBroker } from "./replicas.ts";
@@ -60,26 +58,14 @@ const selected = values.only.split(",").map((name) => {
 });
 const verdicts = new Verdicts();
 
-/** Returns the cells of the result's row. */
-function judge({ what, value, against, baseline, atLeast, atMost, isExact }: Result): string[] {
-  const ratio = value / baseline;
-  const cells = [what, numberText(value), against, numberText(baseline), numberText(ratio)];
-  if (atLeast === undefined && atMost === undefined) return [...cells, "none"];
-  const target = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
-  const isMet = ratio >= (atLeast ?? -Infinity) && ratio <= (atMost ?? Infinity);
-  verdicts[isExact ? "add" : "target"](what, isMet, `ratio ${numberText(ratio)}, target ${target}`);
-  return [...cells, isMet ? target : `${target}, missed`];
-}
-
 const rows: string[][] = [];
 for (const { name, part } of selected) {
   progress(`part ${name}`);
   try {
-    rows.push(...(await part(sizes)).map(judge));
+    rows.push(...(await part(sizes)).map((result) => judge(verdicts, result)));
   } catch (error) {
     verdicts.add(`part ${name} completes`, false, reason(error));
   }
 }
-const header = ["measurement", "result", "compared with", "baseline", "ratio", "target"];
-console.log(`\n${table(header, rows)}\n`);
+printResults(rows);
 process.exit(verdicts.end());

@@ -1,4 +1,8 @@
-// The input and output of each part of the benchmark.
+// The input and output of each part of the benchmark, and the table of results.
+
+import { table } from "../../../scripts/docs/table.ts";
+import type { Verdicts } from "../../harness/verdicts.ts";
+import { numberText } from "../../measure/bench/table.ts";
 
 export interface Sizes {
   readonly backlogBytes: number;
@@ -28,3 +32,20 @@ export interface Result {
 }
 
 export type Part = (sizes: Sizes) => Promise<Result[]>;
+
+/** Returns the cells of the result's row. */
+export function judge(verdicts: Verdicts, result: Result): string[] {
+  const { what, value, against, baseline, atLeast, atMost, isExact } = result;
+  const ratio = value / baseline;
+  const cells = [what, numberText(value), against, numberText(baseline), numberText(ratio)];
+  if (atLeast === undefined && atMost === undefined) return [...cells, "none"];
+  const target = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
+  const isMet = ratio >= (atLeast ?? -Infinity) && ratio <= (atMost ?? Infinity);
+  verdicts[isExact ? "add" : "target"](what, isMet, `ratio ${numberText(ratio)}, target ${target}`);
+  return [...cells, isMet ? target : `${target}, missed`];
+}
+
+export function printResults(rows: string[][]): void {
+  const header = ["measurement", "result", "compared with", "baseline", "ratio", "target"];
+  console.log(`\n${table(header, rows)}\n`);
+}
