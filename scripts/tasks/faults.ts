@@ -144,7 +144,7 @@ export const FAULT_TASKS: readonly Task[] = [
       "[--only disaster|released] [--mb N] [--targets NODES,…] [--clients NAME,…] [--archive FILE]",
     details: "--archive is a tar file of one node's directory. By default it is that of 0.3.0.",
     needs: ["MinIO", "Kafka", "kcat", "Go"],
-    smoke: { runs: ["--only disaster --mb 12 --targets 1 --clients kcat"], seconds: 40 },
+    smoke: { runs: ["--only released"], seconds: 25 },
     scheduled: [""],
   },
   {
