@@ -5,7 +5,14 @@ import { type NodeId, safeInteger, type Uuid, uuidToBytes } from "@odradek/base"
 import type { BrokerRegistrationRequest } from "@odradek/protocol/messages/broker_registration";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import { type BrokerImage, type ClusterImage, hasDirectories } from "@odradek/metadata";
+import {
+  type BrokerImage,
+  type ClusterImage,
+  hasDirectories,
+  storedTopicConfigs,
+} from "@odradek/metadata";
+import { COPY_LEVEL, EXTENSIONS_FEATURE } from "@odradek/metadata/compatibility";
+import { copySourceOf } from "@odradek/metadata/copies";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
@@ -43,6 +50,7 @@ export function decideRegisterBroker(
     return { records: moreOf(next, known, request), reply: known.epoch };
   }
   checkBrokerStore(next, request, config);
+  checkCopies(next, request);
   if (known !== undefined) checkOldLife(known, request, sessions);
   const fencing = endOfOldLife({ image: next, config }, request, known);
   const brokerEpoch = nextOffset + fencing.length;
@@ -158,6 +166,20 @@ function checkFeatures(
     throw new Refusal(
       "UNSUPPORTED_VERSION",
       `Broker ${brokerId} supports ${name} ${min} to ${max}, but the cluster uses ${level}`,
+    );
+  }
+}
+
+/** A broker that does not know incomplete copies would serve their partial logs. */
+function checkCopies(next: ClusterImage, { brokerId, features }: BrokerRegistrationRequest): void {
+  const level = features.find(({ name }) => name === EXTENSIONS_FEATURE)?.maxSupportedVersion ?? 0;
+  if (level >= COPY_LEVEL) return;
+  for (const { name } of next.topics.values()) {
+    if (copySourceOf(storedTopicConfigs(next, name)) === undefined) continue;
+    throw new Refusal(
+      "INVALID_REGISTRATION",
+      `Broker ${brokerId} cannot register while topic ${name} is being restored, because it runs ` +
+        "Kafka or an older release: upgrade it, finish the restore, or delete the topic",
     );
   }
 }

@@ -1,7 +1,9 @@
 // Brokers that start, and those that must not.
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
-import { METADATA_VERSION, SUPPORTED_FEATURES } from "@odradek/metadata";
+import { CONFIG_RESOURCE, METADATA_VERSION, SUPPORTED_FEATURES } from "@odradek/metadata";
+import { registeredFeatures } from "@odradek/metadata/compatibility";
+import { COPY_SOURCE_KEY } from "@odradek/metadata/copies";
 import {
   brokerRecord,
   contentLines,
@@ -235,6 +237,18 @@ test("decideRegisterBroker keeps a shared directory that an older release has ac
   const image = imageOf([...FRESH, ...[1, 2].map((id) => brokerRecord({ id, directories }))]);
   const { records } = decideRegisterBroker(image, registration(), given());
   assert.is(records.at(-1)?.type, "RegisterBrokerRecord");
+});
+
+test("an older release cannot register while a topic is being restored", () => {
+  const topic = { resourceType: CONFIG_RESOURCE.topic, resourceName: "t" };
+  const image = imageOf([
+    ...FRESH,
+    ...topicRecords("t", 1, [{ replicas: [1] }]),
+    { type: "ConfigRecord", ...topic, name: COPY_SOURCE_KEY, value: "point 1" },
+  ]);
+  const register = (draft = {}) => decideRegisterBroker(image, registration(draft), given());
+  refuses(register, "INVALID_REGISTRATION", /topic t is being restored/);
+  assert.is(register({ features: registeredFeatures() }).records.length, 1);
 });
 
 test.run();
