@@ -111,6 +111,5 @@ export async function attemptAsync<T extends object>(
 /** Returns the result of a single call, or throws its Refusal. */
 export function onlyOutcome<T extends object>([outcome]: readonly CallOutcome<T>[]): T {
   if (outcome === undefined) throw new Refusal("UNKNOWN_SERVER_ERROR");
-  if (isRefused(outcome)) throw new Refusal(outcome.refused, outcome.detail);
-  return outcome;
+  return accepted(outcome);
 }

@@ -78,7 +78,7 @@ async function append(partition: Partition, call: CopyCall, leaderEpoch: number)
   const isLed = (): boolean => partition.isLeaderIn(leaderEpoch);
   if (log.mustRoll(batches)) return await appendAll(log, batches, isLed);
   if (!isAppendSlow(log, records.length)) return log.append(batches);
-  // A write to a hung disk outlasts the request.
+  // A write to a hung disk outlasts its failure, so the buffer is reused only after a success.
   const release = pin(records);
   await whenStaged(log, batches, () => isLed() && log.append(batches));
   release?.();
