@@ -12,6 +12,8 @@ export interface BeginOptions {
 }
 
 const LINEAGE_IDS_MAX = 128;
+/** The share of the retention that one unscheduled gap between points can use up. */
+const GAP_SHARE_MAX = 0.25;
 
 export function withPending(catalog: BackupCatalog, options: BeginOptions): BackupCatalog {
   if (catalog.pending !== null) return catalog;
@@ -38,11 +40,23 @@ export function withoutPoint(catalog: BackupCatalog, pointId: number): BackupCat
   return keeping(catalog, ({ id }) => id !== pointId);
 }
 
-/** Age counts up to the newest point, so that stalled backups do not use up the older ones. */
-export function withoutExpired(catalog: BackupCatalog, retentionMs: number): BackupCatalog {
-  const newest = catalog.points.at(-1);
-  if (newest === undefined || retentionMs < 0) return catalog;
-  return keeping(catalog, ({ completedMs }) => newest.completedMs - completedMs <= retentionMs);
+/**
+ * A point's age is the sum of the gaps up to the newest point. Each gap is limited, so that neither
+ * stalled backups nor a wrong clock expire all older points. Jumps forward and back cancel out.
+ */
+export function withoutExpired(
+  catalog: BackupCatalog,
+  { retentionMs, intervalMs }: { readonly retentionMs: number; readonly intervalMs: number },
+): BackupCatalog {
+  if (retentionMs < 0) return catalog;
+  const gapMsMax = Math.max(1, intervalMs, GAP_SHARE_MAX * retentionMs);
+  let ageMs = 0;
+  const expired = catalog.points.findLast(({ completedMs }, i, points) => {
+    const gapMs = (points[i + 1]?.completedMs ?? completedMs) - completedMs;
+    ageMs += Math.max(-gapMsMax, Math.min(gapMsMax, gapMs));
+    return ageMs > retentionMs;
+  });
+  return expired === undefined ? catalog : keeping(catalog, ({ id }) => id > expired.id);
 }
 
 /** The time until the next scheduled point. A start far in the future came from a wrong clock. */

@@ -21,6 +21,7 @@ export interface BackupContext {
   readonly metadata: Pick<MetadataFeed, "newest" | "until">;
   /** Finds a replica that this reactor owns. */
   readonly partition: (ref: PartitionRef) => Partition | undefined;
+  readonly partitions: () => Iterable<Partition>;
   readonly coordinators: Pick<CoordinatorService, "query">;
   readonly shareState: Pick<ShareStateServices["state"], "summary" | "read">;
   readonly storage: Pick<TieredStorage, "backup">;

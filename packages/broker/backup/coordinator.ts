@@ -55,7 +55,7 @@ export class BackupCoordinator {
     const retentionMs = config().value("odradek.backup.retention.ms");
     try {
       const updated = await this.#update((catalog) => {
-        const kept = withoutExpired(catalog, retentionMs);
+        const kept = withoutExpired(catalog, { retentionMs, intervalMs });
         return msUntilDue(kept, intervalMs, clock.now()) > 0 ? kept : this.#begin(kept, false);
       });
       return Math.min(intervalMs || Infinity, msUntilDue(updated, intervalMs, clock.now()));
@@ -168,6 +168,9 @@ export class BackupCoordinator {
     const { partitionCount, sizeBytes, uploadedBytes } = point;
     const sizes = `${sizeBytes} bytes, of which ${uploadedBytes} were uploaded`;
     logger.info(`Completed backup ${id}: ${partitionCount} partitions with ${sizes}`);
+    if (point.shortenedPartitions === 0) return;
+    const shortened = `${point.shortenedPartitions} of its partitions`;
+    logger.warn(`Backup ${id} lacks the oldest records of ${shortened}, deleted while it ran`);
   }
 
   /** Runs beside a backup, until the latest confirmed catalog is swept. */

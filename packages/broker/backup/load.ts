@@ -19,7 +19,7 @@ export function optionalBackup(service: () => BackupService | undefined): Backup
     describe: async (request) => service()?.describe(request) ?? OFF,
     alter: async (request) => service()?.alter(request) ?? OFF,
     verify: async (request) => service()?.verify(request) ?? OFF,
-    metadataOffsets: async () => service()?.metadataOffsets() ?? [0],
+    announce: async (pointId) => service()?.announce(pointId) ?? [0],
     poll: async (polls, run) => service()?.poll(polls, run) ?? polls.map(() => OFF),
   };
 }

@@ -19,6 +19,8 @@ import type { PartitionPoll } from "./service.ts";
 
 export interface LogUploadOptions extends Pick<PartitionPoll, "leaderEpoch" | "previous"> {
   readonly pointId: number;
+  /** The log start offset when the point began. */
+  readonly startOffset: number;
   readonly signal: AbortSignal;
   /** Called with the size of each uploaded segment. */
   readonly progress: (bytes: number) => void;
@@ -91,7 +93,8 @@ export class LogUpload {
       }
     }
     const saved = await this.#save();
-    return { ...saved, leaderEpoch, openTransactions: target.openTransactions };
+    const missedOffsets = Math.max(0, saved.startOffset - this.#options.startOffset);
+    return { ...saved, leaderEpoch, missedOffsets, openTransactions: target.openTransactions };
   }
 
   /** Logs with the same leader epoch at an offset have had the same records up to it. */

@@ -1,7 +1,7 @@
 // The work that the backup coordinator has requested for this reactor's partitions. The first poll
 // starts a job, and a later one takes its result. If that response is lost, the job runs again.
 
-import type { Timer } from "@odradek/base";
+import { idKeyOf, type Timer } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import { GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
 import { type BackupContext, problemOf, STOPPED } from "./context.ts";
@@ -29,10 +29,20 @@ const IN_PROGRESS = { problem: null, committing: null, groups: null, log: null }
 export class PartitionJobs {
   readonly #context: BackupContext;
   readonly #jobs = new Map<string, Job>();
+  /** The log start offset of each replica when this reactor learned of the point. */
+  #announced = { pointId: 0, startOffsets: new Map<string, number>() };
   #isStopped = false;
 
   constructor(context: BackupContext) {
     this.#context = context;
+  }
+
+  announce(pointId: number): void {
+    if (pointId === this.#announced.pointId) return;
+    const startOffsets = new Map<string, number>();
+    for (const one of this.#context.partitions())
+      startOffsets.set(idKeyOf(one), one.log.logStartOffset);
+    this.#announced = { pointId, startOffsets };
   }
 
   async poll(polls: readonly PartitionPoll[], run: RunRef): Promise<PollResult[]> {
@@ -90,7 +100,10 @@ export class PartitionJobs {
         return { groups: await readGroups(context, poll, signal) };
       default: {
         const progress = (bytes: number): void => void (job.uploadedBytes += bytes);
-        const options = { ...poll, pointId, signal, progress };
+        this.announce(pointId);
+        const startOffset =
+          this.#announced.startOffsets.get(idKeyOf(poll)) ?? partition.log.logStartOffset;
+        const options = { ...poll, pointId, startOffset, signal, progress };
         return { log: await new LogUpload(context, partition, options).run() };
       }
     }

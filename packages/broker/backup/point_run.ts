@@ -172,6 +172,7 @@ export class PointRun {
       completedMs: Math.floor(this.#context.clock.now()),
       topicCount: topics.length,
       partitionCount: partitions.length,
+      shortenedPartitions: partitions.filter(({ missedOffsets }) => missedOffsets > 0).length,
       sizeBytes: sum(partitions, ({ sizeBytes }) => sizeBytes),
       uploadedBytes: sum(partitions, ({ uploadedBytes }) => uploadedBytes),
     };

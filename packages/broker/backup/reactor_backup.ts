@@ -18,7 +18,10 @@ export class ReactorBackup {
     describe: () => this.#asCoordinator(async (coordinator) => coordinator.describe()),
     alter: (request) => this.#asCoordinator((coordinator) => coordinator.alter(request)),
     verify: (request) => this.#asCoordinator((coordinator) => coordinator.verify(request)),
-    metadataOffsets: async () => [this.#context.metadata.newest.endOffset],
+    announce: async (pointId) => {
+      this.#jobs.announce(pointId);
+      return [this.#context.metadata.newest.endOffset];
+    },
     poll: (polls, run) => this.#jobs.poll(polls, run),
   };
   readonly #context: BackupContext;

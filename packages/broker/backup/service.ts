@@ -21,7 +21,7 @@ export interface BackupService {
   readonly describe: OnCoordinator<typeof DescribeBackups>;
   readonly alter: OnCoordinator<typeof AlterBackups>;
   readonly verify: OnCoordinator<typeof VerifyBackup>;
-  /** The end of the metadata that each reactor has received. */
-  metadataOffsets(): Promise<readonly number[]>;
+  /** Announces a point to all reactors. Returns the end of the metadata that each has received. */
+  announce(pointId: number): Promise<readonly number[]>;
   poll(polls: readonly PartitionPoll[], run: RunRef): Promise<readonly CallOutcome<PollResult>[]>;
 }

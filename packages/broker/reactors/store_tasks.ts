@@ -46,6 +46,7 @@ export class StoreTasks {
       clusterId: broker.clusterId,
       brokerEpoch: shared.brokerEpoch,
       partition: ({ topicId, partition }) => data.partitions.get(topicId, partition),
+      partitions: () => data.partitions.all(),
       shareState: share.state,
       storage: ports.tiered,
       clock: ports.clock,

@@ -48,7 +48,7 @@ export function backupEndpoints({ hooks, backup }: Pick<Services, "hooks" | "bac
           throw new Refusal("INVALID_REQUEST", `Expected ${expected}`);
         }
         const results = await service.poll(partitions, run);
-        const metadataOffset = Math.max(...(await service.metadataOffsets()));
+        const metadataOffset = Math.max(...(await service.announce(run.pointId)));
         return { metadataOffset, partitions: results.map(accepted) };
       },
       refuse: (_, refusal) => ({ ...failure(refusal), partitions: [] }),

@@ -31,6 +31,7 @@ interface RestoreFlags extends OperationFlags, BucketFlags {
   readonly topic?: string;
   readonly as?: string;
   readonly withOffsets?: boolean;
+  readonly allowExpiry?: boolean;
   readonly withoutSecrets?: boolean;
   readonly replicationFactor?: number;
   readonly topicConfig?: ReadonlyMap<string, string>;
@@ -53,6 +54,7 @@ export const restore: CliCommand = {
       .option("--with-offsets", "also restore the group offsets of --topic")
       .option("--replication-factor <n>", "default: the original, up to the broker count", replicas)
       .option("--topic-config <key=value>", "override a config of the topics", gatherProperty)
+      .option("--allow-expiry", "restore even if retention would at once delete records")
       .addOption(new Option("--without-secrets", "do not restore SCRAM users").conflicts("topic"))
       .action((flags: RestoreFlags) => run(flags, terminal));
   },

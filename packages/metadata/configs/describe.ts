@@ -2,6 +2,7 @@
 // value's source, and the values that it overrides. Request handlers select the keys and make the
 // answer.
 
+import { COPY_SOURCE_KEY, copySourceOf } from "../copies.ts";
 import { isHiddenKey } from "../guards/kept_keys.ts";
 import {
   BROKER_CONFIGS,
@@ -97,6 +98,17 @@ export function describeTopic(
     const own = ownEntry(topicDefinition(name), overrides, "topic");
     return describeChild(name, topicDefinition(name), { own, config });
   });
+}
+
+/** Only requests that name this key get it, so that tools do not copy it to other topics. */
+export function describeCopySource(
+  overrides: ReadonlyMap<string, string>,
+  keys: readonly string[] | null,
+): DescribedConfig[] {
+  const value = copySourceOf(overrides);
+  if (value === undefined || !keys?.includes(COPY_SOURCE_KEY)) return [];
+  const key = { name: COPY_SOURCE_KEY, type: TYPES.string, readOnly: true, sensitive: false };
+  return [{ ...key, value, source: CONFIG_SOURCES.topic, synonyms: [], documentation: null }];
 }
 
 /** All keys of a group, sorted by name. `overrides`: the values that are set for the group. */

@@ -15,7 +15,7 @@ const KEPT_KEYS: ReadonlySet<string> = new Set<BrokerConfigName>([
 /** Begins the keys of the sweep ledger: see tiering/sweep_ledger.ts. */
 export const SWEEP_KEY_PREFIX = "odradek.tiered.sweep.";
 
-/** Whether only the controller writes the key. Clients can neither describe nor alter it. */
+/** Whether only the controller writes the key. Clients can neither list nor alter it. */
 export function isHiddenKey(key: string): boolean {
   return key === TIERING_ID_KEY || key === COPY_SOURCE_KEY || key.startsWith(SWEEP_KEY_PREFIX);
 }

@@ -8,7 +8,8 @@ export function backupFamilies(metrics: BackupMetrics, nowMs: number): Family[] 
   const age = gauge(
     "odradek_backup_age_seconds",
     "Time since the newest complete backup began; absent without one.",
-    Math.max(0, nowMs - lastPointMs) / 1000,
+    // A point that a wrong clock has dated in the future must not silence the alert.
+    Math.abs(nowMs - lastPointMs) / 1000,
   );
   return [
     ...(lastPointMs > 0 ? [age] : []),

@@ -64,7 +64,11 @@ export async function createBackup(
   for (;;) {
     const status = await readStatus(cluster);
     const point = status.points.find(({ id }) => id >= pointId);
-    if (point !== undefined) return point;
+    if (point !== undefined) {
+      if (!isFull || point.uploadedBytes >= point.sizeBytes) return point;
+      // The schedule or another caller has taken this id for an incremental point.
+      return await createBackup(cluster, { isFull, progress, signal });
+    }
     progress?.(status);
     if (status.running === null && status.nextId > pointId) {
       throw new BrokerRefused("RESOURCE_NOT_FOUND", `Backup ${pointId} was cancelled`);

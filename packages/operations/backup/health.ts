@@ -20,6 +20,10 @@ export function backupHealth(status: BackupStatus | undefined, nowMs: number): B
   if (last === undefined) return { state: "none", summary: "No complete backup" };
   const ageMs = nowMs - last.startedMs;
   const summary = `Last backup ${durationText(ageMs)} ago`;
+  if (intervalMs > 0 && -ageMs > AGE_INTERVALS_MAX * intervalMs) {
+    const date = `${durationText(-ageMs)} in the future`;
+    return { state: "overdue", summary: `The last backup is dated ${date}: check the clocks` };
+  }
   if (intervalMs > 0 && ageMs > AGE_INTERVALS_MAX * intervalMs) {
     return { state: "overdue", summary: `${summary}, but due every ${durationText(intervalMs)}` };
   }

@@ -8,6 +8,7 @@ import { readMinIsr } from "../snapshot/read.ts";
 import { counted, nodeNames, placeName } from "../texts.ts";
 import { exemptionFindings } from "./exemptions.ts";
 import { type Finding, notChecked, well } from "./findings.ts";
+import { restoreFindings } from "./restores.ts";
 import { isQuorumLost, reachedOf, type Way, wayFindings } from "./way.ts";
 import { tieredStorageFindings } from "./tiered_storage.ts";
 
@@ -49,8 +50,9 @@ export async function doctorFindings(
     const last = partitionProblem(HOP, facts) ?? (await checkVisibility(cluster, way, topics));
     const exemptions = await exemptionFindings(cluster, way);
     const tiering = await tieredStorageFindings(cluster, way);
+    const restores = await restoreFindings(cluster, topics);
     const hops = earlier.map((one) => withPartitionProblem(one, facts, topic));
-    return [...hops, last, ...tiering, ...exemptions];
+    return [...hops, last, ...restores, ...tiering, ...exemptions];
   } catch (error) {
     unlessFailed(error);
     const fault = `cannot list the topics: ${reason(error)}`;

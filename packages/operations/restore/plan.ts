@@ -4,7 +4,7 @@
 import { unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
-import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
+import type { BackedUpGroup, BackedUpPartition } from "@odradek/protocol/schemas/backup";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted, placeName, sizeText } from "../texts.ts";
 import { planGroups } from "./groups.ts";
@@ -95,11 +95,18 @@ function* contentWarnings({ source, topic, as }: RestoreRequest, topics: readonl
   if (as !== undefined && as !== topic && source.image.acls.size > 0) {
     yield `The ACLs of ${topic} do not protect its records in ${as}: check who may read that topic`;
   }
-  const cut = topics.flatMap(({ name, stored }) =>
-    stored.partitions.flatMap(({ openTransactions }, partition) =>
-      openTransactions.length > 0 ? placeName({ topic: name, partition }) : [],
-    ),
-  );
+  const namesOf = (matches: (partition: BackedUpPartition) => boolean): string[] =>
+    topics.flatMap(({ name, stored }) =>
+      stored.partitions.flatMap((one, partition) =>
+        matches(one) ? placeName({ topic: name, partition }) : [],
+      ),
+    );
+  const shortened = namesOf(({ missedOffsets }) => missedOffsets > 0);
+  if (shortened.length > 0) {
+    yield `The oldest records of ${counted("partition", shortened)} were deleted while the point ` +
+      "was taken. An earlier --point may have them";
+  }
+  const cut = namesOf(({ openTransactions }) => openTransactions.length > 0);
   if (cut.length === 0) return;
   yield `Transactions are open at the end of ${counted("partition", cut)}. They will be aborted ` +
     "there, even if another partition has their commit";

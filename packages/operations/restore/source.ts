@@ -32,6 +32,8 @@ export interface RestoreRequest {
   readonly withOffsets?: boolean | undefined;
   /** Default: the original, limited to the number of live brokers. */
   readonly replicationFactor?: number | undefined;
+  /** Whether topics are restored although their retention would at once delete many records. */
+  readonly allowExpiry?: boolean | undefined;
   /** They override the configs of the topics that are created, except `_schemas`. */
   readonly topicConfigs?: ReadonlyMap<string, string> | undefined;
 }

@@ -61,7 +61,7 @@ export async function planTopics(
     const sizeBytes = stored.partitions.reduce((sum, one) => sum + one.sizeBytes, 0);
     topics.push({ name: creation.name, stored, sizeBytes, creation, state });
   }
-  findings.warnings.push(...topicWarnings(topics, request, cluster.clock.now()));
+  assessTopics(topics, planning, cluster.clock.now());
   return topics;
 }
 
@@ -156,14 +156,17 @@ function remedyOf({ error, message }: BrokerRefused, { topic }: RestoreRequest):
 /** A point that is older than this share of a topic's retention loses a noticeable part. */
 const RETENTION_SHARE = 0.1;
 
-function* topicWarnings(topics: readonly TopicRestore[], request: RestoreRequest, nowMs: number) {
+function assessTopics(topics: readonly TopicRestore[], planning: Planning, nowMs: number): void {
+  const { source, topicConfigs, allowExpiry, warnings, obstacles } = planning;
   const namesOf = (matches: (topic: TopicRestore) => boolean): string[] =>
     topics.filter((one) => one.state === "new" && matches(one)).map(({ name }) => name);
   const reduced = namesOf(
-    (one) => one.creation.replicationFactor < replicasOf(one.stored, request),
+    (one) => one.creation.replicationFactor < replicasOf(one.stored, planning),
   );
-  if (reduced.length > 0) yield `${counted("topic", reduced)} will have fewer replicas than before`;
-  const ageMs = nowMs - request.source.point.summary.startedMs;
+  if (reduced.length > 0) {
+    warnings.push(`${counted("topic", reduced)} will have fewer replicas than before`);
+  }
+  const ageMs = nowMs - source.point.summary.startedMs;
   const expiring = namesOf(({ creation, stored }) => {
     const configs = [...creation.configs, ...stored.inheritedConfigs];
     const setting = (key: string) => configs.find(({ name }) => name === key)?.value ?? "-1";
@@ -172,6 +175,9 @@ function* topicWarnings(topics: readonly TopicRestore[], request: RestoreRequest
     return expires && ageMs > RETENTION_SHARE * retentionMs;
   });
   if (expiring.length === 0) return;
-  yield `The point is ${durationText(ageMs)} old, so retention may at once delete restored ` +
+  const risk =
+    `The point is ${durationText(ageMs)} old, so retention may at once delete restored ` +
     `records of ${counted("topic", expiring)}. To keep them, add --topic-config retention.ms=-1`;
+  if (allowExpiry === true || topicConfigs?.has("retention.ms")) warnings.push(risk);
+  else obstacles.push(`${risk}; to let them expire, add --allow-expiry`);
 }

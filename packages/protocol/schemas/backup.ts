@@ -26,6 +26,8 @@ export const POINT_SUMMARY = {
   completedMs: quantity,
   topicCount: int32,
   partitionCount: int32,
+  /** The number of partitions with `missedOffsets`. */
+  shortenedPartitions: int32,
   /** The size of all record batches, including those shared with earlier points. */
   sizeBytes: quantity,
   /** The part of `sizeBytes` that was uploaded for this point. */
@@ -35,6 +37,8 @@ export const POINT_SUMMARY = {
 export const BACKED_UP_PARTITION = {
   leaderEpoch: int32,
   startOffset: quantity,
+  /** How far retention or DeleteRecords raised `startOffset` after the point began. */
+  missedOffsets: quantity,
   /** The high watermark at the time of the upload. */
   endOffset: quantity,
   sizeBytes: quantity,

@@ -61,7 +61,10 @@ export interface AppendedSegment {
   readonly isGapless: boolean;
 }
 
-export type SavedUpload = Omit<BackedUpPartition, "leaderEpoch" | "openTransactions">;
+export type SavedUpload = Omit<
+  BackedUpPartition,
+  "leaderEpoch" | "missedOffsets" | "openTransactions"
+>;
 
 type OfUpload = { readonly uploadId: string };
 type OfBroker = { readonly brokerEpoch: number };

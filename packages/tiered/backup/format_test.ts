@@ -11,8 +11,14 @@ const test = suite("backup format");
 
 const object = { name: "1-2-3", sizeBytes: 100 };
 const sizes = { sizeBytes: 2 ** 50, uploadedBytes: 7 };
-const summary = { id: 1, startedMs: 2, completedMs: 3, topicCount: 1, partitionCount: 1, ...sizes };
-const offsets = { leaderEpoch: 4, startOffset: 5, endOffset: Number.MAX_SAFE_INTEGER };
+const counts = { topicCount: 1, partitionCount: 1, shortenedPartitions: 1 };
+const summary = { id: 1, startedMs: 2, completedMs: 3, ...counts, ...sizes };
+const offsets = {
+  leaderEpoch: 4,
+  startOffset: 5,
+  missedOffsets: 2,
+  endOffset: Number.MAX_SAFE_INTEGER,
+};
 const partitions = [{ ...offsets, ...sizes, manifest: object, openTransactions: [] }];
 const catalog = {
   nextId: 3,

@@ -31,6 +31,7 @@ import {
   decodePoint,
   objectRefOf,
   partitionLog,
+  pointIdOf,
   pointsPrefix,
 } from "./format.ts";
 
@@ -52,19 +53,20 @@ export async function listClusters(store: Omit<BackupLocation, "clusterId">): Pr
 }
 
 /**
- * With `warn`, a lost or corrupt catalog is rebuilt in memory from the point objects. It may then
- * list deleted points, whose other objects are missing.
+ * With `warn`, a lost, outdated or corrupt catalog is rebuilt in memory from the point objects. It
+ * may then list deleted points, whose other objects are missing.
  */
 export async function readCatalog(
   location: BackupLocation,
   warn?: (message: string) => void,
 ): Promise<BackupCatalog> {
+  if (warn === undefined) return (await readNewest(catalogLog(location), CATALOG)).manifest;
   const skip = (error: unknown): undefined => {
-    if (warn === undefined || !hasKind(error, "missing", "corrupt")) throw error;
+    if (!hasKind(error, "missing", "corrupt")) throw error;
     warn(error.message);
   };
-  const newest = await readNewest(catalogLog(location), CATALOG).catch(skip);
-  if (newest !== undefined) return newest.manifest;
+  const current = await readCurrentCatalog(location).catch(skip);
+  if (current !== undefined) return current;
   const points = new Map<number, CatalogEntry>();
   for await (const page of listPages(location.objects, pointsPrefix(location))) {
     for (const object of page.map(objectRefOf)) {
@@ -73,6 +75,22 @@ export async function readCatalog(
     }
   }
   return { ...CATALOG.empty, points: [...points.values()] };
+}
+
+/**
+ * Rejects if a later catalog must have been lost. A point is written only after a confirmed catalog
+ * has assigned its id, so every catalog that is read afterwards has a higher `nextId`.
+ */
+export async function readCurrentCatalog(location: BackupLocation): Promise<BackupCatalog> {
+  let lastId = 0;
+  for await (const page of listPages(location.objects, pointsPrefix(location))) {
+    for (const { name } of page.map(objectRefOf)) lastId = Math.max(lastId, pointIdOf(name) || 0);
+  }
+  const catalog = await readCatalog(location);
+  if (lastId < catalog.nextId) return catalog;
+  const remedy = "restore its newest version, or move the backup folder away";
+  const folder = catalogLog(location).prefix + MANIFEST_FOLDER;
+  throw corruptObject(folder, `the catalog is older than backup ${lastId}; ${remedy}`);
 }
 
 /** `object` is that of a catalog entry. */

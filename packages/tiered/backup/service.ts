@@ -21,7 +21,7 @@ import {
   pointsPrefix,
 } from "./format.ts";
 import { PartitionUpload } from "./partition_upload.ts";
-import { partitionsOf, readCatalog, readPoint } from "./reader.ts";
+import { partitionsOf, readCatalog, readCurrentCatalog, readPoint } from "./reader.ts";
 import { BackupSweeper } from "./sweeper.ts";
 import { verifyPoint } from "./verify.ts";
 
@@ -126,6 +126,8 @@ export class BackupStorage {
 
   /** Each change takes a term above all others, so coordinators need no epoch of their own. */
   async #replaceCatalog({ expected, next, brokerEpoch }: RequestOf<"replaceCatalog">) {
+    // An outdated catalog would assign ids again, and sweeps would delete the points that had them.
+    await readCurrentCatalog(this.#host);
     const log = catalogLog(this.#host);
     const highest = (await listManifests(log)).at(-1)?.term ?? "0";
     const term = this.#newTerm(leaderEpochOf(highest) + 1, brokerEpoch);

@@ -2,8 +2,10 @@
 // Runs in test:full, for about 5 s.
 
 import { reason } from "@odradek/base";
+import { withoutExpired } from "@odradek/broker/backup/catalog_changes";
 import { unwrap } from "@odradek/client";
 import { createBackup, deleteBackup, describeBackups } from "@odradek/operations/backup/backups";
+import { backupHealth } from "@odradek/operations/backup/health";
 import { readCatalog } from "@odradek/tiered/backup/reader";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -154,6 +156,71 @@ test("a cluster without backups says so, and writes none", async () => {
   assert.is(await backups.cluster.run(describeBackups(backups.client)), undefined);
   assert.match(String(await backups.create().catch(reason)), /set odradek.backup.enable/);
   assert.equal(backups.keys(/./), []);
+});
+
+test("a catalog that was rolled back neither hides nor sweeps the newer points", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster, location } = backups;
+  const { objects } = cluster.bucket;
+  await backups.create();
+  const old = new Map(objects);
+  await cluster.produce(3);
+  await backups.create();
+  for (const key of backups.keys(/catalog.*manifest/)) objects.delete(key);
+  for (const [key, bytes] of old) objects.set(key, bytes);
+  const keys = backups.keys(/./);
+  await cluster.pass(3000);
+  assert.match(String(await backups.create().catch(reason)), /catalog is older than backup 2/);
+  assert.equal(backups.keys(/./), keys);
+  const warnings: string[] = [];
+  const { points } = await cluster.run(readCatalog(location, (line) => warnings.push(line)));
+  assert.equal([points.at(-1)?.id, warnings.length], [2, 1]);
+});
+
+test("a point from a wrong clock neither expires all others nor counts as recent", async () => {
+  const backups = await BackupCluster.start();
+  await backups.create();
+  const catalog = await backups.cluster.run(readCatalog(backups.location));
+  const [point] = catalog.points;
+  assert.ok(point);
+  const kept = (times: number[], retentionMs = 40) => {
+    const points = times.map((completedMs, id) => ({ ...point, id, completedMs }));
+    const result = withoutExpired({ ...catalog, points }, { retentionMs, intervalMs: 0 });
+    return result.points.map(({ completedMs }) => completedMs);
+  };
+  assert.equal(kept([0, 10, 20, 30, 40, 9999]), [10, 20, 30, 40, 9999]);
+  assert.equal(kept([0, 9999, 1, 9999, 2, 9999]), [0, 9999, 1, 9999, 2, 9999]);
+  assert.equal(kept([9999, 0, 10, 20, 30, 40, 50, 60]), [20, 30, 40, 50, 60]);
+  assert.equal(kept([0, 1, 2], 0), [2]);
+  const status = { ...(await backups.status()), intervalMs: 1000 };
+  assert.is(backupHealth(status, point.startedMs - 500).state, "ok");
+  assert.is(backupHealth(status, point.startedMs - 9999).state, "overdue");
+});
+
+test("a request for a full backup does not accept an incremental one", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster, client } = backups;
+  await cluster.produce(3);
+  await backups.create();
+  const both = Promise.all([createBackup(client), createBackup(client, { isFull: true })]);
+  const uploaded = (await cluster.run(both)).map(({ uploadedBytes }) => uploadedBytes);
+  assert.equal(uploaded, [0, 3 * BATCH_BYTES]);
+});
+
+test("a point reports the records that were deleted before their upload began", async () => {
+  const backups = await BackupCluster.start({ settings: { "odradek.reactors": 2 } });
+  const { cluster } = backups;
+  await cluster.produce(9);
+  await cluster.deleteRecords(2);
+  const { promise, resolve: release } = Promise.withResolvers<void>();
+  cluster.bucket.intercept = ({ key }) => (key.startsWith("backup/logs/") ? promise : undefined);
+  const created = createBackup(backups.client);
+  await cluster.pass(1000);
+  await cluster.deleteRecords(7);
+  release();
+  assert.is((await cluster.run(created)).shortenedPartitions, 1);
+  assert.is((await backups.point(1)).topics[0]?.partitions[0]?.missedOffsets, 5);
+  assert.is((await backups.create()).shortenedPartitions, 0);
 });
 
 test.run();

@@ -50,10 +50,14 @@ export class MemorySource implements RestoreSource {
     const topics = Object.entries(logs).map(([name, log], i) => {
       const { batches, startOffset = 0, endOffset = batches.at(-1)?.nextOffset ?? 0 } = log;
       const extent = { ...sizes, startOffset, endOffset, leaderEpoch: SOURCE_EPOCH };
-      const partitions = [{ ...extent, manifest: null, openTransactions: [] }];
+      const partitions = [{ ...extent, missedOffsets: 0, manifest: null, openTransactions: [] }];
       return { name, topicId: `source${i}`.padEnd(22, "A") as Uuid, inheritedConfigs, partitions };
     });
-    const counts = { topicCount: topics.length, partitionCount: topics.length };
+    const counts = {
+      topicCount: topics.length,
+      partitionCount: topics.length,
+      shortenedPartitions: 0,
+    };
     const summary = { ...sizes, ...counts, id: 1, startedMs: 0, completedMs: 0 };
     this.point = { clusterId: "source", summary, topics, skippedTopics: [], groups };
     this.image = image;

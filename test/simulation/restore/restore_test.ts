@@ -6,6 +6,8 @@ import { Consumer, unwrap } from "@odradek/client";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";
 import { buildMarker } from "@odradek/log/producers/markers";
 import { textBatch } from "@odradek/log/testing/batches";
+import { doctorFindings } from "@odradek/operations/doctor/partitions";
+import { goTheWay } from "@odradek/operations/doctor/way";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { planRestore } from "@odradek/operations/restore/plan";
 import type { RestoreRequest } from "@odradek/operations/restore/source";
@@ -117,7 +119,8 @@ test("a damaged object closes only its topic, which stays unchanged until it res
   ];
   const inherited = { "cleanup.policy": "delete", "retention.ms": "1000" };
   const source = new MemorySource({ [TOPIC]: { batches }, other: logOf([0]) }, { inherited });
-  const request = { source, topicConfigs: new Map([SMALL_SEGMENTS]) };
+  assert.match(await target.failure({ source }), /retention may at once.*--allow-expiry/);
+  const request = { source, topicConfigs: new Map([SMALL_SEGMENTS]), allowExpiry: true };
   const { warnings } = await target.run(planRestore(target.context, request));
   assert.match(warnings.join(), /retention may at once delete restored records of 2 topics/);
   source.damagedOffset = 15;
@@ -257,6 +260,25 @@ test("a producer whose id is in a restored topic does not lose its first batch",
   assert.is(await target.append(textBatch(["1"], producer).bytes), 1);
   assert.match(await target.failure(request), /never overwrites a topic/);
   assert.equal(await target.offsets(), [0, 1]);
+});
+
+test("doctor reports a topic until its restore is complete", async () => {
+  const target = await Target.empty();
+  const { cluster } = target.context;
+  const source = new MemorySource({ [TOPIC]: logOf(range(0, 9)), other: logOf([0]) });
+  source.damagedOffset = 5;
+  await target.failure({ source });
+  const servers = (await target.run(cluster.nodes())).map(({ host, port }) => `${host}:${port}`);
+  const settings = { ...cluster.settings, ...cluster.route };
+  const way = await target.run(goTheWay(servers.join(), { settings, topic: undefined }));
+  const faults = async () => {
+    await target.pass(500);
+    return (await target.run(doctorFindings(cluster, way))).flatMap(({ fault }) => fault ?? []);
+  };
+  assert.match((await faults()).join(), /1 topic \(tiered\).* point 1 of cluster source/);
+  source.damagedOffset = undefined;
+  await target.restore({ source });
+  assert.equal(await faults(), []);
 });
 
 test.run();

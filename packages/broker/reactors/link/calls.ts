@@ -119,7 +119,7 @@ const CALLS: CallTable = {
     describe: { route: namedReactor() },
     alter: { route: namedReactor() },
     verify: { route: namedReactor() },
-    metadataOffsets: { route: everyReactor() },
+    announce: { route: everyReactor() },
     poll: { route: eachPartition() },
   },
 };

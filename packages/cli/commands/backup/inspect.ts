@@ -3,7 +3,7 @@
 import { systemClock } from "@odradek/base";
 import type { BackupStatus } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";
-import { durationText, sizeText } from "@odradek/operations/texts";
+import { counted, durationText, sizeText } from "@odradek/operations/texts";
 import type { PointSummary } from "@odradek/protocol/schemas/backup";
 import { Failure } from "../../failure.ts";
 import { printTable } from "../../groups/table.ts";
@@ -46,6 +46,10 @@ export function printPoints(points: readonly PointSummary[], terminal: Terminal)
     sizeText(point.uploadedBytes),
   ]);
   printTable(terminal, columns, rows);
+  const shortened = points.filter((one) => one.shortenedPartitions > 0).map(({ id }) => `${id}`);
+  if (shortened.length === 0) return;
+  const lack = `Old records were deleted before ${counted("point", shortened)} could upload them`;
+  terminal.remark(`Warning: ${lack}. The plan of a restore names the partitions`, "warning");
 }
 
 function printSchedule(status: BackupStatus, terminal: Terminal): void {

@@ -16,6 +16,7 @@ import {
   describeBroker,
   describeClientMetrics,
   describeCluster,
+  describeCopySource,
   type DescribedConfig,
   describeGroup,
   describeTopic,
@@ -142,7 +143,10 @@ function describe(
     case CONFIG_RESOURCE.topic:
       checkTopic(image, name);
       // Monitoring tools request one key of thousands of topics.
-      return describeTopic(overrides, config, isWanted(configurationKeys));
+      return [
+        ...describeTopic(overrides, config, isWanted(configurationKeys)),
+        ...describeCopySource(overrides, configurationKeys),
+      ];
     case CONFIG_RESOURCE.broker:
       if (name === "") return describeCluster(config);
       checkNode(name, nodeId, ", expected {} or empty string, but received ");

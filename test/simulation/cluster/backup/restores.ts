@@ -78,8 +78,9 @@ export async function restore(
 /** The first attempt is interrupted. The result has the topics that the last one has opened. */
 async function runToEnd(context: TieringContext, cluster: Cluster, request: RestoreRequest) {
   const { world, coverage } = context;
+  const expiring = { ...request, allowExpiry: true };
   const attempt = (signal: AbortSignal): Promise<RestoreResult> =>
-    executeRestore({ cluster, signal, report: () => undefined }, request).catch((error) => {
+    executeRestore({ cluster, signal, report: () => undefined }, expiring).catch((error) => {
       // An earlier attempt has opened the topic, but has not received the response.
       if (!request.topic || !/already exists/.test(`${error}`)) throw error;
       return { topics: [], bytes: 0, cutTransactions: [] };
