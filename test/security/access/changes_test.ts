@@ -81,6 +81,8 @@ for (const { name, existsBefore, apply } of CHANGES) {
     const node = await ChangingNode.start(3);
     await node.grant("Allow User:bob All Group readers");
     await node.grant("Allow User:bob All TransactionalId payments");
+    // CreateCopy needs it besides the permissions on its topics.
+    await node.grant("Allow User:bob Alter Cluster kafka-cluster");
     await node.grant(TOPIC_ACL);
     if (existsBefore) await node.createTopic(NAMES.topic, FIRST_ID);
     const bob = await node.connect("bob");
@@ -113,6 +115,8 @@ test("each API of a broker that takes topic ids has a row with an id", () => {
       listener === "broker" &&
       // Requests between brokers need no permission on their topics.
       needs !== NODE &&
+      // A restore needs Alter on the cluster. Its topics are authorized by name, in CreateCopy.
+      !["CreateCopy", "AppendCopy", "CompleteCopy"].includes(api.name) &&
       hasField(api.request.type, "topicId") &&
       // Its ids only report what the member already owns; it subscribes by name. As in Kafka, they
       // select no data and are not authorized.

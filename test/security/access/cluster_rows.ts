@@ -184,7 +184,7 @@ export const CLUSTER: readonly AccessRow[] = [
   }),
   broker(BackUpPartitions, 0, {
     body: () => ({ pointId: 1, runId: ZERO_UUID, partitions: [] }),
-    needs: [needs("ClusterAction Cluster")],
+    needs: NODE,
   }),
   broker(VerifyRemoteLog, 0, {
     body: () => ({ topic: "absent", partition: 0, fromOffset: 0n, isDeep: false }),
