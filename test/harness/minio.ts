@@ -1,7 +1,7 @@
 // Starts MinIO on a loopback port, with one empty bucket in a temporary folder.
 
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import * as http from "node:http";
 import * as https from "node:https";
@@ -93,8 +93,12 @@ export async function startMinio(tls?: MinioTls): Promise<Minio> {
       return pages.flatMap(({ Contents = [] }) => Contents.map(({ Key = "" }) => Key));
     },
     uploads: async () => {
-      const paths = await readdir(join(folder, "data/.minio.sys/multipart"), { recursive: true });
-      return paths.filter((path) => path.endsWith("xl.meta"));
+      const root = join(folder, "data/.minio.sys/multipart");
+      const paths = await readdir(root, { recursive: true });
+      // A kill can leave this file empty. MinIO has then issued no upload id, and ignores aborts.
+      const isWritten = (path: string) =>
+        statSync(join(root, path), { throwIfNoEntry: false })?.size;
+      return paths.filter((path) => path.endsWith("xl.meta") && isWritten(path));
     },
     stop: () => server.kill(),
     start: async () => void (server = await startServer(binary, { folder, port, tls })),
