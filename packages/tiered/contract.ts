@@ -79,8 +79,19 @@ export interface RemoteLeadership {
 export interface LeadRequest extends RemoteLeadership {
   /** A manifest that ends below it may be outdated, and permits no sweep. Default: 0. */
   readonly localStartOffset?: number | undefined;
-  /** The leader may have lost records, so only the segments can show an outdated manifest. */
-  readonly isRecovering?: boolean | undefined;
+  /** Present if the leader may have lost records: only segments can show an outdated manifest. */
+  readonly recovering?: LocalLogEnd | undefined;
+}
+
+export interface LocalLogEnd {
+  readonly endOffset: number;
+  /** The leader epoch of the last record. */
+  readonly lastEpoch: number;
+}
+
+export interface LeadResult extends RemoteLogState {
+  /** Present while records that a read or a verification has failed on are still unreadable. */
+  readonly readError?: string;
 }
 
 export interface UploadRequest extends RemoteLeadership {
@@ -208,9 +219,9 @@ export interface TieredStorage {
 
   /**
    * Fences earlier writers and returns the confirmed state. If this leadership already has a
-   * writer, it sends no request to the store. Call it again after any failed write.
+   * writer, it waits for no request to the store. Call it again after any failed write.
    */
-  lead(request: LeadRequest): Promise<StorageOutcome<RemoteLogState>>;
+  lead(request: LeadRequest): Promise<StorageOutcome<LeadResult>>;
   /** Cancels the writer's upload and deletions. A later leadership is not affected. */
   resign(leadership: RemoteLeadership): Promise<StorageOutcome<void>>;
   /**

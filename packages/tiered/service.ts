@@ -12,6 +12,7 @@ import type {
   RebuildState,
   RemotePartition,
   RemoteSearch,
+  VerifyResult,
 } from "./contract.ts";
 import { StorageCounters, type StorageMetrics } from "./counters.ts";
 import { failureOf, hasKind, StorageError } from "./failure.ts";
@@ -32,8 +33,9 @@ import { ChunkCache } from "./reading/chunk_cache.ts";
 import { CatalogCache } from "./reading/catalog_cache.ts";
 import { RecordReader } from "./reading/record_reader.ts";
 import { findByTimestamp, findLargestTimestamp, type Search } from "./reading/timestamp_search.ts";
+import { UnreadableOffsets } from "./reading/unreadable_offsets.ts";
 import { DEFAULT_TUNING, type Tuning } from "./tuning.ts";
-import { verifySlice } from "./verify.ts";
+import { type VerifyOptions, verifySlice } from "./verify.ts";
 import type { PartitionWriter } from "./writing/partition_writer.ts";
 import { sweepPrefix } from "./writing/sweeps.ts";
 import { Uploader, type UploaderOptions } from "./writing/uploader.ts";
@@ -94,6 +96,7 @@ export class StorageService implements StorageConnection {
   readonly #catalog: Catalog;
   readonly #reader: RecordReader;
   readonly #backup: BackupStorage | undefined;
+  readonly #unreadable = new UnreadableOffsets((prefix, offset) => this.#problemAt(prefix, offset));
   #readOnlyReason: string | undefined;
   #isClosed = false;
 
@@ -141,6 +144,10 @@ export class StorageService implements StorageConnection {
     } catch (error) {
       const isUnexpected = this.#report(error, partition, name === "backup");
       if (isUnexpected && errors && counters) counters[errors]++;
+      if (isUnexpected && name === "read") {
+        const read = request as RequestOf<"read">;
+        this.#noteUnreadable(this.#prefix(read), read.offset, reason(error));
+      }
       return failureOf(error);
     }
   }
@@ -180,8 +187,10 @@ export class StorageService implements StorageConnection {
   readonly #handlers: Handlers = {
     lead: async (request) => {
       this.#checkWritable();
-      if (request.isRecovering) await checkManifestIsCurrent(this.#stored(request));
-      return stateOf(await this.#writers.lead(this.#prefix(request), request));
+      if (request.recovering) await checkManifestIsCurrent(this.#stored(request));
+      const state = stateOf(await this.#writers.lead(this.#prefix(request), request));
+      const readError = this.#unreadable.poll(this.#prefix(request));
+      return readError === undefined ? state : { ...state, readError };
     },
     resign: async (request) => this.#writers.resign(this.#prefix(request), request),
     upload: async (request) => {
@@ -212,9 +221,8 @@ export class StorageService implements StorageConnection {
       return this.#query(query, (log) => rebuildState(log, query));
     },
     verify: (request) => {
-      const { chunkBytes } = this.#tuning;
-      const { clock } = this.#options;
-      return verifySlice(this.#stored(request), { ...request, clock, chunkBytes });
+      const prefix = this.#prefix(request);
+      return this.#verify(prefix, { ...request, found: this.#noteUnreadable.bind(this, prefix) });
     },
     forget: async (request) => {
       this.#dropUnder(this.#prefix(request));
@@ -254,6 +262,24 @@ export class StorageService implements StorageConnection {
     return { ...search, chunks: this.#chunks, deadlineMs };
   }
 
+  #verify(
+    prefix: string,
+    options: Omit<VerifyOptions, "clock" | "chunkBytes">,
+  ): Promise<VerifyResult> {
+    const shared = { clock: this.#options.clock, chunkBytes: this.#tuning.chunkBytes };
+    return verifySlice({ objects: this.#objects, prefix }, { ...options, ...shared });
+  }
+
+  /** Only a leader checks again, so a follower's entry would become outdated. */
+  #noteUnreadable(prefix: string, offset: number, problem: string): void {
+    if (this.#writers.confirmed(prefix)) this.#unreadable.add(prefix, offset, problem);
+  }
+
+  async #problemAt(prefix: string, offset: number): Promise<string | undefined> {
+    const fromOffset = Math.max(offset, this.#writers.confirmed(prefix)?.startOffset ?? 0);
+    return (await this.#verify(prefix, { fromOffset, isDeep: true, sliceMs: 0 })).problems[0];
+  }
+
   #checkWritable(): void {
     if (this.#readOnlyReason === undefined) return;
     throw new StorageError("read only", this.#readOnlyReason);
@@ -263,6 +289,7 @@ export class StorageService implements StorageConnection {
     this.#writers.endUnder(prefix);
     this.#metadata.dropUnder(prefix);
     this.#chunks.dropUnder(prefix);
+    this.#unreadable.dropUnder(prefix);
   }
 
   #metered(objects: Objects): Objects {

@@ -26,6 +26,16 @@ export interface VerifyOptions extends Omit<RemoteVerifyRequest, "partition"> {
   readonly chunkBytes: number;
   /** Default: the newest manifest. */
   readonly readManifest?: () => Promise<LogManifest>;
+  /** With 0, the slice checks one segment's index and at most one chunk. */
+  readonly sliceMs?: number;
+  /** Receives each problem, with an offset from which a slice of 0 ms finds it again. */
+  readonly found?: (offset: number, problem: string) => void;
+}
+
+interface Problem {
+  readonly entry: ManifestEntry;
+  readonly offset: number;
+  readonly message: string;
 }
 
 const SLICE_MS = 2000;
@@ -37,6 +47,7 @@ export async function verifySlice(log: StoredLog, options: VerifyOptions): Promi
     return await new Verification(log, options).run();
   } catch (error) {
     if (!hasKind(error, "missing", "corrupt")) throw error;
+    options.found?.(options.fromOffset, error.message);
     return { segments: 0, bytes: 0, problems: [error.message], endOffset: -1, nextOffset: -1 };
   }
 }
@@ -45,12 +56,15 @@ class Verification {
   readonly #log: StoredLog;
   readonly #options: VerifyOptions;
   readonly #deadlineMs: number;
-  readonly #problems: { readonly entry: ManifestEntry; readonly message: string }[] = [];
+  readonly #problems: Problem[] = [];
+  /** The end of the last intact chunk. */
+  #checkedOffset: number;
 
   constructor(log: StoredLog, options: VerifyOptions) {
     this.#log = log;
     this.#options = options;
-    this.#deadlineMs = options.clock.monotonic() + SLICE_MS;
+    this.#deadlineMs = options.clock.monotonic() + (options.sliceMs ?? SLICE_MS);
+    this.#checkedOffset = options.fromOffset;
   }
 
   async run(): Promise<VerifyResult> {
@@ -100,7 +114,8 @@ class Verification {
       const corrupt = index.findCorrupt(range, await getBytes(objects, key, bytes));
       if (corrupt !== undefined) throw index.corruptBlock(key, corrupt);
       block = range.end;
-      if (this.#isOver && block < index.blockCount) return index.endOffset(block - 1);
+      this.#checkedOffset = index.endOffset(block - 1);
+      if (this.#isOver && block < index.blockCount) return this.#checkedOffset;
     }
     return segment.endOffset;
   }
@@ -110,7 +125,8 @@ class Verification {
       return await check;
     } catch (error) {
       if (!hasKind(error, "missing", "corrupt")) throw error;
-      this.#problems.push({ entry, message: error.message });
+      const offset = Math.max(entry.startOffset, this.#checkedOffset);
+      this.#problems.push({ entry, offset, message: error.message });
       return undefined;
     }
   }
@@ -122,7 +138,8 @@ class Verification {
     if (first === undefined) return [];
     return this.#problems
       .filter(({ entry }) => entry.name === first.name || entry.startOffset > first.startOffset)
-      .map(({ entry, message }) => {
+      .map(({ entry, offset, message }) => {
+        this.#options.found?.(offset, message);
         return `Offsets ${entry.startOffset} to ${entry.endOffset - 1}: ${message}`;
       });
   }

@@ -1,5 +1,6 @@
 // Tests the verification of stored objects.
 
+import { sleep } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { flipBit, kindOf, PARTITION, TestStore, valueIn } from "./testing/test_store.ts";
@@ -22,6 +23,35 @@ test("slices of a slow store count each segment once", async (store) => {
   assert.equal([segments, slices > 4], [4, true]);
   store.bucket.faults.isDown = true;
   assert.is(await kindOf(client.verify(DEEP)), "unavailable");
+});
+
+test("a leader reports found damage until it is repaired or deleted", async (store) => {
+  const leader = await store.broker(0, { chunkBytes: 400 }).fill(2, 20);
+  const readError = async () => {
+    await sleep(store.clock, 100);
+    await leader.lead();
+    await sleep(store.clock, 100);
+    return (await valueIn(leader.client.lead(leader.leadership))).readError ?? "none";
+  };
+  const [first, second] = [...store.bucket.objects].filter(([key]) => key.endsWith(".log"));
+  assert.ok(first && second);
+  flipBit(first[1], 1000);
+  flipBit(second[1], 1999);
+  await leader.client.verify(DEEP);
+  assert.match(await readError(), first[0]);
+  await leader.advanceStart(15);
+  assert.match(await readError(), second[0]);
+  flipBit(second[1], 1999);
+  assert.is(await readError(), "none");
+  store.bucket.faults.isDown = true;
+  await leader.read(20);
+  assert.match(await readError(), "Offset 20 is unreadable");
+  store.bucket.faults.isDown = false;
+  assert.is(await readError(), "none");
+  await sleep(store.clock, 5000);
+  const { requestCount } = store;
+  await readError();
+  assert.is(store.requestCount, requestCount);
 });
 
 test("each damaged, truncated or missing object is named, even if it is cached", async (store) => {

@@ -51,6 +51,10 @@ export class TierLeader {
     return this.#writer.state;
   }
 
+  get readError(): string | undefined {
+    return this.#writer.readError;
+  }
+
   get haltReason(): string | undefined {
     return this.#lockout ?? this.#writer.conflict;
   }

@@ -4,7 +4,13 @@
 
 import { partitionDirectoryName, TaskCancelled } from "@odradek/log";
 import type { TieredLog } from "@odradek/log/tier/tiered_log";
-import type { RemoteLeadership, StorageOutcome, RemoteLogState } from "@odradek/tiered/contract";
+import type {
+  LeadResult,
+  LocalLogEnd,
+  RemoteLeadership,
+  StorageOutcome,
+  RemoteLogState,
+} from "@odradek/tiered/contract";
 import type { Partition } from "../partitions/partition.ts";
 import { isFull } from "../partitions/writing/free_space.ts";
 import { auditDeletion } from "../partitions/writing/removal.ts";
@@ -28,6 +34,8 @@ export class ManifestWriter {
   state: RemoteLogState | undefined;
   /** Why the log does not continue `state`. Nothing is uploaded meanwhile. */
   conflict: string | undefined;
+  /** As `LeadResult.readError`. */
+  readError: string | undefined;
   readonly #context: TieringContext;
   readonly #led: LedPartition;
   readonly #signal: AbortSignal;
@@ -46,7 +54,9 @@ export class ManifestWriter {
     const { storage } = this.#context;
     const { partition, leadership } = this.#led;
     const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
-    const reading = canWrite ? this.#lead({ isRecovering: true }) : storage.describe(query);
+    const { endOffset: localEnd, epochs } = partition.log;
+    const recovering = { endOffset: localEnd, lastEpoch: epochs.epochAt(localEnd - 1) };
+    const reading = canWrite ? this.#lead(recovering) : storage.describe(query);
     const state = resultOf(await reading, this.#signal);
     // Epochs must ascend, so a leader cannot continue the records of a later one.
     if ((state.epochs.at(-1)?.epoch ?? 0) > leadership.leaderEpoch) return;
@@ -80,7 +90,9 @@ export class ManifestWriter {
 
   /** Fences earlier leaders. It sends no request if the storage thread has done that already. */
   async confirm(): Promise<RemoteLogState> {
-    const state = this.#adopt(await this.#lead());
+    const outcome = await this.#lead();
+    if (outcome.ok) this.readError = outcome.value.readError;
+    const state = this.#adopt(outcome);
     const { localStartOffset } = this.#led.partition.log;
     if (this.conflict !== undefined || state.endOffset >= localStartOffset) return state;
     // A gap after a segment is a conflict, so this deletes nothing.
@@ -149,10 +161,10 @@ export class ManifestWriter {
     return true;
   }
 
-  #lead({ isRecovering = false } = {}): Promise<StorageOutcome<RemoteLogState>> {
+  #lead(recovering?: LocalLogEnd): Promise<StorageOutcome<LeadResult>> {
     const { partition, leadership } = this.#led;
     const { localStartOffset } = partition.log;
-    return this.#context.storage.lead({ ...leadership, localStartOffset, isRecovering });
+    return this.#context.storage.lead({ ...leadership, localStartOffset, recovering });
   }
 
   async #advanceStart(startOffset: number): Promise<RemoteLogState> {

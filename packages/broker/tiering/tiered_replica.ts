@@ -185,7 +185,7 @@ export class TieredReplica implements ReplicaTiering {
       lagSegments,
       lagMs: this.#observeLag(),
       haltReason: this.#leader?.haltReason ?? null,
-      storeError: this.#leader?.storeError ?? null,
+      storeError: this.#leader?.storeError ?? this.#leader?.readError ?? null,
     };
   }
 }

@@ -29,7 +29,7 @@ const PROBLEMS: Partial<Record<TieringState, TieringProblem>> = {
   },
   "failing": {
     fault: "tiered storage fails",
-    remedy: "check the store and the rsm.config.* settings; local disks fill up meanwhile",
+    remedy: "check the store and the rsm.config.* settings, and see docs/recover/tiered_storage.md",
   },
   "lagging": {
     fault: `uploads are over ${LAG_MINUTES_MAX} minutes behind`,

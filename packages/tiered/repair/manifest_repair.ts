@@ -5,7 +5,7 @@
 import type { Random } from "@odradek/base";
 import { hasKind, StorageError } from "../failure.ts";
 import { dataKey, dataName, type Term, termOf } from "../format/keys.ts";
-import { endOffsetOf, type LogManifest, type SegmentEntry, totalsOf } from "../format/manifest.ts";
+import { endOffsetOf, type LogManifest, totalsOf } from "../format/manifest.ts";
 import { epochsWithin, spillPages, walkSegments } from "../format/manifest_tree.ts";
 import {
   LOG_MANIFEST,
@@ -14,12 +14,11 @@ import {
   readPage,
   type StoredLog,
 } from "../format/stored_log.ts";
-import { getBytes } from "../objects/objects.ts";
 import { DEFAULT_TUNING } from "../tuning.ts";
 import { FencedManifest } from "../writing/fenced_manifest.ts";
-import { ObjectSink } from "../writing/object_sink.ts";
 import { EpochScan } from "./epoch_scan.ts";
 import { type ChainOptions, findChain, listUploads, type SegmentChain } from "./segment_chain.ts";
+import { copySegment } from "./segment_copy.ts";
 
 export interface ManifestDiagnosis extends SegmentChain {
   /** What is wrong with the newest manifest; undefined if it needs no repair. */
@@ -120,34 +119,10 @@ async function rebuildManifest(
     let entry = await scan.add(segment);
     // If the last upload was never published, its writer may still delete it.
     if (segment === chain.segments.at(-1))
-      entry = await copy(log, entry, newName(entry.startOffset));
+      entry = await copySegment(log, entry, newName(entry.startOffset));
     const entries = [...manifest.entries, entry];
     manifest = await spillPages({ ...manifest, entries }, DEFAULT_TUNING.pageEntries, storePage);
     progress((done += segment.sizeBytes), total);
   }
   return { ...manifest, epochs: epochsWithin(scan.epochs, startOffset, endOffsetOf(manifest)) };
-}
-
-async function copy(
-  { objects, prefix }: StoredLog,
-  segment: SegmentEntry,
-  name: string,
-): Promise<SegmentEntry> {
-  const { sizeBytes, indexBytes, snapshotBytes } = segment;
-  const partBytes = Math.min(sizeBytes, DEFAULT_TUNING.partBytes);
-  const sink = new ObjectSink({
-    objects,
-    key: dataKey(prefix, name, "log"),
-    pendingKey: dataKey(prefix, name, "pending"),
-    buffers: [new Uint8Array(partBytes)],
-  });
-  for (let position = 0; position < sizeBytes; position += partBytes) {
-    const range = { position, length: Math.min(partBytes, sizeBytes - position) };
-    await sink.write(await getBytes(objects, dataKey(prefix, segment.name, "log"), range));
-  }
-  await sink.finish();
-  const length = indexBytes + snapshotBytes;
-  const index = await getBytes(objects, dataKey(prefix, segment.name, "index"), { length });
-  await objects.put(dataKey(prefix, name, "index"), index);
-  return { ...segment, name };
 }

@@ -73,7 +73,7 @@ export async function findChain(log: StoredLog, options: ChainOptions): Promise<
   return { segments: segments.reverse(), problems };
 }
 
-async function readEntry(
+export async function readEntry(
   { objects, prefix }: StoredLog,
   upload: ListedUpload,
   modifiedMs: number,

@@ -4,7 +4,7 @@
 import { type Clock, sleep } from "@odradek/base";
 import type { EpochEntry } from "@odradek/log";
 import { atMost, type Gate } from "@odradek/log/native/at_most";
-import type { RetentionRequest } from "../contract.ts";
+import type { LeadRequest, LocalLogEnd, RetentionRequest } from "../contract.ts";
 import type { TopicCounters } from "../counters.ts";
 import { hasKind, StorageError } from "../failure.ts";
 import { dataKey, dataName, type Term } from "../format/keys.ts";
@@ -12,6 +12,7 @@ import { endOffsetOf, type LogManifest, type SegmentEntry, totalsOf } from "../f
 import * as tree from "../format/manifest_tree.ts";
 import { LOG_MANIFEST, readPage, type StoredLog } from "../format/stored_log.ts";
 import { cancellable } from "../objects/intercepted.ts";
+import { copyUnlistedSegment } from "../repair/unlisted_segment.ts";
 import type { Tuning } from "../tuning.ts";
 import { FencedManifest } from "./fenced_manifest.ts";
 import { deleteObjects, type SweepBasis, sweepPartition } from "./sweeps.ts";
@@ -24,6 +25,8 @@ export interface PartitionWriterOptions extends StoredLog {
   readonly uploader: Uploader;
   /** Limits the sweeps of all partitions. */
   readonly sweeps: Gate;
+  /** Limits the copies of unlisted segments, each of which buffers two parts. */
+  readonly recoveries: Gate;
   readonly counters: TopicCounters;
   /** Receives the errors of background work. */
   readonly report: (error: unknown) => void;
@@ -77,12 +80,12 @@ export class PartitionWriter {
     return hasKind(this.#ended.signal.reason, "not leading");
   }
 
-  async open(localStartOffset = 0): Promise<LogManifest> {
+  async open({ localStartOffset = 0, recovering }: LeadRequest): Promise<LogManifest> {
     this.#localStartOffset = localStartOffset;
     if (this.confirmed === undefined) {
-      this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
-      await this.#opening;
+      this.#opening ??= this.#open(recovering).finally(() => (this.#opening = undefined));
     }
+    if (this.#opening !== undefined) await this.#opening;
     return this.#current();
   }
 
@@ -155,11 +158,23 @@ export class PartitionWriter {
     return confirmed;
   }
 
-  async #open(): Promise<void> {
+  async #open(recovering: LocalLogEnd | undefined): Promise<void> {
     const hasPredecessor = await this.#write(() => this.#manifests.open());
+    if (hasPredecessor && recovering) await this.#write(() => this.#recover(recovering));
     if (hasPredecessor) this.#sweepOffsetMax = Number.POSITIVE_INFINITY;
     // An empty manifest may be that of a wiped bucket, which an operator is about to restore.
     if (endOffsetOf(this.#current()) > 0) this.#startSweeps();
+  }
+
+  async #recover(local: LocalLogEnd): Promise<void> {
+    const { clock, recoveries, report } = this.#options;
+    const startOffset = endOffsetOf(this.#current());
+    const newName = (): string => this.#newName(startOffset);
+    const options = { startOffset, local, nowMs: Math.floor(clock.now()), newName, report };
+    const copy = await recoveries(() => copyUnlistedSegment(this.#log, options));
+    if (copy === undefined) return;
+    const recovered = tree.withSegment(this.#current(), copy.segment, copy.epochs);
+    await this.#manifests.publish(await this.#spill(recovered));
   }
 
   /** After a failure it is unknown which manifest is the newest. Only a new term can decide it. */

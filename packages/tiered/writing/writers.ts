@@ -24,11 +24,13 @@ interface Led extends RemoteLeadership {
 }
 
 const SWEEPS_MAX = 2;
+const RECOVERIES_MAX = 8;
 
 export class Writers {
   readonly #options: WritersOptions;
   readonly #byPrefix = new Map<string, Led>();
   readonly #sweeps = atMost(SWEEPS_MAX);
+  readonly #recoveries = atMost(RECOVERIES_MAX);
 
   constructor(options: WritersOptions) {
     this.#options = options;
@@ -39,7 +41,7 @@ export class Writers {
   }
 
   lead(prefix: string, leadership: LeadRequest): Promise<LogManifest> {
-    const { partition, leaderEpoch, brokerEpoch, localStartOffset } = leadership;
+    const { partition, leaderEpoch, brokerEpoch } = leadership;
     if (leaderEpoch < 0 || brokerEpoch < 0) throw notLeading(prefix);
     const led = this.#byPrefix.get(prefix);
     if (led !== undefined) {
@@ -48,7 +50,7 @@ export class Writers {
         const message = `This broker already leads "${prefix}" in a later epoch`;
         throw new StorageError("fenced", message, led.leaderEpoch);
       }
-      if (order === 0 && !led.writer.needsNewTerm) return led.writer.open(localStartOffset);
+      if (order === 0 && !led.writer.needsNewTerm) return led.writer.open(leadership);
       led.writer.end();
     }
     const counter = Number(Atomics.add(this.#options.termCounter, 0, 1n));
@@ -57,10 +59,11 @@ export class Writers {
       prefix,
       term: termOf(leaderEpoch, brokerEpoch, counter),
       sweeps: this.#sweeps,
+      recoveries: this.#recoveries,
       counters: this.#options.counters.of(partition),
     });
     this.#byPrefix.set(prefix, { partition, leaderEpoch, brokerEpoch, writer });
-    return writer.open(localStartOffset);
+    return writer.open(leadership);
   }
 
   /** Throws StorageError "not leading". */

@@ -225,18 +225,18 @@ function manifestsOf({ bucket }: TieredCluster): [string, Uint8Array][] {
   return [...bucket.objects].filter(([key]) => key.includes("/manifest/"));
 }
 
-/** The offsets below 20 are only in the store, whose manifest is rolled back to end at 10. */
-async function withOutdatedManifest(): Promise<TieredCluster> {
+/** The manifest is rolled back to end at 10, and `lacking` later records are only in the store. */
+async function withOutdatedManifest(lacking = 10): Promise<TieredCluster> {
   const cluster = await filled();
   const { objects } = cluster.bucket;
   const old = manifestsOf(cluster);
-  await cluster.produce(10);
+  await cluster.produce(lacking);
   await cluster.tiered();
   await restart(cluster, () => {
     for (const [key] of manifestsOf(cluster)) objects.delete(key);
     for (const [key, bytes] of old) objects.set(key, bytes);
   });
-  await halted(cluster, /offsets 10 to 19 are neither/);
+  await halted(cluster, new RegExp(`offsets 10 to ${9 + lacking} are neither`));
   return cluster;
 }
 
@@ -253,6 +253,30 @@ test("a wiped leader does not continue after an outdated manifest", async () => 
   assert.is(cluster.storedSegments, 4);
   assert.not(cluster.on(1).isLeader);
   assert.match(cluster.logged(/is unavailable/).join(), /ends at offset 10, but .* 15; see/);
+});
+
+test("a wiped leader recovers a last segment that the manifest lacks", async () => {
+  const cluster = await withOutdatedManifest(5);
+  await cluster.wipe(1);
+  await cluster.leads(1);
+  await cluster.pass(5000);
+  await cluster.expectRecords(0, 15);
+  assert.is(cluster.storedSegments, 3);
+});
+
+test("the status reports a lost object from a failed read until it is restored", async () => {
+  const cluster = await filled();
+  const { objects } = cluster.bucket;
+  const [key, bytes] = [...objects].find(([name]) => name.endsWith(".log")) ?? [];
+  assert.ok(key && bytes);
+  objects.delete(key);
+  assert.instance(await cluster.consume().catch((error) => error), Error);
+  await cluster.produce(5);
+  await cluster.tiered();
+  await cluster.pass(1000);
+  assert.match(cluster.status.storeError ?? "", key);
+  objects.set(key, bytes);
+  await cluster.until("the error has ended", () => cluster.status.storeError === null);
 });
 
 test("after DeleteRecords and a power loss, no record is appended below the start", async () => {
