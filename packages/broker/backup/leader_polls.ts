@@ -22,6 +22,9 @@ export interface LeaderTask extends Omit<PartitionPoll, "leaderEpoch"> {
 const WINDOW = 16;
 const VERSION = 0;
 const NO_LEADER = -1;
+const OFFLINE =
+  "It is offline, and no backup completes without it: " +
+  "start one of its replicas, or elect a leader with odradek leader-election";
 
 export class LeaderPolls {
   readonly #context: BackupContext;
@@ -103,7 +106,7 @@ export class LeaderPolls {
 
   /** Yields the tasks that are done. Those that fail are left for the next pass. */
   async *#pollLeader(leader: NodeId, runId: Uuid, tasks: readonly LeaderTask[]) {
-    if (leader === NO_LEADER) throw new Refusal("LEADER_NOT_AVAILABLE", "It has no leader");
+    if (leader === NO_LEADER) throw new Refusal("LEADER_NOT_AVAILABLE", OFFLINE);
     const active = new Set<LeaderTask>();
     for (let next = 0; next < tasks.length || active.size > 0; ) {
       while (active.size < WINDOW && next < tasks.length) {

@@ -7,6 +7,8 @@ export interface BackupHealth {
   /** "failing": an error is being retried, but the last backup is not overdue. */
   readonly state: "off" | "unknown" | "none" | "overdue" | "failing" | "ok";
   readonly summary: string;
+  /** The error that is being retried. */
+  readonly problem?: string;
 }
 
 /** The alert BackupOverdue has the same limit. */
@@ -14,6 +16,10 @@ const AGE_INTERVALS_MAX = 2;
 
 export function backupHealth(status: BackupStatus | undefined, nowMs: number): BackupHealth {
   if (status === undefined) return { state: "off", summary: "Backups are off" };
+  return { ...stateOf(status, nowMs), ...(status.problem !== null && { problem: status.problem }) };
+}
+
+function stateOf(status: BackupStatus, nowMs: number): BackupHealth {
   const { nextId, points, intervalMs, problem } = status;
   if (nextId === 0) return { state: "unknown", summary: "The list of backups cannot be read" };
   const last = points.at(-1);

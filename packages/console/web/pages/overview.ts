@@ -71,7 +71,8 @@ function LastBackup(): VNode | null {
   if (error?.status === 403 || data?.state === "off") return null;
   if (error) return span("", " · ", status("The state of backups is unknown", "warning"));
   if (data === undefined) return null;
-  return span("", " · ", status(data.summary, data.state === "ok" ? "good" : "warning"));
+  const summary = status(data.summary, data.state === "ok" ? "good" : "warning");
+  return span("", " · ", summary, data.problem === undefined ? null : ` · ${data.problem}`);
 }
 
 function totals(summary: Summary, isCurrent: boolean): VNode {
