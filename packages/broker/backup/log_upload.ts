@@ -59,12 +59,16 @@ export class LogUpload {
   async run(): Promise<BackedUpPartition> {
     const context = this.#context;
     const { pointId, previous, signal } = this.#options;
-    const { topicId, partition } = this.#partition;
+    const { topic, topicId, partition } = this.#partition;
     this.#checkLeader();
     await configureStore(context);
     const request = { topicId, partition, pointId, previous, brokerEpoch: context.brokerEpoch() };
-    const { uploadId, base } = await callStore(context, "begin", request);
+    const { uploadId, base, damage } = await callStore(context, "begin", request);
     this.#uploadId = uploadId;
+    if (damage !== undefined) {
+      const action = `Backup ${pointId} uploads ${topic}-${partition} again`;
+      context.logger.warn(`${action}, and earlier points may be unable to restore it: ${damage}`);
+    }
     const end = (): void => void callStore(context, "end", { uploadId }).catch(problemOf);
     const unsubscribe = onAbort(signal, end);
     try {

@@ -90,11 +90,14 @@ export interface BackupCalls {
   /** The catalog must be confirmed, but need not be the newest. Returns the deleted objects. */
   sweep(catalog: BackupCatalog): Promise<number>;
 
-  /** Loads an interrupted upload for this point, or else `previous`. The caller must `end` it. */
+  /**
+   * Loads an interrupted upload for this point, or else `previous`. If one of its objects is lost,
+   * `damage` names it and the base is empty. The caller must `end` the upload.
+   */
   begin(
     request: OfBroker &
       PartitionRef & { readonly pointId: number; readonly previous: ObjectRef | null },
-  ): Promise<OfUpload & { readonly base: UploadBase }>;
+  ): Promise<OfUpload & { readonly base: UploadBase; readonly damage: string | undefined }>;
   /** Raises the manifest's start offset. Without `keepsSegments`, it is empty at that offset. */
   startAt(
     request: OfUpload & { readonly offset: number; readonly keepsSegments: boolean },

@@ -30,6 +30,7 @@ import { cancellable } from "../objects/intercepted.ts";
 import type { Uploader, UploaderOptions } from "../writing/uploader.ts";
 import type { AppendedSegment, AppendRequest, SavedUpload, UploadBase } from "./contract.ts";
 import { objectRefOf, pointIdOf } from "./format.ts";
+import { checkInventory, readInventory } from "./inventory.ts";
 import { readManifest } from "./reader.ts";
 
 export interface PartitionUploadOptions extends Pick<UploaderOptions, "openSource"> {
@@ -69,13 +70,16 @@ export class PartitionUpload {
     return { startOffset, endOffset, sizeBytes, lastEpoch: epochs.at(-1)?.epoch ?? -1 };
   }
 
+  /** If it rejects because an object is missing or damaged, the manifest stays empty. */
   async load(previous: ObjectRef | null): Promise<void> {
     const listed = await listManifests(this.#log);
     const interrupted = listed.findLast(({ term }) => this.#isOfThisPoint(term));
     const object = interrupted === undefined ? previous : objectRefOf(interrupted);
     if (object === null) return;
-    this.#manifest = await readManifest(this.#log, object);
-    this.#saved = { manifest: this.#manifest, object };
+    const manifest = await readManifest(this.#log, object);
+    await checkInventory(this.#log, await readInventory(this.#log, manifest));
+    this.#manifest = manifest;
+    this.#saved = { manifest, object };
   }
 
   async startAt(offset: number, keepsSegments: boolean): Promise<void> {

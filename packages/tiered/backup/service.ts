@@ -2,7 +2,7 @@
 // calls for earlier uploads fail, and their leaders begin again from the last saved manifest.
 
 import { isDeepStrictEqual } from "node:util";
-import type { Clock } from "@odradek/base";
+import { type Clock, reason } from "@odradek/base";
 import { hasKind, StorageError } from "../failure.ts";
 import { clusterPrefix, leaderEpochOf, partitionPrefix, termOf } from "../format/keys.ts";
 import { listManifests } from "../format/stored_log.ts";
@@ -164,9 +164,13 @@ export class BackupStorage {
       openSource,
       clock,
     });
-    await upload.load(previous).catch((error) => this.#reportDamage(error));
+    let damage: string | undefined;
+    await upload.load(previous).catch((error: unknown) => {
+      this.#reportDamage(error);
+      damage = reason(error);
+    });
     this.#uploads.set(term, upload);
-    return { uploadId: term, base: upload.base };
+    return { uploadId: term, base: upload.base, damage };
   }
 
   #upload({ uploadId }: { readonly uploadId: string }): PartitionUpload {

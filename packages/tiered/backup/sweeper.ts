@@ -6,12 +6,11 @@
 import type { BackupCatalog, CatalogEntry, ObjectRef } from "@odradek/protocol/schemas/backup";
 import { hasKind } from "../failure.ts";
 import { MANIFEST_FOLDER, parseDataKey, parseManifestKey } from "../format/keys.ts";
-import { keysOf, type PageEntry } from "../format/manifest.ts";
-import { walkEntries } from "../format/manifest_tree.ts";
-import { readPage, type StoredLog } from "../format/stored_log.ts";
+import type { StoredLog } from "../format/stored_log.ts";
 import { listPages } from "../objects/objects.ts";
 import { deleteObjects } from "../writing/sweeps.ts";
 import { type BackupLocation, logsPrefix, objectRefOf, pointIdOf, pointsPrefix } from "./format.ts";
+import { readInventory } from "./inventory.ts";
 import { partitionsOf, readManifest, readPoint } from "./reader.ts";
 
 /** Whether a point names a key of the partition with this prefix. */
@@ -100,11 +99,6 @@ export class BackupSweeper {
 }
 
 async function keysNamedBy(log: StoredLog, manifest: ObjectRef): Promise<Set<string>> {
-  const keys = new Set([log.prefix + MANIFEST_FOLDER + manifest.name]);
-  const { entries } = await readManifest(log, manifest);
-  const loadPage = (page: PageEntry) => readPage(log, page);
-  for await (const entry of walkEntries(entries, loadPage, () => true)) {
-    for (const key of keysOf(log.prefix, entry)) keys.add(key);
-  }
-  return keys;
+  const inventory = await readInventory(log, await readManifest(log, manifest));
+  return new Set(inventory.keys()).add(log.prefix + MANIFEST_FOLDER + manifest.name);
 }

@@ -84,7 +84,8 @@ export async function checkPoint(flags: VerifyFlags, terminal: Terminal): Promis
   if (problems.length > 0) {
     throw new Failure(
       `Backup point ${id} is damaged${isComplete ? "" : ", and was not checked to its end"}. ` +
-        "Later points may share these objects: run odradek backup create --full",
+        "Other points, including future ones, may share these objects: " +
+        "run odradek backup create --full",
     );
   }
   const scope = isDeep ? "all records are intact" : "all objects exist (--records checks the data)";

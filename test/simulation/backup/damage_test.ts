@@ -1,0 +1,64 @@
+// Backups after objects in the bucket were lost or damaged, and while a partition is offline.
+// Runs in test:full, for about 5 s.
+
+import { unwrap } from "@odradek/client";
+import { createBackup } from "@odradek/operations/backup/backups";
+import { backupHealth } from "@odradek/operations/backup/health";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { BATCH_BYTES } from "../tiered/tiered_cluster.ts";
+import { BackupCluster } from "./backup_cluster.ts";
+
+const test = suite("backup damage");
+
+for (const suffix of ["log", "index"]) {
+  test(`a point does not inherit a missing or truncated ${suffix} object`, async () => {
+    const backups = await BackupCluster.start();
+    const { cluster } = backups;
+    const { objects } = cluster.bucket;
+    await cluster.produce(12);
+    await backups.create();
+    for (const bytes of [undefined, new Uint8Array(10)]) {
+      const [key = ""] = backups.keys(RegExp(`${suffix}$`)).slice(-2);
+      if (bytes === undefined) objects.delete(key);
+      else objects.set(key, bytes);
+      assert.is((await backups.create()).uploadedBytes, 12 * BATCH_BYTES);
+      assert.is(cluster.logged(RegExp(`uploads tiered-0 again.*${key}`)).length, 1);
+    }
+    assert.is((await backups.create()).uploadedBytes, 0);
+    await backups.expectRecords(4, 0, 12);
+    assert.is(cluster.storages.get(1)?.metrics().backup?.errors, 2);
+  });
+}
+
+test("a damaged manifest page does not block the next point", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster } = backups;
+  await cluster.produce(170);
+  await backups.create();
+  for (const key of backups.keys(/\.page$/)) cluster.bucket.objects.get(key)?.fill(1, 100, 101);
+  await cluster.deleteRecords(160);
+  await backups.create();
+  await backups.expectRecords(2, 160, 170);
+});
+
+test("an offline partition delays a point, and the health names it", async () => {
+  const backups = await BackupCluster.start({ brokers: 3 });
+  const { cluster } = backups;
+  const topics = [{ name: "single", replicas: [[3]] }];
+  (await cluster.run(cluster.admin.createTopics(topics))).forEach(unwrap);
+  for (const state of ["none", "failing"]) {
+    await cluster.stop(3);
+    let health = backupHealth(undefined, 0);
+    const created = createBackup(backups.client, {
+      progress: (status) => (health = backupHealth(status, cluster.world.clock.now())),
+    });
+    await cluster.pass(3000);
+    assert.is(health.state, state);
+    assert.match(health.problem ?? "", /single-0: It is offline.*start one of its replicas/);
+    await cluster.start(3);
+    assert.is((await cluster.run(created)).partitionCount, 2);
+  }
+});
+
+test.run();
