@@ -92,4 +92,15 @@ test("list and verify need only the bucket, and verify checks the secret", async
   assert.match(await odradek(`backup verify --config ${file}`), /backup\.secret.*exit 1/s);
 });
 
+test("repair rebuilds a lost catalog, and acts only with --execute", async () => {
+  const file = join(folder, "bucket.properties");
+  const repair = (...flags: string[]) => textOf("backup", "repair", "--config", file, ...flags);
+  const [catalogs = ""] = globSync(join(folder, "remote/backup/catalog/*/manifest"));
+  await rm(catalogs, { recursive: true });
+  assert.match(await repair(), /Write a catalog with .*Add --execute/s);
+  assert.match(await odradek(`backup list --config ${file}`), "run odradek backup repair");
+  assert.match(await repair("--execute"), "Done.");
+  assert.is(await repair("--execute"), "Nothing to do.\n");
+});
+
 test.run();

@@ -1,8 +1,8 @@
 // The changes of the backup catalog, as pure functions. Each returns the same object if there is
 // nothing to change.
 
-import type { Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
+import { hasLineage, lineageOf } from "@odradek/metadata/backup/lineage";
 import type { BackupCatalog, CatalogEntry } from "@odradek/protocol/schemas/backup";
 
 export interface BeginOptions {
@@ -11,7 +11,6 @@ export interface BeginOptions {
   readonly image: ClusterImage;
 }
 
-const LINEAGE_IDS_MAX = 128;
 /** The share of the retention that one unscheduled gap between points can use up. */
 const GAP_SHARE_MAX = 0.25;
 
@@ -21,11 +20,11 @@ export function withPending(catalog: BackupCatalog, options: BeginOptions): Back
   const startedMs = Math.floor(options.nowMs);
   const previous = options.isFull ? null : (points.at(-1)?.object ?? null);
   return {
+    ...catalog,
     nextId: id + 1,
     lastStartedMs: startedMs,
-    lineage: randomIdsOf(options.image).take(LINEAGE_IDS_MAX).toArray(),
+    lineage: lineageOf(options.image),
     pending: { id, startedMs, previous },
-    points,
   };
 }
 
@@ -71,15 +70,7 @@ export function msUntilDue(catalog: BackupCatalog, intervalMs: number, nowMs: nu
  * after a disaster would otherwise back up nothing, and let the real points expire.
  */
 export function isForeign({ lineage, points }: BackupCatalog, image: ClusterImage): boolean {
-  if (lineage.length === 0 || points.length === 0) return false;
-  const known = new Set(lineage);
-  return !randomIdsOf(image).some((id) => known.has(id));
-}
-
-/** It has ids of both kinds, because all disks can be replaced, or all topics deleted. */
-function* randomIdsOf({ brokers, topics }: ClusterImage): Generator<Uuid> {
-  for (const { directories } of brokers.values()) yield* directories.slice(0, 1);
-  for (const { id } of topics.values()) yield id;
+  return lineage.length > 0 && points.length > 0 && !hasLineage(image, lineage);
 }
 
 function keeping(catalog: BackupCatalog, isKept: (point: CatalogEntry) => boolean): BackupCatalog {

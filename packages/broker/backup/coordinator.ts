@@ -143,6 +143,10 @@ export class BackupCoordinator {
   }
 
   #follow(catalog: BackupCatalog): void {
+    if (catalog.nextId < (this.#confirmed?.nextId ?? 0)) {
+      const loss = `The catalog has lost the backups from ${catalog.nextId} on`;
+      this.#context.logger.warn(`${loss}: check what else deletes objects in the bucket`);
+    }
     const kept = new Set([...catalog.points, catalog.pending].map((point) => point?.id));
     for (const point of [...(this.#confirmed?.points ?? []), this.#confirmed?.pending]) {
       if (point && !kept.has(point.id)) this.#context.logger.info(`Deleted backup ${point.id}`);

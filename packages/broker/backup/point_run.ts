@@ -60,7 +60,10 @@ export class PointRun {
   /** Writes all objects of the point. It rejects only if the signal aborts. */
   async take(): Promise<CatalogEntry> {
     const context = this.#context;
-    const { previous } = this.#pending;
+    const { id, previous } = this.#pending;
+    // After a rollback of the catalog, a second attempt would replace a complete point.
+    const written = await this.polls.retry(() => callStore(context, "findPoint", id));
+    if (written !== undefined) return written;
     if (previous !== null) {
       this.#previous = await this.polls.retry(() => callStore(context, "manifestsOf", previous));
     }

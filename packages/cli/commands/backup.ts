@@ -1,13 +1,14 @@
-// odradek backup create|list|verify|delete: manages the backup points of a cluster.
+// odradek backup create|list|verify|delete|repair: manages the backup points of a cluster.
 
 import type { CliCommand } from "../command.ts";
 import { addBucketFlags } from "../flags/bucket.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
-import { addOperationFlags } from "../operations/run_operation.ts";
+import { addOperationFlags, addPlanFlags } from "../operations/run_operation.ts";
 import type { CatalogFlags } from "./backup/catalog.ts";
 import { type CreateFlags, createPoint, type DeleteFlags, deletePoint } from "./backup/change.ts";
 import { checkPoint, listPoints, type VerifyFlags } from "./backup/inspect.ts";
+import { type BackupRepairFlags, repairCatalog } from "./backup/repair.ts";
 
 export const backup: CliCommand = {
   name: "backup",
@@ -37,5 +38,8 @@ export const backup: CliCommand = {
       .description("delete a backup, or cancel one in progress")
       .requiredOption("--point <id>", "the backup point", integer)
       .action((flags: DeleteFlags) => deletePoint(flags, terminal));
+    addBucketFlags(addPlanFlags(program.command("repair")))
+      .description("rebuild a lost, corrupt or outdated catalog of backups")
+      .action((flags: BackupRepairFlags) => repairCatalog(flags, terminal));
   },
 };

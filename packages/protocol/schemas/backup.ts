@@ -114,6 +114,8 @@ export const BackupCatalogSchema = schema({
     pending: struct(PENDING_POINT).nullable(),
     /** The complete points, oldest first. */
     points: array(CATALOG_ENTRY),
+    /** The points with lower ids were found by a repair, and may include deleted ones. */
+    rebuiltBelowId: int32.default(0).tag(0),
   },
 });
 

@@ -7,6 +7,7 @@ import type {
   BackedUpPartition,
   BackupCatalog,
   BackupPoint,
+  CatalogEntry,
   ObjectRef,
 } from "@odradek/protocol/schemas/backup";
 
@@ -80,6 +81,8 @@ export interface BackupCalls {
   ): Promise<void>;
   /** The point is invisible until a catalog names it. */
   writePoint(request: OfBroker & { readonly point: BackupPoint }): Promise<ObjectRef>;
+  /** An intact point with this id that has already been written. */
+  findPoint(pointId: number): Promise<CatalogEntry | undefined>;
   /** The manifests of a point's partitions, by topic id. */
   manifestsOf(point: ObjectRef): Promise<ReadonlyMap<string, readonly (ObjectRef | null)[]>>;
   verify(request: {

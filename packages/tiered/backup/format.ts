@@ -27,10 +27,10 @@ const LOGS_FOLDER = "backup/logs/";
 const SCHEMA_VERSION = 0;
 
 export const CATALOG: ManifestCodec<BackupCatalog> = {
-  empty: { nextId: 1, lastStartedMs: 0, lineage: [], pending: null, points: [] },
+  empty: { nextId: 1, lastStartedMs: 0, lineage: [], pending: null, points: [], rebuiltBelowId: 0 },
   encode: encodeCatalog,
   decode: decodeCatalog,
-  lossProblem: "there are backups but no catalog; restore it, or move the backup folder away",
+  lossProblem: "there are backups but no catalog",
 };
 
 /** It is laid out like a partition: catalogs are its manifests, and points are its data. */

@@ -22,6 +22,7 @@ const offsets = {
 const partitions = [{ ...offsets, ...sizes, manifest: object, openTransactions: [] }];
 const catalog = {
   nextId: 3,
+  rebuiltBelowId: 2,
   lastStartedMs: 4,
   lineage: [ZERO_UUID],
   pending: { id: 2, startedMs: 4, previous: object },

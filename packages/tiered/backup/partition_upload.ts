@@ -8,7 +8,14 @@ import { atMost } from "@odradek/log/native/at_most";
 import type { SegmentRange } from "@odradek/log/tier/backup_source";
 import type { ObjectRef } from "@odradek/protocol/schemas/backup";
 import { StorageError } from "../failure.ts";
-import { dataKey, dataName, manifestKey, parseDataName, type Term } from "../format/keys.ts";
+import {
+  dataKey,
+  dataName,
+  manifestKey,
+  parseDataKey,
+  parseDataName,
+  type Term,
+} from "../format/keys.ts";
 import {
   decodeManifest,
   EMPTY_MANIFEST,
@@ -30,7 +37,7 @@ import { cancellable } from "../objects/intercepted.ts";
 import type { Uploader, UploaderOptions } from "../writing/uploader.ts";
 import type { AppendedSegment, AppendRequest, SavedUpload, UploadBase } from "./contract.ts";
 import { objectRefOf, pointIdOf } from "./format.ts";
-import { checkInventory, readInventory } from "./inventory.ts";
+import { checkInventory, type Inventory, readInventory } from "./inventory.ts";
 import { readManifest } from "./reader.ts";
 
 export interface PartitionUploadOptions extends Pick<UploaderOptions, "openSource"> {
@@ -74,12 +81,16 @@ export class PartitionUpload {
   async load(previous: ObjectRef | null): Promise<void> {
     const listed = await listManifests(this.#log);
     const interrupted = listed.findLast(({ term }) => this.#isOfThisPoint(term));
-    const object = interrupted === undefined ? previous : objectRefOf(interrupted);
-    if (object === null) return;
-    const manifest = await readManifest(this.#log, object);
-    await checkInventory(this.#log, await readInventory(this.#log, manifest));
-    this.#manifest = manifest;
-    this.#saved = { manifest, object };
+    for (const object of [interrupted && objectRefOf(interrupted), previous]) {
+      if (!object) continue;
+      const manifest = await readManifest(this.#log, object);
+      const inventory = await readInventory(this.#log, manifest);
+      if (object !== previous && !(await this.#inheritsOnly(inventory, previous))) continue;
+      await checkInventory(this.#log, inventory);
+      this.#manifest = manifest;
+      this.#saved = { manifest, object };
+      return;
+    }
   }
 
   async startAt(offset: number, keepsSegments: boolean): Promise<void> {
@@ -134,6 +145,15 @@ export class PartitionUpload {
   end(): Promise<void> {
     this.#ending.abort(new StorageError("not leading", "The upload was cancelled"));
     return this.pin([]);
+  }
+
+  /** Sweeps rely on this. It can be false for an id that a lost catalog had already assigned. */
+  async #inheritsOnly(inventory: Inventory, previous: ObjectRef | null): Promise<boolean> {
+    const log = this.#log;
+    const isOwn = (key: string) => this.#isOfThisPoint(parseDataKey(log.prefix, key)?.term ?? "");
+    if (inventory.keys().every(isOwn)) return true;
+    const inherited = previous && (await readInventory(log, await readManifest(log, previous)));
+    return inventory.keys().every((key) => isOwn(key) || inherited?.has(key));
   }
 
   async #write(manifest: LogManifest): Promise<ObjectRef> {

@@ -9,7 +9,7 @@ import type {
   CatalogEntry,
   ObjectRef,
 } from "@odradek/protocol/schemas/backup";
-import { corruptObject, hasKind } from "../failure.ts";
+import { corruptObject, hasKind, StorageError } from "../failure.ts";
 import { PIECE_BYTES_MAX } from "../format/frame.ts";
 import { MANIFEST_FOLDER } from "../format/keys.ts";
 import {
@@ -34,12 +34,21 @@ import {
   pointIdOf,
   pointsPrefix,
 } from "./format.ts";
+import { checkInventory, readInventory } from "./inventory.ts";
 
 export interface PointPartition extends BackedUpPartition, PartitionRef {
   readonly topic: string;
   /** Where its manifest and segments are. */
   readonly log: StoredLog;
 }
+
+export interface PointScanOptions {
+  /** Called for each object that cannot be used. */
+  readonly warn: (message: string) => void;
+  readonly progress?: ((doneBytes: number, totalBytes: number) => void) | undefined;
+}
+
+const REMEDY = "To rebuild the catalog, run odradek backup repair";
 
 /** The ids of the clusters that have begun a backup. */
 export async function listClusters(store: Omit<BackupLocation, "clusterId">): Promise<string[]> {
@@ -60,21 +69,20 @@ export async function readCatalog(
   location: BackupLocation,
   warn?: (message: string) => void,
 ): Promise<BackupCatalog> {
-  if (warn === undefined) return (await readNewest(catalogLog(location), CATALOG)).manifest;
-  const skip = (error: unknown): undefined => {
-    if (!hasKind(error, "missing", "corrupt")) throw error;
-    warn(error.message);
-  };
-  const current = await readCurrentCatalog(location).catch(skip);
+  if (warn === undefined) return await readNewestCatalog(location);
+  const current = await readCurrentCatalog(location).catch(skippingDamage(warn));
   if (current !== undefined) return current;
-  const points = new Map<number, CatalogEntry>();
-  for await (const page of listPages(location.objects, pointsPrefix(location))) {
-    for (const object of page.map(objectRefOf)) {
-      const point = await readPoint(location, object).catch(skip);
-      if (point !== undefined) points.set(point.summary.id, { ...point.summary, object });
-    }
+  const points = await scanPoints(location, await listPoints(location), { warn });
+  return { ...CATALOG.empty, points };
+}
+
+async function readNewestCatalog(location: BackupLocation): Promise<BackupCatalog> {
+  try {
+    return (await readNewest(catalogLog(location), CATALOG)).manifest;
+  } catch (error) {
+    if (!hasKind(error, "corrupt")) throw error;
+    throw new StorageError("corrupt", `${error.message}. ${REMEDY}`);
   }
-  return { ...CATALOG.empty, points: [...points.values()] };
 }
 
 /**
@@ -82,15 +90,57 @@ export async function readCatalog(
  * has assigned its id, so every catalog that is read afterwards has a higher `nextId`.
  */
 export async function readCurrentCatalog(location: BackupLocation): Promise<BackupCatalog> {
-  let lastId = 0;
-  for await (const page of listPages(location.objects, pointsPrefix(location))) {
-    for (const { name } of page.map(objectRefOf)) lastId = Math.max(lastId, pointIdOf(name) || 0);
-  }
+  const lastId = pointIdOf((await listPoints(location)).at(-1)?.name ?? "0");
   const catalog = await readCatalog(location);
   if (lastId < catalog.nextId) return catalog;
-  const remedy = "restore its newest version, or move the backup folder away";
   const folder = catalogLog(location).prefix + MANIFEST_FOLDER;
-  throw corruptObject(folder, `the catalog is older than backup ${lastId}; ${remedy}`);
+  throw corruptObject(folder, `the catalog is older than backup ${lastId}. ${REMEDY}`);
+}
+
+/** The point objects in the order of their ids, whether or not the catalog has them. */
+export async function listPoints(location: BackupLocation): Promise<ObjectRef[]> {
+  const pages = await Array.fromAsync(listPages(location.objects, pointsPrefix(location)));
+  return pages.flatMap((page) => page.map(objectRefOf)).filter(({ name }) => pointIdOf(name) > 0);
+}
+
+/** Returns one catalog entry for each id among the listed objects. */
+export async function scanPoints(
+  location: BackupLocation,
+  objects: readonly ObjectRef[],
+  { warn, progress }: PointScanOptions,
+): Promise<CatalogEntry[]> {
+  const points = new Map<number, CatalogEntry>();
+  const totalBytes = objects.reduce((total, { sizeBytes }) => total + sizeBytes, 0);
+  let doneBytes = 0;
+  for (const object of objects) {
+    // If two coordinators have written a point, the segments of one may have been swept.
+    const read = points.has(pointIdOf(object.name)) ? readIntactPoint : readPoint;
+    const point = await read(location, object).catch(skippingDamage(warn));
+    if (point !== undefined) points.set(point.summary.id, { ...point.summary, object });
+    doneBytes += object.sizeBytes;
+    progress?.(doneBytes, totalBytes);
+  }
+  return [...points.values()];
+}
+
+function skippingDamage(warn: PointScanOptions["warn"]): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasKind(error, "missing", "corrupt")) throw error;
+    warn(error.message);
+  };
+}
+
+/** Like `readPoint`, but also checks that all its objects exist. */
+export async function readIntactPoint(
+  location: BackupLocation,
+  object: ObjectRef,
+): Promise<BackupPoint> {
+  const point = await readPoint(location, object);
+  for (const partition of partitionsOf(location, point)) {
+    const { log } = partition;
+    await checkInventory(log, await readInventory(log, await readPartitionManifest(partition)));
+  }
+  return point;
 }
 
 /** `object` is that of a catalog entry. */

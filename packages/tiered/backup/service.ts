@@ -18,10 +18,18 @@ import {
   catalogLog,
   encodePoint,
   partitionLog,
+  pointIdOf,
   pointsPrefix,
 } from "./format.ts";
 import { PartitionUpload } from "./partition_upload.ts";
-import { partitionsOf, readCatalog, readCurrentCatalog, readPoint } from "./reader.ts";
+import {
+  listPoints,
+  partitionsOf,
+  readCatalog,
+  readCurrentCatalog,
+  readIntactPoint,
+  readPoint,
+} from "./reader.ts";
 import { BackupSweeper } from "./sweeper.ts";
 import { verifyPoint } from "./verify.ts";
 
@@ -97,6 +105,7 @@ export class BackupStorage {
       await this.#host.objects.put(pointsPrefix(this.#host) + name, bytes);
       return { name, sizeBytes: bytes.length };
     },
+    findPoint: (pointId) => this.#findPoint(pointId),
     manifestsOf: async (object) => {
       const point = await readPoint(this.#host, object).catch((error) => this.#reportDamage(error));
       return new Map(
@@ -139,6 +148,16 @@ export class BackupStorage {
     if (next !== expected) await writer.publish(next);
     this.#catalog = next;
     await deleteObjects(log.objects, writer.takeSuperseded()).catch(this.#host.report);
+  }
+
+  async #findPoint(pointId: number) {
+    const host = this.#host;
+    for (const object of await listPoints(host)) {
+      if (pointIdOf(object.name) !== pointId) continue;
+      const point = await readIntactPoint(host, object).catch((error) => this.#reportDamage(error));
+      if (point !== undefined) return { ...point.summary, object };
+    }
+    return undefined;
   }
 
   async #verify({ point, ...options }: RequestOf<"verify">) {

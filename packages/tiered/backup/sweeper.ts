@@ -4,14 +4,14 @@
 // exactly if its *keeper* names it: the oldest point whose id is not below the one in its key.
 
 import type { BackupCatalog, CatalogEntry, ObjectRef } from "@odradek/protocol/schemas/backup";
-import { hasKind } from "../failure.ts";
+import { hasKind, StorageError } from "../failure.ts";
 import { MANIFEST_FOLDER, parseDataKey, parseManifestKey } from "../format/keys.ts";
 import type { StoredLog } from "../format/stored_log.ts";
 import { listPages } from "../objects/objects.ts";
 import { deleteObjects } from "../writing/sweeps.ts";
 import { type BackupLocation, logsPrefix, objectRefOf, pointIdOf, pointsPrefix } from "./format.ts";
 import { readInventory } from "./inventory.ts";
-import { partitionsOf, readManifest, readPoint } from "./reader.ts";
+import { partitionsOf, readCatalog, readManifest, readPoint } from "./reader.ts";
 
 /** Whether a point names a key of the partition with this prefix. */
 type Names = (prefix: string, key: string) => Promise<boolean>;
@@ -31,27 +31,30 @@ export class BackupSweeper {
   }
 
   /** As `BackupCalls.sweep`. */
-  async sweep({ points, pending, nextId }: BackupCatalog): Promise<number> {
+  async sweep(catalog: BackupCatalog): Promise<number> {
+    const { points, pending, rebuiltBelowId } = catalog;
     // The pending point continues a deleted one, whose objects have no keeper until it completes.
     if (pending?.previous && pending.previous.name !== points.at(-1)?.object.name) return 0;
-    const undecidedId = pending?.id ?? nextId;
+    // A deleted point that a repair has brought back is no keeper: later ones do not continue it.
+    const sweptIdMin = points.some(({ id }) => id < rebuiltBelowId) ? rebuiltBelowId : 0;
+    const isSwept = (pointId: number) => pointId >= sweptIdMin && pointId < undecidedIdOf(catalog);
     const predecessors = new Map(points.map(({ id }, i) => [id, points[i - 1]?.id ?? 0]));
     const due = points.filter(({ id }) => predecessors.get(id) !== this.#predecessors.get(id));
     const named = new Set(points.map(({ object }) => object.name));
-    let count = await this.#deleteWhere(pointsPrefix(this.#location), async (key) => {
+    let count = await this.#deleteWhere(catalog, pointsPrefix(this.#location), async (key) => {
       const { name } = objectRefOf({ key, sizeBytes: 0 });
-      return pointIdOf(name) < undecidedId && !named.has(name);
+      return isSwept(pointIdOf(name)) && !named.has(name);
     });
     do {
       const loaded = new Map<CatalogEntry, Names | undefined>();
       for (const point of due.splice(0, POINTS_PER_PASS)) {
         loaded.set(point, await this.#unlessDamaged(this.#namesOf(point)));
       }
-      count += await this.#deleteWhere(logsPrefix(this.#location), async (key) => {
+      count += await this.#deleteWhere(catalog, logsPrefix(this.#location), async (key) => {
         const prefix = key.replace(/[^/]*\/[^/]*$/, "");
         const term = (parseDataKey(prefix, key) ?? parseManifestKey(prefix, key))?.term;
         const pointId = term === undefined ? Infinity : pointIdOf(term);
-        if (pointId >= undecidedId) return false;
+        if (!isSwept(pointId)) return false;
         const keeper = points.find(({ id }) => id >= pointId);
         return keeper === undefined || (await loaded.get(keeper)?.(prefix, key)) === false;
       });
@@ -60,12 +63,17 @@ export class BackupSweeper {
     return count;
   }
 
-  async #deleteWhere(prefix: string, isGarbage: (key: string) => Promise<boolean>) {
+  async #deleteWhere(
+    catalog: BackupCatalog,
+    prefix: string,
+    isGarbage: (key: string) => Promise<boolean>,
+  ) {
     const { objects } = this.#location;
     let count = 0;
     for await (const page of listPages(objects, prefix)) {
       const garbage: string[] = [];
       for (const { key } of page) if (await isGarbage(key)) garbage.push(key);
+      if (garbage.length > 0) checkDerived(await readCatalog(this.#location), catalog);
       await deleteObjects(objects, garbage);
       count += garbage.length;
     }
@@ -96,6 +104,20 @@ export class BackupSweeper {
       return undefined;
     });
   }
+}
+
+/** The lowest id that can still become a complete point. */
+function undecidedIdOf({ pending, nextId }: BackupCatalog): number {
+  return pending?.id ?? nextId;
+}
+
+/** A catalog that was lost, rolled back or repaired may have other points with the swept ids. */
+function checkDerived(newest: BackupCatalog, swept: BackupCatalog): void {
+  const undecidedId = undecidedIdOf(swept);
+  const named = new Set(swept.points.map(({ object }) => object.name));
+  const isSpared = ({ id, object }: CatalogEntry) => id >= undecidedId || named.has(object.name);
+  if (undecidedIdOf(newest) >= undecidedId && newest.points.every(isSpared)) return;
+  throw new StorageError("conflict", "The catalog was replaced during the sweep");
 }
 
 async function keysNamedBy(log: StoredLog, manifest: ObjectRef): Promise<Set<string>> {
