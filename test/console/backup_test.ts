@@ -90,6 +90,8 @@ test("list and verify need only the bucket, and verify checks the secret", async
   assert.match(await odradek(`backup verify --config ${file}`), "all objects exist");
   await writeFile(file, `${bucket.join("\n")}wrong`);
   assert.match(await odradek(`backup verify --config ${file}`), /backup\.secret.*exit 1/s);
+  await writeFile(file, bucket[0] ?? "");
+  assert.match(await odradek(`backup verify --config ${file}`), "are not checked");
 });
 
 test("repair rebuilds a lost catalog, and acts only with --execute", async () => {

@@ -31,7 +31,7 @@ export class LeaderPolls {
   readonly #pointId: number;
   readonly #signal: AbortSignal;
   /** The last failure of each step or task that has made no progress since. */
-  readonly #problems = new Map<object, string>();
+  readonly #problems = new Map<LeaderTask | (() => unknown), string>();
   /** A broker gets one pass at a time, so that `WINDOW` holds. */
   readonly #turns = new Map<NodeId, Gate>();
 
@@ -42,9 +42,12 @@ export class LeaderPolls {
   }
 
   get problem(): string | undefined {
-    const [first] = this.#problems.values();
-    const others = this.#problems.size - 1;
-    return others > 0 ? `${first} (and ${others} more)` : first;
+    // The task of a deleted topic remains until its leader's pass ends, but delays nothing.
+    const [first, ...others] = this.#problems
+      .entries()
+      .filter(([source]) => typeof source === "function" || this.#imageOf(source) !== undefined)
+      .map(([, message]) => message);
+    return others.length > 0 ? `${first} (and ${others.length} more)` : first;
   }
 
   async retry<Value>(step: () => Promise<Value>): Promise<Value> {

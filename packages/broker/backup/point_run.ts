@@ -82,11 +82,16 @@ export class PointRun {
     await this.#upload(wanted.filter(({ name }) => name === SCHEMAS_TOPIC));
     const topics = wanted.flatMap((topic) => this.#backedUp(image, topic) ?? []);
     const ids = new Set<Uuid | undefined>(topics.map(({ topicId }) => topicId));
+    const skippedTopics = all.filter(({ id }) => !ids.has(id)).map(({ name }) => name);
+    for (const name of skippedTopics) {
+      const cause = isBeingRestored(image, name) ? "its restore is incomplete" : "it was deleted";
+      context.logger.warn(`Backup ${id} omits topic ${name}: ${cause}`);
+    }
     const point: BackupPoint = {
       clusterId: context.clusterId,
-      summary: this.#summaryOf(topics),
+      summary: this.#summaryOf(topics, skippedTopics.length),
       topics,
-      skippedTopics: all.filter(({ id }) => !ids.has(id)).map(({ name }) => name),
+      skippedTopics,
       // Offsets must not apply to a topic that was created again since they were read.
       groups: withOffsetsOf(groups, (topic) => ids.has(before.topicIds.get(topic))),
       ...(await this.#encodeMetadata(image, ids)),
@@ -167,13 +172,14 @@ export class PointRun {
     return { name: topic.name, topicId: topic.id, inheritedConfigs, partitions };
   }
 
-  #summaryOf(topics: readonly BackedUpTopic[]): BackupPoint["summary"] {
+  #summaryOf(topics: readonly BackedUpTopic[], skippedTopicCount: number): BackupPoint["summary"] {
     const partitions = topics.flatMap((topic) => topic.partitions);
     return {
       id: this.#pending.id,
       startedMs: this.#pending.startedMs,
       completedMs: Math.floor(this.#context.clock.now()),
       topicCount: topics.length,
+      skippedTopicCount,
       partitionCount: partitions.length,
       shortenedPartitions: partitions.filter(({ missedOffsets }) => missedOffsets > 0).length,
       sizeBytes: sum(partitions, ({ sizeBytes }) => sizeBytes),

@@ -32,6 +32,8 @@ export const POINT_SUMMARY = {
   sizeBytes: quantity,
   /** The part of `sizeBytes` that was uploaded for this point. */
   uploadedBytes: quantity,
+  /** The length of the point's `skippedTopics`. */
+  skippedTopicCount: int32.default(0).tag(0),
 };
 
 export const BACKED_UP_PARTITION = {

@@ -11,7 +11,7 @@ const test = suite("backup format");
 
 const object = { name: "1-2-3", sizeBytes: 100 };
 const sizes = { sizeBytes: 2 ** 50, uploadedBytes: 7 };
-const counts = { topicCount: 1, partitionCount: 1, shortenedPartitions: 1 };
+const counts = { topicCount: 1, partitionCount: 1, shortenedPartitions: 1, skippedTopicCount: 1 };
 const summary = { id: 1, startedMs: 2, completedMs: 3, ...counts, ...sizes };
 const offsets = {
   leaderEpoch: 4,

@@ -6,7 +6,7 @@ import { createBackup } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { BATCH_BYTES } from "../tiered/tiered_cluster.ts";
+import { BATCH_BYTES, TOPIC } from "../tiered/tiered_cluster.ts";
 import { BackupCluster } from "./backup_cluster.ts";
 
 const test = suite("backup damage");
@@ -59,6 +59,27 @@ test("an offline partition delays a point, and the health names it", async () =>
     await cluster.start(3);
     assert.is((await cluster.run(created)).partitionCount, 2);
   }
+});
+
+test("a topic that is deleted during a long backup is reported, but not as a delay", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster } = backups;
+  (await cluster.run(cluster.admin.createTopics([{ name: "slow" }]))).forEach(unwrap);
+  await cluster.pass(500);
+  const { topicId } = cluster.leader;
+  const [deleted, slow] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  cluster.bucket.intercept = ({ key }) =>
+    /logs.*manifest/.test(key) ? (key.includes(topicId) ? deleted : slow).promise : undefined;
+  const created = createBackup(backups.client);
+  await cluster.pass(1000);
+  (await cluster.run(cluster.admin.deleteTopics([TOPIC]))).forEach(unwrap);
+  await cluster.pass(500);
+  deleted.resolve();
+  await cluster.pass(1000);
+  assert.is((await backups.status()).problem, null);
+  slow.resolve();
+  assert.is((await cluster.run(created)).skippedTopicCount, 1);
+  assert.is(cluster.logged(/Backup 1 omits topic tiered/).length, 1);
 });
 
 test.run();

@@ -57,6 +57,7 @@ export class MemorySource implements RestoreSource {
       topicCount: topics.length,
       partitionCount: topics.length,
       shortenedPartitions: 0,
+      skippedTopicCount: 0,
     };
     const summary = { ...sizes, ...counts, id: 1, startedMs: 0, completedMs: 0 };
     this.point = { clusterId: "source", summary, topics, skippedTopics: [], groups };

@@ -87,6 +87,7 @@ async function catalogIn(
       const point = await readPoint(location, findPoint(points, pointId).object);
       // A wrong secret must show before a restore needs it.
       if (bucket.secret !== undefined) unsealSecrets(point, bucket.secret);
+      else warn("Users and sensitive configs are not checked: set odradek.backup.secret");
       const [partitions, clock] = [partitionsOf(location, point), systemClock];
       return verifyInSlices((from) => verifyPoint(partitions, { from, isDeep, clock }), progress);
     },

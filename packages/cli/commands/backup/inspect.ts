@@ -46,6 +46,11 @@ export function printPoints(points: readonly PointSummary[], terminal: Terminal)
     sizeText(point.uploadedBytes),
   ]);
   printTable(terminal, columns, rows);
+  const partial = points.filter((one) => one.skippedTopicCount > 0).map(({ id }) => `${id}`);
+  if (partial.length > 0) {
+    const lack = `Topics being deleted or restored were omitted from ${counted("point", partial)}`;
+    terminal.remark(`Warning: ${lack}. The plan of a restore names them`, "warning");
+  }
   const shortened = points.filter((one) => one.shortenedPartitions > 0).map(({ id }) => `${id}`);
   if (shortened.length === 0) return;
   const lack = `Old records were deleted before ${counted("point", shortened)} could upload them`;
