@@ -45,6 +45,7 @@ test.after(async () => {
 
 test("create uploads only what is new, and delete acts only with --execute", async () => {
   assert.match(await odradek("backup verify"), /no complete backup point.*exit 1/s);
+  assert.match(await odradek("doctor"), /backups.*No complete backup/);
   assert.match(await odradek("backup create"), /^1 .* 586 kB +586 kB$/m);
   assert.match(await odradek("backup delete --point 1"), "the only complete backup");
   assert.match(await odradek("backup create"), /^2 .* 586 kB +0 bytes$/m);
@@ -69,7 +70,10 @@ test("verify names a damaged or missing object, and a full backup replaces it", 
 
 test("the console shows the last backup, and list fails if it is overdue", async () => {
   await using cluster = connect(address);
-  await cluster.producer().send({ topic: "orders", value: new Uint8Array(600_000) });
+  // The first batch may overdraw the rate limit, so only the second stalls the backup.
+  for (let i = 0; i < 2; i++) {
+    await cluster.producer().send({ topic: "orders", value: new Uint8Array(600_000) });
+  }
   await using browser = await launchBrowser();
   const { page, problems } = await openTab(browser, consoleUrlOf(node.output()));
   await signIn(page, "admin");
@@ -79,6 +83,7 @@ test("the console shows the last backup, and list fails if it is overdue", async
   await odradek(`configs --alter --broker-defaults --add-config ${slow}`);
   const overdue = /In progress: point \d.*but due every 1 s\nexit 1/s;
   await eventually(async () => assert.match(await odradek("backup list"), overdue), 30_000);
+  assert.match(await odradek("doctor"), /backups: Last backup .*but due every 1 s.*exit 1/s);
 });
 
 test("list and verify need only the bucket, and verify checks the secret", async () => {

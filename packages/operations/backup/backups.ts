@@ -150,15 +150,19 @@ async function findCoordinator(cluster: Cluster): Promise<number | undefined> {
   const { brokers } = await cluster.ask("any", Metadata, { topics: [] });
   if (brokers.length === 0) throw new BrokerRefused("COORDINATOR_NOT_AVAILABLE");
   for (const node of brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)) {
-    const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: String(node) };
-    const resources = [{ ...resource, configurationKeys: [ENABLE] }];
-    // After a failure, the next attempt must start from the brokers that are live then.
-    const link = await cluster.link({ node });
-    const { results } = await link.ask(DescribeConfigs, { resources });
-    for (const { errorCode, errorMessage, configs } of results) {
-      throwIfRefused(errorCode, errorMessage);
-      if (configs.some(({ name, value }) => name === ENABLE && value === "true")) return node;
-    }
+    if (await hasBackupsEnabled(cluster, node)) return node;
   }
   return undefined;
+}
+
+/** It does not retry: after a failure, the caller must start from the brokers that are live. */
+export async function hasBackupsEnabled(cluster: Cluster, node: number): Promise<boolean> {
+  const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: String(node) };
+  const resources = [{ ...resource, configurationKeys: [ENABLE] }];
+  const link = await cluster.link({ node });
+  const { results } = await link.ask(DescribeConfigs, { resources });
+  return results.some(({ errorCode, errorMessage, configs }) => {
+    throwIfRefused(errorCode, errorMessage);
+    return configs.some(({ name, value }) => name === ENABLE && value === "true");
+  });
 }

@@ -6,6 +6,7 @@ import { findHiddenConfigs, findHiddenTopics } from "../snapshot/hidden_topics.t
 import { unlessFailed } from "../snapshot/reachability.ts";
 import { readMinIsr } from "../snapshot/read.ts";
 import { counted, nodeNames, placeName } from "../texts.ts";
+import { backupFindings } from "./backups.ts";
 import { exemptionFindings } from "./exemptions.ts";
 import { type Finding, notChecked, well } from "./findings.ts";
 import { restoreFindings } from "./restores.ts";
@@ -51,8 +52,9 @@ export async function doctorFindings(
     const exemptions = await exemptionFindings(cluster, way);
     const tiering = await tieredStorageFindings(cluster, way);
     const restores = await restoreFindings(cluster, topics);
+    const backups = await backupFindings(cluster, way);
     const hops = earlier.map((one) => withPartitionProblem(one, facts, topic));
-    return [...hops, last, ...restores, ...tiering, ...exemptions];
+    return [...hops, last, ...restores, ...tiering, ...backups, ...exemptions];
   } catch (error) {
     unlessFailed(error);
     const fault = `cannot list the topics: ${reason(error)}`;
