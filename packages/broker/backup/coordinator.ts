@@ -12,7 +12,8 @@ import type {
 } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Request, ResponseDraft } from "@odradek/protocol/schema/mod";
-import type { BackupCatalog, PendingPoint } from "@odradek/protocol/schemas/backup";
+import type { BackupCatalog, ObjectRef, PendingPoint } from "@odradek/protocol/schemas/backup";
+import { unsealSecrets } from "@odradek/tiered/backup/secrets";
 import {
   isForeign,
   msUntilDue,
@@ -96,6 +97,7 @@ export class BackupCoordinator {
       if (point !== undefined) return point.object;
       throw new Refusal("RESOURCE_NOT_FOUND", `Backup ${pointId} does not exist or is incomplete`);
     };
+    if (from.partition === 0 && from.offset === 0) await this.#checkSecret(find());
     const result = await callStore(this.#context, "verify", { point: find(), from, isDeep });
     // Objects that were swept with their point are not damage.
     find();
@@ -109,6 +111,18 @@ export class BackupCoordinator {
 
   get #problem(): string | undefined {
     return this.#catalogProblem ?? this.#running?.run.polls.problem ?? this.#sweepProblem;
+  }
+
+  /** A changed secret must show before a restore needs the old one. */
+  async #checkSecret(point: ObjectRef): Promise<void> {
+    const sealed = await callStore(this.#context, "secretsOf", point);
+    const secret = this.#context.config().value("odradek.backup.secret");
+    if (sealed === undefined || secret === null) return;
+    try {
+      unsealSecrets(sealed, secret);
+    } catch (error) {
+      throw new Refusal("INVALID_CONFIG", problemOf(error));
+    }
   }
 
   #visibleCatalog(): BackupCatalog | undefined {

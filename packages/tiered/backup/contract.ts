@@ -85,6 +85,8 @@ export interface BackupCalls {
   findPoint(pointId: number): Promise<CatalogEntry | undefined>;
   /** The manifests of a point's partitions, by topic id. */
   manifestsOf(point: ObjectRef): Promise<ReadonlyMap<string, readonly (ObjectRef | null)[]>>;
+  /** Undefined if the point is damaged. */
+  secretsOf(point: ObjectRef): Promise<Pick<BackupPoint, "metadata" | "sealedSecrets"> | undefined>;
   verify(request: {
     readonly point: ObjectRef;
     readonly from: VerifyCursor;

@@ -39,7 +39,9 @@ export function unsealSecrets(
     return Buffer.concat([decipher.update(sealed.subarray(tagEnd)), decipher.final()]);
   } catch (cause) {
     const why = "it was taken with another odradek.backup.secret, or its metadata was changed";
-    throw new Fault("configuration", `Cannot decrypt the secrets of the backup: ${why}`, { cause });
+    const remedy = "Put its secret into the --config file, or restore --without-secrets";
+    const message = `Cannot decrypt the secrets of the backup: ${why}. ${remedy}`;
+    throw new Fault("configuration", message, { cause });
   }
 }
 

@@ -112,6 +112,10 @@ export class BackupStorage {
         point?.topics.map((topic) => [topic.topicId, topic.partitions.map((one) => one.manifest)]),
       );
     },
+    secretsOf: async (object) => {
+      const point = await readPoint(this.#host, object).catch((error) => this.#reportDamage(error));
+      return point && { metadata: point.metadata, sealedSecrets: point.sealedSecrets };
+    },
     verify: (request) => this.#verify(request),
     sweep: (catalog) => {
       this.#host.checkWritable();

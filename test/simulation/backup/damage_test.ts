@@ -1,8 +1,9 @@
 // Backups after objects in the bucket were lost or damaged, and while a partition is offline.
 // Runs in test:full, for about 5 s.
 
+import { reason } from "@odradek/base";
 import { unwrap } from "@odradek/client";
-import { createBackup } from "@odradek/operations/backup/backups";
+import { createBackup, verifyBackup } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -80,6 +81,18 @@ test("a topic that is deleted during a long backup is reported, but not as a del
   slow.resolve();
   assert.is((await cluster.run(created)).skippedTopicCount, 1);
   assert.is(cluster.logged(/Backup 1 omits topic tiered/).length, 1);
+});
+
+test("verification rejects a point that the broker's secret cannot decrypt", async () => {
+  const old = await BackupCluster.start();
+  await old.create();
+  const settings = { "odradek.backup.secret": "rotated ".repeat(5) };
+  const { cluster, client } = await BackupCluster.start({ settings });
+  await cluster.stop(1);
+  for (const [key, bytes] of old.cluster.bucket.objects) cluster.bucket.objects.set(key, bytes);
+  await cluster.start(1);
+  const result = await cluster.run(verifyBackup(client, 1, { isDeep: false }).catch(reason));
+  assert.match(String(result), /another odradek.backup.secret.*--without-secrets/);
 });
 
 test.run();
