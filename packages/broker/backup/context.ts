@@ -4,6 +4,7 @@ import { type Clock, Fault, type NodeId, type PartitionRef, type Random } from "
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { BackupCatalog } from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { BackupCall, BackupCalls } from "@odradek/tiered/backup/contract";
 import type { TieredStorage } from "@odradek/tiered/contract";
@@ -12,6 +13,7 @@ import type { CoordinatorService } from "../coordinators/service.ts";
 import type { MetadataFeed } from "../metadata_feed.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { ShareStateServices } from "../share/services.ts";
+import { isForeign } from "./catalog_changes.ts";
 
 export interface BackupContext {
   readonly nodeId: NodeId;
@@ -43,6 +45,13 @@ export async function callStore<Name extends keyof BackupCalls>(
   const outcome = await storage.backup({ name, request });
   if (!outcome.ok) throw new Refusal("KAFKA_STORAGE_ERROR", outcome.message);
   return outcome.value as Awaited<ReturnType<BackupCalls[Name]>>;
+}
+
+/** Reads the newest catalog, which also updates the metrics. */
+export async function refreshCatalog(context: BackupContext): Promise<BackupCatalog> {
+  const catalog = await callStore(context, "readCatalog", undefined);
+  await callStore(context, "markForeign", isForeign(catalog, context.metadata.newest));
+  return catalog;
 }
 
 /** The storage thread loses the settings when it restarts, so they are sent repeatedly. */

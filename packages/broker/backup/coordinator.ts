@@ -22,7 +22,7 @@ import {
   withoutPoint,
   withPending,
 } from "./catalog_changes.ts";
-import { type BackupContext, callStore, problemOf, STOPPED } from "./context.ts";
+import { type BackupContext, callStore, problemOf, refreshCatalog, STOPPED } from "./context.ts";
 import { PointRun } from "./point_run.ts";
 
 const RETRY_MS = 1000;
@@ -140,7 +140,7 @@ export class BackupCoordinator {
     const context = this.#context;
     const { signal } = this.#stopping;
     return this.#updating(async () => {
-      const expected = (this.#unconfirmed = await callStore(context, "readCatalog", undefined));
+      const expected = (this.#unconfirmed = await refreshCatalog(context));
       signal.throwIfAborted();
       if (isForeign(expected, context.metadata.newest))
         throw new Refusal("INVALID_CONFIG", FOREIGN);

@@ -6,7 +6,13 @@ import { backupCoordinatorId } from "@odradek/metadata/backup/brokers";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { Refusal } from "@odradek/protocol/refusal";
 import { attemptAsync } from "../partitions/refused.ts";
-import { type BackupContext, callStore, configureStore, problemOf, STOPPED } from "./context.ts";
+import {
+  type BackupContext,
+  configureStore,
+  problemOf,
+  refreshCatalog,
+  STOPPED,
+} from "./context.ts";
 import { BackupCoordinator } from "./coordinator.ts";
 import { PartitionJobs } from "./partition_jobs.ts";
 import type { BackupService } from "./service.ts";
@@ -70,7 +76,7 @@ export class ReactorBackup {
       let waitMs = context.config().value("remote.log.manager.task.interval.ms");
       await configureStore(context).catch(problemOf);
       if (this.#coordinator) waitMs = Math.min(waitMs, await this.#coordinator.tick());
-      else await callStore(context, "readCatalog", undefined).catch(problemOf);
+      else await refreshCatalog(context).catch(problemOf);
       await sleep(context.clock, Math.max(TICK_MS_MIN, waitMs), signal).catch(problemOf);
     }
   }

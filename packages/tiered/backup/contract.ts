@@ -75,6 +75,8 @@ export interface BackupCalls {
 
   /** The newest catalog, which may not be confirmed. */
   readCatalog(request: undefined): Promise<BackupCatalog>;
+  /** Whether the catalog is that of another cluster, so that the metrics omit its points. */
+  markForeign(isForeign: boolean): Promise<void>;
   /** Publishes and confirms `next`. Fails with "conflict" unless `expected` is the newest. */
   replaceCatalog(
     request: OfBroker & { readonly expected: BackupCatalog; readonly next: BackupCatalog },

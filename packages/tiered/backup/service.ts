@@ -56,6 +56,7 @@ export class BackupStorage {
   readonly #uploads = new Map<string, PartitionUpload>();
   readonly #counts = { uploadedBytes: 0, errors: 0 };
   #catalog = CATALOG.empty;
+  #isForeign = false;
   #intervalMs: number | undefined;
 
   constructor(host: BackupHost) {
@@ -76,7 +77,7 @@ export class BackupStorage {
 
   metrics(): BackupMetrics | undefined {
     if (this.#intervalMs === undefined) return undefined;
-    const { points, pending } = this.#catalog;
+    const { points, pending } = this.#isForeign ? CATALOG.empty : this.#catalog;
     return {
       ...this.#counts,
       intervalMs: this.#intervalMs,
@@ -98,6 +99,7 @@ export class BackupStorage {
       this.#quota.bytesPerSecond = bytesPerSecond;
     },
     readCatalog: async () => (this.#catalog = await readCatalog(this.#host)),
+    markForeign: async (isForeign) => void (this.#isForeign = isForeign),
     replaceCatalog: (request) => this.#replaceCatalog(request),
     writePoint: async ({ point, brokerEpoch }) => {
       const name = this.#newTerm(point.summary.id, brokerEpoch);

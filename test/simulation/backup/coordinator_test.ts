@@ -133,6 +133,7 @@ test("a new cluster with the same id leaves the backups alone", async () => {
   assert.match(String(await backups.create().catch(reason)), /another cluster with the same/);
   await backups.cluster.pass(3000);
   assert.equal(objects, old.cluster.bucket.objects);
+  assert.is(backups.cluster.storages.get(1)?.metrics().backup?.lastPointMs, 0);
 });
 
 test("without its catalog, nothing is swept and a restore still finds the points", async () => {
