@@ -4,7 +4,11 @@ import { unlessAborted } from "@odradek/base";
 import type { OperationContext } from "@odradek/operations/operation";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { planRestore, type RestorePlan } from "@odradek/operations/restore/plan";
-import type { RestoreRequest, RestoreSource } from "@odradek/operations/restore/source";
+import {
+  PointDeleted,
+  type RestoreRequest,
+  type RestoreSource,
+} from "@odradek/operations/restore/source";
 import { sizeText } from "@odradek/operations/texts";
 import { listClusters } from "@odradek/tiered/backup/reader";
 import { InvalidArgumentError, Option } from "commander";
@@ -38,6 +42,7 @@ interface RestoreFlags extends OperationFlags, BucketFlags {
 }
 
 const REPLICAS_MAX = 2 ** 15 - 1;
+const BACKUP_HINT = "If this cluster replaces the old one, back it up now: odradek backup create";
 
 export const restore: CliCommand = {
   name: "restore",
@@ -89,9 +94,12 @@ async function run(flags: RestoreFlags, terminal: Terminal): Promise<void> {
         `To resume, run the command again with --from-cluster=${point.clusterId} ` +
         `--point ${point.id}. To cancel, delete the incomplete topics.`;
       try {
-        return await executeRestore(context, request);
+        const result = await executeRestore(context, request);
+        if (flags.topic === undefined) context.report({ type: "step", message: BACKUP_HINT });
+        return result;
       } catch (error) {
-        if (!context.signal.aborted) context.report({ type: "warning", message: resumeHint });
+        const needsHint = !context.signal.aborted && !(error instanceof PointDeleted);
+        if (needsHint) context.report({ type: "warning", message: resumeHint });
         throw error;
       }
     },

@@ -2,13 +2,24 @@
 
 import { assert, Fault, idKeyOf } from "@odradek/base";
 import { decodeBackupImage } from "@odradek/metadata/backup/image";
-import type { RestoreSource } from "@odradek/operations/restore/source";
+import { PointDeleted, type RestoreSource } from "@odradek/operations/restore/source";
 import { counted } from "@odradek/operations/texts";
-import type { BackedUpTopic, BackupPoint, CatalogEntry } from "@odradek/protocol/schemas/backup";
+import type {
+  BackedUpTopic,
+  BackupCatalog,
+  BackupPoint,
+  CatalogEntry,
+} from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { downloadPartition } from "@odradek/tiered/backup/download";
 import type { BackupLocation } from "@odradek/tiered/backup/format";
-import { listClusters, partitionsOf, readCatalog, readPoint } from "@odradek/tiered/backup/reader";
+import {
+  listClusters,
+  partitionsOf,
+  readCatalog,
+  readCurrentCatalog,
+  readPoint,
+} from "@odradek/tiered/backup/reader";
 import { unsealSecrets } from "@odradek/tiered/backup/secrets";
 import { hasKind, StorageError } from "@odradek/tiered/failure";
 
@@ -53,7 +64,8 @@ export async function locateBackups(store: Store, wanted?: string): Promise<Back
 
 async function findPoint(location: BackupLocation, choice: PointChoice): Promise<BackupPoint> {
   const { pointId, topic } = choice;
-  const points = (await readCatalog(location, choice.warn)).points.toReversed();
+  const catalog = await readCatalog(location, choice.warn);
+  const points = catalog.points.toReversed();
   for (const entry of points.filter(({ id }) => id === (pointId ?? id))) {
     const point = await readPoint(location, entry.object).catch((error: unknown) => {
       if (!hasKind(error, "missing", "corrupt")) throw error;
@@ -69,13 +81,35 @@ async function findPoint(location: BackupLocation, choice: PointChoice): Promise
     }
     return point;
   }
+  throw await noSuchPoint(location, catalog, choice);
+}
+
+async function noSuchPoint(
+  location: BackupLocation,
+  catalog: BackupCatalog,
+  { pointId, topic }: PointChoice,
+): Promise<Fault> {
   const which = pointId === undefined ? "complete backup point" : `backup point ${pointId}`;
   const content = topic === undefined ? "" : ` with topic ${topic}`;
-  const ids = points.map(({ id }) => String(id));
+  const ids = catalog.points.map(({ id }) => String(id)).reverse();
   const others = ids.length === 0 ? "" : `; it has ${counted("point", ids)}`;
-  throw new Fault(
+  const cause =
+    pointId !== undefined && isDeleted(catalog, pointId)
+      ? ". That point has expired or was deleted. If its restore is incomplete, delete the " +
+        "topics of that restore, and restore another --point"
+      : "";
+  const clusters = (await listClusters(location)).filter((id) => id !== location.clusterId);
+  const elsewhere =
+    clusters.length === 0 ? "" : `. --from-cluster selects other backups: ${clusters.join(", ")}`;
+  return new Fault(
     "configuration",
-    `Cluster ${location.clusterId} has no ${which}${content}${others}`,
+    `Cluster ${location.clusterId} has no ${which}${content}${others}${cause}${elsewhere}`,
+  );
+}
+
+function isDeleted({ points, pending, nextId }: BackupCatalog, pointId: number): boolean {
+  return (
+    pointId >= 1 && pointId < nextId && ![...points, pending].some((one) => one?.id === pointId)
   );
 }
 
@@ -118,10 +152,17 @@ function sourceOf(
       try {
         yield* downloadPartition(partition, offset, choice.chunkBytes);
       } catch (error) {
+        if (hasKind(error, "missing")) await checkNotDeleted(location, point.summary.id, error);
         throw asFault(error);
       }
     },
   };
+}
+
+/** A sweep does not wait for restores. Without a readable catalog, the caller reports `cause`. */
+async function checkNotDeleted(location: BackupLocation, pointId: number, cause: unknown) {
+  const catalog = await readCurrentCatalog(location).catch(() => undefined);
+  if (catalog && isDeleted(catalog, pointId)) throw new PointDeleted(pointId, { cause });
 }
 
 /** Converts the errors of a bucket, so that commands print them and clients retry them. */

@@ -2,14 +2,15 @@
 // place. Every step can be repeated, so running it again resumes an interrupted restore.
 
 import { unlessAborted } from "@odradek/base";
-import { CreateCopy } from "@odradek/protocol/messages/odradek/copies";
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { restoreGroups } from "./groups.ts";
 import { findRestoreWork } from "./plan.ts";
 import { type CreatedCopy, restoreRecords, type RestoreResult } from "./records.ts";
-import { persist, send } from "./requests.ts";
+import { persist } from "./requests.ts";
+import { changeConfigs } from "./resumed_configs.ts";
 import { restoreAccess, restoreConfigs } from "./settings.ts";
 import type { RestoreRequest } from "./source.ts";
+import { createCopy } from "./topics.ts";
 
 /** Throws OperationFailed if the plan has obstacles, or if an object is missing or damaged. */
 export async function executeRestore(
@@ -25,7 +26,8 @@ export async function executeRestore(
   const created: CreatedCopy[] = [];
   let done = 0;
   for (const topic of topics) {
-    const { topicId } = await persist(context, () => send(context, CreateCopy, topic.creation));
+    const topicId = await createCopy(context, topic.creation);
+    await persist(context, () => changeConfigs(cluster, topic));
     created.push({ ...topic, topicId });
     cluster.use(topic.name);
     done += topic.stored.partitions.length;

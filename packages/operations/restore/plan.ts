@@ -115,6 +115,8 @@ function* contentWarnings({ source, topic, as }: RestoreRequest, topics: readonl
 function* stepsOf({ topics, groups, settings }: Omit<RestoreWork, "plan">): Generator<string> {
   const created = topics.filter(({ state }) => state !== "incomplete").map(({ name }) => name);
   if (created.length > 0) yield `Create ${counted("topic", created)}, closed to clients`;
+  const changed = topics.filter(({ changes }) => changes.size > 0).map(({ name }) => name);
+  if (changed.length > 0) yield `Apply --topic-config to ${counted("incomplete topic", changed)}`;
   const groupIds = groups.map(({ groupId }) => groupId);
   if (groups.length > 0) yield `Set the offsets of ${counted("group", groupIds)}`;
   if (settings !== undefined) {

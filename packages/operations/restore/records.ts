@@ -8,7 +8,7 @@ import { type OperationContext, OperationFailed } from "../operation.ts";
 import { counted, placeName } from "../texts.ts";
 import { type CutTransaction, PartitionCopy, type WorkerContext } from "./partition_copy.ts";
 import { persist, send } from "./requests.ts";
-import { isDamage, type RestoreRequest } from "./source.ts";
+import { isDamage, PointDeleted, type RestoreRequest } from "./source.ts";
 import type { TopicRestore } from "./topics.ts";
 
 export interface CreatedCopy extends TopicRestore {
@@ -54,6 +54,7 @@ export async function restoreRecords(
         await partition.run(worker);
         if (--topic.unsealed === 0) await complete(worker, topic);
       } catch (error) {
+        if (error instanceof PointDeleted) throw error;
         if (!(error instanceof Fault || error instanceof BrokerRefused)) throw error;
         const message = `Cannot restore ${placeName(partition.options)}: ${error.message}`;
         if (!isDamage(error)) throw new OperationFailed(message, { cause: error });

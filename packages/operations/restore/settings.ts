@@ -7,7 +7,8 @@ import { throwIfRefused } from "@odradek/client/refused";
 import { type ClusterImage, configKey } from "@odradek/metadata";
 import type { AclImage } from "@odradek/metadata/access/acls";
 import type { ScramUserRecord } from "@odradek/metadata/access/scram_users";
-import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
+import { brokerDefinition, topicDefinition } from "@odradek/metadata/configs/catalogue";
+import { KRAFT_VERSION } from "@odradek/metadata/features";
 import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
 import type { ClientQuotaImage } from "@odradek/metadata/quotas/client_quotas";
 import { AlterClientQuotas } from "@odradek/protocol/messages/alter_client_quotas";
@@ -20,7 +21,7 @@ import type { RestoreFindings, RestoreSource } from "./source.ts";
 
 export interface RestoredSettings {
   readonly clusterConfigs: Readonly<Record<string, string>>;
-  /** The configs of groups and client metrics subscriptions. */
+  /** The configs of single brokers, groups and client metrics subscriptions. */
   readonly otherConfigs: readonly ConfigChange[];
   /** The credentials of each user. */
   readonly users: readonly (readonly ScramUserRecord[])[];
@@ -35,9 +36,10 @@ const ITEMS_PER_REQUEST = 500;
 
 export async function planSettings(
   cluster: Cluster,
-  { image, hasSecrets }: RestoreSource,
+  source: RestoreSource,
   { warnings }: RestoreFindings,
 ): Promise<RestoredSettings> {
+  const { image, hasSecrets } = source;
   let acls = [...image.acls.values()];
   if (acls.length > 0 && !(await hasAuthorizer(cluster))) {
     warnings.push(
@@ -48,9 +50,15 @@ export async function planSettings(
   }
   if (!hasSecrets) warnings.push("SCRAM users are not restored without odradek.backup.secret");
   if (image.delegationTokens.size > 0) warnings.push("Delegation tokens are not restored");
+  warnings.push(...(await featureWarnings(cluster, image)));
+  const brokerConfigs = await planBrokerConfigs(cluster, source, warnings);
   return {
-    clusterConfigs: await planClusterConfigs(cluster, image, warnings),
-    otherConfigs: [...configsOf(image, "group"), ...configsOf(image, "client-metrics")],
+    clusterConfigs: brokerConfigs.find(({ name }) => name === "")?.set ?? {},
+    otherConfigs: [
+      ...brokerConfigs.filter(({ name }) => name !== ""),
+      ...configsOf(image, "group"),
+      ...configsOf(image, "client-metrics"),
+    ],
     users: [...Map.groupBy(image.scramUsers.values(), ({ name }) => name).values()],
     quotas: [...image.clientQuotas.values()],
     acls,
@@ -75,26 +83,52 @@ function configsOf({ configs }: ClusterImage, type: ConfigChange["type"]) {
 }
 
 /** A value that does not suit this cluster must not prevent the restore of its records. */
-async function planClusterConfigs(cluster: Cluster, image: ClusterImage, warnings: string[]) {
-  const accepted: Record<string, string> = {};
-  const skipped = new Set<string>();
-  for (const { type, name, set } of configsOf(image, "broker")) {
+async function planBrokerConfigs(cluster: Cluster, source: RestoreSource, warnings: string[]) {
+  const brokerIds = (await cluster.persist(() => cluster.nodes())).map(({ id }) => `${id}`);
+  // A broker gets other partitions than before, whose records its own retention could delete.
+  const inherited = source.point.topics.flatMap(({ inheritedConfigs }) => inheritedConfigs);
+  const inheritedKeys = new Set(inherited.map(({ name }) => topicDefinition(name)?.broker));
+  const isRestorable = (id: string, key: string): boolean =>
+    brokerDefinition(key)?.scope === "both" &&
+    !OLD_CLUSTER_KEYS.test(key) &&
+    (id === "" || (brokerIds.includes(id) && !inheritedKeys.has(key)));
+  const changes = [];
+  const skipped: string[] = [];
+  for (const { type, name, set } of configsOf(source.image, "broker")) {
+    const accepted: Record<string, string> = {};
     for (const [key, value] of Object.entries(set)) {
       if (isHiddenKey(key)) continue;
-      if (name !== "" || brokerDefinition(key)?.scope !== "both" || OLD_CLUSTER_KEYS.test(key)) {
-        skipped.add(key);
+      const label = name === "" ? key : `${key} of broker ${name}`;
+      if (!isRestorable(name, key)) {
+        skipped.push(label);
         continue;
       }
       const change = { type, name, set: { ...accepted, [key]: value } };
       const problem = await cluster.persist(() => alterConfigs(cluster, change, true));
       if (problem === undefined) accepted[key] = value;
-      else warnings.push(`The broker config ${key} is not restored: ${problem}`);
+      else warnings.push(`The broker config ${label} is not restored: ${problem}`);
     }
+    if (Object.keys(accepted).length > 0) changes.push({ type, name, set: accepted });
   }
-  if (skipped.size > 0) {
-    warnings.push(`Not restored: ${counted("config", [...skipped])} specific to the old brokers`);
+  if (skipped.length > 0) {
+    warnings.push(`Not restored: ${counted("config", skipped)} specific to the old brokers`);
   }
-  return accepted;
+  return changes;
+}
+
+/** Levels are only reported: an upgrade can be irreversible, and a downgrade impossible. */
+async function featureWarnings({ admin }: Cluster, { features }: ClusterImage): Promise<string[]> {
+  const { finalizedFeatures } = await admin.apiVersions();
+  const names = new Set([...features.keys(), ...finalizedFeatures.keys()]);
+  // It describes the quorum of this cluster.
+  names.delete(KRAFT_VERSION);
+  const differences = [...names].sort().flatMap((name) => {
+    const [before, now] = [features.get(name) ?? 0, finalizedFeatures.get(name) ?? 0];
+    return before === now ? [] : `${name} is ${now} (was ${before})`;
+  });
+  if (differences.length === 0) return [];
+  const remedy = "To change them, use odradek features";
+  return [`This cluster keeps its feature levels: ${differences.join(", ")}. ${remedy}`];
 }
 
 /** Returns why a value is invalid, and throws other errors. */

@@ -13,9 +13,20 @@ export interface RestoreSource {
   /**
    * Yields verified, whole batches to the end of a partition; the first may lie below `offset`. The
    * caller owns each array until it takes the next. Rejects with Fault "corrupt", which names a
-   * missing or damaged object, or with Fault "network".
+   * missing or damaged object, with PointDeleted, or with Fault "network".
    */
   read(partition: PartitionRef, offset: number): AsyncIterable<Uint8Array>;
+}
+
+/** The point was deleted after it was opened, so its restore cannot be resumed. */
+export class PointDeleted extends Fault {
+  constructor(pointId: number, options?: ErrorOptions) {
+    const message =
+      `Backup point ${pointId} was deleted during the restore, by retention or by odradek ` +
+      "backup delete. Delete the topics of this restore, and restore another --point. To suspend " +
+      "retention meanwhile, set odradek.backup.retention.ms=-1 on the source cluster";
+    super("configuration", message, options);
+  }
 }
 
 export function isDamage(error: unknown): boolean {
@@ -34,7 +45,7 @@ export interface RestoreRequest {
   readonly replicationFactor?: number | undefined;
   /** Whether topics are restored although their retention would at once delete many records. */
   readonly allowExpiry?: boolean | undefined;
-  /** They override the configs of the topics that are created, except `_schemas`. */
+  /** They override the configs of the new and incomplete topics, except `_schemas`. */
   readonly topicConfigs?: ReadonlyMap<string, string> | undefined;
 }
 

@@ -1,5 +1,5 @@
-// Plans the topics of a restore: their names, replicas and configs. The controller validates each,
-// and reports whether an earlier run has created or completed it.
+// Plans and creates the topics of a restore: their names, replicas and configs. The controller
+// validates each, and reports whether an earlier run has created or completed it.
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client";
@@ -14,10 +14,11 @@ import type { BackedUpTopic } from "@odradek/protocol/schemas/backup";
 import { readTopicDefaults } from "../assessment/effective_configs.ts";
 import type { OperationContext } from "../operation.ts";
 import { counted, durationText } from "../texts.ts";
-import { send } from "./requests.ts";
+import { persist, send } from "./requests.ts";
+import { planResumedConfigs, type ResumedConfigs } from "./resumed_configs.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
 
-export interface TopicRestore {
+export interface TopicRestore extends ResumedConfigs {
   readonly name: string;
   readonly stored: BackedUpTopic;
   readonly sizeBytes: number;
@@ -59,7 +60,14 @@ export async function planTopics(
   for (const stored of selected) {
     const { creation, state } = await validated(context, creationOf(stored, planning), planning);
     const sizeBytes = stored.partitions.reduce((sum, one) => sum + one.sizeBytes, 0);
-    topics.push({ name: creation.name, stored, sizeBytes, creation, state });
+    const { name } = creation;
+    const planned = new Map(creation.configs.map((one) => [one.name, one.value]));
+    const overrides = overridesOf(stored, request);
+    const configs =
+      state === "incomplete"
+        ? await planResumedConfigs(cluster, { name, planned, overrides }, findings)
+        : { configs: planned, changes: new Map() };
+    topics.push({ name, stored, sizeBytes, creation, state, ...configs });
   }
   assessTopics(topics, planning, cluster.clock.now());
   return topics;
@@ -92,7 +100,7 @@ function replicasOf({ topicId }: BackedUpTopic, { source }: RestoreRequest): num
 }
 
 function configsOf(stored: BackedUpTopic, planning: Planning): Map<string, string> {
-  const { source, defaults, clusterConfigs, topicConfigs = [], warnings } = planning;
+  const { source, defaults, clusterConfigs, warnings } = planning;
   const own = [...(storedTopicConfigs(source.image, stored.name) ?? [])];
   const configs = new Map(own.filter(([key]) => !isHiddenKey(key) && !DROPPED_KEYS.test(key)));
   for (const { name, problem } of ignoredTopicConfigs(configs)) {
@@ -107,7 +115,11 @@ function configsOf(stored: BackedUpTopic, planning: Planning): Map<string, strin
     const differs = restored !== value || (isTieredConfig(configs) && current !== value);
     if (differs && !configs.has(name)) configs.set(name, value);
   }
-  return stored.name === SCHEMAS_TOPIC ? configs : new Map([...configs, ...topicConfigs]);
+  return new Map([...configs, ...overridesOf(stored, planning)]);
+}
+
+function overridesOf({ name }: BackedUpTopic, request: RestoreRequest): Map<string, string> {
+  return new Map(name === SCHEMAS_TOPIC ? [] : request.topicConfigs);
 }
 
 async function validated(
@@ -117,26 +129,51 @@ async function validated(
 ): Promise<Pick<TopicRestore, "creation" | "state">> {
   const { cluster, signal } = context;
   const { name } = creation;
+  const validate = (sourceTopic: string) => {
+    const request = { ...creation, sourceTopic, validateOnly: true };
+    return cluster.persist(() => send(context, CreateCopy, request), { signal });
+  };
   try {
-    const validate = () => send(context, CreateCopy, { ...creation, validateOnly: true });
-    const { isNew, isComplete } = await cluster.persist(validate, { signal });
+    const { isNew, isComplete } = await validate(creation.sourceTopic);
+    // Committing offsets needs Read on the new name, which the controller checks for a source.
+    if (planning.withOffsets === true && name !== creation.sourceTopic) await validate(name);
     return { creation, state: isNew ? "new" : isComplete ? "complete" : "incomplete" };
   } catch (error) {
     if (!(error instanceof BrokerRefused) || error.isRetriable) throw error;
     if (["CLUSTER_AUTHORIZATION_FAILED", "UNSUPPORTED_VERSION"].includes(error.error)) throw error;
-    const mayReplace = name === SCHEMAS_TOPIC && creation.replacedId === ZERO_UUID;
-    if (mayReplace && error.error === "TOPIC_ALREADY_EXISTS") {
-      const replacedId = await emptySchemasId(cluster);
-      if (replacedId) return await validated(context, { ...creation, replacedId }, planning);
-    }
+    const replacedId = await replaceableId(cluster, creation, error);
+    if (replacedId) return await validated(context, { ...creation, replacedId }, planning);
     const problem = error.message.replace(/\.$/, "");
     planning.obstacles.push(`Cannot restore topic ${name}: ${problem}${remedyOf(error, planning)}`);
     return { creation, state: "rejected" };
   }
 }
 
-/** The registry of a new cluster creates its topic when it starts. */
-async function emptySchemasId(cluster: Cluster): Promise<Uuid | undefined> {
+/** Returns the id of the incomplete topic, which may exist already. */
+export async function createCopy(
+  context: OperationContext,
+  creation: TopicRestore["creation"],
+): Promise<Uuid> {
+  try {
+    return (await persist(context, () => send(context, CreateCopy, creation))).topicId;
+  } catch (error) {
+    const replacedId = await replaceableId(context.cluster, creation, error);
+    if (replacedId === undefined) throw error;
+    return await createCopy(context, { ...creation, replacedId });
+  }
+}
+
+/**
+ * The id of an empty `_schemas` that has caused the error. The registry of a new cluster creates
+ * that topic when it starts, which may be after the plan.
+ */
+async function replaceableId(
+  cluster: Cluster,
+  { name, replacedId }: TopicRestore["creation"],
+  error: unknown,
+): Promise<Uuid | undefined> {
+  const exists = error instanceof BrokerRefused && error.error === "TOPIC_ALREADY_EXISTS";
+  if (!exists || name !== SCHEMAS_TOPIC || replacedId !== ZERO_UUID) return undefined;
   const { topicId, partitions } = await cluster.persist(() => cluster.topic(SCHEMAS_TOPIC));
   const query = { topic: SCHEMAS_TOPIC, partition: 0, timestamp: OFFSET_TIMES.latest };
   const end = (await cluster.admin.listOffsets([query])).get(query);
@@ -159,17 +196,19 @@ const RETENTION_SHARE = 0.1;
 function assessTopics(topics: readonly TopicRestore[], planning: Planning, nowMs: number): void {
   const { source, topicConfigs, allowExpiry, warnings, obstacles } = planning;
   const namesOf = (matches: (topic: TopicRestore) => boolean): string[] =>
-    topics.filter((one) => one.state === "new" && matches(one)).map(({ name }) => name);
+    topics.filter(matches).map(({ name }) => name);
   const reduced = namesOf(
-    (one) => one.creation.replicationFactor < replicasOf(one.stored, planning),
+    (one) =>
+      one.state === "new" && one.creation.replicationFactor < replicasOf(one.stored, planning),
   );
   if (reduced.length > 0) {
     warnings.push(`${counted("topic", reduced)} will have fewer replicas than before`);
   }
   const ageMs = nowMs - source.point.summary.startedMs;
-  const expiring = namesOf(({ creation, stored }) => {
-    const configs = [...creation.configs, ...stored.inheritedConfigs];
-    const setting = (key: string) => configs.find(({ name }) => name === key)?.value ?? "-1";
+  const expiring = namesOf(({ state, configs, stored }) => {
+    if (state !== "new" && state !== "incomplete") return false;
+    const setting = (key: string) =>
+      configs.get(key) ?? stored.inheritedConfigs.find(({ name }) => name === key)?.value ?? "-1";
     const retentionMs = Number(setting("retention.ms"));
     const expires = setting("cleanup.policy").includes("delete") && retentionMs >= 0;
     return expires && ageMs > RETENTION_SHARE * retentionMs;

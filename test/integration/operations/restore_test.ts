@@ -4,14 +4,19 @@
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { run } from "@odradek/cli/program";
+import { openBackup } from "@odradek/cli/restore/backup_source";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { connect } from "@odradek/client";
-import { createBackup } from "@odradek/operations/backup/backups";
+import { createBackup, deleteBackup } from "@odradek/operations/backup/backups";
+import { executeRestore } from "@odradek/operations/restore/execute";
+import { listClusters } from "@odradek/tiered/backup/reader";
+import { FolderObjects } from "@odradek/tiered/objects/folder";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 
 const test = suite("odradek restore");
 const NODE = [
@@ -116,6 +121,22 @@ test("a deleted topic returns with its offsets, from the last point that has it"
   assert.match(await command(source, `${line} --as old`), "the deleted one is in --point 1");
 });
 
+test("a point that is deleted during its restore is named as the cause", async () => {
+  await using cluster = connect(source.address);
+  const segments = async () => (await objects()).filter((key) => key.endsWith(".log")).length;
+  const before = await segments();
+  const { id } = await createBackup(cluster, { isFull: true });
+  const store = { objects: new FolderObjects(join(folder, "bucket")), keyPrefix: "" };
+  const request = { source: await openBackup(store), topic: "orders", as: "late" };
+  await deleteBackup(cluster, id);
+  await until("the point is swept", async () => (await segments().catch(() => -1)) === before);
+  const context = { cluster, signal: new AbortController().signal, report: () => undefined };
+  const failure = await executeRestore(context, request).then(() => "no failure", String);
+  assert.match(failure, /point 4 was deleted during the restore.*retention.*another --point/);
+  const line = `restore --config @public --topic orders --as late --point ${id}`;
+  assert.match(await command(source, line, 1), "has expired or was deleted");
+});
+
 test("a cluster is restored once its damaged object is repaired", async () => {
   await source.stop();
   const keys = await objects();
@@ -128,7 +149,7 @@ test("a cluster is restored once its damaged object is repaired", async () => {
     assert.match(await command(target, line, 1), key);
   }
   await writeFile(path, bytes);
-  assert.match(await command(target, line), "Copy the rest of");
+  assert.match(await command(target, line), /Copy the rest of.*odradek backup create/s);
   assert.equal(await factsOf(target), facts);
   assert.match(await command(target, "configs --describe --topic orders"), "retention.ms=-1");
   assert.match(await command(target, line), "Nothing to do");
@@ -140,6 +161,15 @@ test("a point is found without its catalog", async () => {
   for (const key of catalogs) await rm(join(folder, "bucket", key));
   const text = await command(target, "restore --config @public --topic orders --as other");
   assert.match(text, /Backup: point 3 .*Warning: .*catalog/s);
+});
+
+test("the error for a missing topic names the other clusters in the bucket", async () => {
+  const bucket = new FolderObjects(join(folder, "bucket"));
+  const [id] = await listClusters({ objects: bucket, keyPrefix: "" });
+  await bucket.put("backup/catalog/other/data/1", new Uint8Array(1));
+  const line = `restore --config @public --topic x --from-cluster=${id}`;
+  assert.match(await command(target, line, 1), "--from-cluster selects other backups: other");
+  await bucket.delete("backup/catalog/other/data/1");
 });
 
 test("deleting an incomplete topic cancels its restore", async () => {

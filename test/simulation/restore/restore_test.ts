@@ -1,11 +1,14 @@
 // Restores handwritten logs into a simulated cluster, with interruptions and elections.
-// Runs in test:full, for about 8 s.
+// Runs in test:full, for about 10 s.
 
 import { loadCopyAppends } from "@odradek/broker/partitions/serving/own_partitions";
 import { Consumer, unwrap } from "@odradek/client";
+import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";
 import { buildMarker } from "@odradek/log/producers/markers";
 import { textBatch } from "@odradek/log/testing/batches";
+import { applyRecord, EMPTY_IMAGE } from "@odradek/metadata";
+import { CONFIG_SOURCES } from "@odradek/metadata/configs/describe";
 import { doctorFindings } from "@odradek/operations/doctor/partitions";
 import { goTheWay } from "@odradek/operations/doctor/way";
 import { executeRestore } from "@odradek/operations/restore/execute";
@@ -37,12 +40,13 @@ class Target extends TieredCluster {
     report: () => undefined,
   };
 
-  static async empty(brokers: 1 | 3 = 1): Promise<Target> {
+  static async empty(brokers: 1 | 3 = 1, overrides = {}): Promise<Target> {
     const settings = {
       "log.retention.check.interval.ms": 500,
       "log.initial.task.delay.ms": 500,
       "offsets.topic.replication.factor": brokers,
       "share.coordinator.state.topic.num.partitions": 1,
+      ...overrides,
     };
     const target = new Target({ brokers, settings });
     for (const id of [CONTROLLER, ...target.brokers]) await target.start(id);
@@ -156,6 +160,43 @@ async function assertClosed(target: Target): Promise<void> {
   assert.is(produced, "NOT_LEADER_OR_FOLLOWER");
 }
 
+test("a resumed restore checks the topic's actual retention, and applies overrides", async () => {
+  const target = await Target.empty();
+  const inherited = { "cleanup.policy": "delete", "retention.ms": "1000" };
+  const source = new MemorySource({ [TOPIC]: logOf(range(0, 9)) }, { inherited });
+  const keeping = { source, topicConfigs: new Map([["retention.ms", "-1"]]) };
+  source.damagedOffset = 5;
+  assert.match(await target.failure({ source, allowExpiry: true }), "is damaged");
+  assert.match(await target.failure({ source }), /retention may at once.*--allow-expiry/);
+  assert.match(await target.failure(keeping), "is damaged");
+  source.damagedOffset = undefined;
+  await target.restore({ source });
+  await target.pass(5000);
+  assert.equal(await target.offsets(), range(0, 9));
+});
+
+test("a broker with an old id gets its configs, except for those that delete records", async () => {
+  const target = await Target.empty();
+  const set = { "max.connections.per.ip": "777", "log.retention.ms": "1" };
+  let image = EMPTY_IMAGE;
+  for (const resourceName of ["1", "9"]) {
+    for (const [name, value] of Object.entries(set)) {
+      const resource = { resourceType: RESOURCE_TYPES.broker, resourceName };
+      image = applyRecord(image, { type: "ConfigRecord", version: 0, ...resource, name, value });
+    }
+  }
+  const source = new MemorySource({ [TOPIC]: logOf([0]) }, { image });
+  const { warnings } = await target.run(planRestore(target.context, { source }));
+  assert.match(warnings.join(), /Not restored: 3 configs .*log\.retention\.ms of broker 1/);
+  assert.match(warnings.join(), /keeps its feature levels: .*group\.version is 1 \(was 0\)/);
+  await target.restore({ source });
+  await target.pass(500);
+  const broker = { type: "broker", name: "1" } as const;
+  const entries = unwrap((await target.run(target.admin.describeConfigs([broker]))).get(broker));
+  const own = entries.filter((one) => one.source === CONFIG_SOURCES.broker);
+  assert.is(own.map(({ name, value }) => `${name}=${value}`).join(), "max.connections.per.ip=777");
+});
+
 test("AppendCopy rejects batches that would break the log", async () => {
   const target = await Target.empty();
   const source = new MemorySource({ [TOPIC]: logOf(range(0, 9)) });
@@ -248,6 +289,19 @@ test("a cluster gets clamped offsets, its schemas, and new producer ids", async 
   assert.match(await target.failure({ source, topic: "_schemas" }), /never overwrites a topic/);
 });
 
+test("an empty _schemas that the registry creates after the plan is replaced", async () => {
+  const target = await Target.empty();
+  const { admin } = target.context.cluster;
+  const listTopics = admin.listTopics.bind(admin);
+  // The plan lists the topics after it has validated its own.
+  admin.listTopics = async () => {
+    (await admin.createTopics([{ name: "_schemas", replicas: [[1]] }])).forEach(unwrap);
+    return await listTopics();
+  };
+  await target.restore({ source: new MemorySource({ _schemas: logOf([0]) }) });
+  assert.is(target.replica(1, "_schemas")?.log.endOffset, 1);
+});
+
 test("a producer whose id is in a restored topic does not lose its first batch", async () => {
   const target = await Target.empty();
   const producer = { producerId: 500, producerEpoch: 0, baseSequence: 0 };
@@ -260,6 +314,26 @@ test("a producer whose id is in a restored topic does not lose its first batch",
   assert.is(await target.append(textBatch(["1"], producer).bytes), 1);
   assert.match(await target.failure(request), /never overwrites a topic/);
   assert.equal(await target.offsets(), [0, 1]);
+});
+
+test("the plan checks the permission to commit offsets under a new name", async () => {
+  const target = await Target.empty(1, {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": true,
+  });
+  const grant = { principal: "User:*", permission: "allow", operation: "write" } as const;
+  const acl = { ...grant, resourceType: "topic", resourceName: "copy" } as const;
+  (await target.run(target.admin.createAcls([acl]))).forEach(unwrap);
+  await target.pass(500);
+  const source = new MemorySource({ old: logOf([0, 1]) });
+  const request = { source, topic: "old", as: "copy" };
+  assert.match(await target.failure({ ...request, withOffsets: true }), "Read on topic copy");
+  source.damagedOffset = 1;
+  assert.match(await target.failure(request), "is damaged");
+  source.damagedOffset = undefined;
+  const topicConfigs = new Map([SMALL_SEGMENTS]);
+  assert.match(await target.failure({ ...request, topicConfigs }), "needs AlterConfigs");
+  await target.restore(request);
 });
 
 test("doctor reports a topic until its restore is complete", async () => {
