@@ -1,6 +1,7 @@
 // Benchmarks the backup and restore of one node beside rclone, which copies the same segment files
 // with its default settings. Both use the same MinIO.
 
+import { cpus } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { connect } from "@odradek/client";
@@ -50,13 +51,19 @@ function rclone(...args: string[]): Promise<string> {
   return runCommand("rclone", args, { env });
 }
 
+/** The CPU time of the whole machine, which includes MinIO and the kernel's writeback. */
+function busySeconds(): number {
+  return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1000;
+}
+
 /** Returns MB/s. The dirty pages of earlier phases are written first. */
 async function speedOf(what: string, copy: () => Promise<unknown>): Promise<number> {
   await runCommand("sync", []);
-  const startMs = performance.now();
+  const [startMs, startSeconds] = [performance.now(), busySeconds()];
   await copy();
   const speed = bytes / MB / ((performance.now() - startMs) / 1000);
-  progress(`${what}: ${speed.toFixed(0)} MB/s`);
+  const cost = (busySeconds() - startSeconds) / (bytes / MB / 1024);
+  progress(`${what}: ${speed.toFixed(0)} MB/s, ${cost.toFixed(1)} s of CPU time per GB`);
   return speed;
 }
 

@@ -16,15 +16,23 @@ import { eventually } from "../harness/wait.ts";
 import { readSchemas, releaseLayout } from "../released/layout.ts";
 import { backUp, backupConfig, NEW_CLUSTER_ID, restore } from "./bucket.ts";
 
-/** What a restore does not promise: see "What is restored" in docs/recover/backup.md. */
-const NOT_RESTORED =
-  /^(clusterId|features|config broker:1)$|^(transaction|group|members) |^(\w+ |config topic:)__/;
+/** The paths of the facts that may differ: see "What is restored" in docs/recover/backup.md. */
+const EXEMPT = [
+  /^\.clusterId:/,
+  // Producers register again with new ids, since their old sequences are ahead of the point.
+  /^\.(transaction |(topic |config topic:)__transaction_state:)/,
+  // The new coordinators write the offsets to topics of their own.
+  /^\.(partition __|topic __\w+\.(topicId|replicas))/,
+  // Members belong to the old cluster, and the first new one sets the group's type and protocol.
+  /^\.(group|members) .+\.(members|state|protocol|protocolType|groupEpoch|targetAssignmentEpoch):/,
+  /^\.group .+\.type: "classic", Kafka "(consumer|streams)"/,
+];
 
-/**
- * A restore rebuilds these from the batches: expired producers return, and an aborted transaction
- * without records does not. A share group's leader epoch is that of the new leader.
- */
-const REBUILT = /^\.partition \S+\.(producers|aborted)\b|^\.offsets \S+\.leaderEpoch/;
+/** The parts of a partition's facts that a restore rebuilds from its batches. */
+interface Rebuilt {
+  producers: { producerId: number }[];
+  aborted?: unknown;
+}
 
 /** `archive` is a compressed tar file with one directory. */
 export async function drillRelease(minio: Minio, archive: string, verdicts: Verdicts) {
@@ -41,10 +49,39 @@ export async function drillRelease(minio: Minio, archive: string, verdicts: Verd
   }
   await using target = await startCluster({ ...layout, config: [...config, NEW_CLUSTER_ID] });
   await restore(target, bucket);
-  const found = differences((await readFacts(target)) as Json, expected as Json);
-  const lines = found.filter((line) => !REBUILT.test(line));
+  const restored = await readFacts(target);
+  omitRebuilt(restored, expected);
+  const found = differences(restored as Json, expected as Json);
+  const lines = found.filter((line) => !isExempt(line));
   const problems = lines.map((line) => line.replace(", Kafka ", " instead of "));
-  verdicts.none(`the release's ${Object.keys(expected).length} facts are the same`, problems);
+  const compared = Object.keys(expected).filter((name) => !isExempt(`.${name}:`));
+  verdicts.none(`the release's ${compared.length} facts are the same`, problems);
+}
+
+function isExempt(difference: string): boolean {
+  return EXEMPT.some((path) => path.test(difference));
+}
+
+function omitRebuilt(restored: Contents, expected: Contents): void {
+  const fieldOf = (name: string, field: string) => (expected[name] as Contents)[field];
+  for (const name of Object.keys(expected).filter((one) => one in restored)) {
+    const both = [restored[name], expected[name]];
+    const [, group] = /^offsets (.*)/.exec(name) ?? [];
+    if (group !== undefined && fieldOf(`group ${group}`, "type") === "share") {
+      // It is the epoch of the last leader that has served the group.
+      for (const offset of both.flat() as Contents[]) delete offset["leaderEpoch"];
+    }
+    const [, topic] = /^partition (.*)-\d+$/.exec(name) ?? [];
+    if (topic === undefined) continue;
+    const [after, before] = both as [Rebuilt, Rebuilt];
+    // Producers that had expired are known again until the next expiration check.
+    const ids = new Set(before.producers.map(({ producerId }) => producerId));
+    after.producers = after.producers.filter(({ producerId }) => ids.has(producerId));
+    // An aborted transaction whose batches compaction has removed is no longer listed.
+    if (`${fieldOf(`config topic:${topic}`, "cleanup.policy")}`.includes("compact")) {
+      for (const one of [after, before]) delete one.aborted;
+    }
+  }
 }
 
 async function startOn(nodes: TestCluster, archive: string): Promise<void> {
@@ -68,7 +105,6 @@ async function abortOpenTransactions(nodes: TestCluster): Promise<void> {
 
 function readFacts(nodes: TestCluster): Promise<Contents> {
   return eventually(async () => {
-    const all = { ...(await readContents(nodes.addresses)), ...(await readSchemas(ALL_FEATURES)) };
-    return Object.fromEntries(Object.entries(all).filter(([name]) => !NOT_RESTORED.test(name)));
+    return { ...(await readContents(nodes.addresses)), ...(await readSchemas(ALL_FEATURES)) };
   }, 60_000);
 }
