@@ -7,6 +7,7 @@ import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import type { BackedUpGroup, BackedUpPartition } from "@odradek/protocol/schemas/backup";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted, placeName, sizeText } from "../texts.ts";
+import { assessExpiry } from "./expiry.ts";
 import { planGroups } from "./groups.ts";
 import { planSettings, type RestoredSettings } from "./settings.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
@@ -49,6 +50,7 @@ export async function findRestoreWork(
   const allSettings = isCluster ? await planSettings(cluster, source, findings) : undefined;
   const clusterConfigs = allSettings?.clusterConfigs ?? {};
   const all = await planTopics(context, { ...request, clusterConfigs }, findings);
+  assessExpiry(all, { ...request, nowMs: cluster.clock.now() }, findings);
   const topics = all.filter(({ state }) => state !== "complete");
   // Settings precede the first complete topic, and may have been changed deliberately since.
   const settings = topics.length === all.length ? allSettings : undefined;

@@ -32,6 +32,7 @@ export interface RestoredSettings {
 /** These describe the old cluster itself: its name, brokers, moves and backups. */
 const OLD_CLUSTER_KEYS =
   /^odradek\.(backup\.|cluster\.name|balancing\.state|maintenance\.|tiered\.copies\.)|throttled/;
+const SCHEDULE_KEY = "odradek.backup.interval.ms";
 const ITEMS_PER_REQUEST = 500;
 
 export async function planSettings(
@@ -112,6 +113,9 @@ async function planBrokerConfigs(cluster: Cluster, source: RestoreSource, warnin
   }
   if (skipped.length > 0) {
     warnings.push(`Not restored: ${counted("config", skipped)} specific to the old brokers`);
+  }
+  if (skipped.includes(SCHEDULE_KEY)) {
+    warnings.push(`To schedule backups of this cluster, set ${SCHEDULE_KEY} after the restore`);
   }
   return changes;
 }

@@ -7,13 +7,14 @@ import { isTieredConfig, storedTopicConfigs } from "@odradek/metadata";
 import { ignoredTopicConfigs } from "@odradek/metadata/compatibility";
 import { topicDefinition } from "@odradek/metadata/configs/catalogue";
 import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
+import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { CreateCopy } from "@odradek/protocol/messages/odradek/copies";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import type { Request } from "@odradek/protocol/schema/mod";
 import type { BackedUpTopic } from "@odradek/protocol/schemas/backup";
 import { readTopicDefaults } from "../assessment/effective_configs.ts";
 import type { OperationContext } from "../operation.ts";
-import { counted, durationText } from "../texts.ts";
+import { counted } from "../texts.ts";
 import { persist, send } from "./requests.ts";
 import { planResumedConfigs, type ResumedConfigs } from "./resumed_configs.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
@@ -69,7 +70,7 @@ export async function planTopics(
         : { configs: planned, changes: new Map() };
     topics.push({ name, stored, sizeBytes, creation, state, ...configs });
   }
-  assessTopics(topics, planning, cluster.clock.now());
+  assessReplicas(topics, planning);
   return topics;
 }
 
@@ -181,8 +182,9 @@ async function replaceableId(
   return isEmpty ? topicId : undefined;
 }
 
-function remedyOf({ error, message }: BrokerRefused, { topic }: RestoreRequest): string {
+function remedyOf({ error, message }: BrokerRefused, { topic, as }: RestoreRequest): string {
   if (error === "TOPIC_ALREADY_EXISTS") {
+    if (as !== undefined && isStateTopic(as)) return ". Choose another name with --as";
     return `. A restore never overwrites a topic: delete it${topic ? ", or use --as NAME" : ""}`;
   }
   if (error !== "INVALID_CONFIG") return "";
@@ -190,33 +192,11 @@ function remedyOf({ error, message }: BrokerRefused, { topic }: RestoreRequest):
   return `. To restore it anyway, add --topic-config ${config}`;
 }
 
-/** A point that is older than this share of a topic's retention loses a noticeable part. */
-const RETENTION_SHARE = 0.1;
-
-function assessTopics(topics: readonly TopicRestore[], planning: Planning, nowMs: number): void {
-  const { source, topicConfigs, allowExpiry, warnings, obstacles } = planning;
-  const namesOf = (matches: (topic: TopicRestore) => boolean): string[] =>
-    topics.filter(matches).map(({ name }) => name);
-  const reduced = namesOf(
-    (one) =>
-      one.state === "new" && one.creation.replicationFactor < replicasOf(one.stored, planning),
-  );
-  if (reduced.length > 0) {
-    warnings.push(`${counted("topic", reduced)} will have fewer replicas than before`);
-  }
-  const ageMs = nowMs - source.point.summary.startedMs;
-  const expiring = namesOf(({ state, configs, stored }) => {
-    if (state !== "new" && state !== "incomplete") return false;
-    const setting = (key: string) =>
-      configs.get(key) ?? stored.inheritedConfigs.find(({ name }) => name === key)?.value ?? "-1";
-    const retentionMs = Number(setting("retention.ms"));
-    const expires = setting("cleanup.policy").includes("delete") && retentionMs >= 0;
-    return expires && ageMs > RETENTION_SHARE * retentionMs;
-  });
-  if (expiring.length === 0) return;
-  const risk =
-    `The point is ${durationText(ageMs)} old, so retention may at once delete restored ` +
-    `records of ${counted("topic", expiring)}. To keep them, add --topic-config retention.ms=-1`;
-  if (allowExpiry === true || topicConfigs?.has("retention.ms")) warnings.push(risk);
-  else obstacles.push(`${risk}; to let them expire, add --allow-expiry`);
+function assessReplicas(topics: readonly TopicRestore[], planning: Planning): void {
+  const reduced = topics
+    .filter(({ state }) => state === "new")
+    .filter(({ creation, stored }) => creation.replicationFactor < replicasOf(stored, planning))
+    .map(({ name }) => name);
+  if (reduced.length === 0) return;
+  planning.warnings.push(`${counted("topic", reduced)} will have fewer replicas than before`);
 }

@@ -175,6 +175,19 @@ test("a resumed restore checks the topic's actual retention, and applies overrid
   assert.equal(await target.offsets(), range(0, 9));
 });
 
+test("an override that keeps fewer records than the original needs consent", async () => {
+  const target = await Target.empty();
+  const inherited = { "cleanup.policy": "delete", "retention.ms": "-1" };
+  const source = new MemorySource({ [TOPIC]: logOf([0]) }, { inherited });
+  const stricter = { "retention.ms": "9999", "retention.bytes": "1", "cleanup.policy": "compact" };
+  for (const config of Object.entries(stricter)) {
+    const request = { source, topicConfigs: new Map([config]) };
+    assert.match(await target.failure(request), /stricter than in the backup.*--allow-expiry/);
+    const plan = await target.run(planRestore(target.context, { ...request, allowExpiry: true }));
+    assert.equal(plan.obstacles, []);
+  }
+});
+
 test("a broker with an old id gets its configs, except for those that delete records", async () => {
   const target = await Target.empty();
   const set = { "max.connections.per.ip": "777", "log.retention.ms": "1" };
