@@ -22,6 +22,7 @@ import {
 } from "../flags/bucket.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
 import { printTable } from "../groups/table.ts";
+import { noteInput } from "../input/memory.ts";
 import {
   addOperationFlags,
   type OperationFlags,
@@ -85,6 +86,7 @@ async function run(flags: RestoreFlags, terminal: Terminal): Promise<void> {
       await cluster.persist(() => cluster.refresh(), { signal });
       const bucket = resources.use(await openBucket(flags, terminal));
       const source = await unlessAborted(openSource(bucket, flags, context), signal);
+      noteInput(source.point.summary.sizeBytes);
       request = { ...flags, source, topicConfigs: flags.topicConfig };
       return await planRestore(context, request);
     },
