@@ -1,5 +1,5 @@
 // `odradek restore` between two nodes, from a backup in a folder.
-// Runs in test:full, for about 15 s.
+// Runs in test:full, for about 20 s.
 
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,6 +23,7 @@ const NODE = [
   "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users=User:ANONYMOUS",
   "offsets.topic.num.partitions=1",
+  "odradek.tiered.delete.delay.ms=1000",
 ];
 const SETUP = [
   "topics --create --topic orders --partitions 2 --config segment.bytes=8000000",
