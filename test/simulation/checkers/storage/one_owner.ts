@@ -4,6 +4,7 @@ import { idKeyOf } from "@odradek/base";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { TieredReplica } from "@odradek/broker/tiering/tiered_replica";
 import type { Coverage } from "../../cluster/coverage.ts";
+import { UNCLEAN_TOPIC } from "../../cluster/tiering/settings.ts";
 import type { World } from "../../world/world.ts";
 
 const NAME = "one_owner";
@@ -42,6 +43,9 @@ export class OneOwner {
       this.#inTransit.delete(idKeyOf(now));
       // A new leader may have truncated the log since.
       if (before?.leaderEpoch !== now.leaderEpoch) continue;
+      // After an unclean election, a follower can also move before it truncates.
+      const mayDiverge = !now.isLeader && before.log.epochs.latest < now.leaderEpoch;
+      if (mayDiverge && now.topic === UNCLEAN_TOPIC) continue;
       for (const offset of ["highWatermark", "lastStableOffset"] as const) {
         this.#world.expect(now[offset] >= before[offset], NAME, () => {
           const change = `its ${offset} from ${before[offset]} to ${now[offset]}`;
