@@ -1,8 +1,11 @@
 // A compacted topic whose keys are deleted, and whose tombstones expire between two backups.
 
 import { Producer } from "@odradek/client";
+import { readBatches } from "@odradek/protocol/records/batch";
+import { Malformed } from "@odradek/protocol/wire/malformed";
 import { recordsOf } from "../../../harness/wire/partition_log.ts";
 import type { RestoredLog } from "../../checkers/storage/restored_logs.ts";
+import { type Backup, backUp } from "../outages/backups.ts";
 import { clusterOf, rest } from "../surroundings.ts";
 import { create, succeeds, type TieringContext } from "../tiering/context.ts";
 
@@ -26,6 +29,7 @@ export class ErasedKeys {
   async run(): Promise<void> {
     const context = this.#context;
     const random = context.world.chance();
+    for (const machine of context.machines) this.#watchStarts(machine);
     await create(context, ERASED_TOPIC, CONFIGS);
     await using cluster = clusterOf(context.world, ERASED_TOPIC);
     await using producer = new Producer(cluster, { deliveryTimeoutMs: 20_000 });
@@ -56,6 +60,21 @@ export class ErasedKeys {
     return undefined;
   }
 
+  /** A replica that starts from an old copy can miss a tombstone that it once had. */
+  #watchStarts({ watchers, disk }: TieringContext["machines"][number]): void {
+    let isStarting = false;
+    const operation = (_: string, path: string): void => {
+      if (!isStarting || !path.endsWith(`/${ERASED_TOPIC}-0`)) return;
+      isStarting = false;
+      const endOffset = endOffsetOf(backUp(disk, path));
+      for (const offsets of this.#keys.values()) {
+        const isLost = offsets.written < endOffset && endOffset <= offsets.deleted;
+        if (isLost && offsets.deleted !== Infinity) offsets.deleted = Number.NaN;
+      }
+    };
+    watchers.push({ ended: () => void (isStarting = true), operation });
+  }
+
   #isReplicated(offset: number): boolean {
     return this.#context.machines.every(({ program }) =>
       [...(program?.partitions() ?? [])].some(
@@ -63,4 +82,22 @@ export class ErasedKeys {
       ),
     );
   }
+}
+
+function endOffsetOf(replica: Backup): number {
+  let end = 0;
+  for (const { path, file } of replica) {
+    if (file === undefined || !path.endsWith(".log")) continue;
+    end = Math.max(end, Number.parseInt(path.slice(1), 10));
+    try {
+      for (const batch of readBatches(file.content)) {
+        if (!batch.isCrcValid()) break;
+        end = Math.max(end, batch.nextOffset);
+      }
+    } catch (error) {
+      // A crash can leave a torn batch.
+      if (!(error instanceof Malformed)) throw error;
+    }
+  }
+  return end;
 }
