@@ -247,6 +247,21 @@ test("a tiered copy waits for its uploads, and survives the loss of two leaders"
   assert.equal(target.logged(/halted/), []);
 });
 
+test("a repeated seal reports a cut transaction whose marker is only in the store", async () => {
+  const target = await Target.empty();
+  const open = { isTransactional: true, producerId: 5, producerEpoch: 0, baseSequence: 0 };
+  const source = new MemorySource({ [TOPIC]: { batches: [batchAt(0, open), batchAt(1)] } });
+  const tiering = { "remote.storage.enable": "true", "local.retention.ms": "1" };
+  source.damagedOffset = 1;
+  await target.failure({ source, topicConfigs: new Map(Object.entries(tiering)) });
+  const { topicId, log } = target.leader;
+  const body = { topicId, partition: 0, offset: 1n, logStartOffset: 0n, records: null };
+  const seal = async () => (await target.send(1, AppendCopy, { version: 0, body })).aborted.length;
+  assert.is(await seal(), 1);
+  await target.until("the marker has left the disk", () => log.localStartOffset === 2);
+  assert.is(await seal(), 1);
+});
+
 test("a topic does not open if an unclean election has shortened a sealed partition", async () => {
   const target = await Target.empty();
   const source = new MemorySource({ [TOPIC]: logOf(range(0, 9)) });

@@ -9,6 +9,7 @@ import { pin } from "@odradek/network/incoming/spare_buffers";
 import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { LogReader, ReadableLog } from "../../reading/log_reader.ts";
 import { appendAll } from "../../replication/fetched.ts";
 import type { Partition } from "../partition.ts";
 import type { CopyCall, CopyResult } from "../service.ts";
@@ -21,6 +22,7 @@ import type { RecordDeletions } from "./record_deletions.ts";
 export interface CopyContext {
   readonly access: PartitionAccess;
   readonly deletions: RecordDeletions;
+  readonly reader: LogReader;
   readonly clock: Clock;
 }
 
@@ -35,7 +37,7 @@ const OFFSET_SPAN_MAX = 2 ** 31;
 export async function appendCopy(
   partition: Partition,
   call: CopyCall,
-  { access, deletions, clock }: CopyContext,
+  { access, deletions, reader, clock }: CopyContext,
 ): Promise<CopyResult> {
   const { log, leaderEpoch } = partition;
   const wait = { timeoutMs: WAIT_MS, clock };
@@ -51,7 +53,7 @@ export async function appendCopy(
     return { endOffset, leaderEpoch, aborted: [] };
   }
   await abortOpenTransactions(partition);
-  const aborted = await abortedFrom(partition, call.offset);
+  const aborted = await abortedFrom(reader.logOf(partition), call.offset);
   await log.flush();
   await commit(log.endOffset);
   if (call.logStartOffset > 0) {
@@ -133,12 +135,9 @@ async function abortOpenTransactions(partition: Partition): Promise<void> {
   if (rejected !== undefined) throw new Refusal(rejected.refused, rejected.detail);
 }
 
-/** Reads them from the log, so that a repeated request reports the same transactions. */
-async function abortedFrom(
-  { log }: Partition,
-  from: number,
-): Promise<readonly AbortedTransaction[]> {
-  const offset = Math.max(from, log.localStartOffset);
+/** Reads them from both tiers, so that a repeated request reports the same transactions. */
+async function abortedFrom(log: ReadableLog, from: number): Promise<readonly AbortedTransaction[]> {
+  const offset = Math.max(from, log.logStartOffset);
   const request = { offset, upTo: log.endOffset, bytesMax: 1, minOneBatch: true };
   // Each of them spans the first marker.
   const { lease, aborted = [] } = await log.read({ ...request, listsAborted: true });

@@ -190,7 +190,8 @@ export class OwnPartitions implements PartitionService {
   }
 
   appendCopy(calls: readonly CopyCall[]): Promise<Outcomes<CopyResult>> {
-    const context = { access: this.#access, deletions: this.#deletions, clock: this.#clock };
+    const [access, deletions] = [this.#access, this.#deletions];
+    const context = { access, deletions, reader: this.#partitions.reader, clock: this.#clock };
     const append = async (partition: Partition, call: CopyCall) =>
       (await loadCopyAppends()).appendCopy(partition, call, context);
     return Promise.all(calls.map((call) => this.#access.answer(call, (one) => append(one, call))));
