@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import { startCluster } from "../../harness/cluster.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { pemFile, USERS } from "../../harness/security.ts";
+import { eventually } from "../../harness/wait.ts";
 
 const PRODUCERS = 12;
 const RECORDS = 40;
@@ -38,7 +39,10 @@ test("SASL_SSL producers end on the reactor of their partition, without reconnec
   const created = await byReactor("connection_creation_total");
   for (let i = 1; i < RECORDS; i++) sent.push(...(await sendAll()));
   assert.is(new Set(sent.map(({ offset }) => offset)).size, PRODUCERS * RECORDS);
-  assert.equal((await byReactor("connection_count")).sort(), [0, 0, PRODUCERS]);
+  // The node reuses a scrape's result for a second.
+  await eventually(async () => {
+    assert.equal((await byReactor("connection_count")).sort(), [0, 0, PRODUCERS]);
+  });
   assert.equal(await byReactor("connection_creation_total"), created);
 });
 
