@@ -13,6 +13,7 @@ import { compress } from "@odradek/protocol/records/compression";
 import { recordBytes, smallRecordBytes } from "@odradek/protocol/records/record";
 import {
   type CleanTerms,
+  isExpired,
   encodeRecords,
   type RawRecord,
   rawRecords,
@@ -50,15 +51,15 @@ export function cleanBatch(
   return rebuilt(batch, kept, { sieve, horizonMs });
 }
 
-/** A marker whose transaction has gone is told when it will go, and goes then. */
+/** A marker whose records are removed gets a delete horizon, and expires like a tombstone. */
 function cleanMarker(
   batch: Batch,
   { isDiscarded }: BatchFate,
-  { now, deleteRetentionMs }: CleanTerms,
+  terms: CleanTerms,
 ): Batch | undefined {
-  const { deleteHorizonMs } = batch;
+  const { now, deleteRetentionMs } = terms;
   if (!isDiscarded) return batch;
-  if (deleteHorizonMs !== undefined) return deleteHorizonMs <= now ? undefined : batch;
+  if (batch.deleteHorizonMs !== undefined) return isExpired(batch, terms) ? undefined : batch;
   const records = rawRecords(batch, recordBytes(batch));
   const sieve = { maxTimestamp: records[0]?.timestamp ?? NO_TIMESTAMP, keptCount: records.length };
   return rebuilt(batch, records, { sieve, horizonMs: now + deleteRetentionMs });

@@ -16,6 +16,11 @@ export interface CompactContext extends RewriteContext {
   readonly share?: CompactionShare;
   /** Writes the checkpoint files. Absent: the log has none. */
   readonly checkpoint?: () => Promise<void>;
+  /**
+   * Keeps tombstones and transaction markers, since another replica may still lack them. It would
+   * keep a deleted key, or end a transaction with its producer's next marker.
+   */
+  readonly suspendsExpiry?: boolean;
 }
 
 /** As `PartitionLog.compactionRange`. */
@@ -78,7 +83,7 @@ async function runRound(
   range: CompactionRange,
   context: CompactContext,
 ): Promise<void> {
-  const { jobs, signal, share } = context;
+  const { jobs, signal, share, suspendsExpiry } = context;
   // A record may be removed only when the one that supersedes it survives a power loss.
   if (core.durability.recoveryPoint < range.upTo) await core.durability.flush();
   if (core.compactedTo === undefined) {
@@ -89,7 +94,11 @@ async function runRound(
   const plan = await whenWarm(owner, () => planOf(core, range));
   core.tombstones = { checkedMs: plan.now, horizonMs: 0 };
   const { endOffset, horizonMs, shortage } = await rewrite(core, context, (request) =>
-    jobs.run(compactSegments, { ...request, ...plan, share: share?.memory }, signal),
+    jobs.run(
+      compactSegments,
+      { ...request, ...plan, suspendsExpiry, share: share?.memory },
+      signal,
+    ),
   );
   const isPartial = plan.isPartial || shortage !== undefined;
   // Otherwise each retry would map the same keys, and never reach the segments after them.

@@ -19,6 +19,7 @@ import { type BatchFate, cleanBatch } from "./clean_batch.ts";
 import { cleanLargeBatch } from "./clean_large_batch.ts";
 import { KeyOffsets } from "./key_offsets.ts";
 import type { CompactionRange } from "./range.ts";
+import { isExpired } from "./raw_records.ts";
 import { CompactionShare, Pacer } from "./share.ts";
 import { TransactionsSeen } from "./transactions_seen.ts";
 
@@ -53,6 +54,8 @@ export interface CompactionPlan extends CompactionRange {
 export interface CompactRequest extends CompactionPlan, RewriteRequest {
   /** The memory of the node's `CompactionShare`. Absent: the job is not throttled. */
   readonly share?: SharedArrayBuffer | undefined;
+  /** As `CompactContext.suspendsExpiry`. */
+  readonly suspendsExpiry?: boolean | undefined;
 }
 
 export interface Compacted {
@@ -246,7 +249,7 @@ class Compaction {
   }
 
   async #keep(batch: Batch, aborted: AbortedTransaction[]): Promise<Batch | undefined> {
-    const { now, deleteRetentionMs, upTo, isExpiryOnly } = this.#request;
+    const { now, deleteRetentionMs, upTo, isExpiryOnly, suspendsExpiry = false } = this.#request;
     const end = batch.isControl ? this.#seen.end(batch) : undefined;
     if (end?.kept !== undefined) aborted.push(end.kept);
     const isDiscarded = end === undefined ? this.#seen.isAborted(batch) : end.isEmpty;
@@ -255,12 +258,12 @@ class Compaction {
     const keepsHeader = this.#isLastOfProducer(batch) || batch.nextOffset === upTo;
     const fate: BatchFate = { isDiscarded, keepsHeader };
     const keepsTombstones = this.#isPartial;
-    const options = { keys: this.#keys, now, deleteRetentionMs, keepsTombstones };
+    const options = { keys: this.#keys, now, deleteRetentionMs, keepsTombstones, suspendsExpiry };
     const cleaned = cleanBatch(batch, fate, options);
     const kept = cleaned === "large" ? await cleanLargeBatch(batch, fate, options) : cleaned;
     // A batch keeps its horizon after its tombstones are gone.
     const horizonMs = kept?.deleteHorizonMs;
-    if (horizonMs !== undefined && (horizonMs > now || batch.deleteHorizonMs === undefined)) {
+    if (horizonMs !== undefined && !isExpired(batch, options)) {
       this.#horizonMs = Math.min(this.#horizonMs, horizonMs);
     }
     return kept;

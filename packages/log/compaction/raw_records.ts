@@ -12,6 +12,13 @@ export interface CleanTerms {
   readonly deleteRetentionMs: number;
   /** Set if earlier segments were skipped, so the values that tombstones delete may still exist. */
   readonly keepsTombstones?: boolean;
+  /** As `CompactContext.suspendsExpiry`. */
+  readonly suspendsExpiry?: boolean;
+}
+
+/** Whether a batch's tombstones, or its marker, may be removed. */
+export function isExpired({ deleteHorizonMs }: Batch, terms: CleanTerms): boolean {
+  return !terms.suspendsExpiry && deleteHorizonMs !== undefined && deleteHorizonMs <= terms.now;
 }
 
 export interface RawRecord {
@@ -68,11 +75,10 @@ export class Sieve {
   firstTimestamp: number | undefined;
   maxTimestamp = -1;
 
-  constructor({ baseOffset, deleteHorizonMs }: Batch, terms: CleanTerms) {
+  constructor(batch: Batch, terms: CleanTerms) {
     this.#terms = terms;
-    this.#baseOffset = baseOffset;
-    this.#areTombstonesOver =
-      !terms.keepsTombstones && deleteHorizonMs !== undefined && deleteHorizonMs <= terms.now;
+    this.#baseOffset = batch.baseOffset;
+    this.#areTombstonesOver = !terms.keepsTombstones && isExpired(batch, terms);
   }
 
   /** `value`: null, or anything. */

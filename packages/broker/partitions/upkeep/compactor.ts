@@ -25,6 +25,7 @@ export interface CompactorOptions {
   readonly failed: (partition: Partition, fault: Fault) => void;
   /** Whether a log must not be compacted now. */
   readonly isPaused?: (partition: Partition) => boolean;
+  readonly isUnderReplicated?: (partition: Partition) => boolean;
   /** Writes the checkpoint files, before the first round of a log. */
   readonly checkpoint?: (partition: Partition) => Promise<void>;
 }
@@ -121,7 +122,9 @@ export class Compactor {
     if (!this.#isEligible(partition)) return;
     const { jobs, share } = this.#options;
     const volume = scratchVolumeOf(partition.directory);
-    const context = { jobs, signal, share, volume, checkpoint: () => this.#checkpoint(partition) };
+    const checkpoint = () => this.#checkpoint(partition);
+    const suspendsExpiry = this.#suspendsExpiry(partition);
+    const context = { jobs, signal, share, volume, checkpoint, suspendsExpiry };
     try {
       if (await partition.log.compact(partition.lastStableOffset, context)) {
         this.totals.compactionsCompleted++;
@@ -150,13 +153,21 @@ export class Compactor {
       try {
         await partition.closeOverdue();
         const range = await partition.log.compactionRange(partition.lastStableOffset);
-        if (range !== undefined) due.push({ ...range, partition });
+        const isSuspended = range?.isExpiryOnly && this.#suspendsExpiry(partition);
+        if (range !== undefined && !isSuspended) due.push({ ...range, partition });
       } catch (error) {
         if (!partition.isGone) this.#handle(partition, error);
       }
       if (slices.isOverAfterStep) await slices.pause();
     }
     return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio);
+  }
+
+  /** Followers wait too, because each may become the leader before the other replica returns. */
+  #suspendsExpiry(partition: Partition): boolean {
+    const { config, isUnderReplicated } = this.#options;
+    const waits = config().value("odradek.log.cleaner.wait.for.replicas");
+    return waits && isUnderReplicated?.(partition) === true;
   }
 
   #isEligible(partition: Partition): boolean {

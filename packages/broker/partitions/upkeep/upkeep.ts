@@ -57,6 +57,7 @@ export class Upkeep {
       share: options.compactionShare ?? new CompactionShare(),
       failed: (partition, fault) => partitions.failed(partition, fault, "maintenance"),
       isPaused: (partition) => partitions.moves.has(partition),
+      isUnderReplicated: (partition) => partitions.isUnderReplicated(partition),
     });
     this.#compactor = compactor;
     this.#loops = [

@@ -168,6 +168,9 @@ export const OWN = table({
   "odradek.resolve.hanging.transactions": boolean(true, {},
     "Whether leaders commit or abort hanging transactions, which their coordinators have " +
       "completed or lost."),
+  "odradek.log.cleaner.wait.for.replicas": boolean(true, { scope: "both" },
+    "Whether compaction keeps expired tombstones and transaction markers while a replica is " +
+      "out of sync."),
   "odradek.scrub.interval.ms": long(604_800_000, { min: 1000, scope: "both" },
     "The interval, in ms, at which the scrubber verifies the CRCs and indexes of each closed " +
       "segment."),

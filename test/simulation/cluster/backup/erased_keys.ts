@@ -43,8 +43,6 @@ export class ErasedKeys {
       const offsets = this.#keys.get(old);
       if (offsets?.deleted !== Infinity) continue;
       offsets.deleted = await send(old, null);
-      // A replica that misses a tombstone until it expires keeps the key, also without a backup.
-      if (!this.#isReplicated(offsets.deleted)) offsets.deleted = Number.NaN;
     }
   }
 
@@ -73,14 +71,6 @@ export class ErasedKeys {
       }
     };
     watchers.push({ ended: () => void (isStarting = true), operation });
-  }
-
-  #isReplicated(offset: number): boolean {
-    return this.#context.machines.every(({ program }) =>
-      [...(program?.partitions() ?? [])].some(
-        ({ topic, log }) => topic === ERASED_TOPIC && log.endOffset > offset,
-      ),
-    );
   }
 }
 
