@@ -38,6 +38,8 @@ export class PatientCluster extends Cluster {
   /** Monotonic ms, as the other. */
   #failedSinceMs = Number.NEGATIVE_INFINITY;
   #failedMs = Number.NEGATIVE_INFINITY;
+  /** A long call, such as the copy of a partition, can consist of others that succeed. */
+  #succeededMs = Number.NEGATIVE_INFINITY;
   #isTold = false;
 
   constructor(
@@ -63,7 +65,11 @@ export class PatientCluster extends Cluster {
     }
     using _ = new Silence(this.#terminal, () => this.#news(), this.clock);
     // A caller that sets its own timeout also handles the failure.
-    if (options.timeoutMs !== undefined) return await super.persist(attempt, options);
+    if (options.timeoutMs !== undefined) {
+      const result = await super.persist(attempt, options);
+      this.#succeededMs = this.clock.monotonic();
+      return result;
+    }
     const timer = this.clock.schedule(QUORUM_CHECK_MS, () => void this.#reportLostQuorum());
     try {
       return await super.persist(attempt, options).finally(() => timer.cancel());
@@ -103,12 +109,13 @@ export class PatientCluster extends Cluster {
     if (news !== undefined) this.#terminal.notice(news);
   }
 
-  /** Undefined: it has been told. */
+  /** Undefined if there is nothing new to report. */
   #news(): string | undefined {
     if (this.#isTold) return undefined;
-    this.#isTold = true;
     const now = this.clock.monotonic();
     const isFailing = now - this.#failedMs <= CALM_MS;
+    if (!isFailing && now - this.#succeededMs <= CALM_MS) return undefined;
+    this.#isTold = true;
     this.#failedMs = now;
     const what = isFailing && this.#failure !== undefined
       ? `${failureText(this.#failure)}. Still trying`

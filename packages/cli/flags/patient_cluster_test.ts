@@ -56,6 +56,18 @@ test("PatientCluster says that an answer does not come", async () => {
   assert.equal(terminal.notices, [`No response from nobody:1 yet; ${DOCTOR}`]);
 });
 
+test("PatientCluster reports a long call only when its parts stop succeeding", async () => {
+  const { clock, terminal, cluster } = bench();
+  const call = (attempt: () => Promise<void>) => cluster.persist(attempt, { timeoutMs: 60_000 });
+  const copy = call(async () => {
+    for (let i = 0; i < 20; i++) await call(() => sleep(clock, 500));
+    assert.equal(terminal.notices, []);
+    await call(() => sleep(clock, 7000));
+  });
+  await clock.runFor(copy);
+  assert.is(terminal.notices.length, 1);
+});
+
 test("PatientCluster knows no doctor for controllers", async () => {
   const { clock, terminal, cluster } = bench({ ofControllers: true });
   const refreshed = cluster.persist(() => cluster.refresh(), { timeoutMs: 3000 });
