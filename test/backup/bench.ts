@@ -37,6 +37,8 @@ const phaseMs = wholeNumber("--phase-ms", values["phase-ms"], 1);
 
 await using minio = await startMinio();
 const config = backupConfig(minio, "bench");
+const remote = `:s3:${minio.options.bucket}/rclone`;
+const segmentsOf = (node: TestCluster) => ["--include", `/${TOPIC.name}-*/*.log`, node.folderOf(1)];
 
 function rclone(...args: string[]): Promise<string> {
   const { endpoint = "", region = "", credentials } = minio.options;
@@ -68,9 +70,8 @@ async function speedOf(what: string, copy: () => Promise<unknown>): Promise<numb
 }
 
 async function rcloneSpeeds(node: TestCluster): Promise<{ up: number; down: number }> {
-  const [remote, local] = [`:s3:${minio.options.bucket}/rclone`, join(node.folder, "download")];
-  const segments = ["--include", `/${TOPIC.name}-*/*.log`, node.folderOf(1)];
-  const up = await speedOf("rclone upload", () => rclone("copy", ...segments, remote));
+  const local = join(node.folder, "download");
+  const up = await speedOf("rclone upload", () => rclone("copy", ...segmentsOf(node), remote));
   const down = await speedOf("rclone download", () => rclone("copy", remote, local));
   await Promise.all([rclone("delete", remote), removeFolder(local)]);
   return { up, down };
@@ -103,8 +104,18 @@ function memoryOf(pid: number): number {
   }
 }
 
+/** Uploads for one phase, at the default rate of backups. */
+async function rcloneAtDefaultRate(node: TestCluster): Promise<void> {
+  const limits = ["--bwlimit", "50M", "--max-duration", `${phaseMs}ms`, "--retries", "1"];
+  // Otherwise it would spend the phase on checksums of whole files, or skip the files.
+  const atOnce = ["--s3-disable-checksum", "--ignore-times"];
+  await rclone("copy", ...limits, ...atOnce, ...segmentsOf(node), remote).catch((error) => {
+    if (!/max transfer duration/.test(String(error))) throw error;
+  });
+}
+
 /** Each round begins a full backup, and cancels it after the phase. */
-async function producerLatency(node: TestCluster): Promise<Result> {
+async function producerLatency(node: TestCluster): Promise<Result[]> {
   await using cluster = connect(node.addresses);
   await Backlog.create(node, { ...TOPIC, name: "steady", partitions: 1 });
   using steady = new LoadProcess(node.addresses, { topic: "steady", recordsPerSecond: 1000 });
@@ -115,11 +126,12 @@ async function producerLatency(node: TestCluster): Promise<Result> {
     if (failed > 0) throw new Error(`${failed} writes have failed`);
     return p99(times);
   };
-  const [quiet, busy]: [number[], number[]] = [[], []];
+  const [quiet, copying, busy]: [number[], number[], number[]] = [[], [], []];
   for (let round = 0; round < rounds; round++) {
     // The producer warms up, or the cancelled uploads end.
     await during(() => pause(2 * phaseMs));
     quiet.push(await during(() => pause(phaseMs)));
+    copying.push(await during(() => rcloneAtDefaultRate(node)));
     const id = (await describeBackups(cluster))?.nextId ?? 0;
     const signal = AbortSignal.timeout(phaseMs);
     const unlessOver = (error: unknown) => signal.aborted || Promise.reject(error);
@@ -128,7 +140,10 @@ async function producerLatency(node: TestCluster): Promise<Result> {
     await deleteBackup(cluster, id);
   }
   const what = "producer's p99 during a backup at the default rate, ms";
-  return { what, value: median(busy), against: "no backup", baseline: median(quiet), atMost: 2 };
+  return [
+    { what, value: median(busy), against: "no backup", baseline: median(quiet), atMost: 2 },
+    { what, value: median(busy), against: "rclone at that rate", baseline: median(copying) },
+  ];
 }
 
 /** Compares the sizes of the bucket, so that manifests and metadata count too. */
@@ -150,7 +165,7 @@ const { up, down } = await rcloneSpeeds(source);
 await limitRate(source, Number.MAX_SAFE_INTEGER);
 const results = await measure("backup", { node: source, baseline: up }, () => backUp(source));
 await limitRate(source);
-results.push(await increment(source, backlog), await producerLatency(source));
+results.push(await increment(source, backlog), ...(await producerLatency(source)));
 await source[Symbol.asyncDispose]();
 
 await using target = await startCluster({ nodes: 1, config: [NEW_CLUSTER_ID] });
