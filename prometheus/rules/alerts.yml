@@ -261,6 +261,13 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} has no complete backup from the last two intervals of {{ $value | humanizeDuration }}
           description: Run `odradek backup list` for the cause. If backups are only slow, raise odradek.backup.max.bytes.per.second or the interval.
+      - alert: BackupDamaged
+        expr: max by (cluster) (odradek_backup_damaged) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The last backup of cluster {{ $labels.cluster }} may not be restorable
+          description: A verification has failed. Run `odradek backup create`, and check what changes objects in the bucket.
 
   - name: odradek-tiered-storage
     rules:

@@ -1,4 +1,4 @@
-# The backup alert fires if a schedule produces no backup, and not without a schedule.
+# The backup alerts fire if a schedule produces no backup, or if the last one is damaged.
 rule_files: [../rules/alerts.yml, ../rules/recording.yml]
 evaluation_interval: 5m
 tests:
@@ -19,3 +19,13 @@ tests:
         exp_samples:
           - { labels: '{cluster="stopped"}', value: 1 }
           - { labels: '{cluster="never"}', value: 1 }
+  - name: a verification has failed in one cluster
+    interval: 5m
+    input_series:
+      - { series: 'odradek_backup_damaged{cluster="damaged",broker="1"}', values: "0 1x3" }
+      - { series: 'odradek_backup_damaged{cluster="well",broker="1"}', values: "0x4" }
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertstate="firing",alertname="BackupDamaged"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{cluster="damaged"}', value: 1 }

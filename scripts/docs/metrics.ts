@@ -42,7 +42,10 @@ export async function metricTables(port: number): Promise<string[]> {
   const storage = { ...new StorageCounters().snapshot(), cacheBytes: 0, isReadOnly: false };
   const tiered = tieredFamilies({ partitions: [], storage, failures: 0 });
   const counts = { intervalMs: 0, points: 1, uploadedBytes: 0, errors: 0 };
-  const backup = backupFamilies({ ...counts, lastPointMs: 1, isInProgress: false }, 1);
+  const backup = backupFamilies(
+    { ...counts, lastPointMs: 1, isInProgress: false, needsFullPoint: false },
+    1,
+  );
   const optional = Buffer.concat(await new MetricsText().of([...tls, ...tiered, ...backup]));
   const scrape = (path: string, expected: readonly RegExp[]) =>
     until(async () => {

@@ -3,7 +3,11 @@
 
 import type { ClusterImage } from "@odradek/metadata";
 import { hasLineage, lineageOf } from "@odradek/metadata/backup/lineage";
-import type { BackupCatalog, CatalogEntry } from "@odradek/protocol/schemas/backup";
+import {
+  type BackupCatalog,
+  type CatalogEntry,
+  needsFullPoint,
+} from "@odradek/protocol/schemas/backup";
 
 export interface BeginOptions {
   readonly nowMs: number;
@@ -18,7 +22,8 @@ export function withPending(catalog: BackupCatalog, options: BeginOptions): Back
   if (catalog.pending !== null) return catalog;
   const { nextId: id, points } = catalog;
   const startedMs = Math.floor(options.nowMs);
-  const previous = options.isFull ? null : (points.at(-1)?.object ?? null);
+  const isFull = options.isFull || needsFullPoint(catalog);
+  const previous = isFull ? null : (points.at(-1)?.object ?? null);
   return {
     ...catalog,
     nextId: id + 1,
@@ -32,6 +37,20 @@ export function withPending(catalog: BackupCatalog, options: BeginOptions): Back
 export function withCompleted(catalog: BackupCatalog, point: CatalogEntry): BackupCatalog {
   if (catalog.pending?.id !== point.id) return catalog;
   return { ...catalog, pending: null, points: [...catalog.points, point] };
+}
+
+/** Later points, including a pending one, may share the damaged objects until one is full. */
+export function withDamaged(catalog: BackupCatalog, pointId: number): BackupCatalog {
+  const { points, pending, nextId, suspectBelowId } = catalog;
+  if (!points.some(({ id, isDamaged }) => id === pointId && !isDamaged)) return catalog;
+  const full =
+    points.find((point) => point.id > pointId && point.uploadedBytes >= point.sizeBytes) ??
+    (pending?.previous === null ? pending : undefined);
+  return {
+    ...catalog,
+    points: points.map((point) => (point.id === pointId ? { ...point, isDamaged: true } : point)),
+    suspectBelowId: Math.max(suspectBelowId, full?.id ?? nextId),
+  };
 }
 
 export function withoutPoint(catalog: BackupCatalog, pointId: number): BackupCatalog {

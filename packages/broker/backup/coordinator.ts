@@ -12,12 +12,18 @@ import type {
 } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Request, ResponseDraft } from "@odradek/protocol/schema/mod";
-import type { BackupCatalog, ObjectRef, PendingPoint } from "@odradek/protocol/schemas/backup";
+import {
+  type BackupCatalog,
+  needsFullPoint,
+  type ObjectRef,
+  type PendingPoint,
+} from "@odradek/protocol/schemas/backup";
 import { unsealSecrets } from "@odradek/tiered/backup/secrets";
 import {
   isForeign,
   msUntilDue,
   withCompleted,
+  withDamaged,
   withoutExpired,
   withoutPoint,
   withPending,
@@ -36,6 +42,7 @@ export class BackupCoordinator {
   readonly #context: BackupContext;
   readonly #stopping = new AbortController();
   readonly #updating = atMost(1);
+  readonly #damagedIds = new Set<number>();
   #confirmed: BackupCatalog | undefined;
   /** What a coordinator that cannot write can still list and verify. */
   #unconfirmed: BackupCatalog | undefined;
@@ -70,7 +77,8 @@ export class BackupCoordinator {
 
   describe(): ResponseDraft<typeof DescribeBackups> {
     const config = this.#context.config();
-    const { nextId = 0, points = [], pending = null } = this.#visibleCatalog() ?? {};
+    const catalog = this.#visibleCatalog();
+    const { nextId = 0, points = [], pending = null } = catalog ?? {};
     return {
       intervalMs: config.value("odradek.backup.interval.ms"),
       retentionMs: config.value("odradek.backup.retention.ms"),
@@ -78,6 +86,7 @@ export class BackupCoordinator {
       points,
       running: pending && { ...pending, ...(this.#running?.run.progress ?? NO_PROGRESS) },
       problem: this.#problem ?? null,
+      needsFullPoint: catalog !== undefined && needsFullPoint(catalog),
     };
   }
 
@@ -101,6 +110,7 @@ export class BackupCoordinator {
     const result = await callStore(this.#context, "verify", { point: find(), from, isDeep });
     // Objects that were swept with their point are not damage.
     find();
+    if (result.problems[0] !== undefined) await this.#recordDamage(pointId, result.problems[0]);
     return result;
   }
 
@@ -111,6 +121,14 @@ export class BackupCoordinator {
 
   get #problem(): string | undefined {
     return this.#catalogProblem ?? this.#running?.run.polls.problem ?? this.#sweepProblem;
+  }
+
+  /** The caller gets its result even if the catalog cannot be written. Each update retries that. */
+  async #recordDamage(pointId: number, problem: string): Promise<void> {
+    if (this.#damagedIds.has(pointId)) return;
+    this.#damagedIds.add(pointId);
+    this.#context.logger.warn(`Backup ${pointId} is damaged: ${problem}`);
+    await this.tick();
   }
 
   /** A changed secret must show before a restore needs the old one. */
@@ -144,7 +162,7 @@ export class BackupCoordinator {
       signal.throwIfAborted();
       if (isForeign(expected, context.metadata.newest))
         throw new Refusal("INVALID_CONFIG", FOREIGN);
-      const next = change(expected);
+      const next = change([...this.#damagedIds].reduce(withDamaged, expected));
       if (next !== expected || !isDeepStrictEqual(next, this.#confirmed)) {
         const brokerEpoch = context.brokerEpoch();
         await callStore(context, "replaceCatalog", { expected, next, brokerEpoch });

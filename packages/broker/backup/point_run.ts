@@ -180,6 +180,7 @@ export class PointRun {
       completedMs: Math.floor(this.#context.clock.now()),
       topicCount: topics.length,
       skippedTopicCount,
+      isDamaged: false,
       partitionCount: partitions.length,
       shortenedPartitions: partitions.filter(({ missedOffsets }) => missedOffsets > 0).length,
       sizeBytes: sum(partitions, ({ sizeBytes }) => sizeBytes),

@@ -1,5 +1,6 @@
 // odradek backup create|list|verify|delete|repair: manages the backup points of a cluster.
 
+import { positiveInteger } from "../balance/flags.ts";
 import type { CliCommand } from "../command.ts";
 import { addBucketFlags } from "../flags/bucket.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
@@ -26,6 +27,12 @@ export const backup: CliCommand = {
     };
     verb("create", "take a backup, and wait until it is complete")
       .option("--full", "upload everything again, instead of only the changes")
+      .option(
+        "--timeout <seconds>",
+        "exit if an error blocks it for this long",
+        positiveInteger,
+        600,
+      )
       .action((flags: CreateFlags) => createPoint(flags, terminal));
     addBucketFlags(verb("list", "list the backups; with --config, without a cluster")).action(
       (flags: CatalogFlags) => listPoints(flags, terminal),

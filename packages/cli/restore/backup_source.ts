@@ -71,6 +71,7 @@ async function findPoint(location: BackupLocation, choice: PointChoice): Promise
       if (!hasKind(error, "missing", "corrupt")) throw error;
       throw new Fault("corrupt", `${error.message}. Select another --point than ${entry.id}`);
     });
+    if (entry.isDamaged) choice.warn?.(`Verification has found damage in point ${entry.id}`);
     if (topic === undefined) return point;
     const found = point.topics.find(({ name }) => name === topic);
     if (found === undefined) continue;

@@ -21,6 +21,11 @@ export function backupFamilies(metrics: BackupMetrics, nowMs: number): Family[] 
     gauge("odradek_backup_interval_seconds", "The backup interval, or 0.", intervalMs / 1000),
     gauge("odradek_backup_points", "Complete backups in the store.", points),
     gauge("odradek_backup_in_progress", "1 while a backup is being taken.", Number(isInProgress)),
+    gauge(
+      "odradek_backup_damaged",
+      "1 from a failed verification until the next full backup.",
+      Number(metrics.needsFullPoint),
+    ),
     counter("odradek_backup_uploaded_bytes_total", "Bytes uploaded for backups.", uploadedBytes),
     counter("odradek_backup_errors_total", "Failed store operations of backups.", errors),
   ];

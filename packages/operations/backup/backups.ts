@@ -1,7 +1,7 @@
 // Lists, creates, verifies and deletes the backups of a running cluster. Every call needs
 // DescribeConfigs on the cluster, and all but `describeBackups` also need Alter.
 
-import { sleep } from "@odradek/base";
+import { type Clock, Fault, sleep } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
 import { CONFIG_RESOURCE } from "@odradek/metadata/image";
@@ -14,6 +14,7 @@ import {
 } from "@odradek/protocol/messages/odradek/backup";
 import type { Request, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import type { PointSummary } from "@odradek/protocol/schemas/backup";
+import { durationText } from "../texts.ts";
 
 type Body<Api> = Omit<Response<Api>, keyof Response<typeof AlterBackups>>;
 type BackupApi = typeof DescribeBackups | typeof AlterBackups | typeof VerifyBackup;
@@ -26,6 +27,8 @@ export interface CreateBackupOptions {
   readonly progress?: ((status: BackupStatus) => void) | undefined;
   /** Stops waiting. The backup continues. */
   readonly signal?: AbortSignal | undefined;
+  /** Stops waiting when the backup has retried an error for this long without progress. */
+  readonly stallMsMax?: number | undefined;
 }
 
 export interface VerifyBackupOptions {
@@ -58,8 +61,10 @@ export async function describeBackups(cluster: Cluster): Promise<BackupStatus | 
 /** Resolves with a point that began after this call, so it first waits for one in progress. */
 export async function createBackup(
   cluster: Cluster,
-  { isFull = false, progress, signal }: CreateBackupOptions = {},
+  options: CreateBackupOptions = {},
 ): Promise<PointSummary> {
+  const { isFull = false, progress, signal, stallMsMax = Infinity } = options;
+  const checkProgress = progressCheck(cluster.clock, stallMsMax);
   const { nextId: pointId } = await readKnownStatus(cluster);
   for (;;) {
     const status = await readStatus(cluster);
@@ -67,15 +72,27 @@ export async function createBackup(
     if (point !== undefined) {
       if (!isFull || point.uploadedBytes >= point.sizeBytes) return point;
       // The schedule or another caller has taken this id for an incremental point.
-      return await createBackup(cluster, { isFull, progress, signal });
+      return await createBackup(cluster, options);
     }
     progress?.(status);
+    checkProgress(status);
     if (status.running === null && status.nextId > pointId) {
       throw new BrokerRefused("RESOURCE_NOT_FOUND", `Backup ${pointId} was cancelled`);
     }
     if (status.running === null) await send(cluster, AlterBackups, { pointId, isFull });
     await sleep(cluster.clock, POLL_MS, signal);
   }
+}
+
+function progressCheck(clock: Clock, stallMsMax: number): (status: BackupStatus) => void {
+  let last = { counts: "", sinceMs: 0 };
+  return ({ running, problem }) => {
+    const [counts, nowMs] = [JSON.stringify(running), clock.monotonic()];
+    if (problem === null || counts !== last.counts) last = { counts, sinceMs: nowMs };
+    if (nowMs - last.sinceMs <= stallMsMax) return;
+    const stall = `The backup has made no progress for ${durationText(stallMsMax)}`;
+    throw new Fault("network", `${stall}, and the cluster keeps retrying. ${problem}`);
+  };
 }
 
 /** Deletes a complete point, or cancels one in progress. Its objects are swept later. */
@@ -115,8 +132,8 @@ export async function verifyInSlices(
 
 async function readStatus(cluster: Cluster): Promise<BackupStatus> {
   const response = await send(cluster, DescribeBackups, {});
-  const { intervalMs, retentionMs, nextId, points, running, problem } = response;
-  return { intervalMs, retentionMs, nextId, points, running, problem };
+  const { intervalMs, retentionMs, nextId, points, running, problem, needsFullPoint } = response;
+  return { intervalMs, retentionMs, nextId, points, running, problem, needsFullPoint };
 }
 
 function readKnownStatus(cluster: Cluster): Promise<BackupStatus> {

@@ -5,7 +5,7 @@ import type { BackupStatus } from "./backups.ts";
 
 export interface BackupHealth {
   /** "failing": an error is being retried, but the last backup is not overdue. */
-  readonly state: "off" | "unknown" | "none" | "overdue" | "failing" | "ok";
+  readonly state: "off" | "unknown" | "none" | "damaged" | "overdue" | "failing" | "ok";
   readonly summary: string;
   /** The error that is being retried. */
   readonly problem?: string;
@@ -26,6 +26,10 @@ function stateOf(status: BackupStatus, nowMs: number): BackupHealth {
   if (last === undefined) return { state: "none", summary: "No complete backup" };
   const ageMs = nowMs - last.startedMs;
   const summary = `Last backup ${durationText(ageMs)} ago`;
+  if (status.needsFullPoint) {
+    const damage = last.isDamaged ? "is damaged" : "may share damaged objects";
+    return { state: "damaged", summary: `The last backup ${damage}: run odradek backup create` };
+  }
   if (intervalMs > 0 && -ageMs > AGE_INTERVALS_MAX * intervalMs) {
     const date = `${durationText(-ageMs)} in the future`;
     return { state: "overdue", summary: `The last backup is dated ${date}: check the clocks` };

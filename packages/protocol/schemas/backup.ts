@@ -3,6 +3,7 @@
 
 import {
   array,
+  boolean,
   bytes,
   type Decoded,
   float64,
@@ -34,6 +35,8 @@ export const POINT_SUMMARY = {
   uploadedBytes: quantity,
   /** The length of the point's `skippedTopics`. */
   skippedTopicCount: int32.default(0).tag(0),
+  /** Whether a broker's verification has found a missing or corrupt object. Only in the catalog. */
+  isDamaged: boolean.default(false).tag(1),
 };
 
 export const BACKED_UP_PARTITION = {
@@ -118,6 +121,8 @@ export const BackupCatalogSchema = schema({
     points: array(CATALOG_ENTRY),
     /** The points with lower ids were found by a repair, and may include deleted ones. */
     rebuiltBelowId: int32.default(0).tag(0),
+    /** The points with lower ids may share the objects of a damaged one. None is continued. */
+    suspectBelowId: int32.default(0).tag(1),
   },
 });
 
@@ -130,3 +135,8 @@ export type BackupPoint = MessageOf<typeof BackupPointSchema>;
 export type CatalogEntry = Decoded<typeof CATALOG_ENTRY>;
 export type PendingPoint = Decoded<typeof PENDING_POINT>;
 export type BackupCatalog = MessageOf<typeof BackupCatalogSchema>;
+
+/** Whether the newest point is damaged, or may share objects with one that is. */
+export function needsFullPoint({ points, suspectBelowId }: BackupCatalog): boolean {
+  return (points.at(-1)?.id ?? Infinity) < suspectBelowId;
+}

@@ -22,6 +22,7 @@ export interface BackupMetrics {
   readonly lastPointMs: number;
   readonly points: number;
   readonly isInProgress: boolean;
+  readonly needsFullPoint: boolean;
   readonly uploadedBytes: number;
   readonly errors: number;
 }

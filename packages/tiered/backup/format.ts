@@ -27,7 +27,15 @@ const LOGS_FOLDER = "backup/logs/";
 const SCHEMA_VERSION = 0;
 
 export const CATALOG: ManifestCodec<BackupCatalog> = {
-  empty: { nextId: 1, lastStartedMs: 0, lineage: [], pending: null, points: [], rebuiltBelowId: 0 },
+  empty: {
+    nextId: 1,
+    lastStartedMs: 0,
+    lineage: [],
+    pending: null,
+    points: [],
+    rebuiltBelowId: 0,
+    suspectBelowId: 0,
+  },
   encode: encodeCatalog,
   decode: decodeCatalog,
   lossProblem: "there are backups but no catalog",

@@ -12,7 +12,7 @@ const test = suite("backup format");
 const object = { name: "1-2-3", sizeBytes: 100 };
 const sizes = { sizeBytes: 2 ** 50, uploadedBytes: 7 };
 const counts = { topicCount: 1, partitionCount: 1, shortenedPartitions: 1, skippedTopicCount: 1 };
-const summary = { id: 1, startedMs: 2, completedMs: 3, ...counts, ...sizes };
+const summary = { id: 1, startedMs: 2, completedMs: 3, ...counts, isDamaged: true, ...sizes };
 const offsets = {
   leaderEpoch: 4,
   startOffset: 5,
@@ -23,6 +23,7 @@ const partitions = [{ ...offsets, ...sizes, manifest: object, openTransactions: 
 const catalog = {
   nextId: 3,
   rebuiltBelowId: 2,
+  suspectBelowId: 3,
   lastStartedMs: 4,
   lineage: [ZERO_UUID],
   pending: { id: 2, startedMs: 4, previous: object },

@@ -33,7 +33,7 @@ export async function rebuildCatalog(
   // A point with the following id may still be in progress.
   const nextId = pointIdOf(objects.at(-1)?.name ?? "0") + 2;
   const lastStartedMs = points.at(-1)?.startedMs ?? 0;
-  return { nextId, rebuiltBelowId: nextId, lastStartedMs, pending: null, points };
+  return { ...CATALOG.empty, nextId, rebuiltBelowId: nextId, lastStartedMs, points };
 }
 
 /** Rejects with StorageError "conflict" or "fenced" after a concurrent repair. */

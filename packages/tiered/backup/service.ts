@@ -3,6 +3,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, reason } from "@odradek/base";
+import { needsFullPoint } from "@odradek/protocol/schemas/backup";
 import { hasKind, StorageError } from "../failure.ts";
 import { clusterPrefix, leaderEpochOf, partitionPrefix, termOf } from "../format/keys.ts";
 import { listManifests } from "../format/stored_log.ts";
@@ -77,13 +78,15 @@ export class BackupStorage {
 
   metrics(): BackupMetrics | undefined {
     if (this.#intervalMs === undefined) return undefined;
-    const { points, pending } = this.#isForeign ? CATALOG.empty : this.#catalog;
+    const catalog = this.#isForeign ? CATALOG.empty : this.#catalog;
+    const { points, pending } = catalog;
     return {
       ...this.#counts,
       intervalMs: this.#intervalMs,
       lastPointMs: points.at(-1)?.startedMs ?? 0,
       points: points.length,
       isInProgress: pending !== null,
+      needsFullPoint: needsFullPoint(catalog),
     };
   }
 

@@ -3,7 +3,7 @@
 
 import { reason } from "@odradek/base";
 import { unwrap } from "@odradek/client";
-import { createBackup, verifyBackup } from "@odradek/operations/backup/backups";
+import { createBackup, deleteBackup, verifyBackup } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -32,6 +32,34 @@ for (const suffix of ["log", "index"]) {
   });
 }
 
+test("a failed verification shows in the health until the next point, which is full", async () => {
+  const backups = await BackupCluster.start();
+  const { cluster, client } = backups;
+  const verify = (id: number) => cluster.run(verifyBackup(client, id, { isDeep: true }));
+  const expectState = async (state: string): Promise<void> => {
+    assert.is(backupHealth(await backups.status(), cluster.world.clock.now()).state, state);
+    assert.is(cluster.storages.get(1)?.metrics().backup?.needsFullPoint, state === "damaged");
+  };
+  await cluster.produce(12);
+  await backups.create();
+  cluster.bucket.objects.get(backups.keys(/\.log$/)[0] ?? "")?.fill(1, 70, 80);
+  assert.is((await backups.create()).uploadedBytes, 0);
+  assert.is((await verify(1)).problems.length, 1);
+  await expectState("damaged");
+  // Point 2 still has the damaged object.
+  await cluster.run(deleteBackup(client, 1));
+  await cluster.stop(1);
+  await cluster.start(1);
+  await expectState("damaged");
+  assert.is((await backups.create()).uploadedBytes, 12 * BATCH_BYTES);
+  assert.equal((await verify(3)).problems, []);
+  assert.is((await verify(2)).problems.length, 1);
+  await expectState("ok");
+  assert.is((await backups.create()).uploadedBytes, 0);
+  const marked = (await backups.status()).points.filter(({ isDamaged }) => isDamaged);
+  assert.is(marked.map(({ id }) => id).join(), "2");
+});
+
 test("a damaged manifest page does not block the next point", async () => {
   const backups = await BackupCluster.start();
   const { cluster } = backups;
@@ -57,6 +85,8 @@ test("an offline partition delays a point, and the health names it", async () =>
     await cluster.pass(3000);
     assert.is(health.state, state);
     assert.match(health.problem ?? "", /single-0: It is offline.*start one of its replicas/);
+    const impatient = await backups.create({ stallMsMax: 1000 }).catch(reason);
+    assert.match(String(impatient), /no progress for 1 ?s.*single-0: It is offline/);
     await cluster.start(3);
     assert.is((await cluster.run(created)).partitionCount, 2);
   }

@@ -58,6 +58,7 @@ export class MemorySource implements RestoreSource {
       partitionCount: topics.length,
       shortenedPartitions: 0,
       skippedTopicCount: 0,
+      isDamaged: false,
     };
     const summary = { ...sizes, ...counts, id: 1, startedMs: 0, completedMs: 0 };
     this.point = { clusterId: "source", summary, topics, skippedTopics: [], groups };

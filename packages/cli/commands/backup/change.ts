@@ -13,6 +13,8 @@ import { printPoints, runningText } from "./inspect.ts";
 
 export interface CreateFlags {
   readonly full?: boolean;
+  /** In seconds. */
+  readonly timeout: number;
   readonly json?: boolean;
 }
 
@@ -21,8 +23,9 @@ export interface DeleteFlags extends OperationFlags {
 }
 
 export async function createPoint(flags: CreateFlags, terminal: Terminal): Promise<void> {
+  const { timeout, ...others } = flags;
   const { json: isJson = false, full: isFull } = flags;
-  const { cluster } = await connection({ ...flags }, { terminal });
+  const { cluster } = await connection(others, { terminal });
   await using _ = cluster;
   using display = new OperationDisplay(terminal, { isJson });
   const signal = terminal.interruption();
@@ -35,7 +38,8 @@ export async function createPoint(flags: CreateFlags, terminal: Terminal): Promi
     if (running !== null) display.showProgress(runningText(running));
   };
   try {
-    const point = await unlessAborted(createBackup(cluster, { isFull, progress, signal }), signal);
+    const options = { isFull, progress, signal, stallMsMax: 1000 * timeout };
+    const point = await unlessAborted(createBackup(cluster, options), signal);
     display.clear();
     if (isJson) terminal.print(JSON.stringify(point));
     else printPoints([point], terminal);

@@ -28,7 +28,7 @@ export async function listPoints(flags: CatalogFlags, terminal: Terminal): Promi
     if (status !== undefined) printSchedule(status, terminal);
   }
   if (status?.problem) terminal.remark(`Warning: ${status.problem}`, "warning");
-  if (health?.state === "overdue") throw new Failure(health.summary);
+  if (health?.state === "overdue" || health?.state === "damaged") throw new Failure(health.summary);
 }
 
 export function printPoints(points: readonly PointSummary[], terminal: Terminal): void {
@@ -46,6 +46,11 @@ export function printPoints(points: readonly PointSummary[], terminal: Terminal)
     sizeText(point.uploadedBytes),
   ]);
   printTable(terminal, columns, rows);
+  const damaged = points.filter(({ isDamaged }) => isDamaged).map(({ id }) => `${id}`);
+  if (damaged.length > 0) {
+    const damage = `Verification has found damage in ${counted("point", damaged)}`;
+    terminal.remark(`Warning: ${damage}. Other points may share those objects`, "warning");
+  }
   const partial = points.filter((one) => one.skippedTopicCount > 0).map(({ id }) => `${id}`);
   if (partial.length > 0) {
     const lack = `Topics being deleted or restored were omitted from ${counted("point", partial)}`;
@@ -89,8 +94,7 @@ export async function checkPoint(flags: VerifyFlags, terminal: Terminal): Promis
   if (problems.length > 0) {
     throw new Failure(
       `Backup point ${id} is damaged${isComplete ? "" : ", and was not checked to its end"}. ` +
-        "Other points, including future ones, may share these objects: " +
-        "run odradek backup create --full",
+        "Other points may share these objects: run odradek backup create --full",
     );
   }
   const scope = isDeep ? "all records are intact" : "all objects exist (--records checks the data)";

@@ -44,6 +44,8 @@ export const DescribeBackups = api({
     }).nullable(),
     /** A failure that is being retried. */
     problem: string.nullable().default(null),
+    /** Whether the newest point is damaged, or may share objects with one that is. */
+    needsFullPoint: boolean.default(false).tag(0),
   },
 });
 
