@@ -85,8 +85,7 @@ export interface LeadRequest extends RemoteLeadership {
 
 export interface LocalLogEnd {
   readonly endOffset: number;
-  /** The leader epoch of the last record. */
-  readonly lastEpoch: number;
+  readonly epochs: readonly EpochEntry[];
 }
 
 export interface LeadResult extends RemoteLogState {

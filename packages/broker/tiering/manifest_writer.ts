@@ -55,7 +55,7 @@ export class ManifestWriter {
     const { partition, leadership } = this.#led;
     const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
     const { endOffset: localEnd, epochs } = partition.log;
-    const recovering = { endOffset: localEnd, lastEpoch: epochs.epochAt(localEnd - 1) };
+    const recovering = { endOffset: localEnd, epochs: [...epochs.entries] };
     const reading = canWrite ? this.#lead(recovering) : storage.describe(query);
     const state = resultOf(await reading, this.#signal);
     // Epochs must ascend, so a leader cannot continue the records of a later one.

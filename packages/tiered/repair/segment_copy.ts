@@ -1,6 +1,7 @@
 // Copies a stored segment to a new name. The writer of an unpublished upload may still delete it,
 // so another writer's manifest can name only a copy.
 
+import { StorageError } from "../failure.ts";
 import { dataKey } from "../format/keys.ts";
 import type { SegmentEntry } from "../format/manifest.ts";
 import type { StoredLog } from "../format/stored_log.ts";
@@ -23,11 +24,19 @@ export async function copySegment(
   });
   for (let position = 0; position < sizeBytes; position += partBytes) {
     const range = { position, length: Math.min(partBytes, sizeBytes - position) };
-    await sink.write(await getBytes(objects, dataKey(prefix, segment.name, "log"), range));
+    await sink.write(await getTwice(objects, dataKey(prefix, segment.name, "log"), range));
   }
   await sink.finish();
   const length = indexBytes + snapshotBytes;
-  const index = await getBytes(objects, dataKey(prefix, segment.name, "index"), { length });
+  const index = await getTwice(objects, dataKey(prefix, segment.name, "index"), { length });
   await objects.put(dataKey(prefix, name, "index"), index);
   return { ...segment, name };
+}
+
+/** The copy replaces the original. Checksums would also reject an original with one bad block. */
+async function getTwice(...request: Parameters<typeof getBytes>): Promise<Uint8Array> {
+  const bytes = await getBytes(...request);
+  if (Buffer.compare(bytes, await getBytes(...request)) === 0) return bytes;
+  const problem = `Downloads of "${request[1]}" differ; check the network and the store`;
+  throw new StorageError("unavailable", problem);
 }

@@ -25,7 +25,7 @@ export interface PartitionWriterOptions extends StoredLog {
   readonly uploader: Uploader;
   /** Limits the sweeps of all partitions. */
   readonly sweeps: Gate;
-  /** Limits the copies of unlisted segments, each of which buffers two parts. */
+  /** Limits the copies of unlisted segments, each of which buffers three parts. */
   readonly recoveries: Gate;
   readonly counters: TopicCounters;
   /** Receives the errors of background work. */
@@ -168,9 +168,9 @@ export class PartitionWriter {
 
   async #recover(local: LocalLogEnd): Promise<void> {
     const { clock, recoveries, report } = this.#options;
-    const startOffset = endOffsetOf(this.#current());
-    const newName = (): string => this.#newName(startOffset);
-    const options = { startOffset, local, nowMs: Math.floor(clock.now()), newName, report };
+    const manifest = this.#current();
+    const newName = (): string => this.#newName(endOffsetOf(manifest));
+    const options = { manifest, local, nowMs: Math.floor(clock.now()), newName, report };
     const copy = await recoveries(() => copyUnlistedSegment(this.#log, options));
     if (copy === undefined) return;
     const recovered = tree.withSegment(this.#current(), copy.segment, copy.epochs);
