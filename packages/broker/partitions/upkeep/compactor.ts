@@ -44,6 +44,8 @@ interface DueLog extends CompactionRange {
 const BACKOFF_MS_MIN = 1000;
 /** Consecutive failures double a log's backoff up to this multiple of `log.cleaner.backoff.ms`. */
 const BACKOFF_FACTOR_MAX = 16;
+/** A replica that has just caught up can still lose its unflushed records. */
+const EXPIRY_GRACE_MS_MAX = 3_600_000;
 
 export class Compactor {
   readonly totals: CompactionTotals = {
@@ -55,6 +57,8 @@ export class Compactor {
   readonly #running = new Map<Partition, Promise<void>>();
   /** `untilMs` is monotonic, and Infinity for a damaged log. */
   readonly #backoffs = new WeakMap<Partition, { untilMs: number; factor: number }>();
+  /** The monotonic time at which each partition was last seen under-replicated. */
+  readonly #underReplicatedMs = new WeakMap<Partition, number>();
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -153,7 +157,7 @@ export class Compactor {
       try {
         await partition.closeOverdue();
         const range = await partition.log.compactionRange(partition.lastStableOffset);
-        const isSuspended = range?.isExpiryOnly && this.#suspendsExpiry(partition);
+        const isSuspended = this.#suspendsExpiry(partition) && range?.isExpiryOnly;
         if (range !== undefined && !isSuspended) due.push({ ...range, partition });
       } catch (error) {
         if (!partition.isGone) this.#handle(partition, error);
@@ -165,9 +169,12 @@ export class Compactor {
 
   /** Followers wait too, because each may become the leader before the other replica returns. */
   #suspendsExpiry(partition: Partition): boolean {
-    const { config, isUnderReplicated } = this.#options;
-    const waits = config().value("odradek.log.cleaner.wait.for.replicas");
-    return waits && isUnderReplicated?.(partition) === true;
+    const { clock, config, isUnderReplicated } = this.#options;
+    if (!config().value("odradek.log.cleaner.wait.for.replicas")) return false;
+    const nowMs = clock.monotonic();
+    if (isUnderReplicated?.(partition)) this.#underReplicatedMs.set(partition, nowMs);
+    const graceMs = Math.min(partition.config.deleteRetentionMs, EXPIRY_GRACE_MS_MAX);
+    return nowMs - (this.#underReplicatedMs.get(partition) ?? -Infinity) <= graceMs;
   }
 
   #isEligible(partition: Partition): boolean {
