@@ -267,7 +267,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The last backup of cluster {{ $labels.cluster }} may not be restorable
-          description: A verification has failed. Run `odradek backup create`, and check what changes objects in the bucket.
+          description: A verification has failed, or the catalog was repaired. Run `odradek backup create`, and check what changes objects in the bucket.
 
   - name: odradek-tiered-storage
     rules:

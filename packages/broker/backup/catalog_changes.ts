@@ -40,15 +40,16 @@ export function withCompleted(catalog: BackupCatalog, point: CatalogEntry): Back
 }
 
 /** Later points, including a pending one, may share the damaged objects until one is full. */
-export function withDamaged(catalog: BackupCatalog, pointId: number): BackupCatalog {
+export function withDamaged(catalog: BackupCatalog, objectName: string): BackupCatalog {
   const { points, pending, nextId, suspectBelowId } = catalog;
-  if (!points.some(({ id, isDamaged }) => id === pointId && !isDamaged)) return catalog;
+  const damaged = points.find(({ object }) => object.name === objectName);
+  if (damaged === undefined || damaged.isDamaged) return catalog;
   const full =
-    points.find((point) => point.id > pointId && point.uploadedBytes >= point.sizeBytes) ??
+    points.find((point) => point.id > damaged.id && point.uploadedBytes >= point.sizeBytes) ??
     (pending?.previous === null ? pending : undefined);
   return {
     ...catalog,
-    points: points.map((point) => (point.id === pointId ? { ...point, isDamaged: true } : point)),
+    points: points.map((point) => (point === damaged ? { ...point, isDamaged: true } : point)),
     suspectBelowId: Math.max(suspectBelowId, full?.id ?? nextId),
   };
 }

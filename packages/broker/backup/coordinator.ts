@@ -42,7 +42,8 @@ export class BackupCoordinator {
   readonly #context: BackupContext;
   readonly #stopping = new AbortController();
   readonly #updating = atMost(1);
-  readonly #damagedIds = new Set<number>();
+  /** The object names of the points that have failed a verification. */
+  readonly #damaged = new Set<string>();
   #confirmed: BackupCatalog | undefined;
   /** What a coordinator that cannot write can still list and verify. */
   #unconfirmed: BackupCatalog | undefined;
@@ -79,12 +80,17 @@ export class BackupCoordinator {
     const config = this.#context.config();
     const catalog = this.#visibleCatalog();
     const { nextId = 0, points = [], pending = null } = catalog ?? {};
+    const isDelayed = (this.#catalogProblem ?? this.#running?.run.polls.problem) !== undefined;
     return {
       intervalMs: config.value("odradek.backup.interval.ms"),
       retentionMs: config.value("odradek.backup.retention.ms"),
       nextId,
       points,
-      running: pending && { ...pending, ...(this.#running?.run.progress ?? NO_PROGRESS) },
+      running: pending && {
+        ...pending,
+        ...(this.#running?.run.progress ?? NO_PROGRESS),
+        isDelayed,
+      },
       problem: this.#problem ?? null,
       needsFullPoint: catalog !== undefined && needsFullPoint(catalog),
     };
@@ -109,8 +115,13 @@ export class BackupCoordinator {
     if (from.partition === 0 && from.offset === 0) await this.#checkSecret(find());
     const result = await callStore(this.#context, "verify", { point: find(), from, isDeep });
     // Objects that were swept with their point are not damage.
-    find();
-    if (result.problems[0] !== undefined) await this.#recordDamage(pointId, result.problems[0]);
+    const { name } = find();
+    if (result.problems.length > 0 && !this.#damaged.has(name)) {
+      this.#damaged.add(name);
+      this.#context.logger.warn(`Backup ${pointId} is damaged: ${result.problems[0]}`);
+      // The caller gets its result even if the catalog cannot be written. Each update retries that.
+      await this.tick();
+    }
     return result;
   }
 
@@ -121,14 +132,6 @@ export class BackupCoordinator {
 
   get #problem(): string | undefined {
     return this.#catalogProblem ?? this.#running?.run.polls.problem ?? this.#sweepProblem;
-  }
-
-  /** The caller gets its result even if the catalog cannot be written. Each update retries that. */
-  async #recordDamage(pointId: number, problem: string): Promise<void> {
-    if (this.#damagedIds.has(pointId)) return;
-    this.#damagedIds.add(pointId);
-    this.#context.logger.warn(`Backup ${pointId} is damaged: ${problem}`);
-    await this.tick();
   }
 
   /** A changed secret must show before a restore needs the old one. */
@@ -162,7 +165,7 @@ export class BackupCoordinator {
       signal.throwIfAborted();
       if (isForeign(expected, context.metadata.newest))
         throw new Refusal("INVALID_CONFIG", FOREIGN);
-      const next = change([...this.#damagedIds].reduce(withDamaged, expected));
+      const next = change([...this.#damaged].reduce(withDamaged, expected));
       if (next !== expected || !isDeepStrictEqual(next, this.#confirmed)) {
         const brokerEpoch = context.brokerEpoch();
         await callStore(context, "replaceCatalog", { expected, next, brokerEpoch });

@@ -71,7 +71,10 @@ async function findPoint(location: BackupLocation, choice: PointChoice): Promise
       if (!hasKind(error, "missing", "corrupt")) throw error;
       throw new Fault("corrupt", `${error.message}. Select another --point than ${entry.id}`);
     });
-    if (entry.isDamaged) choice.warn?.(`Verification has found damage in point ${entry.id}`);
+    if (entry.id < catalog.suspectBelowId) {
+      const state = entry.isDamaged ? "is" : "may be";
+      choice.warn?.(`Point ${entry.id} ${state} damaged: see odradek backup verify --records`);
+    }
     if (topic === undefined) return point;
     const found = point.topics.find(({ name }) => name === topic);
     if (found === undefined) continue;

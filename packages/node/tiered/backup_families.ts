@@ -23,7 +23,7 @@ export function backupFamilies(metrics: BackupMetrics, nowMs: number): Family[] 
     gauge("odradek_backup_in_progress", "1 while a backup is being taken.", Number(isInProgress)),
     gauge(
       "odradek_backup_damaged",
-      "1 from a failed verification until the next full backup.",
+      "1 from a failed verification or a repair until a full backup.",
       Number(metrics.needsFullPoint),
     ),
     counter("odradek_backup_uploaded_bytes_total", "Bytes uploaded for backups.", uploadedBytes),

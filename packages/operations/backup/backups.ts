@@ -27,7 +27,7 @@ export interface CreateBackupOptions {
   readonly progress?: ((status: BackupStatus) => void) | undefined;
   /** Stops waiting. The backup continues. */
   readonly signal?: AbortSignal | undefined;
-  /** Stops waiting when the backup has retried an error for this long without progress. */
+  /** Stops waiting when errors recur for this long, and no partition completes. */
   readonly stallMsMax?: number | undefined;
 }
 
@@ -84,13 +84,15 @@ export async function createBackup(
   }
 }
 
+/** Uploaded bytes are no progress, since each retry may discard them. */
 function progressCheck(clock: Clock, stallMsMax: number): (status: BackupStatus) => void {
-  let last = { counts: "", sinceMs: 0 };
+  let firstError = { step: "", atMs: 0 };
   return ({ running, problem }) => {
-    const [counts, nowMs] = [JSON.stringify(running), clock.monotonic()];
-    if (problem === null || counts !== last.counts) last = { counts, sinceMs: nowMs };
-    if (nowMs - last.sinceMs <= stallMsMax) return;
-    const stall = `The backup has made no progress for ${durationText(stallMsMax)}`;
+    if (!running?.isDelayed) return;
+    const [step, atMs] = [`${running.id} ${running.completedPartitions}`, clock.monotonic()];
+    if (step !== firstError.step) firstError = { step, atMs };
+    if (atMs - firstError.atMs <= stallMsMax) return;
+    const stall = `The backup has completed no partition for ${durationText(stallMsMax)}`;
     throw new Fault("network", `${stall}, and the cluster keeps retrying. ${problem}`);
   };
 }

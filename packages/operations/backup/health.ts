@@ -27,7 +27,7 @@ function stateOf(status: BackupStatus, nowMs: number): BackupHealth {
   const ageMs = nowMs - last.startedMs;
   const summary = `Last backup ${durationText(ageMs)} ago`;
   if (status.needsFullPoint) {
-    const damage = last.isDamaged ? "is damaged" : "may share damaged objects";
+    const damage = last.isDamaged ? "is damaged" : "may be damaged";
     return { state: "damaged", summary: `The last backup ${damage}: run odradek backup create` };
   }
   if (intervalMs > 0 && -ageMs > AGE_INTERVALS_MAX * intervalMs) {

@@ -33,7 +33,9 @@ export async function rebuildCatalog(
   // A point with the following id may still be in progress.
   const nextId = pointIdOf(objects.at(-1)?.name ?? "0") + 2;
   const lastStartedMs = points.at(-1)?.startedMs ?? 0;
-  return { ...CATALOG.empty, nextId, rebuiltBelowId: nextId, lastStartedMs, points };
+  // Only the lost catalog knew which points have failed a verification.
+  const limits = { rebuiltBelowId: nextId, suspectBelowId: nextId };
+  return { nextId, ...limits, lastStartedMs, pending: null, points };
 }
 
 /** Rejects with StorageError "conflict" or "fenced" after a concurrent repair. */

@@ -55,7 +55,7 @@ for (const damage of ["lost", "corrupt", "rolled back"]) {
     await cluster.produce(1);
     const { id, uploadedBytes } = await backups.create();
     await cluster.pass(3000);
-    assert.equal([uploadedBytes, (await backups.status()).problem], [BATCH_BYTES, null]);
+    assert.equal([uploadedBytes, (await backups.status()).problem], [7 * BATCH_BYTES, null]);
     await backups.expectRecords(1, 0, 3);
     await backups.expectRecords(2, 0, 6);
     await backups.expectRecords(id, 0, 7);

@@ -86,7 +86,7 @@ test("an offline partition delays a point, and the health names it", async () =>
     assert.is(health.state, state);
     assert.match(health.problem ?? "", /single-0: It is offline.*start one of its replicas/);
     const impatient = await backups.create({ stallMsMax: 1000 }).catch(reason);
-    assert.match(String(impatient), /no progress for 1 ?s.*single-0: It is offline/);
+    assert.match(String(impatient), /no partition for 1 ?s.*single-0: It is offline/);
     await cluster.start(3);
     assert.is((await cluster.run(created)).partitionCount, 2);
   }

@@ -41,6 +41,8 @@ export const DescribeBackups = api({
       partitionCount: int32,
       completedPartitions: int32,
       uploadedBytes: quantity,
+      /** Whether `problem` concerns this point, rather than a sweep. */
+      isDelayed: boolean.default(false).tag(0),
     }).nullable(),
     /** A failure that is being retried. */
     problem: string.nullable().default(null),
