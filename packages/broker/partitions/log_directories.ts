@@ -1,7 +1,7 @@
 // The log directories of a broker: which replicas are in each, which one gets a new replica, and
 // which ones have failed.
 
-import type { TopicPartition, Uuid } from "@odradek/base";
+import type { NodeId, TopicPartition, Uuid } from "@odradek/base";
 import {
   type Checkpoints,
   type ClosedLogs,
@@ -9,7 +9,7 @@ import {
   partitionDirectoryName,
   type PartitionOffsets,
 } from "@odradek/log/directories/mod";
-import { type ClusterImage, isUnassigned } from "@odradek/metadata";
+import { type ClusterImage, isUnassigned, topicNamed } from "@odradek/metadata";
 import { isFull, unmeasuredSpace } from "./writing/free_space.ts";
 
 export interface LogDirectory {
@@ -163,12 +163,20 @@ export interface Drops {
   untilDropped(endOffset: number): Promise<void>;
 }
 
+/** The directory in which a replica is to be created. */
+export interface DirectoryPreference extends TopicPartition {
+  readonly directoryId: Uuid;
+}
+
+/** Preferences can name topics that are never created, so the oldest ones are evicted. */
+export const PREFERENCES_MAX = 10_000;
+
 export class LogDirectories {
   readonly all: readonly LogDirectory[];
   /** The directories that had no replicas at startup. */
   readonly #blank: readonly LogDirectory[];
   /** The directories that AlterReplicaLogDirs has named for replicas that are yet to come. */
-  readonly #preferred = new Map<string, LogDirectory>();
+  readonly #preferred = new Map<string, DirectoryPreference>();
 
   constructor(all: readonly LogDirectory[]) {
     this.all = all;
@@ -181,7 +189,8 @@ export class LogDirectories {
    */
   placeOf(name: string, assigned?: Uuid, cordoned: readonly Uuid[] = []): LogDirectory {
     const present = this.all.find(({ replicas }) => replicas.has(name));
-    const preferred = this.#preferred.get(name);
+    const preferredId = this.#preferred.get(name)?.directoryId;
+    const preferred = this.all.find(({ id }) => id === preferredId && !cordoned.includes(id));
     this.#preferred.delete(name);
     const isUsable = preferred !== undefined && !isOffline(preferred) && !isFull(preferred);
     if (present !== undefined) return present;
@@ -191,8 +200,19 @@ export class LogDirectories {
     return chosen;
   }
 
-  prefer(name: string, directory: LogDirectory): void {
-    this.#preferred.set(name, directory);
+  prefer(preference: DirectoryPreference): void {
+    this.#preferred.set(partitionDirectoryName(preference), preference);
+    if (this.#preferred.size <= PREFERENCES_MAX) return;
+    const [oldest = ""] = this.#preferred.keys();
+    this.#preferred.delete(oldest);
+  }
+
+  /** A preference that another reactor has used must not apply to a later topic of that name. */
+  dropUsedPreferences(image: ClusterImage, nodeId: NodeId): void {
+    for (const [name, { topic, partition }] of this.#preferred) {
+      const replicas = topicNamed(image, topic)?.partitions[partition]?.replicas;
+      if (replicas?.includes(nodeId)) this.#preferred.delete(name);
+    }
   }
 
   /** Whether a replica may be in a directory that is offline, because no other one has it. */

@@ -1,10 +1,11 @@
 // Where replicas lie and new ones go.
 
+import { nodeId } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { testUuid } from "../testing/images.ts";
+import { clusterImage, testUuid } from "../testing/images.ts";
 import { logDirectory } from "../testing/directories.ts";
-import { LogDirectories } from "./log_directories.ts";
+import { LogDirectories, PREFERENCES_MAX } from "./log_directories.ts";
 
 const test = suite("partitions/log_directories");
 
@@ -47,6 +48,18 @@ test("LogDirectories.placeOf counts the replicas of all reactors, opened or not"
   const holding = logDirectory("/data/9", { id: testUuid(9), replicas: ["old-0"] });
   const places = [0, 1, 2, 3].map((i) => new LogDirectories([holding, a, b]).placeOf(`t-${i}`));
   assert.equal(places, [a, b, holding, a]);
+});
+
+test("LogDirectories.placeOf ignores a preference that is evicted, used or cordoned", () => {
+  const directories = new LogDirectories([a, b]);
+  for (let partition = 0; partition < PREFERENCES_MAX; partition++) {
+    directories.prefer({ topic: "t", partition, directoryId: b.id });
+  }
+  directories.prefer({ topic: "used", partition: 0, directoryId: b.id });
+  const image = clusterImage({ topics: [{ name: "used", id: testUuid(9) }] });
+  directories.dropUsedPreferences(image, nodeId(1));
+  const places = ["t-0", "t-1", "used-0"].map((name) => directories.placeOf(name, a.id));
+  assert.equal([...places, directories.placeOf("t-2", a.id, [b.id])], [a, b, a, a]);
 });
 
 test.run();

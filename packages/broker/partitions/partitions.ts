@@ -3,7 +3,6 @@
 // drops them, and `closing/log_shutdown.ts` closes them at a stop.
 
 import { Fault, type NodeId, type Uuid } from "@odradek/base";
-import { partitionDirectoryName } from "@odradek/log";
 import { type BrokerImage, type ClusterImage, hasDirectories } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Traffic } from "../figures/traffic.ts";
@@ -11,7 +10,7 @@ import { LogReader } from "../reading/log_reader.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
 import { isFull } from "./writing/free_space.ts";
-import { isOffline, type LogDirectories } from "./log_directories.ts";
+import { type DirectoryPreference, isOffline, type LogDirectories } from "./log_directories.ts";
 import { DirectoryMoves } from "./moving/directory_moves.ts";
 import type { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { PartitionHandover } from "./opening/handover.ts";
@@ -119,10 +118,13 @@ export class Partitions {
     if (call.isCordoned && partition?.directory !== destination) {
       throw new Refusal("INVALID_REPLICA_ASSIGNMENT");
     }
-    if (partition === undefined)
-      this.#directories.prefer(partitionDirectoryName(call), destination);
+    if (partition === undefined) this.preferDirectory(call);
     else this.moves.start(partition, destination, call.bytesPerSecond);
     return partition !== undefined;
+  }
+
+  preferDirectory(preference: DirectoryPreference): void {
+    this.#directories.prefer(preference);
   }
 
   get count(): number {
@@ -180,6 +182,7 @@ export class Partitions {
   /** Opens, changes and drops partitions as the metadata says. Called again only after it ended. */
   async apply(image: ClusterImage): Promise<void> {
     await this.#reconciler.apply(image);
+    this.#directories.dropUsedPreferences(image, this.#nodeId);
     if (this.#hasResumedMoves) return;
     this.#hasResumedMoves = true;
     this.moves.resume(this.all());

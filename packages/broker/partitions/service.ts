@@ -5,6 +5,7 @@
 import type { Lease, NodeId, PartitionRef, Uuid } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd, ProducerState } from "@odradek/log";
 import type { TransactionMarker } from "../coordinators/fold.ts";
+import type { DirectoryPreference } from "./log_directories.ts";
 import type { CallOutcome, Refused } from "./refused.ts";
 import type { TieringStatus } from "./replica/tiering.ts";
 import type { FetchTerms, FetchWish, RemoteRange } from "./fetch.ts";
@@ -245,4 +246,6 @@ export interface PartitionService {
   located(calls: readonly PartitionRef[]): MaybePromise<Outcomes<LocatedAnswer>>;
   /** Starts moves between log directories. A replica that is not here yet will be created there. */
   moveToDirectory(calls: readonly DirectoryCall[]): MaybePromise<Outcomes<object>>;
+  /** For partitions that do not exist yet. Their owner is unknown, so it goes to every reactor. */
+  preferDirectories(preferences: readonly DirectoryPreference[]): Promise<readonly never[]>;
 }

@@ -1,6 +1,8 @@
 // AlterReplicaLogDirs: starts moves of replicas between the log directories of this broker
-// (KIP-113). Naming the directory that a replica is in cancels its move.
+// (KIP-113). Naming the directory that a replica is in cancels its move. A replica that does not
+// exist yet gets an error, but is later created in the requested directory.
 
+import { hasFutureName, partitionDirectoryName } from "@odradek/log";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -9,7 +11,11 @@ import {
   type AlterReplicaLogDirsResponse,
 } from "@odradek/protocol/messages/alter_replica_log_dirs";
 import { Refusal } from "@odradek/protocol/refusal";
-import { isOffline } from "../partitions/log_directories.ts";
+import {
+  type DirectoryPreference,
+  isOffline,
+  PREFERENCES_MAX,
+} from "../partitions/log_directories.ts";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import { callPartitions } from "./per_partition.ts";
 import type { Services } from "./services.ts";
@@ -53,19 +59,29 @@ async function answerAll(
 ) {
   const { partitions, logDirs, image, nodeId } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
+  const preferences: DirectoryPreference[] = [];
   const outcomes = await callPartitions(services.clock, moves, {
     resolve: ({ path, topic, partition }) => {
+      if (!hasFutureName(partitionDirectoryName({ topic, partition }))) {
+        return "INVALID_TOPIC_EXCEPTION";
+      }
       const directory = logDirs.all.find((one) => one.path === path);
       if (directory === undefined) return "LOG_DIR_NOT_FOUND";
       if (isOffline(directory)) return "KAFKA_STORAGE_ERROR";
       const resolved = resolveTopic(services, context, { operation: PREAUTHORIZED, name: topic });
       const found = withPartition(resolved, partition);
-      if (typeof found === "string") return found;
       const isCordoned = cordoned.includes(directory.id);
-      return { topicId: found.id, partition, topic, directoryId: directory.id, isCordoned };
+      const target = { topic, partition, directoryId: directory.id };
+      if (typeof found !== "string") return { ...target, topicId: found.id, isCordoned };
+      if (isCordoned) return "INVALID_REPLICA_ASSIGNMENT";
+      preferences.push(target);
+      return found;
     },
     perform: (calls) => partitions.moveToDirectory(calls),
   });
+  if (preferences.length > 0) {
+    await partitions.preferDirectories(preferences.slice(-PREFERENCES_MAX));
+  }
   return answersOf(moves, (_, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined) return errors.UNKNOWN_SERVER_ERROR.code;

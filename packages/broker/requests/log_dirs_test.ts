@@ -110,6 +110,7 @@ test("AlterReplicaLogDirs starts moves, and reports each that cannot start", asy
     const dirs = [
       { path: "/one", topics: [{ name: "t", partitions: [1, 3, 9] }] },
       { path: "/three", topics: [{ name: "u", partitions: [0] }] },
+      { path: "/four", topics: [{ name: "x".repeat(249), partitions: [0] }] },
     ];
     const { results } = await answerOf(AlterReplicaLogDirs, endpoint, { version, body: { dirs } });
     const errors = results.map(({ topicName, partitions }) => [
@@ -119,6 +120,7 @@ test("AlterReplicaLogDirs starts moves, and reports each that cannot start", asy
     assert.equal(errors, [
       ["t", ["NONE", "REPLICA_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION"]],
       ["u", ["LOG_DIR_NOT_FOUND"]],
+      ["x".repeat(249), ["INVALID_TOPIC_EXCEPTION"]],
     ]);
   }
 });

@@ -75,6 +75,7 @@ export function fakePartitions(answers: FakeAnswers = {}): FakePartitions {
     producers: (calls) => each("producers", calls, producers),
     located: (calls) => each("located", calls, located),
     moveToDirectory: (calls) => each("moveToDirectory", calls, answers.moveToDirectory),
+    preferDirectories: async () => [],
   };
 }
 

@@ -249,4 +249,15 @@ for (const seed of [1, 2]) {
   });
 }
 
+test("replicas are created in the directory that was requested before their topic", async () => {
+  const settings = { "odradek.reactors": 3, "odradek.reactor.lazy.start.enable": false };
+  const nodes = await TwoDisks.start(1, [1], settings);
+  const replicas = Array.from({ length: 17 }, () => [1]);
+  for (const partition of replicas.keys()) {
+    assert.is(await nodes.move("/b", { partition }), "UNKNOWN_TOPIC_OR_PARTITION");
+  }
+  await nodes.fill(replicas, 1);
+  assert.equal(nodes.entries().sort(), replicas.map((_, i) => `/b/${TOPIC}-${i}`).sort());
+});
+
 test.run();

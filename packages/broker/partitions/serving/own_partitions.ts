@@ -41,6 +41,7 @@ import type {
   ReadElsewhere,
   WaitTerms,
 } from "../service.ts";
+import type { DirectoryPreference } from "../log_directories.ts";
 import type { CacheEviction } from "../upkeep/cache_eviction.ts";
 import type { GatheringTerms } from "../writing/write_turn.ts";
 import { Appends } from "./appends.ts";
@@ -218,6 +219,11 @@ export class OwnPartitions implements PartitionService {
         return { ...located, ...tiered, ...(future && { future }) };
       }),
     );
+  }
+
+  async preferDirectories(preferences: readonly DirectoryPreference[]): Promise<never[]> {
+    for (const preference of preferences) this.#partitions.preferDirectory(preference);
+    return [];
   }
 
   moveToDirectory(calls: readonly DirectoryCall[]): Outcomes<object> {

@@ -81,6 +81,7 @@ const CALLS: CallTable = {
     producers: { route: eachPartition() },
     located: { route: eachPartition() },
     moveToDirectory: { route: eachPartition() },
+    preferDirectories: { route: everyReactor() },
   },
   sessions: {
     surrender: { route: firstOfOthers() },

@@ -118,6 +118,9 @@ export class PartitionRouter implements PartitionService {
   readonly moveToDirectory: PartitionService["moveToDirectory"] = (calls) =>
     this.#read(calls, () => this.#all.moveToDirectory(calls));
 
+  readonly preferDirectories: PartitionService["preferDirectories"] = (preferences) =>
+    this.#all.preferDirectories(preferences);
+
   /**
    * Makes a call at once, or after the move if one of its partitions is moving. Unlike the writes
    * above, later calls on the other partitions can overtake it.
