@@ -37,6 +37,7 @@ type MetadataServices = Pick<Services, "image" | "hooks" | "config" | "clusterId
 type TopicAnswer = MetadataResponse["topics"][number];
 type PartitionAnswer = TopicAnswer["partitions"][number];
 
+const LISTENER_ERROR_SINCE = 6;
 const TOPIC_IDS_SINCE = 12;
 /** Topics that one request auto-creates. Clients retry for the others. */
 const CREATIONS_MAX = 1000;
@@ -228,27 +229,31 @@ function partitionAnswer(
   image: ClusterImage,
   { version, connection }: RequestContext,
 ): PartitionAnswer {
+  // Version 0 lists only the replicas that the client can reach.
+  const isListed = (id: number): boolean =>
+    version > 0 || addressOf(image, id, connection) !== undefined;
+  const replicaNodes = partition.replicas.filter(isListed);
+  const isPartial = replicaNodes.length < partition.replicas.length;
+  const error = leaderError(partition, image, { version, connection });
   return {
-    errorCode: errors[partitionError(partition, image, { version, connection })].code,
+    errorCode: errors[error ?? (isPartial ? "REPLICA_NOT_AVAILABLE" : "NONE")].code,
     partitionIndex: partition.partition,
-    leaderId: isAlive(image, partition.leader) ? partition.leader : -1,
+    leaderId: error === undefined ? partition.leader : -1,
     leaderEpoch: partition.leaderEpoch,
-    replicaNodes: [...partition.replicas],
-    isrNodes: [...partition.isr],
+    replicaNodes,
+    isrNodes: partition.isr.filter(isListed),
     offlineReplicas: offlineReplicas(partition, image, connection),
   };
 }
 
-function partitionError(
-  { leader, replicas }: PartitionImage,
+function leaderError(
+  { leader }: PartitionImage,
   image: ClusterImage,
   { version, connection }: { readonly version: number; readonly connection: ConnectionFacts },
-): ErrorName {
-  if (!isAlive(image, leader)) return "LEADER_NOT_AVAILABLE";
-  if (addressOf(image, leader, connection) === undefined) return "LISTENER_NOT_FOUND";
-  // Only the oldest clients want to know that of replicas.
-  const isMissing = version === 0 && replicas.some((id) => !isAlive(image, id));
-  return isMissing ? "REPLICA_NOT_AVAILABLE" : "NONE";
+): ErrorName | undefined {
+  if (addressOf(image, leader, connection) !== undefined) return undefined;
+  const lacksListener = version >= LISTENER_ERROR_SINCE && isAlive(image, leader);
+  return lacksListener ? "LISTENER_NOT_FOUND" : "LEADER_NOT_AVAILABLE";
 }
 
 function unknownTopic(

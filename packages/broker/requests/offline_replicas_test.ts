@@ -3,6 +3,7 @@
 import { seededRandom } from "@odradek/base";
 import { allowAll } from "@odradek/network";
 import { configOf } from "@odradek/metadata/configs/mod";
+import { errorName } from "@odradek/protocol/errors";
 import { DescribeTopicPartitions } from "@odradek/protocol/messages/describe_topic_partitions";
 import { Metadata } from "@odradek/protocol/messages/metadata";
 import { suite } from "uvu";
@@ -50,6 +51,24 @@ test("DescribeTopicPartitions tells the same", async () => {
   const asked = { version: 0, body, connection };
   const { topics } = await answerOf(DescribeTopicPartitions, endpoint, asked);
   assert.equal(topics[0]?.partitions[0]?.offlineReplicas, [2, 3, 4, 5]);
+});
+
+test("Metadata omits an unreachable leader, and in version 0 unreachable replicas", async () => {
+  const all = [1, 2, 3, 4, 5];
+  for (const [version, listener, error, leader, replicas] of [
+    [0, "PLAINTEXT", "REPLICA_NOT_AVAILABLE", 1, [1, 2]],
+    [1, "PLAINTEXT", "NONE", 1, all],
+    [5, "INSIDE", "LEADER_NOT_AVAILABLE", -1, all],
+    [6, "INSIDE", "LISTENER_NOT_FOUND", -1, all],
+  ] as const) {
+    const request = { version, body: { topics: [{ name: "t" }] }, connection: { listener } };
+    const { topics } = await answerOf(Metadata, metadataEndpoint(SERVICES), request);
+    const { errorCode = 0, leaderId, replicaNodes, isrNodes } = topics[0]?.partitions[0] ?? {};
+    assert.equal(
+      [errorName(errorCode), leaderId, replicaNodes, isrNodes],
+      [error, leader, replicas, replicas],
+    );
+  }
 });
 
 test.run();
