@@ -31,10 +31,12 @@ export function joinConsumerGroup(
   const { groupId, groupInstanceId: instanceId, protocols } = request;
   const memberId = request.memberId || command.uuid;
   checkCapacity(draft, found, { memberId, instanceId });
-  const subscription = checkProtocols(draft, found, command);
+  checkProtocols(draft, found, command);
   if (request.memberId === "" && instanceId === null && version >= ID_FIRST_SINCE) {
     return draft.reply(draft.call, joinRefused("MEMBER_ID_REQUIRED", memberId));
   }
+  const subscription = readSubscription(protocols[0]?.metadata ?? NO_BYTES);
+  if (subscription === undefined) throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
   const before = joiningMember(draft, found, command);
   const after: ConsumerGroupMember = {
     ...before,
@@ -70,21 +72,19 @@ export function joinConsumerGroup(
   awaitSync(draft, draft.latest("consumer", groupId), member);
 }
 
-/** Returns the subscription. All classic members need a common assignor for a later downgrade. */
+/** All classic members need a common assignor for a later downgrade. */
 function checkProtocols(
   { settings: { consumer } }: DecisionDraft,
   { members }: ConsumerGroup,
   { request: { protocolType, protocols } }: JoinGroupCommand,
-) {
-  const subscription = readSubscription(protocols[0]?.metadata ?? NO_BYTES);
+): void {
   const isCommon = (name: string): boolean =>
     members.values().every(({ classic }) => classic?.protocols.some(isNamed(name)) ?? true);
   const isAccepted =
     (consumer.mayUpgrade || consumer.mayDowngrade) &&
     protocolType === CONSUMER_PROTOCOL_TYPE &&
     protocols.some(({ name }) => isCommon(name));
-  if (!isAccepted || subscription === undefined) throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
-  return subscription;
+  if (!isAccepted) throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
 }
 
 function isNamed(wanted: string): (protocol: { readonly name: string }) => boolean {

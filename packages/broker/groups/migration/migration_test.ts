@@ -351,4 +351,12 @@ test("a downgrade follows the batch limit of the offsets topic, not the broker's
   }
 });
 
+test("a classic member gets its id before its subscription is parsed", () => {
+  const bench = new ConsumerGroupBench();
+  bench.joinAs("a");
+  const join = (memberId: string) => bench.answer(bench.joinCommand({ memberId }))?.error;
+  assert.equal([join(""), join("b")], ["MEMBER_ID_REQUIRED", "INCONSISTENT_GROUP_PROTOCOL"]);
+  assert.is(bench.consumer.members.size, 1);
+});
+
 test.run();
