@@ -7,6 +7,7 @@ import { allowAll, type Hooks, type Logger, type RequestContext } from "@odradek
 import { errorName } from "@odradek/protocol/errors";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
+import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -24,6 +25,7 @@ import {
 import { answerOf, denying } from "../testing/requests.ts";
 import { consumerGroupDescribeEndpoint } from "./consumer_group_describe.ts";
 import { consumerGroupHeartbeatEndpoint } from "./consumer_group_heartbeat.ts";
+import { offsetFetchEndpoint } from "./offset_fetch.ts";
 import { PatternResolver } from "./pattern_resolver.ts";
 
 const test = suite("requests/consumer_groups");
@@ -70,7 +72,7 @@ function broker({ config = {}, hooks = allowAll, features }: Setup = {}) {
     const describing = consumerGroupDescribeEndpoint({ ...services, hooks: of });
     return (await answerOf(ConsumerGroupDescribe, describing, { version: 1, body })).groups[0];
   };
-  return { bench, lines, join, describe, scanned: scanned.promise };
+  return { services, bench, lines, join, describe, scanned: scanned.promise };
 }
 
 test("a disabled protocol is reported with its remedy", async () => {
@@ -176,6 +178,28 @@ test("the many patterns of one group do not delay the scan of another", async ()
   resolver.resolve("one", ["t"], {} as RequestContext);
   await done.promise;
   assert.equal(resolved, ["one", "many"]);
+});
+
+test("members and groups are listed in Kafka's order", async () => {
+  const { services, join, describe } = broker();
+  for (const memberId of ["member-1", "member-2"]) await join({ memberId });
+  const members = (await describe())?.members.map(({ memberId }) => memberId);
+  assert.equal(members, ["member-2", "member-1"]);
+  for (const groupId of ["grp-1", "grp-4"]) await join({ groupId });
+  const { groups } = await services.groups.query("", { type: "listGroups", states: [], types: [] });
+  const ids = groups.map(({ groupId }) => groupId).filter((id) => id !== TEST_GROUP);
+  assert.equal(ids, ["grp-4", "grp-1"]);
+});
+
+test("OffsetFetch lists the topics with an error last", async () => {
+  const endpoint = offsetFetchEndpoint(broker({ hooks: denying("Describe Topic a") }).services);
+  const topics = ["a", "t"].map((name) => ({ name, partitionIndexes: [0] }));
+  const body = { groupId: TEST_GROUP, topics };
+  const response = await answerOf(OffsetFetch, endpoint, { version: 7, body });
+  assert.equal(
+    response.topics.map(({ name }) => name),
+    ["t", "a"],
+  );
 });
 
 test.run();

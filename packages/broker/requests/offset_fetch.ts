@@ -130,12 +130,11 @@ async function fetchGroup(
       ? await groups.ask(groupId, command)
       : await groups.query(groupId, command);
     if (parts === undefined) return found(groupId, everything(services, context, fetched));
-    let next = 0;
-    const answers = parts.map(({ failed, topic }) => {
-      const one = failed === undefined ? fetched.topics[next++] : undefined;
-      return one === undefined ? failedTopic(topic, failed ?? "NONE") : topicAnswer(one);
-    });
-    return found(groupId, answers);
+    // As in Kafka, the topics with an error come last.
+    const failures = parts.flatMap(({ failed, topic }) =>
+      failed ? failedTopic(topic, failed) : [],
+    );
+    return found(groupId, [...fetched.topics.map(topicAnswer), ...failures]);
   } catch (error) {
     if (error instanceof Refusal) return refused(asked, toldAs(error.error));
     throw error;

@@ -1,9 +1,9 @@
 // ConsumerGroupDescribe: the epochs of a consumer group, and its members with their assignments.
 
-import { compareStrings } from "@odradek/base/steps";
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import { NO_TARGET, type TopicAssignment } from "../assignors/assignor.ts";
+import { inListingOrder } from "../listing_order.ts";
 import { groupOf, type GroupsState } from "../state.ts";
 import type { DescribeConsumerGroupQuery, DescribedConsumerGroup } from "./commands.ts";
 import { type ConsumerGroup, type ConsumerGroupMember, heldPartitions, stateOf } from "./group.ts";
@@ -24,7 +24,7 @@ export function describeConsumerGroup(
 ): DescribedConsumerGroup {
   const group = groupOf(state, "consumer", groupId);
   if (group === undefined) throw missingGroup(state, groupId);
-  const members = [...group.members.values()].sort((a, b) => compareStrings(a.id, b.id));
+  const members = inListingOrder(group.members.values(), ({ id }) => id);
   return {
     errorCode: errors.NONE.code,
     groupId,

@@ -2,6 +2,7 @@
 
 import type { GroupListing, GroupQuery } from "../commands.ts";
 import { typeOf } from "../group_types.ts";
+import { inListingOrder } from "../listing_order.ts";
 import type { GroupsState } from "../state.ts";
 
 export function listGroups(
@@ -17,5 +18,5 @@ export function listGroups(
       return { groupId: group.id, protocolType, groupState: state, groupType: group.type };
     })
     .filter(({ groupState }) => wanted.length === 0 || wanted.includes(groupState.toLowerCase()));
-  return { groups: listed };
+  return { groups: inListingOrder(listed, ({ groupId }) => groupId) };
 }

@@ -108,7 +108,7 @@ async function describeConsumerGroup(coordinator: Coordinator): Promise<Descript
     protocol: group.assignorName,
     groupEpoch: group.groupEpoch,
     targetAssignmentEpoch: group.assignmentEpoch,
-    members: group.members.map((member) => ({
+    members: group.members.toSorted(byMemberId).map((member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,
       clientId: member.clientId,
@@ -129,6 +129,10 @@ export function partitionsOf(
   return topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.map((partition) => ({ topic, partition })),
   );
+}
+
+function byMemberId(a: { readonly memberId: string }, b: { readonly memberId: string }): number {
+  return a.memberId < b.memberId ? -1 : 1;
 }
 
 async function describeClassicGroup(coordinator: Coordinator): Promise<Description> {
