@@ -31,6 +31,8 @@ interface Listed {
 const OTHER_DEFAULTS = new Map([
   ["sasl.enabled.mechanisms", ""],
   ["follower.fetch.last.tiered.offset.enable", "true"],
+  // Kafka describes the first of `group.streams.assignors` as the default.
+  ["streams.assignor.name", "sticky"],
 ]);
 
 /** Known, though Kafka has them outside of its lists. */

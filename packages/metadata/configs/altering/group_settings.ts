@@ -31,6 +31,8 @@ const BOUNDS: readonly Bounds[] = [
   bounds("share", "delivery.count.limit"),
   bounds("share", "partition.max.record.locks"),
   { name: "streams.num.standby.replicas", max: "group.streams.max.standby.replicas" },
+  { name: "streams.num.warmup.replicas", max: "group.streams.max.warmup.replicas" },
+  { name: "streams.task.offset.interval.ms", min: "group.streams.min.task.offset.interval.ms" },
 ];
 
 /** The keys of brokers that bound what a group may be set to. */
@@ -75,6 +77,9 @@ function checkStreamsSettings(settings: ReadonlyMap<string, string>): void {
     throw invalid(`Invalid streams.assignor.name "${assignor}": expected sticky`);
   }
   const tags = settings.get("streams.rack.aware.assignment.tags")?.split(",") ?? [];
+  if (tags.length > 1 && tags.some((tag) => tag.trim() === "")) {
+    throw invalid(`streams.rack.aware.assignment.tags has an empty tag: ${tags.join()}`);
+  }
   if (new Set(tags.map((tag) => tag.trim())).size < tags.length) {
     throw invalid(`streams.rack.aware.assignment.tags lists a tag twice: ${tags.join()}`);
   }
