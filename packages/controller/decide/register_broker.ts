@@ -9,6 +9,7 @@ import {
   type BrokerImage,
   type ClusterImage,
   hasDirectories,
+  METADATA_VERSION,
   storedTopicConfigs,
 } from "@odradek/metadata";
 import { COPY_LEVEL, EXTENSIONS_FEATURE } from "@odradek/metadata/compatibility";
@@ -158,6 +159,10 @@ function checkFeatures(
   next: ClusterImage,
   { brokerId, features }: BrokerRegistrationRequest,
 ): void {
+  if (!features.some(({ name }) => name === METADATA_VERSION)) {
+    const why = `Broker ${brokerId} tried to register without its range of ${METADATA_VERSION}`;
+    throw new Refusal("INVALID_REGISTRATION", why);
+  }
   for (const [name, level] of next.features) {
     const range = features.find((feature) => feature.name === name);
     const min = range?.minSupportedVersion ?? 0;

@@ -178,7 +178,7 @@ test("decideRegisterBroker refuses who does not belong to the cluster, or cannot
     [{ logDirs: [uuidOf(1), uuidOf(2), uuidOf(1)] }, "INVALID_REGISTRATION", "twice"],
     [{ logDirs: [uuidOf(1), ZERO_UUID] }, "INVALID_REGISTRATION", "reserved"],
     [{ logDirs: [reserved(1) as never] }, "INVALID_REGISTRATION", "reserved"],
-    [{ features: [] }, "UNSUPPORTED_VERSION", "metadata.version 0 to 0, but the cluster uses 30"],
+    [{ features: [] }, "INVALID_REGISTRATION", "without its range of metadata.version"],
     [
       {
         features: [{ name: METADATA_VERSION, minSupportedVersion: 7, maxSupportedVersion: 29 }],
