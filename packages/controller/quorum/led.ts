@@ -21,7 +21,7 @@ export function ledQuorum(state: State, { self, clock }: LedContext): LedQuorum 
   if (role.name !== "leader") return undefined;
   const [now, since] = [clock.now(), clock.monotonic()];
   const wall = (ms: number | undefined): number => ms === undefined ? -1 : now - (since - ms);
-  const own = { ...self, endOffset: log.endOffset, fetchedAtMs: now, caughtUpAtMs: now };
+  const own = { endOffset: log.endOffset, fetchedAtMs: now, caughtUpAtMs: now };
   const replica = (key: ReplicaKey, progress: ReplicaProgress | undefined): LedReplica => ({
     id: key.id,
     directoryId: key.directoryId,
@@ -34,9 +34,11 @@ export function ledQuorum(state: State, { self, clock }: LedContext): LedQuorum 
     leaderId,
     epoch,
     highWatermark,
-    voters: [...voters].map((voter) =>
-      voter.id === self.id ? own : replica(voter, progressOf(voter, role.progress))
-    ),
+    voters: [...voters].map((voter) => ({
+      ...replica(voter, progressOf(voter, role.progress)),
+      ...(voter.id === self.id && own),
+      endpoints: voter.endpoints,
+    })),
     observers: observers.map((one) => replica(one.replica, one)),
   };
 }

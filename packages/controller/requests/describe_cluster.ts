@@ -1,6 +1,6 @@
 // DescribeCluster on a controller: the controllers, for tools that know no broker (KIP-919).
 
-import type { ClusterImage } from "@odradek/metadata";
+import { type ClusterImage, hasRecordType } from "@odradek/metadata";
 import {
   CLUSTER,
   clusterOperationBits,
@@ -33,6 +33,7 @@ export function describeClusterEndpoint(quorum: ClusterFacts, hooks: Hooks): End
         throw new Refusal("MISMATCHED_ENDPOINT_TYPE", "This is a controller, not a broker");
       }
       if (request.endpointType !== CONTROLLERS) throw new Refusal("UNSUPPORTED_ENDPOINT_TYPE");
+      checkRegistrations(quorum.image());
       const { listener } = context.connection;
       return {
         errorCode: errors.NONE.code,
@@ -55,4 +56,13 @@ export function describeClusterEndpoint(quorum: ClusterFacts, hooks: Hooks): End
       brokers: [],
     }),
   });
+}
+
+/** An image without features is still loading, and clients retry on its empty list. */
+function checkRegistrations(image: ClusterImage): void {
+  if (image.features.size === 0 || hasRecordType(image, "RegisterControllerRecord")) return;
+  throw new Refusal(
+    "UNSUPPORTED_VERSION",
+    "Bootstrapping from controllers requires metadata.version >= 3.7-IV0: connect to a broker",
+  );
 }

@@ -1,7 +1,6 @@
 // DescribeQuorum: who votes on the metadata and how far each voter is (KIP-595).
 
-import { METADATA_TOPIC, nodeId, type Uuid } from "@odradek/base";
-import type { ClusterImage } from "@odradek/metadata";
+import { METADATA_TOPIC, type Uuid } from "@odradek/base";
 import { CLUSTER, type Endpoint, endpoint, type Hooks } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -9,12 +8,12 @@ import {
   type DescribeQuorumResponse,
 } from "@odradek/protocol/messages/describe_quorum";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { Voter } from "@odradek/raft";
 
 type PartitionAnswer = DescribeQuorumResponse["topics"][number]["partitions"][number];
 
 /** The quorum as this node sees it. */
 export interface QuorumFacts {
-  readonly image: () => ClusterImage;
   /** Undefined: this node does not lead. */
   readonly led: () => LedQuorum | undefined;
 }
@@ -23,7 +22,7 @@ export interface LedQuorum {
   readonly leaderId: number;
   readonly epoch: number;
   readonly highWatermark: number;
-  readonly voters: readonly LedReplica[];
+  readonly voters: readonly (LedReplica & Pick<Voter, "endpoints">)[];
   readonly observers: readonly LedReplica[];
 }
 
@@ -40,7 +39,7 @@ export interface LedReplica {
 /** From here on answers tell where the replicas lie, and where they listen (KIP-853). */
 const NODES_SINCE = 2;
 
-export function describeQuorumEndpoint({ image, led }: QuorumFacts, hooks: Hooks): Endpoint {
+export function describeQuorumEndpoint({ led }: QuorumFacts, hooks: Hooks): Endpoint {
   return endpoint(DescribeQuorum, {
     handle({ topics }, context) {
       if (!hooks.authorize(context, "Describe", CLUSTER)) {
@@ -60,7 +59,7 @@ export function describeQuorumEndpoint({ image, led }: QuorumFacts, hooks: Hooks
         errorCode: errors.NONE.code,
         errorMessage: "",
         topics: answers,
-        nodes: isTold && context.version >= NODES_SINCE ? votersOf(image(), quorum) : [],
+        nodes: isTold && context.version >= NODES_SINCE ? voterNodes(quorum) : [],
       };
     },
     refuse: (_, { code, message }) => ({
@@ -114,11 +113,10 @@ function refused(partitionIndex: number, { code, message }: Refusal): PartitionA
   };
 }
 
-/** Where those listen who vote: of observers that is not told, as Kafka does not. */
-function votersOf({ controllers }: ClusterImage, quorum: LedQuorum | undefined) {
-  return (quorum?.voters ?? []).flatMap(({ id }) => {
-    const endpoints = controllers.get(nodeId(id))?.endpoints;
-    const listeners = endpoints?.map(({ name, host, port }) => ({ name, host, port }));
-    return listeners === undefined ? [] : [{ nodeId: id, listeners }];
-  });
+/** The endpoints come from the voter set, because a voter may not have registered. */
+function voterNodes(quorum: LedQuorum | undefined) {
+  return (quorum?.voters ?? []).map(({ id, endpoints }) => ({
+    nodeId: id,
+    listeners: endpoints.map(({ name, host, port }) => ({ name, host, port })),
+  }));
 }

@@ -212,7 +212,8 @@ export function quorumOf({
   const nowMs = Math.max(0, ...voters.map(({ caughtUpAtMs = 0 }) => caughtUpAtMs));
   return {
     leaderId,
-    isDynamic: voters.some(({ directoryId }) => directoryId !== ZERO_UUID),
+    // Older releases report the leader's directory id in a static quorum too.
+    isDynamic: voters.every(({ directoryId }) => directoryId !== ZERO_UUID),
     voters: voters
       .map(({ id, directoryId, caughtUpAtMs = null }) => ({
         id,

@@ -139,4 +139,10 @@ test("a cancelled decommission leaves the broker in service", async () => {
   await nodes.verifyRecords();
 });
 
+test("the plan does not try to remove a voter of a static quorum", async () => {
+  const nodes = await OperatedCluster.start({ ...FOUR, isStatic: true });
+  const { obstacles } = planDecommission(await nodes.snapshot(), { id: 4 });
+  assert.match(obstacles.join(), "stays a voter, since the quorum is static");
+});
+
 test.run();
