@@ -16,6 +16,8 @@ export const EXTENSIONS_FEATURE = "odradek.extensions";
 export const TIERING_LEVEL = 2;
 /** The level from which a broker keeps incomplete copies closed: see copies.ts. */
 export const COPY_LEVEL = 3;
+/** The level from which a node keeps mirrors read-only. */
+export const MIRROR_LEVEL = 4;
 
 export interface RegisteredFeature {
   readonly name: string;
@@ -25,7 +27,7 @@ export interface RegisteredFeature {
 
 /** The features with which this node registers as a broker or controller. */
 export function registeredFeatures(): RegisteredFeature[] {
-  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: COPY_LEVEL }] as const].map(
+  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: MIRROR_LEVEL }] as const].map(
     ([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }),
   );
 }

@@ -19,3 +19,17 @@ export function copySourceOf(configs: ReadonlyMap<string, string> | undefined): 
 export function producerIdRange(producerId: number): number {
   return Math.floor(producerId / PRODUCER_ID_RANGE);
 }
+
+/** Begins the hidden configs in which the controller stores links: see mirroring/state.ts. */
+export const MIRRORING_KEY_PREFIX = "odradek.mirroring.";
+
+/** Marks a mirror: a copy that serves consumers while it follows its source. */
+export const MIRROR_KEY = `${MIRRORING_KEY_PREFIX}source`;
+
+export function isMirror(configs: ReadonlyMap<string, string> | undefined): boolean {
+  return configs?.has(MIRROR_KEY) === true;
+}
+
+export function readOnlyMessage(topic: string): string {
+  return `Topic ${topic} is a read-only mirror: first run odradek mirror promote or failover`;
+}

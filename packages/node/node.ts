@@ -226,6 +226,10 @@ async function loadStorage(
   return (threads) => startNodeStorage({ ...settings, config, threads, logger });
 }
 
+async function loadMirrorMetrics(threads: Threads) {
+  return (await import("./mirroring/families.ts")).mirrorMetrics(threads);
+}
+
 interface Starting extends Configured {
   readonly services: HttpServices | undefined;
   readonly ports: NodePorts;
@@ -273,6 +277,7 @@ async function startParts(
     services.start({ broker, threads });
     metrics.include(services);
   }
+  if (node.config.isSet("odradek.mirror.links")) metrics.include(await loadMirrorMetrics(threads));
   // Cached code is valid only under the V8 flags with which it was stored.
   await threads.saveCodeCaches();
   trimMemory();

@@ -257,6 +257,7 @@ function reactorHandle(
     recordTimes: (positions) => calls.ask("recordTimes", positions),
     clientTotals: () => calls.ask("clientTotals"),
     tieredPartitions: () => calls.ask("tieredPartitions"),
+    mirrorReports: () => calls.ask("mirrorReports"),
     suspendMoves: () => calls.ask("suspendMoves"),
     resumeMoves: () => calls.ask("resumeMoves"),
     stopListening: () => calls.ask("stopListening"),

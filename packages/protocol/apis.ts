@@ -153,6 +153,13 @@ const ownRows = [
   [30_117, "AppendCopy"],
   [30_118, "CompleteCopy"],
   [30_119, "CopyScramCredentials"],
+  [30_120, "DescribeMirrors"],
+  [30_121, "PollMirror"],
+  [30_122, "CheckMirror"],
+  [30_123, "FlushMirror"],
+  [30_124, "VerifyMirror"],
+  [30_125, "AlterMirror"],
+  [30_126, "UpdateMirror"],
 ] as const;
 
 export type OwnApiName = (typeof ownRows)[number][1];

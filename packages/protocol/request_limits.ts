@@ -30,6 +30,8 @@ const EXCEPTIONS: readonly [limit: number, names: string][] = [
   [50_000, "CreateTopics DeleteTopics CreatePartitions AlterConfigs IncrementalAlterConfigs"],
   [50_000, "CreateAcls DeleteAcls AlterClientQuotas AlterUserScramCredentials"],
   [10_000, "CreateCopy.configs CompleteCopy CopyScramCredentials"],
+  [10_000, "CheckMirror AlterMirror AlterMirror.configs UpdateMirror.configs"],
+  [50_000, "UpdateMirror"],
   // The members or tasks of one group.
   [100_000, "StreamsGroupHeartbeat"],
   [50_000, "LeaveGroup SyncGroup StreamsGroupTopologyDescriptionUpdate"],

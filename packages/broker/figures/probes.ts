@@ -5,6 +5,7 @@ import type { ClientTotals } from "@odradek/network/counters/client_usage";
 import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { TieredPartitionStatus } from "@odradek/tiered/contract";
+import type { LinkReport, MirrorService } from "../mirroring/service.ts";
 import { isRemote } from "../partitions/fetch.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { Partitions } from "../partitions/partitions.ts";
@@ -25,6 +26,7 @@ export interface ReactorProbes {
   clientTotals(): Promise<ClientTotals[]>;
   /** The tiered partitions that this reactor leads. */
   tieredPartitions(): Promise<TieredPartitionStatus[]>;
+  mirrorReports(): Promise<LinkReport[]>;
 }
 
 /** The size of a read. The first batch is returned whole. */
@@ -34,7 +36,9 @@ const READS_MAX = 100;
 
 export function reactorProbes(
   partitions: Partitions,
-  serving: Pick<ReactorProbes, "clientTotals">,
+  serving: Pick<ReactorProbes, "clientTotals"> & {
+    readonly mirrors?: Pick<MirrorService, "report">;
+  },
   clock: Clock,
 ): ReactorProbes {
   const access = new PartitionAccess(partitions);
@@ -52,6 +56,7 @@ export function reactorProbes(
   return {
     clientTotals: () => serving.clientTotals(),
     tieredPartitions: async () => [...partitions.all()].flatMap(tieredStatus),
+    mirrorReports: async () => (await serving.mirrors?.report()) ?? [],
     async recordTimes(positions) {
       const times: (number | null | undefined)[] = [];
       for (const { topicId, partition, offset } of positions) {

@@ -191,9 +191,9 @@ export class PartitionCore implements Mobility {
   }
 
   private lead(image: PartitionImage): void {
-    const { endOffset: startOffset } = this.log;
+    const [{ endOffset: startOffset }, { isCopying, isMirror }] = [this.log, this.config];
     // A copy still receives batches of earlier epochs.
-    if (!this.config.isCopying) this.log.assignEpoch(image.leaderEpoch, startOffset);
+    if (!isCopying && !isMirror) this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.#leadership = new Leadership(image, {
       self: this.nodeId,
       nowMs: this.clock.monotonic(),

@@ -90,6 +90,10 @@ export async function offsetFor(
     if (found !== undefined && found.offset < bound) return found;
   }
   if (!isKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
+  if (timestamp === SPECIAL.latest && partition.config.isMirror) {
+    // A mirror's log lacks the leader's epoch, so OffsetForLeaderEpoch would not know it.
+    return { timestamp: -1, offset: bound, leaderEpoch: log.epochs.epochAt(bound - 1) };
+  }
   return timestamp === SPECIAL.latest ? { timestamp: -1, offset: bound, leaderEpoch } : NONE;
 }
 

@@ -96,7 +96,7 @@ function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): Lo
     retention: isExpired ? { ms: topic.retentionMs, bytes: topic.retentionBytes } : undefined,
     deleteDelayMs: topic.deleteDelayMs,
     evictsScans: node.value("odradek.log.cache.eviction.enable"),
-    receivesGaps: topic.isCopying,
+    receivesGaps: topic.isCopying || topic.isMirror,
     compaction: isCompacted
       ? {
           dirtyRatioMin: topic.cleanableRatioMin,

@@ -27,6 +27,7 @@ import { Coordinators } from "../coordinators/coordinators.ts";
 import { GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
 import type { CoordinatorService } from "../coordinators/service.ts";
 import type { MetadataFeed } from "../metadata_feed.ts";
+import { lazyMirrors } from "../mirroring/load.ts";
 import { ProducerIds } from "../producer_ids.ts";
 import { brokerEndpoints } from "../requests/mod.ts";
 import type { RegistryLink } from "../schemas/registry_link.ts";
@@ -74,6 +75,7 @@ export class Serving {
   /** The part that each reactor plays in moves of partitions. */
   readonly moves: MoveService;
   readonly shareSessions: ShareSessions;
+  readonly mirrors = lazyMirrors(() => ({ ...this.#options, coordinators: this.coordinators }));
   /** The number of calls that this reactor has made on others. */
   crossings = 0;
   readonly #options: ServingOptions;
@@ -173,6 +175,7 @@ export class Serving {
     if (this.#options.reactor.ports.tiered !== undefined) await this.#storeTasks.start();
     // If only some listeners open, their requests still need connections to this broker.
     await this.#listeners.open(places, startup).finally(() => this.#self.open());
+    if (startup.value("odradek.mirror.links").length > 0) await this.mirrors.start();
   }
 
   /** Opens a connection of this broker to itself. Throws Fault "network" if it does not listen. */
@@ -188,12 +191,14 @@ export class Serving {
   async close(): Promise<void> {
     this.#load?.stop();
     this.#storeTasks.stop();
+    this.mirrors.stop();
     await Promise.all([this.#listeners.close(), this.#self.close()]);
   }
 
   destroy(): void {
     this.#load?.stop();
     this.#storeTasks.stop();
+    this.mirrors.stop();
     this.#self.destroy();
     this.#listeners.destroy();
   }
@@ -243,21 +248,20 @@ export class Serving {
   }
 
   #makeDispatch(
-    { partitions, shares, coordinators, backup }: ReactorServices,
+    { partitions, shares, coordinators, backup, mirrors }: ReactorServices,
     doConnectionsMove: boolean,
   ): Dispatch {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
     const { broker, shared } = reactor;
     const { files, clock, random, tiered } = reactor.ports;
     const { fatal, tellReport } = reactor.main;
-    const { clusterId, directories } = broker;
     const { nodeId, interBrokerListener } = broker.node;
     const { logger, loggers, counters } = reactor.diagnostics;
     const image = () => metadata.image;
     const hooks = this.#makeHooks();
     const own = brokerEndpoints({
       nodeId,
-      clusterId,
+      clusterId: broker.clusterId,
       get config() {
         return config();
       },
@@ -288,13 +292,14 @@ export class Serving {
       loggers,
       counters,
       logger,
-      logDirs: { all: directories, space: (path: string) => files.space(path) },
+      logDirs: { all: broker.directories, space: (path: string) => files.space(path) },
       clock,
       random,
       bounds: this.#bounds,
       tellReport,
       tiered,
       backup,
+      mirrors,
     });
     const all = auditedOnBroker(own, { image, logger, interBrokerListener });
     const endpoints = reactor.interpose === undefined ? all : all.map(reactor.interpose);
@@ -356,6 +361,7 @@ export class Serving {
       }),
       coordinators,
       backup: this.#storeTasks.backupService,
+      mirrors: this.mirrors,
       connections: { take: (connection) => this.#listeners.take(connection) },
     };
     for (const neighbour of neighbours) neighbour?.serve(own);

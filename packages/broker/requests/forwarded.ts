@@ -26,6 +26,7 @@ import {
   CopyScramCredentials,
   CreateCopy,
 } from "@odradek/protocol/messages/odradek/copies";
+import { AlterMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
@@ -46,6 +47,7 @@ const SINGLE_ERROR_APIS = [
   CreateCopy,
   CompleteCopy,
   CopyScramCredentials,
+  AlterMirror,
 ];
 
 type ForwardedServices = Pick<Services, "controller">;

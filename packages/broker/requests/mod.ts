@@ -50,6 +50,7 @@ import { listGroupsEndpoint } from "./list_groups.ts";
 import { listOffsetsEndpoint } from "./list_offsets.ts";
 import { listTransactionsEndpoint } from "./list_transactions.ts";
 import { metadataEndpoint } from "./metadata.ts";
+import { mirrorEndpoints } from "./mirrors.ts";
 import { offsetCommitEndpoint } from "./offset_commit.ts";
 import { offsetDeleteEndpoint } from "./offset_delete.ts";
 import { offsetFetchEndpoint } from "./offset_fetch.ts";
@@ -109,6 +110,7 @@ export function brokerEndpoints(
     ...shareGroupStateEndpoints(services),
     ...schemaLogEndpoints(services),
     ...backupEndpoints(services),
+    ...mirrorEndpoints(services),
     addPartitionsToTxnEndpoint(services),
     addOffsetsToTxnEndpoint(services),
     endTxnEndpoint(services),

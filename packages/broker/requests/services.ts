@@ -19,6 +19,7 @@ import type { BrokerLinks } from "../broker_links.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
 import type { GroupTypes } from "../groups/fold.ts";
 import type { ControllerLink } from "../controller_link.ts";
+import type { MirrorService } from "../mirroring/service.ts";
 import type { LogDirectory } from "../partitions/log_directories.ts";
 import type { PartitionService } from "../partitions/service.ts";
 import type { ShareService } from "../partitions/share/service.ts";
@@ -76,6 +77,7 @@ export interface Services {
   readonly counters?: Pick<ThreadCounters, "violatedPolicy"> | undefined;
   readonly logDirs: LogDirs;
   readonly backup: BackupService;
+  readonly mirrors: MirrorService;
   /** Absent without tiered storage. */
   readonly tiered?: Pick<TieredStorage, "verify"> | undefined;
   readonly clock: Clock;

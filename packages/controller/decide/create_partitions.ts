@@ -1,7 +1,13 @@
 // Topics get more partitions; those that are there stay as they are.
 
 import type { NodeId } from "@odradek/base";
-import { type ClusterImage, type TopicImage, topicNamed } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  storedTopicConfigs,
+  type TopicImage,
+  topicNamed,
+} from "@odradek/metadata";
+import { isMirror, readOnlyMessage } from "@odradek/metadata/copies";
 import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import { errors } from "@odradek/protocol/errors";
 import type {
@@ -41,6 +47,9 @@ export function decideCreatePartitions(
         throw new Refusal("INVALID_REQUEST", "Duplicate topic name.");
       }
       if (!mayAlter(name)) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+      if (isMirror(storedTopicConfigs(next, name))) {
+        throw new Refusal("POLICY_VIOLATION", readOnlyMessage(name));
+      }
       const made = enlarge(next, topic, circumstances);
       budget.take(made.length);
       if (!request.validateOnly) records.push(...made);
@@ -61,7 +70,7 @@ export function refusedEnlargement(name: string, { code, message }: Refusal): En
   return { name, errorCode: code, errorMessage: message };
 }
 
-function enlarge(
+export function enlarge(
   image: ClusterImage,
   requested: Requested,
   circumstances: Circumstances,

@@ -2,7 +2,7 @@
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { type ClusterImage, storedTopicConfigs, topicNamed } from "@odradek/metadata";
-import { copySourceOf } from "@odradek/metadata/copies";
+import { copySourceOf, isMirror, readOnlyMessage } from "@odradek/metadata/copies";
 import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import type {
   DeleteTopicsRequest,
@@ -56,6 +56,9 @@ export function decideDeleteTopics(
     try {
       const { id, name, partitions } = find(next, one, given);
       if (!rightsOn(name).mayDelete) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+      if (isMirror(storedTopicConfigs(next, name))) {
+        throw new Refusal("POLICY_VIOLATION", readOnlyMessage(name));
+      }
       // Deleting an incomplete copy cancels its restore, and loses nothing.
       const isCopy = copySourceOf(storedTopicConfigs(next, name)) !== undefined;
       if (!isCopy) checkTopicChanges(name, [{ kind: "delete" }], config);

@@ -12,8 +12,8 @@ import {
   METADATA_VERSION,
   storedTopicConfigs,
 } from "@odradek/metadata";
-import { COPY_LEVEL, EXTENSIONS_FEATURE } from "@odradek/metadata/compatibility";
-import { copySourceOf } from "@odradek/metadata/copies";
+import { COPY_LEVEL, EXTENSIONS_FEATURE, MIRROR_LEVEL } from "@odradek/metadata/compatibility";
+import { copySourceOf, isMirror } from "@odradek/metadata/copies";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
@@ -178,6 +178,7 @@ function checkFeatures(
 /** A broker that does not know incomplete copies would serve their partial logs. */
 function checkCopies(next: ClusterImage, { brokerId, features }: BrokerRegistrationRequest): void {
   const level = features.find(({ name }) => name === EXTENSIONS_FEATURE)?.maxSupportedVersion ?? 0;
+  if (level < MIRROR_LEVEL) checkMirrors(next, brokerId);
   if (level >= COPY_LEVEL) return;
   for (const { name } of next.topics.values()) {
     if (copySourceOf(storedTopicConfigs(next, name)) === undefined) continue;
@@ -185,6 +186,18 @@ function checkCopies(next: ClusterImage, { brokerId, features }: BrokerRegistrat
       "INVALID_REGISTRATION",
       `Broker ${brokerId} cannot register while topic ${name} is being restored, because it runs ` +
         "Kafka or an older release: upgrade it, finish the restore, or delete the topic",
+    );
+  }
+}
+
+/** A broker that does not know mirrors would accept writes to them. */
+function checkMirrors(next: ClusterImage, brokerId: number): void {
+  for (const { name } of next.topics.values()) {
+    if (!isMirror(storedTopicConfigs(next, name))) continue;
+    throw new Refusal(
+      "INVALID_REGISTRATION",
+      `Broker ${brokerId} cannot register while topic ${name} is a mirror, because it runs Kafka ` +
+        "or an older release: upgrade it, or run odradek mirror promote or failover",
     );
   }
 }

@@ -3,7 +3,7 @@
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { CONFIG_RESOURCE, METADATA_VERSION, SUPPORTED_FEATURES } from "@odradek/metadata";
 import { registeredFeatures } from "@odradek/metadata/compatibility";
-import { COPY_SOURCE_KEY } from "@odradek/metadata/copies";
+import { COPY_SOURCE_KEY, MIRROR_KEY } from "@odradek/metadata/copies";
 import {
   brokerRecord,
   contentLines,
@@ -248,6 +248,18 @@ test("an older release cannot register while a topic is being restored", () => {
   ]);
   const register = (draft = {}) => decideRegisterBroker(image, registration(draft), given());
   refuses(register, "INVALID_REGISTRATION", /topic t is being restored/);
+  assert.is(register({ features: registeredFeatures() }).records.length, 1);
+});
+
+test("an older release cannot register while a topic is a mirror", () => {
+  const topic = { resourceType: CONFIG_RESOURCE.topic, resourceName: "t" };
+  const image = imageOf([
+    ...FRESH,
+    ...topicRecords("t", 1, [{ replicas: [1] }]),
+    { type: "ConfigRecord", ...topic, name: MIRROR_KEY, value: "{}" },
+  ]);
+  const register = (draft = {}) => decideRegisterBroker(image, registration(draft), given());
+  refuses(register, "INVALID_REGISTRATION", /topic t is a mirror/);
   assert.is(register({ features: registeredFeatures() }).records.length, 1);
 });
 

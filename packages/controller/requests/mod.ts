@@ -24,6 +24,7 @@ import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { Envelope } from "@odradek/protocol/messages/envelope";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
 import { CompleteSweeps } from "@odradek/protocol/messages/odradek/complete_sweeps";
+import { UpdateMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import { auditedOnController } from "../audit/endpoints.ts";
 import type { ClusterBalancer } from "../balancer/balancer.ts";
 import type { Fencing } from "../sessions/fencing.ts";
@@ -60,6 +61,7 @@ import { envelopeEndpoint, handedOn } from "./envelope.ts";
 import { fetchEndpoint } from "./fetch.ts";
 import { fetchSnapshotEndpoint } from "./fetch_snapshot.ts";
 import { listPartitionReassignmentsEndpoint } from "./list_partition_reassignments.ts";
+import { alterMirrorEndpoint, updateMirrorEndpoint } from "./mirrors.ts";
 import { tellingOfOutsiders } from "./outsiders.ts";
 import type { QuorumMember } from "./quorum_member.ts";
 import { type ActiveController, relayed } from "./relayed.ts";
@@ -141,7 +143,7 @@ export function localDispatch(services: ControllerServices, active: ActiveContro
   ];
   // These may be large or slow, so they do not share the connection of the heartbeats.
   const isOfClient = ({ api }: Endpoint): boolean =>
-    api === Envelope || api === CreateTopics || api === BrokerLoad || api === CompleteSweeps;
+    [Envelope, CreateTopics, BrokerLoad, CompleteSweeps, UpdateMirror].some((one) => one === api);
   const endpoints = auditedOnController(services, served, THIS_BROKER).map((one) =>
     relayed(one, active, isOfClient(one)),
   );
@@ -179,6 +181,7 @@ function ofClients(services: ControllerServices, isForwarded = false): Endpoint[
     alterClientQuotasEndpoint(controller, hooks, services.lookup),
     alterUserScramCredentialsEndpoint(controller, hooks),
     ...aclEndpoints(controller, hooks, config),
+    alterMirrorEndpoint(controller, hooks),
     ...copyEndpoints(controller, hooks),
     updateFeaturesEndpoint(controller, hooks, { nodeId, quorum }),
     electLeadersEndpoint(controller, hooks),
@@ -203,6 +206,7 @@ function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
     brokerRegistrationEndpoint(controller, sessions, { hooks, logger }),
     brokerHeartbeatEndpoint(controller, sessions, hooks),
     brokerLoadEndpoint(services.balancer, hooks),
+    updateMirrorEndpoint(controller, hooks),
     completeSweepsEndpoint(controller, hooks),
     alterPartitionEndpoint(controller, hooks),
     assignReplicasToDirsEndpoint(controller, hooks),

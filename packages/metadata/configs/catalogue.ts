@@ -6,6 +6,7 @@ import { GROUP_KEYS } from "./tables/group_keys.ts";
 import { GROUPS } from "./tables/groups.ts";
 import { LOG } from "./tables/log.ts";
 import { CLIENT_METRICS_KEYS, METRICS } from "./tables/metrics.ts";
+import { MIRRORING, sourceDefinition } from "./tables/mirroring.ts";
 import { NETWORK } from "./tables/network.ts";
 import { NODE } from "./tables/node.ts";
 import { OWN } from "./tables/own.ts";
@@ -27,6 +28,7 @@ export const BROKER_CONFIGS = {
   ...LOG,
   ...TIERED,
   ...BACKUP,
+  ...MIRRORING,
   ...GROUPS,
   ...SHARE_GROUPS,
   ...STREAMS_GROUPS,
@@ -59,7 +61,7 @@ const clientMetricsKeys = new Map<string, ConfigDefinition>(
  * key, and a mechanism before one of SASL) has the definition of the key behind the prefix.
  */
 export function brokerDefinition(name: string): ConfigDefinition | undefined {
-  return brokerKeys.get(withoutListener(name));
+  return brokerKeys.get(withoutListener(name)) ?? sourceDefinition(name, brokerKeys);
 }
 
 export function topicDefinition(name: string): ConfigDefinition | undefined {

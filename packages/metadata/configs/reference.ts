@@ -14,6 +14,7 @@ import { SASL } from "./tables/sasl.ts";
 import { SECURITY } from "./tables/security.ts";
 import { SHARE_GROUPS } from "./tables/share_groups.ts";
 import { STREAMS_GROUPS } from "./tables/streams_groups.ts";
+import { MIRRORING } from "./tables/mirroring.ts";
 import { BACKUP } from "./tables/backup.ts";
 import { TIERED } from "./tables/tiered.ts";
 import { TOPIC_KEYS } from "./tables/topic_keys.ts";
@@ -36,6 +37,7 @@ const SECTIONS: readonly (readonly [string, Keys])[] = [
   ["Metrics", METRICS],
   ["Tiered storage", TIERED],
   ["Backup", BACKUP],
+  ["Mirroring", MIRRORING],
   ["Odradek-specific keys", OWN],
 ];
 

@@ -1,7 +1,7 @@
 // What a topic's configuration means to the data plane, and which settings a topic may be given.
 // A topic's own value counts before the broker's key that gives its default.
 
-import { COPY_SOURCE_KEY } from "../copies.ts";
+import { COPY_SOURCE_KEY, isMirror } from "../copies.ts";
 import {
   TOPIC_CONFIGS,
   type TopicConfigName,
@@ -50,6 +50,8 @@ export interface TopicConfig {
   readonly followerThrottledReplicas: readonly string[];
   /** Whether the topic is an incomplete copy: see copies.ts. */
   readonly isCopying: boolean;
+  /** Whether the topic is a read-only mirror of one in another cluster. */
+  readonly isMirror: boolean;
 }
 
 export interface TopicCompression {
@@ -103,6 +105,7 @@ export function topicConfig(
     leaderThrottledReplicas: read("leader.replication.throttled.replicas"),
     followerThrottledReplicas: read("follower.replication.throttled.replicas"),
     isCopying: overrides.has(COPY_SOURCE_KEY),
+    isMirror: isMirror(overrides),
   };
 }
 

@@ -40,6 +40,7 @@ test("topicConfig holds Kafka's defaults", () => {
     leaderThrottledReplicas: [],
     followerThrottledReplicas: [],
     isCopying: false,
+    isMirror: false,
   });
 });
 

@@ -2,7 +2,7 @@
 // state and policies, so these configs stay.
 
 import type { BrokerConfigName } from "../configs/catalogue.ts";
-import { COPY_SOURCE_KEY } from "../copies.ts";
+import { COPY_SOURCE_KEY, MIRRORING_KEY_PREFIX } from "../copies.ts";
 import { CONFIG_RESOURCE } from "../image.ts";
 import { TIERING_ID_KEY } from "../tiering/topic_tiering.ts";
 
@@ -17,6 +17,7 @@ export const SWEEP_KEY_PREFIX = "odradek.tiered.sweep.";
 
 /** Whether only the controller writes the key. Clients can neither list nor alter it. */
 export function isHiddenKey(key: string): boolean {
+  if (key.startsWith(MIRRORING_KEY_PREFIX)) return true;
   return key === TIERING_ID_KEY || key === COPY_SOURCE_KEY || key.startsWith(SWEEP_KEY_PREFIX);
 }
 

@@ -19,6 +19,7 @@ const UNUSED = [
   /\/packages\/(broker\/tiering|log\/tier)\//,
   /\/packages\/broker\/sweeping\//,
   /\/packages\/(broker|metadata)\/backup\/(?!load\.ts)/,
+  /\/mirroring\/(?!load\.ts)/,
   /\/packages\/schemas\/(?!wire\.ts)/,
   /\/packages\/operations\/(?!groups\/(lag|record_times)\.ts|input_limits\.ts)/,
   /\/packages\/client\/(admin|consumer|groups|producer|queue)\//,

@@ -1,6 +1,7 @@
 // Refuses requests that a partition cannot serve now: another broker leads, the client knows an
 // older or a newer epoch, or too few replicas are in sync.
 
+import { readOnlyMessage } from "@odradek/metadata/copies";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { PartitionCore } from "../core.ts";
 
@@ -28,6 +29,13 @@ export function checkReplica(core: PartitionCore, leaderEpoch: number): void {
 export function checkComplete(replica: Pick<PartitionCore, "topic" | "config">): void {
   if (!replica.config.isCopying) return;
   throw new Refusal("NOT_LEADER_OR_FOLLOWER", `Topic ${replica.topic} is being restored`);
+}
+
+/** Like `checkComplete`, and rejects a write to a mirror, with an error that no client retries. */
+export function checkWritable(replica: Pick<PartitionCore, "topic" | "config">): void {
+  checkComplete(replica);
+  if (!replica.config.isMirror) return;
+  throw new Refusal("POLICY_VIOLATION", readOnlyMessage(replica.topic));
 }
 
 /** As `Partition.checkNear`. */

@@ -86,7 +86,7 @@ async function append(partition: Partition, call: CopyCall, leaderEpoch: number)
   release?.();
 }
 
-function checkUploads({ tiering }: Partition): void {
+export function checkUploads({ tiering }: Partition): void {
   if (tiering === undefined) return;
   const { lagSegments, lagMs, haltReason, storeError } = tiering.status();
   if (lagSegments > 0) void tiering.retain();

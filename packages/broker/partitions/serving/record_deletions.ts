@@ -3,7 +3,7 @@
 
 import type { Clock } from "@odradek/base";
 import type { Partition } from "../partition.ts";
-import { checkComplete } from "../replica/checks.ts";
+import { checkWritable } from "../replica/checks.ts";
 import { uploadedEndOf } from "../replica/tiering.ts";
 import type { DeleteAnswer, DeleteCall, DeleteTerms, Outcomes } from "../service.ts";
 import { waitFor } from "../waiters.ts";
@@ -24,7 +24,7 @@ export class RecordDeletions {
     return await Promise.all(
       calls.map((call) =>
         this.#access.answer(call, (partition) => {
-          checkComplete(partition);
+          checkWritable(partition);
           return this.deleteBefore(partition, call.offset, terms);
         }),
       ),

@@ -3,7 +3,7 @@
 
 import type { Clock } from "@odradek/base";
 import type { Partition } from "../partition.ts";
-import { checkComplete } from "../replica/checks.ts";
+import { checkWritable } from "../replica/checks.ts";
 import type { EndAnswer, EndCall, EndTerms, Outcomes } from "../service.ts";
 import { untilCommitted } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
@@ -30,7 +30,9 @@ export class TransactionEnds {
     { markers }: EndCall,
     { timeoutMs }: EndTerms,
   ): Promise<EndAnswer> {
-    checkComplete(partition);
+    // The coordinator does not retry the rejection of a mirror, so only its leader may return it.
+    if (partition.config.isMirror) partition.checkLeader();
+    checkWritable(partition);
     const { leaderEpoch } = partition;
     const { nextOffset, refusals } = await partition.endTransactions(markers);
     const wanted = { partition, leaderEpoch, nextOffset };

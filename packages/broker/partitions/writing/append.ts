@@ -9,7 +9,7 @@ import { AtOnce } from "../batches/at_once.ts";
 import { asStored, largeAsStored } from "../batches/recompress.ts";
 import { claimValidation } from "../batches/validation_budget.ts";
 import type { PartitionCore } from "../core.ts";
-import { checkComplete, checkInSync, checkLeader } from "../replica/checks.ts";
+import { checkInSync, checkLeader, checkWritable } from "../replica/checks.ts";
 import { type Appending, appendedBefore } from "./appended.ts";
 import { copyOf, inTurn, type InLog, type Storing, takingTime } from "./in_turn.ts";
 import type { SharedAppend } from "./shared_write.ts";
@@ -63,7 +63,7 @@ function admitted(
   { acks, isGuarded }: ClientTerms,
 ): Batch | undefined {
   checkLeader(core);
-  checkComplete(core);
+  checkWritable(core);
   if (acks === ACKS_ALL) checkInSync(core);
   if (isGuarded) core.log.producers.checkGuard(batch);
   return asStored(batch, core.config, core.clock.now());
@@ -101,7 +101,7 @@ export function appendOwn(
 ): Appending {
   return inTurn(core, batch, (kept) => {
     checkOwnAppend(core, leaderEpoch);
-    checkComplete(core);
+    checkWritable(core);
     if (offset !== undefined && offset !== core.log.endOffset) {
       throw new Refusal("OFFSET_OUT_OF_RANGE");
     }

@@ -4,6 +4,7 @@
 import type { MovedConnection } from "@odradek/network";
 import type { BackupService } from "../../backup/service.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
+import type { MirrorService } from "../../mirroring/service.ts";
 import type { MaybePromise, PartitionService } from "../../partitions/service.ts";
 import type { ShareService } from "../../partitions/share/service.ts";
 import type { MoveService } from "../moves/service.ts";
@@ -31,6 +32,7 @@ export interface ReactorServices {
   readonly connections: ConnectionService;
   readonly moves: MoveService;
   readonly backup: BackupService;
+  readonly mirrors: MirrorService;
 }
 
 /** Takes connections whose clients ask for what a reactor owns. */
@@ -122,6 +124,13 @@ const CALLS: CallTable = {
     verify: { route: namedReactor() },
     announce: { route: everyReactor() },
     poll: { route: eachPartition() },
+  },
+  mirrors: {
+    report: { route: everyReactor() },
+    describe: { route: namedReactor() },
+    check: { route: namedReactor() },
+    flush: { route: namedReactor() },
+    verify: { route: onePartition() },
   },
 };
 

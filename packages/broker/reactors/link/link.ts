@@ -36,6 +36,7 @@ export class ReactorLink implements ReactorServices {
   readonly sessions: ReactorServices["sessions"];
   readonly shares: ReactorServices["shares"];
   readonly backup: ReactorServices["backup"];
+  readonly mirrors: ReactorServices["mirrors"];
   readonly shareSessions: ReactorServices["shareSessions"];
   readonly coordinators: ReactorServices["coordinators"];
   readonly connections: ReactorServices["connections"];
@@ -61,6 +62,7 @@ export class ReactorLink implements ReactorServices {
     this.sessions = others.sessions;
     this.shares = others.shares;
     this.backup = others.backup;
+    this.mirrors = others.mirrors;
     this.shareSessions = others.shareSessions;
     this.coordinators = others.coordinators;
     this.connections = others.connections;

@@ -55,6 +55,7 @@ async function between(
     moves: {} as Served["moves"],
     shares: {} as Served["shares"],
     backup: {} as Served["backup"],
+    mirrors: {} as Served["mirrors"],
     shareSessions: {} as Served["shareSessions"],
     ...served,
     partitions: fakePartitions(served.partitions),

@@ -120,7 +120,7 @@ export class HangingTransactionResolver {
       const { log, topic, partition, leaderEpoch } = replica;
       if (log.producerCount === 0 || !replica.isLeader) continue;
       // The markers of a copy's open transactions are still to come.
-      if (replica.config.isCopying) continue;
+      if (replica.config.isCopying || replica.config.isMirror) continue;
       for (const producer of log.producers.withOpenTransaction()) {
         const { producerId, epoch, transactionFirstOffset: firstOffset } = producer;
         const key = `${idKeyOf(replica)} ${leaderEpoch} ${producerId} ${epoch} ${firstOffset}`;

@@ -65,6 +65,8 @@ export function markerErrors(
 
 export function verdictOn(error: ErrorName): MarkerVerdict {
   if (error === "TRANSACTION_COORDINATOR_FENCED") return "fenced";
+  // The partition is a mirror, which has rejected the records of this transaction too.
+  if (error === "POLICY_VIOLATION") return "settled";
   // With INVALID_PRODUCER_EPOCH the partition is past this transaction, so that there is nothing
   // left to end. Kafka's coordinator gives up then, which blocks the transactional id.
   return error === "NONE" || error === "INVALID_PRODUCER_EPOCH" ? "settled" : "retry";

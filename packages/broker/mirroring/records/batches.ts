@@ -1,0 +1,136 @@
+// Turns the bytes of a source's response into batches that a mirror's log and its followers accept,
+// and recognizes a batch again after compaction. Pure.
+
+import { readMarker } from "@odradek/log/producers/markers";
+import {
+  Batch,
+  BATCH_HEADER_BYTES,
+  MAGIC,
+  NO_PRODUCER_ID,
+  NO_SEQUENCE,
+  NO_TIMESTAMP,
+  readBatches,
+  writeHeader,
+} from "@odradek/protocol/records/batch";
+import { Malformed } from "@odradek/protocol/wire/malformed";
+import { Halt } from "../context.ts";
+
+export interface MirrorEnd {
+  readonly endOffset: number;
+  /** Where the copy begins. Fillers lead there, by which a later leader recognizes it. */
+  readonly firstOffset: number;
+  /** The epoch of the last batch; -1 if there is none. */
+  readonly lastEpoch: number;
+  /** As `Mirror.firstEpoch`. */
+  readonly firstEpoch: number;
+}
+
+/** What is kept of a batch to compare it with the source's. */
+export interface BatchFingerprint {
+  readonly crc: number;
+  readonly nextOffset: number;
+  readonly leaderEpoch: number;
+  readonly maxTimestamp: number;
+  /** The header fields that compaction keeps; undefined for the message formats before 0.11. */
+  readonly identity: string | undefined;
+  readonly isCleaned: boolean;
+}
+
+/** Recovery takes a gap between segments for a lost write, so a gap must fit into one. */
+const GAP_MAX = 2 ** 30;
+/** It limits the fillers, each pair of which needs a segment. */
+const OFFSET_MAX = 2 ** 43;
+
+/**
+ * Returns the complete batches, after any fillers that their offsets need. It raises a missing or
+ * decreasing leader epoch in place, which the CRC does not cover. Throws Malformed and Halt.
+ */
+export function mirroredBatches(records: Uint8Array, end: MirrorEnd): Batch[] {
+  const batches: Batch[] = [];
+  let [next, epoch] = [end.endOffset, Math.max(0, end.lastEpoch)];
+  for (const batch of readBatches(records)) {
+    checkBatch(batch, next, end.firstEpoch);
+    const isFar = batch.nextOffset - next > GAP_MAX;
+    const filledTo = Math.min(batch.baseOffset, isFar ? Infinity : end.firstOffset);
+    if (filledTo > next) batches.push(...fillers(next, filledTo, epoch));
+    if (batch.magic === MAGIC && batch.leaderEpoch < epoch) batch.setLeaderEpoch(epoch);
+    batches.push(batch);
+    [next, epoch] = [batch.nextOffset, Math.max(epoch, batch.leaderEpoch)];
+  }
+  return batches;
+}
+
+function checkBatch(batch: Batch, next: number, firstEpoch: number): void {
+  const name = (): string => `The source's batch at offset ${batch.headerOffset}`;
+  if (batch.magic > MAGIC || batch.magic < 0 || !batch.isCrcValid()) {
+    throw new Malformed(`${name()} fails its checksum`);
+  }
+  if (!batch.isFrom(next) || batch.baseOffset < next) {
+    throw new Halt(`${name()} overlaps the records before offset ${next}`);
+  }
+  if (batch.leaderEpoch >= firstEpoch) {
+    throw new Halt(`${name()} has leader epoch ${batch.leaderEpoch}; the limit is ${firstEpoch}`);
+  }
+  if (!Number.isSafeInteger(batch.producerId)) {
+    throw new Halt(`${name()} has a producer id of 2^53 or more, which is not supported`);
+  }
+  readMarker(batch);
+}
+
+/** Empty batches, like those that compaction leaves, which move the log end offset to `to`. */
+export function fillers(from: number, to: number, leaderEpoch: number): Batch[] {
+  if (to > OFFSET_MAX) throw new Halt(`The source skips to offset ${to}; the limit is 2^43`);
+  return Array.from({ length: Math.ceil((to - from) / GAP_MAX) }, (_, i) => {
+    const bytes = new Uint8Array(BATCH_HEADER_BYTES);
+    const baseOffset = Math.min(to, from + (i + 1) * GAP_MAX) - 1;
+    writeHeader(bytes, { ...FILLER, baseOffset, leaderEpoch });
+    return new Batch(bytes);
+  });
+}
+
+const FILLER = {
+  codec: 0,
+  timestampType: "CreateTime",
+  isTransactional: false,
+  isControl: false,
+  baseTimestamp: NO_TIMESTAMP,
+  maxTimestamp: NO_TIMESTAMP,
+  producerId: NO_PRODUCER_ID,
+  producerEpoch: -1,
+  baseSequence: NO_SEQUENCE,
+  lastOffsetDelta: 0,
+  recordCount: 0,
+} as const;
+
+export function isFiller(batch: Batch): boolean {
+  return batch.maxTimestamp === NO_TIMESTAMP && batch.recordCount === 0;
+}
+
+/** Whether compaction has removed records from these batches, or between them. */
+export function hasGaps(batches: readonly Batch[], fromOffset: number): boolean {
+  const records = batches.reduce((sum, batch) => sum + batch.recordCount, 0);
+  return records < (batches.at(-1)?.nextOffset ?? fromOffset) - fromOffset;
+}
+
+export function fingerprintOf(batch: Batch): BatchFingerprint {
+  const { crc, baseOffset, nextOffset, leaderEpoch, maxTimestamp } = batch;
+  const fields = [baseOffset, batch.producerId, batch.producerEpoch, batch.baseSequence];
+  const identity = batch.magic === MAGIC ? fields.join() : undefined;
+  const isCleaned = hasGaps([batch], baseOffset) || batch.deleteHorizonMs !== undefined;
+  return { crc, nextOffset, leaderEpoch, maxTimestamp, identity, isCleaned };
+}
+
+/** "unknown": compaction may explain the difference. */
+export function compareBatches(
+  own: BatchFingerprint,
+  source: BatchFingerprint,
+  isCompacted: boolean,
+): "same" | "different" | "unknown" {
+  // Compaction may convert the old message formats, and leaves no trace in them.
+  const isOldFormat = own.identity === undefined || source.identity === undefined;
+  if (isOldFormat && isCompacted && own.crc !== source.crc) return "unknown";
+  if (own.nextOffset !== source.nextOffset || own.identity !== source.identity) return "different";
+  if (source.leaderEpoch > own.leaderEpoch) return "different";
+  if (own.crc === source.crc) return "same";
+  return own.isCleaned || source.isCleaned ? "unknown" : "different";
+}

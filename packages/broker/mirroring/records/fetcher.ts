@@ -1,0 +1,142 @@
+// Fetches from one broker of a source, for the mirrored partitions that it leads there. It holds
+// one response at a time, so its memory does not depend on the lag.
+
+import type { MirrorLink } from "@odradek/metadata/mirroring/state";
+import type { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
+import { Malformed } from "@odradek/protocol/wire/malformed";
+import { atMost } from "../../partitions/opening/at_most.ts";
+import { waitFor } from "../../partitions/waiters.ts";
+import { delay, type MirrorContext } from "../context.ts";
+import type { SourceConnection } from "../source/connection.ts";
+import { fetchFrom, type SourcePosition } from "../source/partitions.ts";
+import type { SourceCluster } from "../source/source_cluster.ts";
+import type { MirrorLeader } from "./mirror_leader.ts";
+import type { LinkRateLimit } from "./rate_limit.ts";
+
+export interface SourceFetcherOptions {
+  readonly cluster: SourceCluster;
+  readonly brokerId: number;
+  readonly spares: SpareBuffers;
+  readonly leaders: () => Iterable<MirrorLeader>;
+  readonly failed: (leader: MirrorLeader, error: unknown) => void;
+  readonly rate: LinkRateLimit;
+}
+
+interface Position extends SourcePosition {
+  readonly leader: MirrorLeader;
+}
+
+const RESPONSE_BYTES = 16 * 1024 * 1024;
+const WAIT_MS = 500;
+/** How long partitions with slow followers and the other partitions may delay each other. */
+const SHORT_WAIT_MS = 50;
+/** Each may hold a refetched batch. */
+const CONCURRENT_PARTITIONS = 32;
+
+export class SourceFetcher {
+  readonly #context: MirrorContext;
+  readonly #options: SourceFetcherOptions;
+  #connection: SourceConnection | undefined;
+  /** When each partition last got records, so that the others come first in a full response. */
+  readonly #servedMs = new WeakMap<MirrorLeader, number>();
+
+  constructor(context: MirrorContext, options: SourceFetcherOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** Resolves when no partition is left, the link is paused, or the connection fails. */
+  async run(): Promise<void> {
+    const { cluster, brokerId, spares, failed } = this.#options;
+    try {
+      this.#connection = await cluster.connect(brokerId, spares);
+      for (let { link } = cluster; link?.isPaused === false; { link } = cluster) {
+        const leaders = this.#assigned().filter(({ isActive }) => isActive);
+        if (leaders.length === 0 || this.#context.signal.aborted) break;
+        await this.#round(link, leaders);
+      }
+    } catch (error) {
+      for (const leader of this.#assigned()) failed(leader, error);
+    }
+    this.#connection?.peer.destroy();
+  }
+
+  #assigned(): MirrorLeader[] {
+    const { leaders, brokerId } = this.#options;
+    return [...leaders()].filter(({ source }) => source?.leaderId === brokerId);
+  }
+
+  async #round(link: MirrorLink, leaders: readonly MirrorLeader[]): Promise<void> {
+    const { clock, signal } = this.#context;
+    const behind = leaders.filter(({ isReplicated }) => !isReplicated);
+    const waitables = behind.map(({ partition }) => partition);
+    const isReady = (): boolean => behind.every(({ isReplicated }) => isReplicated);
+    await waitFor({ waitables, isReady, timeoutMs: SHORT_WAIT_MS, clock, signal });
+    const positions = leaders.flatMap((leader) => this.#positionOf(leader) ?? []);
+    if (positions.length === 0) return await delay(this.#context, SHORT_WAIT_MS);
+    const servedMs = ({ leader }: Position): number => this.#servedMs.get(leader) ?? 0;
+    positions.sort((a, b) => servedMs(a) - servedMs(b));
+    for (const { leader } of positions) leader.isFetching = true;
+    const maxWaitMs = positions.length < leaders.length ? SHORT_WAIT_MS : WAIT_MS;
+    const startMs = clock.monotonic();
+    const bytes = await this.#fetch(link, positions, maxWaitMs).finally(() => {
+      for (const { leader } of positions) leader.isFetching = false;
+    });
+    // A source that responds at once without records must not cause a busy loop.
+    const idleMs = startMs + SHORT_WAIT_MS - clock.monotonic();
+    if (bytes > 0) await this.#throttle(bytes);
+    else if (idleMs > 0) await delay(this.#context, idleMs);
+  }
+
+  /** It does not wait for what other fetchers add meanwhile, which could starve this one. */
+  async #throttle(bytes: number): Promise<void> {
+    const [{ rate }, { signal }] = [this.#options, this.#context];
+    rate.charge(bytes);
+    for (let ms = rate.waitMs(); ms > 0 && !signal.aborted; ) {
+      await delay(this.#context, Math.min(ms, WAIT_MS));
+      ms = Math.min(ms - WAIT_MS, rate.waitMs());
+    }
+  }
+
+  #positionOf(leader: MirrorLeader): Position | undefined {
+    const { source, isFetching, isReplicated, fetchOffset: offset } = leader;
+    if (source?.leaderId !== this.#options.brokerId || isFetching) return undefined;
+    try {
+      leader.local.checkWritable();
+      return isReplicated ? { leader, source, offset } : undefined;
+    } catch (error) {
+      this.#options.failed(leader, error);
+      return undefined;
+    }
+  }
+
+  async #fetch(
+    link: MirrorLink,
+    positions: readonly Position[],
+    maxWaitMs: number,
+  ): Promise<number> {
+    const { cluster, failed } = this.#options;
+    const connection = this.#connection as SourceConnection;
+    const maxBytes = Math.min(RESPONSE_BYTES, link.settings.bytesPerSecond || Infinity);
+    const sentMs = this.#context.clock.monotonic();
+    const fetched = await fetchFrom(connection, positions, { maxBytes, maxWaitMs });
+    const round = { cluster, link, sentMs, isByName: fetched.isByName };
+    let totalBytes = 0;
+    const tasks = positions.map(({ leader, source }, i) => async () => {
+      const isCurrent = leader.isActive && leader.source === source && !cluster.link?.isPaused;
+      const response = fetched.partitions[i];
+      if (!isCurrent || (response === undefined && fetched.isThrottled)) return;
+      try {
+        if (response === undefined) throw new Malformed("The source's response omits it");
+        const bytes = await leader.receive(response, { ...round, source });
+        if (bytes > 0) this.#servedMs.set(leader, sentMs);
+        totalBytes += bytes;
+      } catch (error) {
+        failed(leader, error);
+      }
+    });
+    await atMost(CONCURRENT_PARTITIONS, tasks);
+    connection.peer.letGo();
+    return totalBytes;
+  }
+}

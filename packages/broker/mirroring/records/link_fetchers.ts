@@ -1,0 +1,192 @@
+// Copies the records of one link on one reactor: finds the mirrored partitions that it leads, looks
+// up their leaders at the source, runs a fetcher for each of those, and stores halts.
+
+import { isSameTopic, type MirrorLink, mirrorOf } from "@odradek/metadata/mirroring/state";
+import { RareLines } from "@odradek/network";
+import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
+import { errorName } from "@odradek/protocol/errors";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { Partition } from "../../partitions/partition.ts";
+import { delay, failureText, Halt, type MirrorContext, updateMirror } from "../context.ts";
+import type { LinkReport } from "../service.ts";
+import { findPartition } from "../source/partitions.ts";
+import type { SourceCluster, SourceMetadata } from "../source/source_cluster.ts";
+import { SourceFetcher } from "./fetcher.ts";
+import { MirrorLeader } from "./mirror_leader.ts";
+import { LinkRateLimit } from "./rate_limit.ts";
+
+const ROUTING_INTERVAL_MS = 200;
+/** A deposed leader of the source returns no error, so all leaders are looked up this often. */
+const METADATA_AGE_MS_MAX = 5000;
+
+export class LinkFetchers {
+  readonly #context: MirrorContext;
+  readonly #cluster: SourceCluster;
+  readonly #spares: SpareBuffers;
+  readonly #rate: LinkRateLimit;
+  readonly #lines: RareLines;
+  readonly #leaders = new Map<Partition, MirrorLeader>();
+  /** The source's brokers that have a fetcher. */
+  readonly #fetching = new Set<number>();
+  #refreshAtMs = 0;
+  #errors = 0;
+
+  constructor(context: MirrorContext, cluster: SourceCluster) {
+    this.#context = context;
+    this.#cluster = cluster;
+    this.#spares = new SpareBuffers(context.clock);
+    this.#lines = new RareLines(context.clock, context.logger);
+    // Each reactor gets an equal share of the broker's rate.
+    const { reactorsInUse } = context.reactor.shared;
+    const share = (): number => (cluster.link?.settings.bytesPerSecond ?? 0) / reactorsInUse();
+    this.#rate = new LinkRateLimit(context.clock, share);
+    void this.#repeat((link) => this.#route(link));
+    void this.#repeat((link) => this.#storeHalts(link));
+  }
+
+  /** Follows the partitions of the reactor. */
+  scan(): void {
+    const { data, metadata } = this.#context;
+    for (const [partition, { local }] of this.#leaders) {
+      if (!local.isMirroring) this.#leaders.delete(partition);
+    }
+    for (const partition of data.partitions.all()) {
+      if (!partition.config.isMirror || !partition.isLeader) continue;
+      // Partitions follow an image before it is published, so after a resync it has the old topic.
+      if (!metadata.image.topics.has(partition.topicId)) continue;
+      const mirror = mirrorOf(metadata.image, partition.topic);
+      if (mirror?.link !== this.#cluster.name) continue;
+      const leader =
+        this.#leaders.get(partition) ?? new MirrorLeader(this.#context, partition, mirror);
+      this.#leaders.set(partition, leader);
+      leader.mirror = mirror;
+      if (mirror.haltReason !== undefined) [leader.halt, leader.source] = [undefined, undefined];
+    }
+  }
+
+  report(): Pick<LinkReport, "partitions" | "copiedBytes" | "errors"> {
+    const isPaused = this.#cluster.link?.isPaused === true;
+    const partitions = [...this.#leaders.values()].map((leader) => leader.status(isPaused));
+    return { partitions, copiedBytes: this.#rate.totalBytes, errors: this.#errors };
+  }
+
+  async #repeat(task: (link: MirrorLink) => Promise<void>): Promise<void> {
+    while (!this.#context.signal.aborted) {
+      const { link } = this.#cluster;
+      if (link !== undefined) await task(link);
+      await delay(this.#context, ROUTING_INTERVAL_MS);
+    }
+  }
+
+  async #route({ isPaused }: MirrorLink): Promise<void> {
+    const nowMs = this.#context.clock.monotonic();
+    const isRefresh = nowMs >= this.#refreshAtMs;
+    if (isRefresh) this.#refreshAtMs = nowMs + METADATA_AGE_MS_MAX;
+    const due: MirrorLeader[] = [];
+    for (const leader of this.#leaders.values()) {
+      if (!leader.isActive || leader.retryAtMs > nowMs) continue;
+      const isRouted = leader.source !== undefined;
+      if (isRouted ? isRefresh : !leader.isFetching && (await this.#load(leader))) due.push(leader);
+    }
+    if (due.length > 0 && !isPaused) await this.#lookUp(due);
+  }
+
+  async #load(leader: MirrorLeader): Promise<boolean> {
+    try {
+      await leader.load();
+      leader.local.checkWritable();
+      return true;
+    } catch (error) {
+      this.#failed(leader, error);
+      return false;
+    }
+  }
+
+  async #lookUp(leaders: readonly MirrorLeader[]): Promise<void> {
+    const names = new Set(leaders.map(({ partition }) => partition.topic));
+    const before = leaders.map(({ source }) => source);
+    // A leader that has failed meanwhile must be loaded again first.
+    const unchanged = () => leaders.filter(({ source }, i) => source === before[i]);
+    try {
+      const { topics } = await this.#cluster.metadata([...names]);
+      const byName = new Map(topics.map((one) => [one.name, one]));
+      for (const leader of unchanged()) this.#assign(leader, byName.get(leader.partition.topic));
+    } catch (error) {
+      for (const leader of unchanged()) this.#failed(leader, error);
+    }
+  }
+
+  #assign(leader: MirrorLeader, topic: SourceMetadata["topics"][number] | undefined): void {
+    try {
+      checkTopic(leader, topic);
+      const source = findPartition(topic, leader.partition);
+      if (source.leaderEpoch <= (leader.source?.leaderEpoch ?? -Infinity)) return;
+      checkEpoch(leader, source.leaderEpoch);
+      leader.source = source;
+      if (!this.#fetching.has(source.leaderId)) void this.#fetchFrom(source.leaderId);
+    } catch (error) {
+      this.#failed(leader, error);
+    }
+  }
+
+  async #fetchFrom(brokerId: number): Promise<void> {
+    this.#fetching.add(brokerId);
+    await new SourceFetcher(this.#context, {
+      brokerId,
+      cluster: this.#cluster,
+      spares: this.#spares,
+      leaders: () => this.#leaders.values(),
+      failed: (leader, error) => this.#failed(leader, error),
+      rate: this.#rate,
+    }).run();
+    this.#fetching.delete(brokerId);
+    // The next connection must verify its partitions again.
+    for (const leader of this.#leaders.values()) {
+      if (leader.source?.leaderId === brokerId) leader.source = undefined;
+    }
+  }
+
+  #failed(leader: MirrorLeader, error: unknown): void {
+    const cause = failureText(error);
+    if (!leader.isActive || this.#context.signal.aborted) return;
+    leader.fail(error);
+    const { topic, partition } = leader.partition;
+    if (error instanceof Halt) this.#log("halt", `has halted ${topic}-${partition}: ${cause}`);
+    else this.#log("retry", `cannot copy ${topic}-${partition}, and retries: ${cause}`);
+  }
+
+  async #storeHalts(link: MirrorLink): Promise<void> {
+    for (const { halt, partition } of this.#leaders.values()) {
+      if (halt?.isPermanent !== true) continue;
+      const reason = `${halt.message} (partition ${partition.partition})`;
+      const update = { halt: { topicId: partition.topicId, reason } };
+      await updateMirror(this.#context, link, update).catch((error: unknown) => {
+        this.#log("retry", `cannot store the halt of ${partition.topic}: ${failureText(error)}`);
+      });
+    }
+  }
+
+  #log(kind: "halt" | "retry", message: string): void {
+    const { name: link } = this.#cluster;
+    this.#errors++;
+    this.#lines.write(kind, { level: "warn", fields: { link }, text: `Link ${link} ${message}` });
+  }
+}
+
+function checkTopic({ mirror }: MirrorLeader, topic?: SourceMetadata["topics"][number]): void {
+  if (topic === undefined) return;
+  if (errorName(topic.errorCode) === "UNKNOWN_TOPIC_OR_PARTITION") {
+    throw new Halt("The source has deleted the topic", { isPermanent: false });
+  }
+  if (topic.errorCode !== 0 || isSameTopic(mirror, topic.topicId)) return;
+  const ids = `its id is ${topic.topicId}, not ${mirror.sourceTopicId}`;
+  throw new Halt(`The source has recreated the topic: ${ids}`, { isPermanent: false });
+}
+
+/** A deposed leader lacks committed records, which would look like a truncation. */
+function checkEpoch({ partition }: MirrorLeader, sourceEpoch: number): void {
+  const { latest } = partition.log.epochs;
+  if (sourceEpoch < 0 || sourceEpoch >= latest) return;
+  const epochs = `The source's leader epoch ${sourceEpoch} is below the mirrored epoch ${latest}`;
+  throw new Refusal("FENCED_LEADER_EPOCH", `${epochs}: its metadata is stale, or was reset`);
+}

@@ -1,0 +1,238 @@
+// One mirrored partition during one local leader epoch: where it fetches, what it does with a
+// response, and why it does not advance. One fetcher at a time calls it.
+
+import { safeInteger } from "@odradek/base";
+import { producerIdRange } from "@odradek/metadata/copies";
+import { issuedProducerIds, type MirrorLink, type Mirror } from "@odradek/metadata/mirroring/state";
+import { errorName } from "@odradek/protocol/errors";
+import { Fetch } from "@odradek/protocol/messages/fetch";
+import type { MirrorPartitionStatus } from "@odradek/protocol/messages/odradek/mirrors";
+import type { Batch } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { Partition } from "../../partitions/partition.ts";
+import { failureText, Halt, type MirrorContext, updateMirror } from "../context.ts";
+import { checked } from "../source/connection.ts";
+import type { SourceFetchResult, SourcePartition } from "../source/partitions.ts";
+import type { SourceCluster } from "../source/source_cluster.ts";
+import {
+  type BatchFingerprint,
+  fillers,
+  hasGaps,
+  isFiller,
+  mirroredBatches,
+  fingerprintOf,
+} from "./batches.ts";
+import { checkContinuity, type ContinuityCheck, findLaterStart } from "./continuity.ts";
+import { Lag } from "./lag.ts";
+import { LocalLog } from "./local_log.ts";
+
+export interface FetchRound {
+  readonly cluster: SourceCluster;
+  readonly link: MirrorLink;
+  readonly source: SourcePartition;
+  readonly isByName: boolean;
+  /** Monotonic. */
+  readonly sentMs: number;
+}
+
+const BACKOFF_MS = { first: 100, max: 2000 };
+const SHARED_IDS_MAX = 10;
+const WAITING = "Waiting for a response of the source";
+const NO_RECORDS = new Uint8Array(0);
+
+export class MirrorLeader {
+  readonly partition: Partition;
+  readonly local: LocalLog;
+  mirror: Mirror;
+  /** Undefined until the source's leader is looked up, which follows every failure. */
+  source: SourcePartition | undefined;
+  /** Monotonic. */
+  retryAtMs = 0;
+  halt: Halt | undefined;
+  /** Whether a fetcher has a request for it in flight. */
+  isFetching = false;
+  readonly #context: MirrorContext;
+  readonly #lag = new Lag();
+  readonly #electedMs: number;
+  #problem: string | null = WAITING;
+  #backoffMs = BACKOFF_MS.first;
+  /** The value of `source` that was found to continue this log. */
+  #verified: SourcePartition | undefined;
+  #last: BatchFingerprint | undefined;
+  /** The log end offset that `#last` and `#isBlank` describe. */
+  #knownEnd = -1;
+  /** Whether nothing was copied yet, so that the mirror may begin at any offset. */
+  #isBlank = false;
+  /** The source's log start offset when the copy began. */
+  #firstOffset = 0;
+  /** The log end offset before the last append. */
+  #previousEnd = 0;
+  /** The log end offset at which the last response suggested a lost transaction marker. */
+  #suspectEnd = -1;
+
+  constructor(context: MirrorContext, partition: Partition, mirror: Mirror) {
+    this.#context = context;
+    this.partition = partition;
+    this.mirror = mirror;
+    this.local = new LocalLog(context, partition);
+    this.#electedMs = context.clock.now();
+  }
+
+  get isActive(): boolean {
+    const isHalted = this.halt?.isPermanent === true || this.mirror.haltReason !== undefined;
+    return this.local.isMirroring && !isHalted;
+  }
+
+  /** Followers may be one append behind. With more, they would drop out of the ISR. */
+  get isReplicated(): boolean {
+    return this.partition.highWatermark >= this.#previousEnd;
+  }
+
+  get fetchOffset(): number {
+    return Math.max(this.partition.log.endOffset, this.#firstOffset);
+  }
+
+  /** Reads the state of the log, unless it is known. It must precede a fetch. */
+  async load(): Promise<void> {
+    const { endOffset, epochs } = this.partition.log;
+    if (epochs.latest >= this.mirror.firstEpoch) {
+      throw new Halt("The mirror was writable, as after a rollback to an older release");
+    }
+    if (this.#knownEnd === endOffset) return;
+    const [last, fillersEnd] = [await this.local.readLast(), await this.local.readFillersEnd()];
+    this.#last = last && fingerprintOf(last);
+    this.#firstOffset = Math.max(this.#firstOffset, fillersEnd);
+    this.#isBlank = fillersEnd === endOffset;
+    this.#knownEnd = endOffset;
+  }
+
+  /** Handles the response to a fetch at `fetchOffset`. Returns the bytes that it has appended. */
+  async receive(fetched: SourceFetchResult, round: FetchRound): Promise<number> {
+    const { source, sentMs, link } = round;
+    if (errorName(fetched.errorCode) === "OFFSET_OUT_OF_RANGE") {
+      this.#skipTo(await findLaterStart(await this.#comparison(round)));
+      return 0;
+    }
+    const records = checked(Fetch, fetched).records ?? NO_RECORDS;
+    const sourceEnd = safeInteger(fetched.highWatermark);
+    const needsCheck = this.#verified !== source || (round.isByName && records.length > 0);
+    if (needsCheck && !this.#isBlank) await checkContinuity(await this.#comparison(round));
+    if (sourceEnd < this.fetchOffset) {
+      const message = `The source's high watermark ${sourceEnd} is below the mirror's end offset`;
+      throw new Refusal("OFFSET_NOT_AVAILABLE", message);
+    }
+    this.#verified = source;
+    const batches = this.#batchesOf(records, sourceEnd);
+    if (batches.length > 0) await this.#append(batches, link);
+    this.#checkMarkers(fetched);
+    const startMax = link.settings.followsLogStart ? Infinity : this.#firstOffset;
+    this.local.advanceStart(Math.min(startMax, safeInteger(fetched.logStartOffset)));
+    this.#lag.add({ sentMs, sourceEnd });
+    this.#lag.completeAtMs(this.partition.highWatermark);
+    [this.#problem, this.halt, this.#backoffMs] = [null, undefined, BACKOFF_MS.first];
+    return batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  }
+
+  /** Schedules a retry. */
+  fail(error: unknown): void {
+    this.#problem = failureText(error);
+    this.halt = error instanceof Halt ? error : undefined;
+    this.source = undefined;
+    this.retryAtMs = this.#context.clock.monotonic() + this.#backoffMs;
+    this.#backoffMs = Math.min(BACKOFF_MS.max, 2 * this.#backoffMs);
+  }
+
+  status(isPaused: boolean): MirrorPartitionStatus {
+    const { topic, topicId, partition, leaderEpoch, log, highWatermark } = this.partition;
+    const haltReason = this.mirror.haltReason ?? this.halt?.message;
+    const problem = this.#problem ?? (this.#verified === this.source ? null : WAITING);
+    const running = problem === null ? "mirroring" : "retrying";
+    const issued = issuedProducerIds(this.#context.metadata.image);
+    const producers = log.producerCount === 0 ? [] : log.producers.all();
+    const shared = producers
+      .map(({ producerId }) => producerId)
+      .filter((id) => issued.some(([first, end]) => id >= first && id < end));
+    return {
+      topic,
+      topicId,
+      partition,
+      leaderEpoch,
+      state: haltReason !== undefined ? "halted" : isPaused ? "paused" : running,
+      problem: haltReason ?? (isPaused ? null : problem),
+      startOffset: log.logStartOffset,
+      highWatermark,
+      sourceEndOffset: this.#lag.sourceEnd,
+      lagMs: Math.ceil(this.#lagMs()),
+      lastEpoch: log.epochs.epochAt(highWatermark - 1),
+      openTransactions: producers.filter((one) => one.transactionFirstOffset >= 0).length,
+      sharedProducerIds: shared.slice(0, SHARED_IDS_MAX),
+    };
+  }
+
+  /** Until this leader has caught up, the last record's age is used, which no election resets. */
+  #lagMs(): number {
+    const { clock } = this.#context;
+    const completeAtMs = this.#lag.completeAtMs(this.partition.highWatermark);
+    if (completeAtMs !== undefined) return clock.monotonic() - completeAtMs;
+    const timestamp = this.#last?.maxTimestamp ?? -1;
+    const sinceMs = Math.min(this.#electedMs, timestamp < 0 ? this.mirror.createdMs : timestamp);
+    return Math.max(0, clock.now() - sinceMs);
+  }
+
+  async #comparison({ cluster, source }: FetchRound): Promise<ContinuityCheck> {
+    const connection = await cluster.broker(source.leaderId);
+    return { connection, source, partition: this.partition, last: this.#last };
+  }
+
+  #skipTo(sourceStart: number): void {
+    if (!this.#isBlank) {
+      const range = `offsets ${this.#knownEnd} to ${sourceStart - 1}`;
+      throw new Halt(`The source has deleted ${range} before they were copied`);
+    }
+    this.#firstOffset = sourceStart;
+  }
+
+  #batchesOf(records: Uint8Array, sourceEnd: number): Batch[] {
+    const [endOffset, lastEpoch] = [this.#knownEnd, this.partition.log.epochs.latest];
+    // A log start within a batch must not be filled, so this waits until the source is empty.
+    if (this.#isBlank && sourceEnd === this.#firstOffset) return fillers(endOffset, sourceEnd, 0);
+    const [firstOffset, { firstEpoch }] = [this.#firstOffset, this.mirror];
+    return mirroredBatches(records, { endOffset, lastEpoch, firstOffset, firstEpoch });
+  }
+
+  async #append(batches: readonly Batch[], link: MirrorLink): Promise<void> {
+    const [endOffset, last] = [this.#knownEnd, batches.at(-1) as Batch];
+    this.#checkTombstones(batches);
+    const ownRange = producerIdRange(this.#context.metadata.image.nextProducerId);
+    const id = batches.find((one) => producerIdRange(one.producerId) === ownRange)?.producerId;
+    if (id !== undefined) await updateMirror(this.#context, link, { producer: { id } });
+    await this.local.append(batches, endOffset);
+    if (this.partition.log.endOffset !== last.nextOffset) {
+      throw new Refusal("NOT_LEADER_OR_FOLLOWER", "The log changed during a fetch");
+    }
+    [this.#previousEnd, this.#knownEnd, this.#isBlank] = [endOffset, last.nextOffset, false];
+    this.#last = isFiller(last) ? undefined : fingerprintOf(last);
+  }
+
+  /** A gap may have had the tombstone of a key that the mirror has, or a transaction's marker. */
+  #checkTombstones(batches: readonly Batch[]): void {
+    const { cleanup, deleteRetentionMs } = this.partition.config;
+    if (!cleanup.compact || this.#isBlank || !hasGaps(batches, this.#knownEnd)) return;
+    const ageMs = this.#context.clock.now() - this.mirror.createdMs;
+    if (Math.min(ageMs, this.#lagMs()) <= deleteRetentionMs) return;
+    const cause = `The mirror lags by more than delete.retention.ms (${deleteRetentionMs})`;
+    throw new Halt(`${cause}, so the source may have removed tombstones that it needs`);
+  }
+
+  /** Kafka does not read its offsets atomically, so two responses in a row must agree. */
+  #checkMarkers({ highWatermark, lastStableOffset, logStartOffset }: SourceFetchResult): void {
+    const { log } = this.partition;
+    const openOffset = log.producerCount === 0 ? undefined : log.producers.oldestOpenOffset;
+    const isDecided = Math.max(openOffset ?? Infinity, Number(logStartOffset)) < lastStableOffset;
+    const isSuspect = isDecided && log.endOffset === Number(highWatermark);
+    if (isSuspect && this.#suspectEnd === log.endOffset) {
+      throw new Halt(`The source has removed the marker of the transaction at ${openOffset}`);
+    }
+    this.#suspectEnd = isSuspect ? log.endOffset : -1;
+  }
+}

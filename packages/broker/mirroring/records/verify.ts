@@ -1,0 +1,56 @@
+// Compares one slice of a local log with the source's, record by record. The topic need not be a
+// mirror: before a failback, this finds the offset from which the old primary diverges.
+
+import type { PartitionRef } from "@odradek/base";
+import { topicFilter } from "@odradek/metadata/mirroring/selection";
+import type { MirrorResult, VerifyMirror } from "@odradek/protocol/messages/odradek/mirrors";
+import { readBatches } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
+import { PartitionAccess } from "../../partitions/serving/partition_access.ts";
+import type { MirrorContext } from "../context.ts";
+import type { VerifyCall } from "../service.ts";
+import { EARLIEST, fetchOne, findPartition, LATEST, listOffset } from "../source/partitions.ts";
+import type { SourceCluster } from "../source/source_cluster.ts";
+import { compareRecords } from "./comparison.ts";
+import { LocalLog } from "./local_log.ts";
+
+const SLICE_BYTES = 2 * 1024 * 1024;
+
+export async function verifySlice(
+  context: MirrorContext,
+  cluster: SourceCluster,
+  call: PartitionRef & VerifyCall,
+): Promise<MirrorResult<typeof VerifyMirror>> {
+  const partition = new PartitionAccess(context.data.partitions).find(call);
+  const { topic, highWatermark, config, log } = partition;
+  const { link } = cluster;
+  partition.checkLeader();
+  if (!partition.isHighWatermarkKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
+  if (!Number.isSafeInteger(call.offset)) {
+    throw new Refusal("INVALID_REQUEST", `Invalid offset ${call.offset}: expected an integer`);
+  }
+  if (!config.isMirror && !(link && topicFilter(link.settings)(topic))) {
+    throw new Refusal("INVALID_REQUEST", `Link ${call.link} does not select topic ${topic}`);
+  }
+  const local = new LocalLog(context, partition);
+  const source = findPartition((await cluster.metadata([topic])).topics[0], partition);
+  const connection = await cluster.broker(source.leaderId);
+  const [sourceStart, sourceEnd] = await Promise.all([
+    listOffset(connection, source, EARLIEST),
+    listOffset(connection, source, LATEST),
+  ]);
+  const from = Math.max(call.offset, sourceStart, log.logStartOffset);
+  const none = { highWatermark, nextOffset: from, equalRecords: 0, compactedRecords: 0 };
+  if (from >= highWatermark) return { ...none, difference: null };
+  if (from >= sourceEnd) return { ...none, difference: "the source's log ends here" };
+  const { records } = await fetchOne(connection, { source, offset: from }, SLICE_BYTES);
+  const theirs = records === null ? [] : [...readBatches(records)];
+  const theirEnd = theirs.at(-1)?.nextOffset ?? from;
+  if (theirEnd <= from) {
+    throw new Refusal("OFFSET_NOT_AVAILABLE", `The source returned no batch at offset ${from}`);
+  }
+  const ours = await local.read(from, highWatermark, SLICE_BYTES);
+  const to = Math.min(theirEnd, ours.at(-1)?.nextOffset ?? highWatermark);
+  const range = { from, to, isCompacted: config.cleanup.compact };
+  return { highWatermark, ...compareRecords(ours, theirs, range) };
+}

@@ -1,0 +1,146 @@
+// The connections of one reactor to the source of a link. Every new connection must report the
+// link's cluster id before it is used.
+
+import { type Address, addressText, Fault, onAbort } from "@odradek/base";
+import { type MirrorLink, linkNamed } from "@odradek/metadata/mirroring/state";
+import type { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
+import { dialAny } from "@odradek/network/outgoing/dial";
+import { Peer } from "@odradek/network/peer";
+import { Metadata } from "@odradek/protocol/messages/metadata";
+import type { Response } from "@odradek/protocol/schema/mod";
+import { Halt, type MirrorContext } from "../context.ts";
+import { SourceConnection } from "./connection.ts";
+import { readSourceRoute, type SourceRoute } from "./route.ts";
+
+export type SourceMetadata = Response<typeof Metadata>;
+
+const CONNECT_TIMEOUT_MS = 5000;
+/** It leaves space for a batch of the largest request that Kafka accepts by default. */
+const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+
+export class SourceCluster {
+  readonly name: string;
+  /** If it is empty, every cluster is accepted. */
+  readonly clusterId: string;
+  readonly #context: MirrorContext;
+  #route: Promise<SourceRoute> | undefined;
+  #brokers: SourceMetadata["brokers"] = [];
+  /** By address. */
+  readonly #shared = new Map<string, Promise<SourceConnection>>();
+  readonly #peers = new Set<Peer>();
+  #turn = 0;
+
+  constructor(context: MirrorContext, name: string, clusterId: string) {
+    this.#context = context;
+    this.name = name;
+    this.clusterId = clusterId;
+    onAbort(context.signal, () => {
+      for (const peer of this.#peers) peer.destroy();
+    });
+  }
+
+  /** The current state of the link; undefined once it is deleted. */
+  get link(): MirrorLink | undefined {
+    const link = linkNamed(this.#context.metadata.image, this.name);
+    return link?.settings.sourceClusterId === this.clusterId ? link : undefined;
+  }
+
+  /** `topics` is null for all of them. */
+  async metadata(
+    topics: readonly string[] | null,
+    { withPermissions = false } = {},
+  ): Promise<SourceMetadata> {
+    const response = await this.onAny((connection) =>
+      connection.send(Metadata, {
+        topics: topics?.map((name) => ({ name })) ?? null,
+        allowAutoTopicCreation: false,
+        includeClusterAuthorizedOperations: withPermissions,
+        includeTopicAuthorizedOperations: withPermissions,
+      }),
+    );
+    if (response.brokers.length === 0) throw new Fault("network", "The source has no live broker");
+    this.#brokers = response.brokers;
+    return response;
+  }
+
+  /** Brokers take turns, so that one with stale metadata cannot hide a change for long. */
+  async onAny<T>(use: (connection: SourceConnection) => Promise<T>): Promise<T> {
+    const { bootstrap } = await this.#readRoute();
+    const first = this.#turn++ % Math.max(1, this.#brokers.length);
+    const all = [...this.#brokers.slice(first), ...this.#brokers.slice(0, first), ...bootstrap];
+    let failure: unknown;
+    for (const address of new Map(all.map((one) => [addressText(one), one])).values()) {
+      try {
+        return await use(await this.#sharedAt(address));
+      } catch (error) {
+        if (!(error instanceof Fault || error instanceof Halt)) throw error;
+        if (!(failure instanceof Halt)) failure = error;
+      }
+    }
+    throw failure;
+  }
+
+  /** The connection for short requests to a broker of the last metadata. */
+  async broker(nodeId: number): Promise<SourceConnection> {
+    return await this.#sharedAt(this.#addressOf(nodeId));
+  }
+
+  /** Opens a connection for the caller alone. */
+  async connect(nodeId: number, spares: SpareBuffers): Promise<SourceConnection> {
+    return await this.#dial(this.#addressOf(nodeId), spares);
+  }
+
+  #addressOf(nodeId: number): Address {
+    const address = this.#brokers.find((one) => one.nodeId === nodeId);
+    if (address !== undefined) return address;
+    throw new Fault("network", `Broker ${nodeId} of the source is not available`);
+  }
+
+  async #sharedAt(address: Address): Promise<SourceConnection> {
+    const key = addressText(address);
+    const known = this.#shared.get(key);
+    const connection = known && (await known);
+    if (connection?.peer.isOpen === true) return connection;
+    const replacement = this.#shared.get(key);
+    if (replacement !== undefined && replacement !== known) return await replacement;
+    const dialing = this.#dial(address);
+    this.#shared.set(key, dialing);
+    dialing.catch(() => this.#shared.delete(key));
+    return await dialing;
+  }
+
+  async #dial({ host, port }: Address, spares?: SpareBuffers): Promise<SourceConnection> {
+    const { clock, signal } = this.#context;
+    const { transport, sasl } = await this.#readRoute();
+    const address = { host, port };
+    signal.throwIfAborted();
+    const dialed = await dialAny(address, {
+      transport,
+      sasl,
+      clock,
+      signal,
+      spares,
+      clientId: `odradek-mirror-${this.name}`,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      makePeer: (socket, own) => new Peer(socket, { ...own, responseBytesMax: RESPONSE_BYTES_MAX }),
+    });
+    for (const peer of this.#peers) if (!peer.isOpen) this.#peers.delete(peer);
+    this.#peers.add(dialed.peer);
+    try {
+      signal.throwIfAborted();
+      const connection = new SourceConnection(this.#context, dialed);
+      const { clusterId } = await connection.send(Metadata, { topics: [] });
+      if (this.clusterId === "" || clusterId === this.clusterId) return connection;
+      const found = `${addressText(address)} belongs to cluster ${clusterId}`;
+      const message = `The source was replaced: ${found}, not ${this.clusterId}`;
+      throw new Halt(message, { isPermanent: false });
+    } catch (error) {
+      dialed.peer.destroy();
+      throw error;
+    }
+  }
+
+  #readRoute(): Promise<SourceRoute> {
+    return (this.#route ??= readSourceRoute(this.#context, this.name));
+  }
+}

@@ -1,0 +1,119 @@
+// Reads what the mirrors of a source's topics must look like, and the source's ACLs and quotas.
+
+import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { validateTopicConfig } from "@odradek/metadata/configs/topic_config";
+import { COPIED_CONFIGS, withOverrides } from "@odradek/metadata/mirroring/selection";
+import { ACL_PATTERN_TYPES } from "@odradek/protocol/acls";
+import { errorName } from "@odradek/protocol/errors";
+import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
+import { DescribeClientQuotas } from "@odradek/protocol/messages/describe_client_quotas";
+import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
+import type {
+  LinkSettings,
+  MirrorProblem,
+  MirrorUpdate,
+  SourceTopic,
+} from "@odradek/protocol/messages/odradek/mirrors";
+import type { Response } from "@odradek/protocol/schema/mod";
+import { problem, warning } from "../context.ts";
+import type { SourceCluster, SourceMetadata } from "./source_cluster.ts";
+
+export interface SourceTopics {
+  readonly topics: SourceTopic[];
+  readonly problems: MirrorProblem[];
+  /** Configs that a topic sets at the source, but that its mirror does not get. */
+  readonly skippedConfigs: MirrorProblem[];
+}
+
+type Described = Response<typeof DescribeConfigs>["results"][number];
+
+const TOPICS_PER_REQUEST = 200;
+const SET_FOR_TOPIC = 1;
+
+/** A topic without readable configs is left out: this cluster's retention could delete its data. */
+export async function readTopics(
+  cluster: SourceCluster,
+  selected: SourceMetadata["topics"],
+  settings: LinkSettings,
+): Promise<SourceTopics> {
+  const result: SourceTopics = { topics: [], problems: [], skippedConfigs: [] };
+  const described = await describeConfigs(cluster, selected);
+  for (const { topicId, partitions, ...topic } of selected) {
+    const name = topic.name ?? "";
+    const { configs = [], errorCode = -1 } = described.get(name) ?? {};
+    const error = errorName(topic.errorCode || errorCode);
+    if (error !== "NONE") {
+      const isDenied = error === "TOPIC_AUTHORIZATION_FAILED";
+      const cause = isDenied ? "the source's principal needs DescribeConfigs on it" : error;
+      result.problems.push(problem(`Cannot describe topic ${name}: ${cause}`, name));
+      continue;
+    }
+    const copied = configs.filter(isCopied).map((one) => ({ name: one.name, value: one.value }));
+    const skipped = configs.filter((one) => one.configSource === SET_FOR_TOPIC && !isCopied(one));
+    if (skipped.length > 0) {
+      const keys = skipped.map((one) => one.name).join(", ");
+      result.skippedConfigs.push(warning(`Configs of ${name} that are not copied: ${keys}`, name));
+    }
+    result.topics.push({
+      name,
+      topicId,
+      partitionCount: partitions.length,
+      leaderEpoch: partitions.reduce((max, one) => Math.max(max, one.leaderEpoch), 0),
+      configs: withOverrides(name, copied, settings),
+    });
+  }
+  return result;
+}
+
+function isCopied<Config extends Described["configs"][number]>(
+  config: Config,
+): config is Config & { readonly value: string } {
+  const { name, value } = config;
+  return COPIED_CONFIGS.includes(name) && value !== null && !validateTopicConfig(name, value);
+}
+
+async function describeConfigs(
+  cluster: SourceCluster,
+  topics: SourceMetadata["topics"],
+): Promise<Map<string, Described>> {
+  const described = new Map<string, Described>();
+  for (let first = 0; first < topics.length; first += TOPICS_PER_REQUEST) {
+    const resources = topics.slice(first, first + TOPICS_PER_REQUEST).map(({ name }) => ({
+      resourceType: CONFIG_RESOURCE.topic,
+      resourceName: name ?? "",
+      configurationKeys: null,
+    }));
+    const { results } = await cluster.onAny((one) => one.send(DescribeConfigs, { resources }));
+    for (const result of results) described.set(result.resourceName, result);
+  }
+  return described;
+}
+
+export async function readAcls(cluster: SourceCluster): Promise<Pick<MirrorUpdate, "acls">> {
+  // All four enumerations have the same code for ANY.
+  const { Any } = ACL_PATTERN_TYPES;
+  const filter = {
+    resourceTypeFilter: Any,
+    patternTypeFilter: Any,
+    operation: Any,
+    permissionType: Any,
+    resourceNameFilter: null,
+    principalFilter: null,
+    hostFilter: null,
+  };
+  const { resources } = await cluster.onAny((one) => one.send(DescribeAcls, filter));
+  const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls }) =>
+    acls.map((one) => ({ ...one, resourceType, resourceName, resourcePatternType: patternType })),
+  );
+  return { acls };
+}
+
+/** Quotas of IP addresses belong to the source's network, and are left out. */
+export async function readQuotas(cluster: SourceCluster): Promise<Pick<MirrorUpdate, "quotas">> {
+  const filter = { components: [], strict: false };
+  const { entries } = await cluster.onAny((one) => one.send(DescribeClientQuotas, filter));
+  const quotas = (entries ?? [])
+    .filter(({ entity }) => entity.every(({ entityType }) => entityType !== "ip"))
+    .flatMap(({ entity, values }) => values.map(({ key, value }) => ({ entity, key, value })));
+  return { quotas };
+}

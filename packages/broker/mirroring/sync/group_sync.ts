@@ -1,0 +1,151 @@
+// Copies the offsets of the groups that this broker coordinates. An offset moves back only when it
+// changes at the source, so a group that has already moved here keeps its progress.
+
+import { keyOf } from "@odradek/base";
+import { topicNamed } from "@odradek/metadata";
+import { isSameTopic, type MirrorLink, mirrorOf } from "@odradek/metadata/mirroring/state";
+import type {
+  MirrorPartitionStatus,
+  MirrorProblem,
+} from "@odradek/protocol/messages/odradek/mirrors";
+import { Refusal } from "@odradek/protocol/refusal";
+import { placeOf } from "../../coordinators/route.ts";
+import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
+import { type MirrorContext, problem, warning } from "../context.ts";
+import { type SourceOffset, readOffsets, scanGroups, type SourceGroup } from "../source/groups.ts";
+import type { SourceCluster, SourceMetadata } from "../source/source_cluster.ts";
+import { describeLink } from "../status.ts";
+import { type LocalOffset, readLocalOffsets, writeLocalOffsets } from "./local_groups.ts";
+
+export interface SyncRound {
+  readonly link: MirrorLink;
+  readonly metadata: SourceMetadata;
+  /** Whether a promotion depends on this round, so that every inexact offset is a problem. */
+  readonly isFinal: boolean;
+}
+
+interface GroupRound extends SyncRound {
+  /** The mirrored partitions that follow the source's topics, by `keyOf`. */
+  readonly logs: ReadonlyMap<string, MirrorPartitionStatus>;
+}
+
+interface Copied {
+  /** The source's offsets when they were last handled, by `keyOf`. */
+  readonly offsets: Map<string, number>;
+  /** When all offsets were last written; monotonic. */
+  renewedMs: number;
+}
+
+/** Unchanged offsets are committed again this often, so that they do not expire here first. */
+const RENEWAL_MS_MAX = 3_600_000;
+
+export class GroupSync {
+  readonly #context: MirrorContext;
+  readonly #cluster: SourceCluster;
+  readonly #copied = new Map<string, Copied>();
+
+  constructor(context: MirrorContext, cluster: SourceCluster) {
+    this.#context = context;
+    this.#cluster = cluster;
+  }
+
+  async run(round: SyncRound): Promise<MirrorProblem[]> {
+    const { link, metadata } = round;
+    const listed = new Set<string>();
+    let logs: Promise<GroupRound["logs"]> | undefined;
+    const visit = async (group: SourceGroup): Promise<MirrorProblem[]> => {
+      if (!(await this.#isCoordinator(group.groupId))) return [];
+      listed.add(group.groupId);
+      return await this.#copy(group, { ...round, logs: await (logs ??= this.#readLogs(round)) });
+    };
+    const problems = await scanGroups(this.#cluster, { metadata, settings: link.settings, visit });
+    for (const groupId of this.#copied.keys()) {
+      if (!listed.has(groupId)) this.#copied.delete(groupId);
+    }
+    return problems;
+  }
+
+  async #isCoordinator(groupId: string): Promise<boolean> {
+    const { metadata, creation, nodeId } = this.#context;
+    if (topicNamed(metadata.image, OFFSETS_TOPIC.name) === undefined) {
+      const refusal = await creation.ensure(OFFSETS_TOPIC.name);
+      if (refusal !== undefined) throw refusal;
+    }
+    const leader = placeOf(metadata.image, OFFSETS_TOPIC.name, groupId)?.partition.leader ?? -1;
+    if (leader < 0) throw new Refusal("COORDINATOR_NOT_AVAILABLE");
+    return leader === nodeId;
+  }
+
+  /** Offsets in a recreated or truncated topic would mean other records here. */
+  async #readLogs({ link, metadata }: SyncRound): Promise<GroupRound["logs"]> {
+    const { partitions } = await describeLink(this.#context, link);
+    const ids = new Map(metadata.topics.map(({ name, topicId }) => [name, topicId]));
+    const following = partitions.filter(({ topic, state }) => {
+      const [mirror, id] = [mirrorOf(this.#context.metadata.image, topic), ids.get(topic)];
+      return state === "mirroring" && mirror && id && isSameTopic(mirror, id);
+    });
+    return new Map(following.map((one) => [keyOf(one), one]));
+  }
+
+  async #copy(group: SourceGroup, round: GroupRound): Promise<MirrorProblem[]> {
+    const { clock, config, metadata } = this.#context;
+    const { groupId, isShare } = group;
+    const isMirrored = ({ topic }: SourceOffset): boolean =>
+      mirrorOf(metadata.image, topic)?.link === round.link.name;
+    const offsets = (await readOffsets(group, { requireStable: round.isFinal })).filter(isMirrored);
+    const targets = offsets.flatMap((one) => {
+      const log = round.logs.get(keyOf(one));
+      return log && one.offset >= 0 ? [{ ...clamped(one, log), sourceOffset: one.offset }] : [];
+    });
+    const stored = await readLocalOffsets(this.#context, group, targets);
+    const copied = this.#copied.get(groupId) ?? { offsets: new Map(), renewedMs: -Infinity };
+    this.#copied.set(groupId, copied);
+    const retentionMs = 60_000 * config().value("offsets.retention.minutes");
+    const nowMs = clock.monotonic();
+    const isRenewal = nowMs - copied.renewedMs > Math.min(RENEWAL_MS_MAX, retentionMs / 4);
+    const ahead: LocalOffset[] = [];
+    const writes = targets.filter((one) => {
+      const { offset = -1, metadata } = stored.get(keyOf(one)) ?? {};
+      if (offset === one.offset) return !isShare && (isRenewal || metadata !== one.metadata);
+      const hasChanged = (copied.offsets.get(keyOf(one)) ?? one.sourceOffset) !== one.sourceOffset;
+      if (offset > one.offset && !hasChanged) ahead.push(one);
+      return offset < one.offset || hasChanged;
+    });
+    // A topic may have been promoted while the offsets were read.
+    const isWritten = await writeLocalOffsets(this.#context, group, writes.filter(isMirrored));
+    for (const one of targets) copied.offsets.set(keyOf(one), one.sourceOffset);
+    if (isRenewal) copied.renewedMs = nowMs;
+    if (!round.isFinal) return [];
+    const isChange = (one: LocalOffset) => one.offset !== stored.get(keyOf(one))?.offset;
+    const unread = offsets.filter((one) => one.isPending || !round.logs.has(keyOf(one)));
+    const rejected = isWritten ? [] : writes.filter(isChange);
+    return promotionProblems(group, { offsets, unread, rejected, ahead });
+  }
+}
+
+/**
+ * An offset outside the log would make a consumer apply `auto.offset.reset`, and an epoch that the
+ * log lacks would look like a truncation.
+ */
+function clamped(committed: SourceOffset, log: MirrorPartitionStatus): LocalOffset {
+  const offset = Math.max(log.startOffset, Math.min(log.highWatermark, committed.offset));
+  const isKnown = offset === committed.offset && committed.leaderEpoch <= log.lastEpoch;
+  const leaderEpoch = isKnown ? committed.leaderEpoch : -1;
+  return { ...committed, topicId: log.topicId, offset, leaderEpoch };
+}
+
+function promotionProblems(
+  { groupId, hasMembers }: SourceGroup,
+  found: Record<"offsets" | "unread" | "rejected" | "ahead", readonly SourceOffset[]>,
+): MirrorProblem[] {
+  const each = (offsets: readonly SourceOffset[], text: string, kind = problem) =>
+    [...new Set(offsets.map(({ topic }) => topic))].map((topic) =>
+      kind(`Group ${groupId} of topic ${topic} ${text}`, topic),
+    );
+  return [
+    ...each(hasMembers ? found.offsets : [], "still has members at the source: stop them"),
+    ...each(found.unread, "has offsets that cannot be copied yet: repeat the promotion"),
+    ...each(found.rejected, "has members here, so its offsets cannot be copied: stop them"),
+    ...each(found.ahead, "is further here than at the source, and keeps its offsets", warning),
+  ];
+}

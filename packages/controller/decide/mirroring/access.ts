@@ -1,0 +1,67 @@
+// Makes ACLs and quotas follow a source. A link changes and deletes only those that it created.
+
+import { type Uuid, uuidFromBytes, uuidToBytes } from "@odradek/base";
+import { xxh3 } from "@odradek/base/xxh3";
+import { type AclImage, partsOf, quotaName } from "@odradek/metadata";
+import { AclIndex } from "@odradek/metadata/access/acl_index";
+import { type MirrorLink, quotaPrefix, storedUnder } from "@odradek/metadata/mirroring/state";
+import { ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
+import type { MirrorUpdate } from "@odradek/protocol/messages/odradek/mirrors";
+import { decideAlterClientQuotas } from "../alter_client_quotas.ts";
+import { decideCreateAcls } from "../create_acls.ts";
+import { atomic, clusterRecord, type Records, recordsOf } from "./records.ts";
+import type { LinkContext } from "./topics.ts";
+
+type Acl = NonNullable<MirrorUpdate["acls"]>[number];
+type Quota = NonNullable<MirrorUpdate["quotas"]>[number];
+
+const { Topic, Group, TransactionalId } = ACL_RESOURCE_TYPES;
+/** Other ACLs would let the source's administrators and brokers control this cluster. */
+const COPIED_TYPES: readonly number[] = [Topic, Group, TransactionalId];
+
+/** All or nothing, because an Allow without its Deny would grant more than the source does. */
+export function followAcls(context: LinkContext, acls: readonly Acl[]): Records {
+  const { image, link } = context;
+  const creations = acls.filter(({ resourceType }) => COPIED_TYPES.includes(resourceType));
+  const wanted = new Set(creations.map((one) => aclKey(one, one.resourcePatternType)));
+  const removals = [...image.acls.values()]
+    .filter((acl) => !wanted.has(aclKey(acl, acl.patternType)) && acl.id === ownId(link, acl.id))
+    .map(({ id }) => ({ type: "RemoveAccessControlEntryRecord", id }) as const);
+  const decision = decideCreateAcls(image, { creations, index: new AclIndex() }, context);
+  const additions = recordsOf(decision).map((record) =>
+    record.type === "AccessControlEntryRecord" ? { ...record, id: ownId(link, record.id) } : record,
+  );
+  return atomic([...additions, ...removals]);
+}
+
+/** The second half of an ACL's id identifies the link that created it. */
+function ownId({ name, settings }: MirrorLink, id: Uuid): Uuid {
+  const bytes = Uint8Array.from(uuidToBytes(id));
+  const owner = new TextEncoder().encode(`${name} ${settings.sourceClusterId}`);
+  new DataView(bytes.buffer).setBigUint64(8, xxh3(owner));
+  return uuidFromBytes(bytes);
+}
+
+function aclKey(acl: Acl | AclImage, patternType: number): string {
+  const { resourceType, resourceName, principal, host, operation, permissionType } = acl;
+  const resource = [resourceType, resourceName, patternType];
+  return JSON.stringify([...resource, principal, host, operation, permissionType]);
+}
+
+export function followQuotas({ image, link }: LinkContext, quotas: readonly Quota[]): Records {
+  const prefix = quotaPrefix(link.name);
+  const owned = storedUnder<Quota>(image, prefix);
+  const wanted = new Map(quotas.map((one) => [quotaName(one.key, partsOf(one.entity)), one]));
+  const records = [...new Map([...owned, ...wanted])].flatMap(([name, quota]) => {
+    const { entity, key, value } = quota;
+    const current = image.clientQuotas.get(name)?.value;
+    const isLocal = current !== undefined && current !== owned.get(name)?.value;
+    if (isLocal) return owned.has(name) ? [clusterRecord(prefix + name, null)] : [];
+    const remove = !wanted.has(name);
+    if (!remove && current === value) return [];
+    const request = { entries: [{ entity, ops: [{ key, value, remove }] }], validateOnly: false };
+    const decision = decideAlterClientQuotas(image, { request, hosts: new Set() });
+    return [...recordsOf(decision), clusterRecord(prefix + name, remove ? null : quota)];
+  });
+  return atomic(records);
+}

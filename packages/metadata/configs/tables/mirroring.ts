@@ -1,0 +1,31 @@
+// Mirroring. The address and credentials of a source are static, because a principal with
+// AlterConfigs could otherwise send the credentials to another address.
+
+import { type ConfigDefinition, list, string, table } from "../definition.ts";
+
+export const MIRRORING = table({
+  "odradek.mirror.links": list(
+    [],
+    {},
+    "Names of mirroring links, each with client properties as odradek.mirror.NAME.PROPERTY.",
+  ),
+});
+
+const CLIENT_KEYS: Readonly<Record<string, ConfigDefinition>> = table({
+  "bootstrap.servers": string(null, {}, "Addresses of the source cluster."),
+  "security.protocol": string(null, {}, "Security protocol of the source's listener."),
+  "sasl.mechanism": string(null, {}, "SASL mechanism for the source."),
+});
+
+const SOURCE_KEY = /^odradek\.mirror\.[^.]+\.((?:bootstrap|security|sasl|ssl)\..+)$/;
+
+/** The definition of `odradek.mirror.<link>.<client property>`; undefined for any other key. */
+export function sourceDefinition(
+  name: string,
+  brokerKeys: ReadonlyMap<string, ConfigDefinition>,
+): ConfigDefinition | undefined {
+  const property = SOURCE_KEY.exec(name)?.[1];
+  if (property === undefined) return undefined;
+  const definition = CLIENT_KEYS[property] ?? brokerKeys.get(property);
+  return definition && { ...definition, scope: "read-only" };
+}

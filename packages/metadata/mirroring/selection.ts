@@ -1,0 +1,95 @@
+// What a link copies: which topics and groups, and which configs of a topic. Pure.
+
+import { LinearPattern } from "@odradek/base/patterns/linear_pattern";
+import { PatternError } from "@odradek/base/patterns/pattern_error";
+import type { LinkSettings, SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
+import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { TopicConfigName } from "../configs/catalogue.ts";
+import { validateTopicConfig } from "../configs/topic_config.ts";
+import type { ClusterImage } from "../image.ts";
+import { storedTopicConfigs } from "../tiering/topic_tiering.ts";
+
+type Configs = SourceTopic["configs"];
+
+/** Their effective values are copied, because the defaults of two clusters differ. */
+export const COPIED_CONFIGS: readonly string[] = [
+  "cleanup.policy",
+  "compression.type",
+  "delete.retention.ms",
+  "max.compaction.lag.ms",
+  "max.message.bytes",
+  "message.timestamp.after.max.ms",
+  "message.timestamp.before.max.ms",
+  "message.timestamp.type",
+  "min.cleanable.dirty.ratio",
+  "min.compaction.lag.ms",
+  "retention.bytes",
+  "retention.ms",
+  "segment.bytes",
+  "segment.ms",
+] satisfies TopicConfigName[];
+
+/** It keeps a stored link below the 32,767 bytes of a config value. */
+const SETTINGS_LENGTH_MAX = 10_000;
+
+/** Throws Refusal. */
+export function checkLinkSettings(name: string, settings: LinkSettings): void {
+  if (!/^[a-z0-9-]{1,64}$/.test(name)) {
+    throw invalid(`Invalid link name "${name}": expected 1 to 64 of a-z, 0-9 and -`);
+  }
+  if (JSON.stringify(settings).length > SETTINGS_LENGTH_MAX) {
+    throw invalid(`The settings of a link may have at most ${SETTINGS_LENGTH_MAX} characters`);
+  }
+  const { bytesPerSecond, replicationFactor, topicConfigs } = settings;
+  if (!Number.isSafeInteger(bytesPerSecond) || bytesPerSecond < 0) {
+    throw invalid(`Invalid rate ${bytesPerSecond}: expected bytes per second, or 0 for no limit`);
+  }
+  if (replicationFactor < 1 && replicationFactor !== -1) {
+    throw invalid(`Invalid replication factor ${replicationFactor}: expected at least 1`);
+  }
+  for (const config of topicConfigs) {
+    const problem = validateTopicConfig(config.name, config.value);
+    if (problem !== undefined) throw invalid(problem.message);
+  }
+  topicFilter(settings);
+  groupFilter(settings);
+}
+
+/** Kafka and its vendors begin the names of internal topics with two underscores. */
+export function topicFilter(settings: LinkSettings): (topic: string) => boolean {
+  const included = compile(settings.topicPattern);
+  const excluded = compile(settings.excludedTopicPattern);
+  return (topic) => !topic.startsWith("__") && included.matches(topic) && !excluded.matches(topic);
+}
+
+export function groupFilter({ groupPattern }: LinkSettings): (groupId: string) => boolean {
+  const included = compile(groupPattern);
+  return (groupId) => included.matches(groupId);
+}
+
+/** Applies a link's overrides, except where they would delete schemas or tier a compacted log. */
+export function withOverrides(topic: string, copied: Configs, settings: LinkSettings): Configs {
+  if (topic === SCHEMAS_TOPIC) return copied;
+  const all = new Map([...copied, ...settings.topicConfigs].map((one) => [one.name, one]));
+  if (all.get("cleanup.policy")?.value.includes("compact")) all.delete("remote.storage.enable");
+  return [...all.values()];
+}
+
+export function changedConfigs(image: ClusterImage, source: SourceTopic): Configs {
+  const stored = storedTopicConfigs(image, source.name);
+  return source.configs.filter(({ name, value }) => stored?.get(name) !== value);
+}
+
+function compile(pattern: string): LinearPattern {
+  try {
+    return new LinearPattern(pattern);
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error;
+    throw invalid(`Invalid regular expression "${pattern}": ${error.message}`);
+  }
+}
+
+function invalid(message: string): Refusal {
+  return new Refusal("INVALID_REQUEST", message);
+}

@@ -1,0 +1,226 @@
+// The APIs of mirroring. They are this project's own, and ApiVersions does not list them. None
+// carries records, or the credentials of a source.
+
+import { ZERO_UUID } from "@odradek/base";
+import {
+  api,
+  array,
+  boolean,
+  float64,
+  int16,
+  int32,
+  int8,
+  type Request,
+  type Response,
+  string,
+  struct,
+  uuid,
+} from "../../schema/mod.ts";
+
+/** An offset, id, size or duration. It is exact below 2^53. */
+const quantity = float64;
+
+const OUTCOME = {
+  throttleTimeMs: int32.default(0),
+  errorCode: int16.default(0),
+  errorMessage: string.nullable().default(null),
+};
+
+const CONFIGS = array({ name: string, value: string });
+
+const SETTINGS = {
+  /** Empty before the first contact with the source. */
+  sourceClusterId: string,
+  /** Patterns in RE2's syntax, which match whole names. */
+  topicPattern: string,
+  excludedTopicPattern: string,
+  groupPattern: string,
+  copiesAcls: boolean,
+  copiesQuotas: boolean,
+  followsLogStart: boolean,
+  /** For each broker; 0: no limit. */
+  bytesPerSecond: quantity,
+  /** -1: the default of this cluster. */
+  replicationFactor: int16,
+  /** They override the source's. */
+  topicConfigs: CONFIGS,
+};
+
+const SOURCE_TOPIC = {
+  name: string,
+  /** Zero if the source has no topic ids. */
+  topicId: uuid,
+  partitionCount: int32,
+  /** The highest of its partitions. */
+  leaderEpoch: int32,
+  /** The configs that its mirror must have. */
+  configs: CONFIGS,
+};
+
+/** `topic` is empty if the problem concerns the whole link. */
+const PROBLEMS = array({ topic: string, message: string, isWarning: boolean });
+
+const PARTITIONS = array({
+  topic: string,
+  topicId: uuid,
+  partition: int32,
+  leaderEpoch: int32,
+  /** A `MirrorState`. */
+  state: string,
+  problem: string.nullable(),
+  /** The offsets and `lagMs` are -1 if unknown. */
+  startOffset: quantity,
+  highWatermark: quantity,
+  sourceEndOffset: quantity,
+  /** The mirror has committed everything that the source had this long ago. */
+  lagMs: quantity,
+  /** The leader epoch of the last committed batch. */
+  lastEpoch: int32,
+  openTransactions: int32,
+  /** Some of the mirrored producer ids that this cluster has issued too. */
+  sharedProducerIds: array(quantity),
+});
+
+export const MIRROR_STATES = ["halted", "unknown", "retrying", "paused", "mirroring"] as const;
+export type MirrorState = (typeof MIRROR_STATES)[number];
+
+/** Any broker responds for the whole cluster, without a request to a source. */
+export const DescribeMirrors = api({
+  key: 30_120,
+  name: "DescribeMirrors",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {},
+  response: {
+    ...OUTCOME,
+    links: array({
+      name: string,
+      settings: struct(SETTINGS),
+      isPaused: boolean,
+      isClosed: boolean,
+      problems: PROBLEMS,
+      partitions: PARTITIONS,
+      promotedTopics: array(string),
+    }),
+  },
+});
+
+/** Between brokers: the mirrored partitions that one leads, and the problems that it has. */
+export const PollMirror = api({
+  key: 30_121,
+  name: "PollMirror",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: { link: string },
+  response: { ...OUTCOME, problems: PROBLEMS, partitions: PARTITIONS },
+});
+
+/** Reads from the source what a link with these settings would copy. */
+export const CheckMirror = api({
+  key: 30_122,
+  name: "CheckMirror",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: { link: string, settings: struct(SETTINGS) },
+  response: {
+    ...OUTCOME,
+    sourceClusterId: string.default(""),
+    topics: array(SOURCE_TOPIC),
+    problems: PROBLEMS,
+  },
+});
+
+/** Makes a broker copy its share of the metadata now, and report what prevents a promotion. */
+export const FlushMirror = api({
+  key: 30_123,
+  name: "FlushMirror",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: { link: string },
+  response: { ...OUTCOME, problems: PROBLEMS },
+});
+
+/** Makes the leader of a partition compare one slice of its log with the source's. */
+export const VerifyMirror = api({
+  key: 30_124,
+  name: "VerifyMirror",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: { link: string, topicId: uuid, partition: int32, offset: quantity },
+  response: {
+    ...OUTCOME,
+    nextOffset: quantity.default(-1),
+    highWatermark: quantity.default(-1),
+    equalRecords: quantity.default(0),
+    /** Records of a compacted topic that only one side still has. */
+    compactedRecords: quantity.default(0),
+    /** Describes the difference at `nextOffset`. */
+    difference: string.nullable().default(null),
+  },
+});
+
+export type MirrorAction = "create" | "pause" | "resume" | "close" | "delete" | "detach" | "resync";
+
+/** An administrator's change of a link. Every action is idempotent. */
+export const AlterMirror = api({
+  key: 30_125,
+  name: "AlterMirror",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {
+    link: string,
+    /** A `MirrorAction`. */
+    action: string,
+    /** For "create". */
+    settings: struct(SETTINGS).nullable(),
+    /** The local topic that "detach" makes writable, or that "resync" deletes. */
+    topicId: uuid.default(ZERO_UUID),
+    /** Unless empty, "detach" requires these epochs, by partition. */
+    leaderEpochs: array(int32),
+    /** For "detach": the sum of the partitions' end offsets; -1 if unknown. */
+    endOffsetSum: quantity.default(-1),
+    /** For "resync". */
+    source: struct(SOURCE_TOPIC).nullable(),
+  },
+  response: OUTCOME,
+});
+
+/** From a broker to the controller: one finding at the source. The other fields are null. */
+export const UpdateMirror = api({
+  key: 30_126,
+  name: "UpdateMirror",
+  versions: [0, 0],
+  flexibleSince: 0,
+  request: {
+    link: string,
+    sourceClusterId: string,
+    topic: struct(SOURCE_TOPIC).nullable(),
+    halt: struct({ topicId: uuid, reason: string }).nullable(),
+    /** A mirrored producer, from whose range this cluster must no longer issue ids. */
+    producer: struct({ id: quantity }).nullable(),
+    acls: array({
+      resourceType: int8,
+      resourceName: string,
+      resourcePatternType: int8,
+      principal: string,
+      host: string,
+      operation: int8,
+      permissionType: int8,
+    }).nullable(),
+    quotas: array({
+      entity: array({ entityType: string, entityName: string.nullable() }),
+      key: string,
+      value: float64,
+    }).nullable(),
+  },
+  response: OUTCOME,
+});
+
+/** A response without its error fields. */
+export type MirrorResult<Api> = Omit<Response<Api>, keyof typeof OUTCOME>;
+export type LinkStatus = Response<typeof DescribeMirrors>["links"][number];
+export type LinkSettings = LinkStatus["settings"];
+export type MirrorProblem = LinkStatus["problems"][number];
+export type MirrorPartitionStatus = LinkStatus["partitions"][number];
+export type SourceTopic = Response<typeof CheckMirror>["topics"][number];
+export type MirrorUpdate = Request<typeof UpdateMirror>;
