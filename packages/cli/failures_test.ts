@@ -27,6 +27,7 @@ const ASKING: readonly (readonly string[])[] = [
   ["maintenance", "status"],
   ["backup", "create"],
   ["backup", "list"],
+  ["mirror", "status"],
   ["migrate", "status"],
   ["tiered", "status"],
   ["tiered", "verify"],

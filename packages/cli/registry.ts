@@ -192,6 +192,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/maintenance.ts")).maintenance,
   },
   {
+    name: "mirror",
+    summary: "mirror another cluster with identical offsets (preview)",
+    load: async () => (await import("./commands/mirror.ts")).mirror,
+  },
+  {
     name: "restore",
     summary: "restore a cluster or one topic from a backup",
     load: async () => (await import("./commands/restore.ts")).restore,

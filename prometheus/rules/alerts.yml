@@ -269,6 +269,33 @@ groups:
           summary: The last backup of cluster {{ $labels.cluster }} may not be restorable
           description: A verification has failed, or the catalog was repaired. Run `odradek backup create`, and check what changes objects in the bucket.
 
+  - name: odradek-mirroring
+    rules:
+      # Tune: the data that you can afford to lose in a failover. It also fires during a first copy.
+      - alert: MirrorLagging
+        expr: max by (cluster, link) (odradek_mirror_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Link {{ $labels.link }} of cluster {{ $labels.cluster }} lags by {{ $value | humanizeDuration }}
+          description: Run `odradek mirror status`. The source may be unreachable, or the link paused or throttled.
+
+      - alert: MirrorHalted
+        expr: sum by (cluster, link) (odradek_mirror_partitions{state="halted"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Link {{ $labels.link }} of cluster {{ $labels.cluster }} has halted {{ $value }} partitions
+          description: Run `odradek mirror status` for the cause. The mirror may have the only copy of some records.
+
+      - alert: MirrorIncomplete
+        expr: sum by (cluster, link) (odradek_mirror_problems) > 0 or max by (cluster, link) (odradek_mirror_link_partitions) > sum by (cluster, link) (odradek_mirror_partitions)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Link {{ $labels.link }} of cluster {{ $labels.cluster }} does not copy some partitions, group offsets, configs or ACLs
+          description: Run `odradek mirror status` for the cause, and `odradek mirror check` for missing permissions.
+
   - name: odradek-tiered-storage
     rules:
       # Tune: well below the time in which producers fill the free disk space.

@@ -6,6 +6,7 @@ export const COMING: readonly string[] = [];
 
 const NO_QUOTA = "only clients with a quota have these series";
 const NO_BACKUP = "only clusters with backups have these series";
+const NO_MIRROR = "only clusters with a mirroring link have these series";
 const NO_TIERING = "only clusters with tiered topics have these series";
 
 /** Panels that may have no data although their metrics exist, and metrics without series. */
@@ -28,6 +29,10 @@ export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
   "odradek_tiered_store_requests_total": NO_TIERING,
   "odradek_tiered_store_errors_total": NO_TIERING,
   "odradek_tiered_corrupt_objects_total": NO_TIERING,
+  "odradek_mirror_lag_seconds": NO_MIRROR,
+  "odradek_mirror_partitions": NO_MIRROR,
+  "odradek_mirror_link_partitions": NO_MIRROR,
+  "odradek_mirror_problems": NO_MIRROR,
   "odradek_backup_age_seconds": NO_BACKUP,
   "odradek_backup_interval_seconds": NO_BACKUP,
   "odradek_backup_uploaded_bytes_total": NO_BACKUP,

@@ -3,6 +3,7 @@
 import { connect } from "@odradek/client";
 import { certificateFamilies } from "@odradek/node/metrics/families/certificates";
 import { MetricsText } from "@odradek/node/metrics/metrics";
+import { mirrorFamilies } from "@odradek/node/mirroring/families";
 import { backupFamilies } from "@odradek/node/tiered/backup_families";
 import { tieredFamilies } from "@odradek/node/tiered/families";
 import { StorageCounters } from "@odradek/tiered/counters";
@@ -16,6 +17,7 @@ const SECTIONS = Object.entries({
   "Share groups": /share/,
   "Tiered storage": /_tiered_|brokertopicmetrics_(build)?remote/,
   Backup: /_backup_/,
+  Mirroring: /_mirror_/,
   Throughput: /brokertopicmetrics/,
   Transactions: /transaction/,
   "KRaft quorum and controller": /raft|kafka_controller|failover/,
@@ -46,7 +48,17 @@ export async function metricTables(port: number): Promise<string[]> {
     { ...counts, lastPointMs: 1, isInProgress: false, needsFullPoint: false },
     1,
   );
-  const optional = Buffer.concat(await new MetricsText().of([...tls, ...tiered, ...backup]));
+  const partitions = [{ topic: "t", state: "mirroring", lagMs: 0 }];
+  const link = {
+    link: "l",
+    partitions,
+    problems: [],
+    partitionCount: 1,
+    copiedBytes: 0,
+    errors: 0,
+  };
+  const unused = [...tls, ...tiered, ...backup, ...mirrorFamilies([link])];
+  const optional = Buffer.concat(await new MetricsText().of(unused));
   const scrape = (path: string, expected: readonly RegExp[]) =>
     until(async () => {
       const text = `${await get(port + 1, path)}${optional}`;

@@ -82,6 +82,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
     ...["features version-mapping", "features feature-dependencies"],
   ],
   "reports what the backup coordinator returns": ["backup"],
+  "reports a partition as unknown unless its leader responds": ["mirror"],
   "transfers records or schemas": [
     "produce",
     "consume",
@@ -166,5 +167,6 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
     ...["records.produce", "groups.delete", "transactions.abort"],
   ],
   "reports what the backup coordinator returns": ["overview.backup"],
+  "reports a partition as unknown unless its leader responds": ["overview.mirrors"],
   "manages the plans of other routes": ["tasks.list", "tasks.start", "tasks.dismiss"],
 };

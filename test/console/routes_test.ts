@@ -53,6 +53,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "overview.findings": [{}, 403],
   "overview.history": [{ minutes: 60 }, 403],
   "overview.backup": [{}, 403],
+  "overview.mirrors": [{}, 403],
   "overview.quorum": [{}, 403],
   "overview.search": [{ search: "" }, 200],
   "topics.list": [{ withInternal: true }, 200],

@@ -5,6 +5,7 @@ import { keyOf } from "@odradek/base";
 import type { Cluster, DescribedCluster, DescribedQuorum, TopicView } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import { type BackupStatus, describeBackups } from "@odradek/operations/backup/backups";
+import { type LinkHealth, readLinkHealth } from "@odradek/operations/mirroring/health";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { findingOfUnknown } from "@odradek/operations/diagnosis/unchecked";
 import { checkAvailability, checkInDepth } from "@odradek/operations/diagnosis/live";
@@ -62,6 +63,7 @@ export class ClusterReadings implements Disposable {
   readonly lags: CachedReading<ReadonlyMap<string, GroupWithTrend>>;
   readonly traffic: CachedReading<ClusterTraffic>;
   readonly backups: CachedReading<BackupStatus | undefined>;
+  readonly mirrors: CachedReading<readonly LinkHealth[]>;
   readonly history: CachedReading<readonly HistoryPoint[]>;
   readonly diagnosis: CachedReading<readonly ReportFinding[]>;
   /** The brokers and the quorum, if they do not respond. */
@@ -115,6 +117,8 @@ export class ClusterReadings implements Disposable {
       STATE_MS,
       requiring("DescribeConfigs", () => describeBackups(cluster)),
     );
+    const readMirrors = requiring("DescribeConfigs", () => readLinkHealth(cluster));
+    this.mirrors = every(STATE_MS, requiring("Describe", readMirrors));
     this.isQuorumLost = every(STATE_MS, () => confirmLostQuorum(cluster));
     this.#availability = every(12_000, () => checkAvailability(cluster));
     this.diagnosis = every(120_000, () => checkInDepth(cluster));

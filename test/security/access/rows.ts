@@ -2,6 +2,7 @@
 
 import { CLUSTER, NODES } from "./cluster_rows.ts";
 import { GROUPS, TRANSACTIONS } from "./group_rows.ts";
+import { MIRROR_ROWS } from "./mirror_rows.ts";
 import type { AccessRow } from "./row.ts";
 import { shareFetchRows } from "./share_fetch_rows.ts";
 import { SHARE_GROUP_ROWS } from "./share_group_rows.ts";
@@ -14,6 +15,7 @@ export const ACCESS_ROWS: readonly AccessRow[] = [
   ...TRANSACTIONS,
   ...CLUSTER,
   ...NODES,
+  ...MIRROR_ROWS,
   ...SHARE_GROUP_ROWS,
   ...SHARE_STATE_ROWS,
   ...shareFetchRows(),

@@ -31,14 +31,15 @@ const ADMINISTRATIVE = words(`CreateTopics DeleteTopics CreatePartitions DeleteR
   AlterPartitionReassignments AlterReplicaLogDirs UnregisterBroker UnregisterController AddRaftVoter
   RemoveRaftVoter DeleteGroups OffsetDelete OffsetCommit AlterShareGroupOffsets
   DeleteShareGroupOffsets LeaveGroup WriteTxnMarkers CreateCopy CompleteCopy CopyScramCredentials
-  AlterBackups`);
+  AlterBackups AlterMirror`);
 const NOT_AUDITED = {
   reads: words(`Fetch ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups
     OffsetForLeaderEpoch DescribeAcls DescribeConfigs DescribeLogDirs DescribeDelegationToken
     ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum
     DescribeCluster DescribeProducers DescribeTransactions ListTransactions ConsumerGroupDescribe
     ListConfigResources DescribeTopicPartitions ShareGroupDescribe StreamsGroupDescribe
-    DescribeShareGroupOffsets NodeReport VerifyRemoteLog DescribeBackups VerifyBackup`),
+    DescribeShareGroupOffsets NodeReport VerifyRemoteLog DescribeBackups VerifyBackup
+    DescribeMirrors CheckMirror VerifyMirror`),
   applications: words(`Produce JoinGroup Heartbeat SyncGroup InitProducerId AddPartitionsToTxn
     AddOffsetsToTxn EndTxn TxnOffsetCommit ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch
     ShareAcknowledge StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate AppendCopy`),
@@ -48,7 +49,8 @@ const NOT_AUDITED = {
     BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration UpdateRaftVoter
     AssignReplicasToDirs InitializeShareGroupState ReadShareGroupState WriteShareGroupState
     DeleteShareGroupState ReadShareGroupStateSummary BrokerLoad FetchSchemas AppendSchemas
-    CompleteSweeps CheckSchemasEpoch BackUpPartitions`),
+    CompleteSweeps CheckSchemasEpoch BackUpPartitions PollMirror UpdateMirror`),
+  runsPeriodicWorkEarly: ["FlushMirror"],
 };
 
 const SECRET = "planted-secret-0123456789abcdefg";

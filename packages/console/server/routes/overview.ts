@@ -111,6 +111,15 @@ const quorum = route({
   },
 });
 
+const mirrors = route({
+  input: NO_INPUT,
+  needs: () => [
+    ["Describe", "cluster"],
+    ["DescribeConfigs", "cluster"],
+  ],
+  run: async (_, { readings }) => ({ links: await readings.mirrors.get() }),
+});
+
 const backup = route({
   input: NO_INPUT,
   needs: () => [["DescribeConfigs", "cluster"]],
@@ -144,5 +153,6 @@ export const OVERVIEW_ROUTES = {
   "overview.history": history,
   "overview.quorum": quorum,
   "overview.backup": backup,
+  "overview.mirrors": mirrors,
   "overview.search": search,
 };

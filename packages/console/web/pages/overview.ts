@@ -42,7 +42,12 @@ export function OverviewPage(): VNode {
   return page(
     {
       title: "Overview",
-      description: ["Cluster ", span("mono", activeSession().clusterId), h(LastBackup, {})],
+      description: [
+        "Cluster ",
+        span("mono", activeSession().clusterId),
+        h(LastBackup, {}),
+        h(Mirrors, {}),
+      ],
     },
     summary.data?.topics === 0 &&
       summary.data.unknown.length === 0 &&
@@ -73,6 +78,16 @@ function LastBackup(): VNode | null {
   if (data === undefined) return null;
   const summary = status(data.summary, data.state === "ok" ? "good" : "warning");
   return span("", " · ", summary, data.problem === undefined ? null : ` · ${data.problem}`);
+}
+
+function Mirrors(): VNode | null {
+  const { data, error } = useQuery("overview.mirrors", {}, 5000);
+  if (error?.status === 403 || data?.links.length === 0) return null;
+  if (error) return span("", " · ", status("The state of mirrors is unknown", "warning"));
+  const lines = (data?.links ?? []).map(({ state, summary }) =>
+    span("", " · ", status(summary, state === "ok" ? "good" : "warning")),
+  );
+  return span("", ...lines);
 }
 
 function totals(summary: Summary, isCurrent: boolean): VNode {

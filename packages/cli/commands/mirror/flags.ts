@@ -1,0 +1,82 @@
+// The flags that the subcommands of odradek mirror share.
+
+import type { OperationContext } from "@odradek/operations/operation";
+import type { LinkSettings } from "@odradek/protocol/messages/odradek/mirrors";
+import { type Command, InvalidArgumentError } from "commander";
+import { connection } from "../../flags/connection.ts";
+import { gatherProperty, integer } from "../../flags/values.ts";
+import { OperationDisplay } from "../../operations/operation_display.ts";
+import type { OperationFlags } from "../../operations/run_operation.ts";
+import type { Terminal } from "../../terminal.ts";
+
+export interface LinkFlags extends OperationFlags {
+  readonly link: string;
+}
+
+export interface TopicFlags extends LinkFlags {
+  readonly topic?: readonly string[];
+}
+
+export interface SettingFlags extends LinkFlags {
+  readonly topics?: string;
+  readonly excludeTopics?: string;
+  readonly groups?: string;
+  readonly acls?: boolean;
+  readonly quotas?: boolean;
+  readonly followLogStart?: boolean;
+  readonly throttle?: number;
+  readonly replicationFactor?: number;
+  readonly topicConfig?: ReadonlyMap<string, string>;
+}
+
+const REPLICAS_MAX = 2 ** 15 - 1;
+
+export function addSettingFlags(command: Command): Command {
+  return command
+    .option("--topics <regex>", "the topics to mirror (default: all)")
+    .option("--exclude-topics <regex>", "the topics to leave out")
+    .option("--groups <regex>", "the groups whose offsets are copied (default: all)")
+    .option("--acls", "copy the ACLs of all topics, groups and transactional ids")
+    .option("--no-acls", "stop copying ACLs")
+    .option("--quotas", "copy the quotas of users and client ids")
+    .option("--no-quotas", "stop copying quotas")
+    .option("--follow-log-start", "delete records when the source does")
+    .option("--no-follow-log-start", "delete records only by retention")
+    .option("--throttle <bytes>", "limit each broker's bytes per second; 0: no limit", integer)
+    .option("--replication-factor <n>", "for new mirrors (default: the cluster's)", replicas)
+    .option("--topic-config <key=value>", "override a config of the mirrors", gatherProperty);
+}
+
+function replicas(text: string): number {
+  const count = integer(text);
+  if (count >= 1 && count <= REPLICAS_MAX) return count;
+  throw new InvalidArgumentError(`Expected 1 to ${REPLICAS_MAX}.`);
+}
+
+/** The settings whose flags are given. */
+export function settingsOf(flags: SettingFlags): Partial<LinkSettings> {
+  const { topicConfig } = flags;
+  const settings: { [Key in keyof LinkSettings]?: LinkSettings[Key] | undefined } = {
+    topicPattern: flags.topics,
+    excludedTopicPattern: flags.excludeTopics,
+    groupPattern: flags.groups,
+    copiesAcls: flags.acls,
+    copiesQuotas: flags.quotas,
+    followsLogStart: flags.followLogStart,
+    bytesPerSecond: flags.throttle,
+    replicationFactor: flags.replicationFactor,
+    topicConfigs: topicConfig && [...topicConfig].map(([name, value]) => ({ name, value })),
+  };
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
+}
+
+/** Connects for a subcommand that has no plan, and so nothing to report when it is interrupted. */
+export async function withContext<T>(
+  flags: OperationFlags,
+  terminal: Terminal,
+  use: (context: OperationContext) => Promise<T>,
+): Promise<T> {
+  await using cluster = (await connection({ ...flags }, { terminal })).cluster;
+  using display = new OperationDisplay(terminal, { isJson: flags.json === true });
+  return await use({ cluster, signal: new AbortController().signal, report: display.report });
+}

@@ -1,0 +1,94 @@
+// odradek mirror check, status and verify.
+
+import {
+  linkHealth,
+  partitionProblems,
+  topicSummaries,
+} from "@odradek/operations/mirroring/health";
+import { planLink } from "@odradek/operations/mirroring/links";
+import { describeLinks, findLink } from "@odradek/operations/mirroring/requests";
+import { verifyLink } from "@odradek/operations/mirroring/verify";
+import { counted, durationText, placeName } from "@odradek/operations/texts";
+import type { LinkStatus } from "@odradek/protocol/messages/odradek/mirrors";
+import { Failure } from "../../failure.ts";
+import { printTable } from "../../groups/table.ts";
+import { printJson } from "../../json_output.ts";
+import type { Terminal } from "../../terminal.ts";
+import {
+  type LinkFlags,
+  type SettingFlags,
+  settingsOf,
+  type TopicFlags,
+  withContext,
+} from "./flags.ts";
+
+const TITLES = ["TOPIC", "PARTITIONS", "STATE", "LAG", "LAG-TIME"];
+
+export async function checkLink(flags: SettingFlags, terminal: Terminal): Promise<void> {
+  const { settings, topics, warnings, obstacles } = await withContext(flags, terminal, (context) =>
+    planLink(context, flags.link, settingsOf(flags)),
+  );
+  if (flags.json === true) await printJson(terminal, { settings, topics, warnings, obstacles });
+  else if (topics.length > 0) {
+    terminal.print(`Selected in cluster ${settings.sourceClusterId}: ${counted("topic", topics)}`);
+  }
+  for (const warning of warnings) terminal.remark(`Warning: ${warning}`, "warning");
+  for (const obstacle of obstacles) terminal.remark(`Error: ${obstacle}`, "bad");
+  if (obstacles.length > 0) throw new Failure(`Link ${flags.link} would not work.`);
+}
+
+export async function printStatus(flags: Partial<LinkFlags>, terminal: Terminal): Promise<void> {
+  const all = await withContext(flags, terminal, ({ cluster }) => describeLinks(cluster));
+  const selected = flags.link === undefined ? all : [findLink(all, flags.link)];
+  const links = selected.map((link) => ({ ...link, ...linkHealth(link) }));
+  if (flags.json === true) await printJson(terminal, { links });
+  else if (links.length === 0) terminal.print("No link");
+  else for (const link of links) printLink(link, terminal);
+  const unhealthy = links.filter(({ state }) => state !== "ok").map(({ summary }) => summary);
+  if (unhealthy.length > 0) throw new Failure(unhealthy.join(". "));
+}
+
+function printLink(link: LinkStatus, terminal: Terminal): void {
+  const { name, settings, partitions, promotedTopics } = link;
+  const title = `Link ${name} from cluster ${settings.sourceClusterId}: ${linkHealth(link).state}`;
+  terminal.print(terminal.paint("title", title));
+  const rows = topicSummaries(partitions).map(({ topic, partitions, state, lagOffsets, lagMs }) => {
+    return [
+      topic,
+      partitions,
+      state,
+      lagOffsets ?? "-",
+      lagMs === null ? "-" : durationText(lagMs),
+    ];
+  });
+  const columns = TITLES.map((title) => {
+    return { title, width: title.length, isRagged: title === TITLES.at(-1) };
+  });
+  if (rows.length > 0) printTable(terminal, columns, rows);
+  if (promotedTopics.length > 0) terminal.print(`Writable: ${counted("topic", promotedTopics)}`);
+  const problems = [...partitionProblems(partitions), ...link.problems.map((one) => one.message)];
+  // The failure's message has the only problem.
+  if (problems.length === 1 && !link.isPaused) return;
+  for (const problem of problems) terminal.remark(`Warning: ${problem}`, "warning");
+}
+
+export async function verifyRecords(flags: TopicFlags, terminal: Terminal): Promise<void> {
+  const partitions = await withContext(flags, terminal, (context) =>
+    verifyLink(context, flags.link, flags.topic),
+  );
+  const total = (key: "equalRecords" | "compactedRecords"): number =>
+    partitions.reduce((sum, one) => sum + one[key], 0);
+  if (flags.json === true) await printJson(terminal, { partitions });
+  else {
+    terminal.print(`Equal records at equal offsets: ${total("equalRecords")}`);
+    const compacted = total("compactedRecords");
+    if (compacted > 0) terminal.print(`On one side only, in compacted topics: ${compacted}`);
+    for (const { difference, ...one } of partitions) {
+      if (difference === null) continue;
+      terminal.print(`${placeName(one)}, offset ${difference.offset}: ${difference.description}`);
+    }
+  }
+  const different = partitions.filter(({ difference }) => difference !== null).map(placeName);
+  if (different.length === 0) return;
+  throw new Failure(`The source differs in ${counted("partition", different)}`);
+}

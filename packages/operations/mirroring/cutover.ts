@@ -1,0 +1,204 @@
+// Makes mirrored topics writable. A promotion proceeds only if nothing would be lost. A failover
+// needs no source, and reports what may be missing.
+
+import { idKeyOf, sleep } from "@odradek/base";
+import {
+  FlushMirror,
+  type LinkStatus,
+  type MirrorPartitionStatus,
+} from "@odradek/protocol/messages/odradek/mirrors";
+import {
+  type OperationContext,
+  OperationFailed,
+  type OperationPlan,
+  waitUntil,
+} from "../operation.ts";
+import { counted, durationText, placeName } from "../texts.ts";
+import { partitionProblems, topicSummaries } from "./health.ts";
+import { alterLink, describeLink, findingsOf, sendToAll } from "./requests.ts";
+
+type Partitions = readonly MirrorPartitionStatus[];
+
+export interface CutoverRequest {
+  readonly link: string;
+  /** Absent: all topics, after which the link copies no new ones. */
+  readonly topics?: readonly string[] | undefined;
+}
+
+export interface CutoverPlan extends OperationPlan, CutoverRequest {
+  readonly partitions: Partitions;
+}
+
+/** The source's end offsets must not move for this long. */
+const QUIET_MS = 5000;
+const CONFIRMATION_TIMEOUT_MS = 30_000;
+
+export async function planPromotion(
+  context: OperationContext,
+  request: CutoverRequest,
+): Promise<CutoverPlan> {
+  const plan = await planCutover(context, request);
+  if (plan.steps.length === 0) return plan;
+  const obstacles = [...plan.obstacles, ...lossesOf(plan.partitions)];
+  const found = obstacles.length > 0 ? { obstacles, warnings: [] } : await flush(context, request);
+  const checks = [
+    `Check that the source gets no record for ${durationText(QUIET_MS)}`,
+    "Copy the group offsets once more",
+  ];
+  const warnings = [...plan.warnings, ...found.warnings];
+  return { ...plan, steps: [...checks, ...plan.steps], warnings, obstacles: found.obstacles };
+}
+
+export async function promote(context: OperationContext, plan: CutoverPlan): Promise<Partitions> {
+  const { cluster, signal, report } = context;
+  report({ type: "step", message: "Checking that the source is idle" });
+  await sleep(cluster.clock, QUIET_MS, signal);
+  const { obstacles } = await flush(context, plan);
+  if (obstacles.length > 0) throw notPromoted(obstacles);
+  const partitions = await confirmedPartitions(context, plan);
+  await detach(context, plan.link, { partitions, isFenced: true });
+  if (plan.topics === undefined) await alterLink(context, { link: plan.link, action: "close" });
+  return partitions;
+}
+
+/** Waits until the source has responded to a new fetch of every partition. */
+function confirmedPartitions(context: OperationContext, plan: CutoverPlan): Promise<Partitions> {
+  const { clock } = context.cluster;
+  const startMs = clock.monotonic();
+  const planned = new Map(plan.partitions.map((one) => [idKeyOf(one), one.sourceEndOffset]));
+  let losses: string[] = [];
+  const check = async (): Promise<Partitions | undefined> => {
+    const elapsedMs = clock.monotonic() - startMs;
+    const partitions = selected(await describeLink(context, plan.link), plan);
+    const grown = partitions.filter(
+      (one) => one.sourceEndOffset > (planned.get(idKeyOf(one)) ?? -1),
+    );
+    if (grown.length > 0) {
+      throw notPromoted([`The source still writes to ${named(grown)}: stop its producers`]);
+    }
+    losses = lossesOf(partitions);
+    const isFresh = partitions.every(({ lagMs }) => lagMs < elapsedMs);
+    return losses.length === 0 && isFresh ? partitions : undefined;
+  };
+  const timeoutMessage = () =>
+    notPromoted(["The source has not confirmed its end offsets", ...losses]).message;
+  return waitUntil(context, check, { timeoutMs: CONFIRMATION_TIMEOUT_MS, timeoutMessage });
+}
+
+export async function planFailover(
+  context: OperationContext,
+  request: CutoverRequest,
+): Promise<CutoverPlan> {
+  const plan = await planCutover(context, request);
+  const missing = topicSummaries(plan.partitions).map(({ topic, lagOffsets, lagMs }) => {
+    if (lagMs === null) return `It is unknown what topic ${topic} lacks`;
+    const known = lagOffsets ? `lacks at least ${lagOffsets} offsets, and ` : "";
+    const time = durationText(Math.max(1000, lagMs));
+    return `Topic ${topic} ${known}may lack what the source received in the last ${time}`;
+  });
+  const open = plan.partitions.filter(({ openTransactions }) => openTransactions > 0);
+  const aborts = `Open transactions in ${named(open)} are aborted, whatever their outcome`;
+  const warnings = [...plan.warnings, ...partitionProblems(plan.partitions), ...missing];
+  return { ...plan, warnings: open.length > 0 ? [...warnings, aborts] : warnings };
+}
+
+/** Returns the last known state of the partitions. */
+export async function failOver(
+  context: OperationContext,
+  request: CutoverRequest,
+): Promise<Partitions> {
+  const { link, topics } = request;
+  // The link is closed first, so that it creates no mirror that this failover would miss.
+  if (topics === undefined) await alterLink(context, { link, action: "close" });
+  const status = await waitUntil(context, async () => {
+    const current = await describeLink(context, link);
+    return current.isClosed || topics !== undefined ? current : undefined;
+  });
+  const partitions = selected(status, request);
+  await detach(context, link, { partitions, isFenced: false });
+  return partitions;
+}
+
+async function planCutover(
+  context: OperationContext,
+  { link, topics }: CutoverRequest,
+): Promise<CutoverPlan> {
+  const status = await describeLink(context, link);
+  const partitions = selected(status, { link, topics });
+  const names = topicSummaries(partitions).map(({ topic }) => topic);
+  const known = new Set([...names, ...status.promotedTopics]);
+  const steps = names.length > 0 ? [`Make ${counted("topic", names)} writable, permanently`] : [];
+  if (topics === undefined && !status.isClosed) steps.push("Stop copying new topics and ACLs");
+  const obstacles = (topics ?? [])
+    .filter((topic) => !known.has(topic))
+    .map((topic) => `Link ${link} does not mirror topic ${topic}`);
+  const { clusterId } = context.cluster.view;
+  return {
+    link,
+    topics,
+    clusterId,
+    partitions,
+    steps,
+    warnings: collisions(partitions),
+    obstacles,
+  };
+}
+
+function collisions(partitions: Partitions): string[] {
+  const shared = partitions.filter(({ sharedProducerIds }) => sharedProducerIds.length > 0);
+  if (shared.length === 0) return [];
+  const ids = [...new Set(shared.flatMap(({ sharedProducerIds }) => sharedProducerIds))];
+  return [
+    `This cluster may also have issued ${counted("producer id", ids.map(String))} of ` +
+      `${named(shared)}. Before a producer that used this cluster before the link writes there, ` +
+      "restart it, with a new transactional.id if it has one: it could lose records",
+  ];
+}
+
+function lossesOf(partitions: Partitions): string[] {
+  if (partitions.some(({ state }) => state === "paused")) return ["The link is paused: resume it"];
+  const running = partitions.filter(({ state }) => state === "mirroring");
+  const behind = running.filter((one) => one.highWatermark !== one.sourceEndOffset);
+  const open = running.filter(({ openTransactions }) => openTransactions > 0);
+  return [
+    ...partitionProblems(partitions).map((problem) => `The link does not copy ${problem}`),
+    ...(behind.length > 0 ? [`The mirror lags in ${named(behind)}: stop the producers`] : []),
+    ...(open.length > 0 ? [`Transactions are open in ${named(open)}: wait until they end`] : []),
+  ];
+}
+
+async function flush(context: OperationContext, { link, topics }: CutoverRequest) {
+  const problems = (await sendToAll(context, FlushMirror, { link })).flatMap((one) => one.problems);
+  return findingsOf(
+    problems.filter(({ topic }) => topic === "" || (topics?.includes(topic) ?? true)),
+  );
+}
+
+/** `isFenced`: whether the controller must reject a topic whose leaders have changed. */
+async function detach(
+  context: OperationContext,
+  link: string,
+  { partitions, isFenced }: { readonly partitions: Partitions; readonly isFenced: boolean },
+): Promise<void> {
+  let done = 0;
+  for (const [topicId, own] of Map.groupBy(partitions, (one) => one.topicId)) {
+    const ends = own.map(({ highWatermark }) => highWatermark);
+    const endOffsetSum = ends.includes(-1) ? -1 : ends.reduce((sum, end) => sum + end, 0);
+    const leaderEpochs = isFenced ? own.map(({ leaderEpoch }) => leaderEpoch) : [];
+    await alterLink(context, { link, action: "detach", topicId, leaderEpochs, endOffsetSum });
+    done += own.length;
+    context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
+  }
+}
+
+function selected({ partitions }: LinkStatus, { topics }: CutoverRequest): Partitions {
+  return partitions.filter(({ topic }) => topics?.includes(topic) ?? true);
+}
+
+function named(partitions: Partitions): string {
+  return counted("partition", partitions.map(placeName));
+}
+
+function notPromoted(causes: readonly string[]): OperationFailed {
+  return new OperationFailed(`Nothing was promoted. ${causes.join(". ")}`);
+}

@@ -1,0 +1,78 @@
+// Judges a link for the console and the command line. A link is healthy only if the leader of every
+// partition has recently confirmed it.
+
+import type { Cluster } from "@odradek/client";
+import {
+  type LinkStatus,
+  MIRROR_STATES,
+  type MirrorPartitionStatus,
+  type MirrorState,
+} from "@odradek/protocol/messages/odradek/mirrors";
+import { counted, durationText, placeName } from "../texts.ts";
+import { describeLinks, readConfiguredLinks } from "./requests.ts";
+
+export interface LinkHealth {
+  readonly name: string;
+  readonly state: "ok" | "lagging" | "failing" | "paused" | "halted";
+  readonly summary: string;
+}
+
+export interface TopicSummary {
+  readonly topic: string;
+  readonly partitions: number;
+  /** The worst state of its partitions. */
+  readonly state: MirrorState;
+  /** Null if it is unknown for any partition. */
+  readonly lagOffsets: number | null;
+  readonly lagMs: number | null;
+}
+
+/** The alert MirrorLagging has the same limit. */
+const LAG_MS_MAX = 60_000;
+
+/** Empty for a cluster without `odradek.mirror.links`, whose brokers then load no module for it. */
+export async function readLinkHealth(cluster: Cluster): Promise<LinkHealth[]> {
+  return (await readConfiguredLinks(cluster)) ? (await describeLinks(cluster)).map(linkHealth) : [];
+}
+
+export function linkHealth(link: LinkStatus): LinkHealth {
+  const { name, partitions, problems } = link;
+  const health = (state: LinkHealth["state"], text: string): LinkHealth => {
+    return { name, state, summary: `Link ${name} ${text}` };
+  };
+  const [halt] = partitionProblems(partitions.filter(({ state }) => state === "halted"));
+  if (halt !== undefined) return health("halted", `has halted ${halt}`);
+  if (link.isPaused) return health("paused", "is paused");
+  const lagMs = partitions.reduce((max, one) => Math.max(max, one.lagMs), 0);
+  const [failure] = partitionProblems(partitions);
+  if (failure !== undefined) return health("failing", `does not copy ${failure}`);
+  if (problems[0] !== undefined) return health("failing", `has a problem: ${problems[0].message}`);
+  if (partitions.length === 0) {
+    return link.isClosed ? health("ok", "is cut over") : health("failing", "mirrors no topic");
+  }
+  return health(lagMs > LAG_MS_MAX ? "lagging" : "ok", `lags by ${durationText(lagMs)}`);
+}
+
+/** One line for each cause, such as `2 partitions (a-0, a-1): The source has deleted the topic`. */
+export function partitionProblems(partitions: readonly MirrorPartitionStatus[]): string[] {
+  const failing = partitions.filter(({ problem }) => problem !== null);
+  return [...Map.groupBy(failing, ({ problem }) => problem)].map(
+    ([problem, some]) => `${counted("partition", some.map(placeName))}: ${problem}`,
+  );
+}
+
+export function topicSummaries(partitions: readonly MirrorPartitionStatus[]): TopicSummary[] {
+  const summaries = [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, own]) => {
+    const lags = own.map((one) => Math.max(0, one.sourceEndOffset - one.highWatermark));
+    const hasEnds = own.every(({ sourceEndOffset }) => sourceEndOffset >= 0);
+    const times = own.map(({ lagMs }) => lagMs);
+    return {
+      topic,
+      partitions: own.length,
+      state: MIRROR_STATES.find((state) => own.some((one) => one.state === state)) ?? "unknown",
+      lagOffsets: hasEnds ? lags.reduce((sum, lag) => sum + lag, 0) : null,
+      lagMs: times.includes(-1) ? null : Math.max(...times),
+    };
+  });
+  return summaries.sort((a, b) => (a.topic < b.topic ? -1 : 1));
+}

@@ -1,0 +1,114 @@
+// Plans the creation and the deletion of a link, and the resync of a topic.
+
+import { unlessAborted, type Uuid, ZERO_UUID } from "@odradek/base";
+import {
+  CheckMirror,
+  type LinkSettings,
+  type SourceTopic,
+} from "@odradek/protocol/messages/odradek/mirrors";
+import type { OperationContext, OperationPlan } from "../operation.ts";
+import { counted } from "../texts.ts";
+import { describeLink, describeLinks, findingsOf, send, sendToAll } from "./requests.ts";
+
+export interface LinkPlan extends OperationPlan {
+  readonly settings: LinkSettings;
+  readonly topics: readonly string[];
+}
+
+export interface ResyncPlan extends OperationPlan {
+  /** The local topic to delete; zero if there is none. */
+  readonly topicId: Uuid;
+  readonly source: SourceTopic | null;
+}
+
+export const DEFAULT_SETTINGS: LinkSettings = {
+  sourceClusterId: "",
+  topicPattern: ".*",
+  excludedTopicPattern: "",
+  groupPattern: ".*",
+  copiesAcls: false,
+  copiesQuotas: false,
+  followsLogStart: false,
+  bytesPerSecond: 0,
+  replicationFactor: -1,
+  topicConfigs: [],
+};
+
+/** Every broker checks the source. An existing link keeps the settings that are not given. */
+export async function planLink(
+  context: OperationContext,
+  link: string,
+  given: Partial<LinkSettings>,
+): Promise<LinkPlan> {
+  const { cluster, signal } = context;
+  const links = await unlessAborted(describeLinks(cluster), signal);
+  const existing = links.find(({ name }) => name === link);
+  const settings = { ...(existing?.settings ?? DEFAULT_SETTINGS), ...given };
+  const checks = await sendToAll(context, CheckMirror, { link, settings });
+  const reached = checks.filter((one) => one.sourceClusterId !== "");
+  const ids = [...new Set(reached.map((one) => one.sourceClusterId))];
+  const [sourceClusterId = ""] = ids;
+  const topics = (reached[0]?.topics ?? []).map(({ name }) => name).sort();
+  const { warnings, obstacles } = findingsOf(checks.flatMap(({ problems }) => problems));
+  const mixed = `The brokers reach different sources (${ids.join(", ")}): compare their configs`;
+  const selected = topics.length === 0 ? "no topic yet" : counted("topic", topics);
+  const step = `${existing ? "Change" : "Create"} link ${link}, which selects ${selected}`;
+  return {
+    clusterId: cluster.view.clusterId,
+    settings: { ...settings, sourceClusterId },
+    topics,
+    steps: ids.length === 1 ? [`${step} of cluster ${sourceClusterId}`] : [],
+    warnings,
+    obstacles: ids.length > 1 ? [mixed, ...obstacles] : obstacles,
+  };
+}
+
+export async function planDeletion(
+  context: OperationContext,
+  link: string,
+): Promise<OperationPlan> {
+  const { partitions } = await describeLink(context, link);
+  const topics = [...new Set(partitions.map(({ topic }) => topic))];
+  const obstacle = `It still mirrors ${counted("topic", topics)}: first run promote or failover`;
+  return {
+    clusterId: context.cluster.view.clusterId,
+    steps: [`Delete link ${link}, and keep its topics, ACLs and quotas`],
+    warnings: [],
+    obstacles: topics.length === 0 ? [] : [obstacle],
+  };
+}
+
+/** Nothing is deleted unless the source has the topic, and the link may read it. */
+export async function planResync(
+  context: OperationContext,
+  link: string,
+  topic: string,
+): Promise<ResyncPlan> {
+  const { cluster, signal } = context;
+  const { settings, isPaused } = await describeLink(context, link);
+  const check = await send(context, CheckMirror, {
+    link,
+    settings: { ...settings, groupPattern: "" },
+  });
+  const source = check.topics.find(({ name }) => name === topic) ?? null;
+  const own = check.problems.filter((one) => one.topic === topic || one.topic === "");
+  const obstacles = [...findingsOf(own).obstacles];
+  if (isPaused) obstacles.push(`Link ${link} is paused: resume it first`);
+  if (source === null && obstacles.length === 0) {
+    obstacles.push(`The source has no topic ${topic} that link ${link} selects`);
+  }
+  const topics = await unlessAborted(cluster.admin.listTopics(), signal);
+  const local = topics.find(({ name }) => name === topic);
+  const deletion = `Delete topic ${topic} in this cluster, with its records and group offsets`;
+  const loss =
+    "Records that only this cluster has are lost. To find where it diverges, run: " +
+    `odradek mirror verify --link ${link} --topic ${topic}`;
+  return {
+    clusterId: cluster.view.clusterId,
+    topicId: local?.topicId ?? ZERO_UUID,
+    source,
+    steps: [...(local ? [deletion] : []), `Mirror ${topic} from the start of the source's log`],
+    warnings: local ? [loss] : [],
+    obstacles,
+  };
+}

@@ -1,0 +1,62 @@
+// Compares local topics with their source. Each partition's leader reads both logs, so no record
+// passes through the client.
+
+import type { PartitionRef, TopicPartition } from "@odradek/base";
+import { unwrap } from "@odradek/client";
+import { VerifyMirror } from "@odradek/protocol/messages/odradek/mirrors";
+import { type OperationContext, OperationFailed } from "../operation.ts";
+import { describeLink, send } from "./requests.ts";
+
+export interface PartitionVerification extends TopicPartition {
+  readonly equalRecords: number;
+  /** Records of a compacted topic that only one side still has. */
+  readonly compactedRecords: number;
+  /** The first difference. The comparison ends there. */
+  readonly difference: { readonly offset: number; readonly description: string } | null;
+}
+
+/** Compares the offsets that both sides retain. Without `topics`, those of all mirrors. */
+export async function verifyLink(
+  context: OperationContext,
+  link: string,
+  topics?: readonly string[],
+): Promise<PartitionVerification[]> {
+  const status = await describeLink(context, link);
+  const partitions = topics ? await partitionsOf(context, topics) : status.partitions;
+  if (partitions.length === 0) {
+    throw new OperationFailed(`Link ${link} mirrors no topic: name one with --topic`);
+  }
+  const results: PartitionVerification[] = [];
+  for (const partition of partitions) {
+    const done = results.length;
+    context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
+    results.push(await verifyPartition(context, link, partition));
+  }
+  return results;
+}
+
+async function partitionsOf({ cluster }: OperationContext, names: readonly string[]) {
+  const topics = [...(await cluster.admin.describeTopics(names)).values()].map(unwrap);
+  return topics.flatMap(({ name: topic, topicId, partitions }) =>
+    partitions.map(({ partition }) => ({ topic, topicId, partition })),
+  );
+}
+
+/** It ends at the first high watermark, so that it also ends while producers are running. */
+async function verifyPartition(
+  context: OperationContext,
+  link: string,
+  { topic, topicId, partition }: TopicPartition & PartitionRef,
+): Promise<PartitionVerification> {
+  const leader = { ...context, target: { leaderOf: { topic, partition } } };
+  const result = { topic, partition, equalRecords: 0, compactedRecords: 0 };
+  for (let [offset, end] = [0, Infinity]; offset < end; ) {
+    const slice = await send(leader, VerifyMirror, { link, topicId, partition, offset });
+    [offset, end] = [slice.nextOffset, Math.min(end, slice.highWatermark)];
+    result.equalRecords += slice.equalRecords;
+    result.compactedRecords += slice.compactedRecords;
+    const { difference: description } = slice;
+    if (description !== null) return { ...result, difference: { offset, description } };
+  }
+  return { ...result, difference: null };
+}

@@ -1,0 +1,41 @@
+// The permissions of the mirroring APIs.
+
+import { ZERO_UUID } from "@odradek/base";
+import { DEFAULT_SETTINGS } from "@odradek/operations/mirroring/links";
+import {
+  AlterMirror,
+  CheckMirror,
+  DescribeMirrors,
+  FlushMirror,
+  PollMirror,
+  UpdateMirror,
+  VerifyMirror,
+} from "@odradek/protocol/messages/odradek/mirrors";
+import { type AccessRow, both, broker, controller, NODE, needs } from "./row.ts";
+
+const link = "absent";
+const ALTER = [needs("Alter Cluster")];
+const SOURCE = { topicId: ZERO_UUID, partitionCount: 1, leaderEpoch: 0, configs: [] };
+const NO_FINDING = { topic: null, halt: null, producer: null, acls: null, quotas: null };
+
+export const MIRROR_ROWS: readonly AccessRow[] = [
+  broker(DescribeMirrors, 0, { body: () => ({}), needs: [needs("Describe Cluster")] }),
+  broker(PollMirror, 0, { body: () => ({ link }), needs: NODE }),
+  broker(CheckMirror, 0, { body: () => ({ link, settings: DEFAULT_SETTINGS }), needs: ALTER }),
+  broker(FlushMirror, 0, { body: () => ({ link }), needs: ALTER }),
+  broker(VerifyMirror, 0, {
+    body: () => ({ link, topicId: ZERO_UUID, partition: 0, offset: 0 }),
+    needs: ALTER,
+  }),
+  ...both(AlterMirror, 0, {
+    body: ({ topic: name }) => {
+      const source = { ...SOURCE, name };
+      return { link, action: "resync", settings: null, leaderEpochs: [], source };
+    },
+    needs: [...ALTER, needs("Delete Topic")],
+  }),
+  controller(UpdateMirror, 0, {
+    body: () => ({ link, sourceClusterId: "", ...NO_FINDING }),
+    needs: NODE,
+  }),
+];
