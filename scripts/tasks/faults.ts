@@ -11,6 +11,7 @@ const SEEDS = {
   cluster: 100,
   "cluster --tiered": 300,
   "cluster --backup": 100,
+  mirroring: 100,
   starts: 200,
   client: 500,
   groups: 200,
@@ -135,6 +136,14 @@ export const FAULT_TASKS: readonly Task[] = [
     needs: ["MinIO", "Kafka", "kcat"],
     smoke: { runs: ["--mb 24 --local-mb 1 --kills 1 --outage-s 1"], seconds: 25 },
     scheduled: ["--mb 2048 --reactors 3"],
+  },
+  {
+    name: "mirror-drill",
+    purpose: "Mirrors a secured node as a read-only user, kills both sides, and promotes",
+    module: "test/mirroring/main.ts",
+    usage: "[--of ours|kafka] [--kills N]",
+    smoke: { runs: ["--kills 0"], seconds: 25 },
+    scheduled: ["", "--of kafka"],
   },
   {
     name: "backup-drill",

@@ -31,6 +31,7 @@ SIMULATION
   --cluster    three nodes, replicas of each partition on all, and the network between
   --cluster --tiered  shorter seeds of the same, concentrated on tiered storage
   --cluster --backup  shorter seeds of the same, with backups and restores
+  --mirroring  two clusters and a link, with a promotion or a failover, and a failback
   --starts     nodes start with missing volumes or wrong directories, which is then corrected
   --client     the model test of @odradek/client: random API calls on one or three nodes
   --groups     classic, consumer, mixed and streams groups on one or three nodes

@@ -2,6 +2,7 @@
 
 import { CLIENT_BUGS } from "../client/planted_bugs.ts";
 import { GROUP_BUGS } from "../groups/planted_bugs.ts";
+import { MIRROR_BUGS } from "../mirroring/planted_bugs.ts";
 import type { PlantedBug } from "../planted/planted_bug.ts";
 import {
   BACKUP_BUGS,
@@ -74,6 +75,12 @@ export const SIMULATIONS = {
     load: async () => (await import("../cluster/simulation.ts")).simulateBackups,
     planted: BACKUP_BUGS,
     plantedSeeds: 100,
+    hasReactors: true,
+  },
+  mirroring: {
+    load: async () => (await import("../mirroring/simulation.ts")).simulateMirroring,
+    planted: MIRROR_BUGS,
+    plantedSeeds: 20,
     hasReactors: true,
   },
   starts: {

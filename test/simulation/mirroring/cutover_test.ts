@@ -1,0 +1,241 @@
+// Group offsets, ACLs, promotion and failover. Tickets name the same bug in other systems.
+// Runs in test:full, for about 10 s.
+
+import { topic, unwrap } from "@odradek/client";
+import { textBatch } from "@odradek/log/testing/batches";
+import { producerIdRange } from "@odradek/metadata/copies";
+import { commitGroupOffsets, readPositions } from "@odradek/operations/groups/kinds";
+import { planFailover, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
+import { planLink } from "@odradek/operations/mirroring/links";
+import { verifyLink } from "@odradek/operations/mirroring/verify";
+import { Produce } from "@odradek/protocol/messages/produce";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { assertFails, assertIdentical, scenariosOf } from "./scenario.ts";
+import { batchesOf, isBetweenSites, PARTITION, Site, TOPIC } from "./site.ts";
+
+const test = suite("mirror cutover");
+const scenario = scenariosOf(test);
+const READERS = { groupId: "readers", type: "classic" };
+const WORKERS = { groupId: "workers", type: "share" };
+
+function commit({ admin }: Site, offset: number, group = READERS): Promise<void> {
+  return commitGroupOffsets(admin, group, [
+    { ...PARTITION, offset, leaderEpoch: 0, metadata: "m" },
+  ]);
+}
+
+function hasOffset(site: Site, offset: number, group = READERS): Promise<void> {
+  return site.eventually(async () => {
+    assert.is((await readPositions(site.admin, group))[0]?.offset, offset);
+  });
+}
+
+/** Resolves when the transaction has a record, with the function that commits it. */
+async function beginTransaction({ client }: Site): Promise<() => Promise<void>> {
+  const [written, ending] = [Promise.withResolvers<unknown>(), Promise.withResolvers<void>()];
+  const ended = client.producer({ transactionalId: "t" }).transaction(async (transaction) => {
+    written.resolve(await transaction.send({ ...PARTITION, value: "t" }));
+    await ending.promise;
+  });
+  ended.catch(written.reject);
+  await written.promise;
+  return () => {
+    ending.resolve();
+    return ended;
+  };
+}
+
+scenario("offsets follow the source, but never undo local progress", {}, async (a, b) => {
+  await a.produce("abcde");
+  await Promise.all([commit(a, 3), commit(a, 2, WORKERS)]);
+  await b.mirror(a);
+  await Promise.all([hasOffset(b, 3), hasOffset(b, 2, WORKERS)]);
+  assert.equal(await readPositions(b.admin, READERS), await readPositions(a.admin, READERS));
+  await commit(a, 1);
+  await hasOffset(b, 1);
+  await commit(b, 4);
+  await commit(a, 5, WORKERS);
+  assert.match((await b.promote()).join(), /readers.*further here/);
+  await commit(a, 5);
+  await b.pass(6000);
+  await Promise.all([hasOffset(b, 4), hasOffset(b, 5, WORKERS)]);
+});
+
+// KAFKA-12635 and KAFKA-12468.
+scenario("offsets stay within an empty log that starts above 0", {}, async (a, b) => {
+  await a.produce("abc");
+  await a.admin.deleteRecords([{ ...PARTITION, offset: 3 }]);
+  await commit(a, 99);
+  await b.mirror(a);
+  await hasOffset(b, 3);
+  await b.promote();
+  assert.equal([b.leader().log.logStartOffset, await b.produce("d")], [3, 3]);
+});
+
+scenario("promote waits for transactions, producers and consumers", {}, async (a, b) => {
+  await a.createTopic("other");
+  const end = await beginTransaction(a);
+  await b.mirror(a);
+  // The resolver of hanging transactions would have aborted it by now.
+  await b.pass(35_000);
+  await assertFails(b.promote(), /Transactions are open/);
+  await end();
+  await a.pass(1000);
+  await assertIdentical(a, b);
+  const plan = await planPromotion(b.context, { link: "a" });
+  await a.produce("x");
+  await assertFails(promote(b.context, plan), /still writes to 1 partition/);
+  await commit(a, 0);
+  const consumer = a.client.consumer("readers");
+  const running = consumer.run(topic(TOPIC), () => undefined);
+  await a.pass(5000);
+  await assertFails(b.promote(), /readers.*members at the source/);
+  await b.promote(["other"]);
+  await Promise.all([consumer.close(), running]);
+  await b.promote([TOPIC]);
+  assert.is((await readPositions(b.admin, READERS))[0]?.offset, 3);
+  await a.produce("yz");
+  await b.reports(/2 offsets of topic orders beyond its cutover/);
+  (await b.admin.deleteTopics([TOPIC])).forEach(unwrap);
+  await b.pass(6000);
+  assert.is(b.replicas().length, 0);
+});
+
+scenario("a failover needs no source, and a failback returns", {}, async (a, b) => {
+  await a.produce("ab");
+  const end = await beginTransaction(a);
+  await b.mirror(a);
+  await b.catchUp(a);
+  const plan = await planPromotion(b.context, { link: "a" });
+  a.world.network.sever(isBetweenSites);
+  await end();
+  await assertFails(promote(b.context, plan), /Nothing was promoted/);
+  await b.reports(/does not copy 1 partition/);
+  const { warnings } = await planFailover(b.context, { link: "a" });
+  assert.match(warnings.join(), /in the last \d\d s.*Open transactions/);
+  await b.failOver();
+  await b.eventually(() => assert.is(b.leader().lastStableOffset, 4));
+  await b.produce("cd");
+  await b.alter("delete");
+  a.world.network.sever(() => false);
+  await a.mirror(b);
+  await a.reports(/already had it/);
+  assert.is((await verifyLink(a.context, "b", [TOPIC]))[0]?.difference?.offset, 3);
+  await a.resync();
+  await assertIdentical(b, a);
+  assert.match((await a.promote()).join(), /may also have issued 2 producer ids/);
+  assert.is(
+    (
+      await a
+        .connect()
+        .producer()
+        .send({ ...PARTITION, value: "e" })
+    ).offset,
+    6,
+  );
+});
+
+// KAFKA-18991.
+scenario("a response that arrives after a failover is discarded", {}, async (a, b) => {
+  await a.produce("a");
+  await b.mirror(a);
+  await b.catchUp(a);
+  a.world.network.sever((from, to) => from.startsWith("a-") && to.startsWith("b-"));
+  await a.leader().appendOwn(textBatch(["late"]), a.leader().leaderEpoch);
+  await b.failOver();
+  a.world.network.sever(() => false);
+  await b.pass(2000);
+  assert.is(await b.produce("b"), 1);
+});
+
+// Redpanda 31659, and the review of KIP-1279.
+scenario("new producers of a chain never share an id with mirrored ones", {}, async (a, b) => {
+  const c = new Site(a.world, "c");
+  await a.produce("a");
+  await b.mirror(a);
+  await b.eventually(() => assert.is(b.leader().log.endOffset, 1));
+  await b.failOver();
+  assert.is(await b.produce("b"), 1);
+  await c.serving();
+  await c.mirror(b);
+  await c.createTopic("local");
+  await c.produce("x", "local");
+  const producerId = ((await batchesOf(c.leader("local")))[0]?.producerId ?? 0) + 1;
+  const { bytes: records } = textBatch(["c"], { producerId, producerEpoch: 0, baseSequence: 0 });
+  const data = {
+    name: TOPIC,
+    topicId: b.leader().topicId,
+    partitionData: [{ index: 0, records }],
+  };
+  await b.client.ask({ node: 1 }, Produce, { acks: -1, timeoutMs: 1000, topicData: [data] });
+  await assertIdentical(b, c);
+  await c.failOver();
+  assert.is(await c.produce("d"), 3);
+  const ranges = (await batchesOf(c.leader())).map((one) => producerIdRange(one.producerId));
+  assert.is(new Set(ranges).size, 4);
+});
+
+const settings = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "allow.everyone.if.no.acl.found": true,
+};
+const SECURED = { a: { settings }, b: { settings } };
+const ACL = { resourceType: "topic", operation: "describe", permission: "allow" } as const;
+const principal = "User:ANONYMOUS";
+
+scenario("a link changes only the ACLs and quotas that it created", SECURED, async (a, b) => {
+  const acl = (resourceName: string) => ({ ...ACL, principal, resourceName });
+  const onCluster = { ...acl("kafka-cluster"), resourceType: "cluster", operation: "all" } as const;
+  const quota = (user: string, rate: number) => {
+    return { entity: { user }, set: { producer_byte_rate: rate } };
+  };
+  const has = (acls: string, rates: string) =>
+    b.eventually(async () => {
+      const names = (await b.admin.describeAcls()).map(({ resourceName }) => resourceName);
+      const quotas = (await b.admin.describeQuotas({ user: undefined })).flatMap(({ values }) => [
+        ...values.values(),
+      ]);
+      assert.equal([names.sort().join(), quotas.sort().join()], [acls, rates]);
+    });
+  await a.admin.createAcls([acl("both"), acl("copied"), onCluster]);
+  await b.admin.createAcls([acl("both"), acl("local")]);
+  await a.admin.alterQuotas([quota("both", 1), quota("copied", 2)]);
+  await b.admin.alterQuotas([quota("both", 3)]);
+  await b.mirror(a);
+  await b.catchUp(a);
+  await has("both,local", "3");
+  await b.mirror(a, { copiesAcls: true, copiesQuotas: true });
+  await has("both,copied,local", "2,3");
+  await a.admin.deleteAcls([{ resourceType: "topic" }]);
+  await a.admin.alterQuotas([{ entity: { user: "copied" }, unset: ["producer_byte_rate"] }]);
+  await has("both,local", "3");
+});
+
+scenario("check names missing permissions and wrong settings", SECURED, async (a, b) => {
+  const obstacles = async (link: string, given = {}) =>
+    (await planLink(b.context, link, given)).obstacles.join();
+  await commit(a, 0);
+  const onGroup = { ...ACL, resourceType: "group", resourceName: "readers" } as const;
+  await a.admin.createAcls([
+    { ...ACL, principal, resourceName: TOPIC },
+    { ...onGroup, principal: "User:other" },
+  ]);
+  assert.match(await obstacles("a"), /DescribeConfigs.*Read on topic orders.*Describe on group/);
+  assert.match(await obstacles("b"), /another cluster id/);
+  assert.match(await obstacles("c"), /Broker 1 cannot read the source/);
+  assert.match(await obstacles("d"), /add it to odradek.mirror.links/);
+  await assertFails(obstacles("a", { topicPattern: "(" }), /Invalid regular expression/);
+});
+
+scenario("a broker that has lost its source's settings is not healthy", {}, async (a, b) => {
+  await b.mirror(a);
+  await b.catchUp(a);
+  b.settings["odradek.mirror.links"] = "";
+  await b.restart();
+  await b.reports(/does not copy.*has no source for link a/);
+  await b.failOver();
+  assert.is(await b.produce("a"), 0);
+});
+
+test.run();

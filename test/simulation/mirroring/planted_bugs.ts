@@ -1,0 +1,34 @@
+// Bugs of mirroring that the simulation must catch.
+
+import type { PlantedBug } from "../planted/planted_bug.ts";
+
+export const MIRROR_BUGS: readonly PlantedBug[] = [
+  {
+    name: "producer_ids_shared",
+    file: "packages/controller/decide/copies/producer_ids.ts",
+    text: "image.nextProducerId >= next",
+    instead: "true",
+    caughtBy: ["new_records"],
+  },
+  {
+    name: "mirror_records_own_epoch",
+    file: "packages/broker/partitions/core.ts",
+    text: " && !isMirror",
+    instead: "",
+    caughtBy: ["mirror_progress"],
+  },
+  {
+    name: "mirrored_transaction_aborted",
+    file: "packages/broker/transactions/hanging/resolver.ts",
+    text: " || replica.config.isMirror",
+    instead: "",
+    more: [
+      {
+        file: "packages/broker/partitions/serving/transaction_ends.ts",
+        text: "checkWritable(partition);",
+        instead: "",
+      },
+    ],
+    caughtBy: ["mirror_progress", "identical_logs"],
+  },
+];

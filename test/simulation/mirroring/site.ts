@@ -1,0 +1,235 @@
+// One of several simulated clusters that can mirror each other. A link has the name of its source.
+
+import { sleep } from "@odradek/base";
+import { loadBackup } from "@odradek/broker/backup/load";
+import { loadMirroring } from "@odradek/broker/mirroring/load";
+import type { Partition } from "@odradek/broker/partitions/partition";
+import { loadTiering } from "@odradek/broker/reactors/data_plane";
+import { Cluster, unwrap } from "@odradek/client";
+import { loadMirrorDecisions } from "@odradek/controller/requests/mirrors";
+import { failOver, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
+import { linkHealth } from "@odradek/operations/mirroring/health";
+import { planLink, planResync } from "@odradek/operations/mirroring/links";
+import { alterLink, describeLink } from "@odradek/operations/mirroring/requests";
+import type { OperationContext } from "@odradek/operations/operation";
+import type { LinkSettings, MirrorAction } from "@odradek/protocol/messages/odradek/mirrors";
+import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import { LocalStorage } from "@odradek/tiered/local_storage";
+import { SimulatedBucket } from "@odradek/tiered/testing/simulated_bucket";
+import * as assert from "uvu/assert";
+import type { NodeOptions } from "../node/composition.ts";
+import { NodeSet } from "../node/node_set.ts";
+import type { Properties } from "../node/properties.ts";
+import type { World } from "../world/world.ts";
+
+await Promise.all([loadMirroring(), loadMirrorDecisions(), loadTiering(), loadBackup()]);
+
+export const TOPIC = "orders";
+export const PARTITION = { topic: TOPIC, partition: 0 };
+const NAMES = ["a", "b", "c"] as const;
+
+export interface SiteOptions {
+  readonly brokers?: number;
+  readonly settings?: Properties;
+}
+
+export class Site {
+  readonly world: World;
+  readonly name: string;
+  readonly nodes: NodeSet;
+  readonly client: Cluster;
+  readonly context: OperationContext;
+  /** Read at each start of a node. */
+  readonly settings: Record<string, unknown>;
+  #link = "";
+
+  constructor(world: World, name: (typeof NAMES)[number], options: SiteOptions = {}) {
+    const { brokers = 1 } = options;
+    this.world = world;
+    this.name = name;
+    this.settings = { ...defaultSettings(name, brokers), ...options.settings };
+    const tiered = this.settings["remote.log.storage.system.enable"] ? this.#storage() : undefined;
+    const hooks = { propertiesOf: () => this.settings, hooksOf: () => ({ tiered }) };
+    this.nodes = new NodeSet(world, { brokers, hostPrefix: name, ...hooks });
+    this.client = this.connect();
+    this.context = { cluster: this.client, signal: new AbortController().signal, report() {} };
+    for (const machine of this.nodes.machines) machine.powerOn();
+  }
+
+  #storage(): NodeOptions["tiered"] {
+    const bucket = new SimulatedBucket({ clock: this.world.clock, random: this.world.chance() });
+    const tuning = { cacheBytes: 1 << 20, blockBytes: 512, chunkBytes: 4096, partBytes: 4096 };
+    const store = { clusterId: String(this.settings["cluster.id"]), tuning };
+    return ({ files, clock }, logger) =>
+      new LocalStorage({ ...store, objects: bucket.connect(), files, clock, logger }).client;
+  }
+
+  connect(): Cluster {
+    const { clock, network } = this.world;
+    const ports = { transport: network.transport("client"), clock, random: this.world.chance() };
+    return new Cluster({ ...ports, bootstrap: this.nodes.addresses, onWarning() {} });
+  }
+
+  get admin(): Cluster["admin"] {
+    return this.client.admin;
+  }
+
+  pass(ms: number): Promise<void> {
+    return sleep(this.world.clock, ms);
+  }
+
+  /** Repeats assertions until they pass, for two minutes. */
+  async eventually(check: () => unknown): Promise<void> {
+    for (const endMs = this.world.clock.monotonic() + 120_000; ; await this.pass(250)) {
+      try {
+        return void (await check());
+      } catch (error) {
+        if (this.world.clock.monotonic() > endMs) throw error;
+      }
+    }
+  }
+
+  serving(): Promise<void> {
+    return this.eventually(() => assert.ok(this.nodes.areServing, `${this.name} does not serve`));
+  }
+
+  async inSync(): Promise<void> {
+    await this.serving();
+    await this.eventually(async () => {
+      const partitions = (await this.admin.listTopics()).flatMap((topic) => topic.partitions);
+      const isInSync = partitions.every((one) => one.inSyncReplicas.length === one.replicas.length);
+      assert.ok(isInSync, `Replicas of ${this.name} are out of sync`);
+    });
+  }
+
+  /** The replicas of a topic on running brokers. */
+  replicas(topic = TOPIC): Partition[] {
+    const all = this.nodes.machines.flatMap(({ running }) => [...(running?.partitions() ?? [])]);
+    return all.filter((one) => one.topic === topic);
+  }
+
+  leader(topic = TOPIC, partition = 0): Partition {
+    const leader = this.replicas(topic).find((one) => one.isLeader && one.partition === partition);
+    assert.ok(leader, `${topic}-${partition} has no leader in ${this.name}`);
+    return leader;
+  }
+
+  /** Stops a node cleanly, and starts it again after `meanwhile`. */
+  async restart(id = 1, meanwhile?: () => unknown): Promise<void> {
+    const machine = this.nodes.machines[id - 1];
+    assert.ok(machine);
+    machine.unsupervise();
+    machine.stop();
+    await this.eventually(() => assert.not(machine.hasProcess));
+    await meanwhile?.();
+    machine.powerOn();
+    await this.serving();
+  }
+
+  async createTopic(name = TOPIC, configs = {}, partitions = 1): Promise<void> {
+    (await this.admin.createTopics([{ name, partitions, configs }])).forEach(unwrap);
+  }
+
+  /** A new idempotent producer writes one batch for each value. Returns the last offset. */
+  async produce(values: Iterable<string>, topic = TOPIC): Promise<number> {
+    await using producer = this.client.producer();
+    let offset = -1;
+    for (const value of values) {
+      ({ offset } = await producer.send({ topic, partition: 0, key: value, value }));
+    }
+    return offset;
+  }
+
+  async mirror(source: Site, given: Partial<LinkSettings> = {}): Promise<void> {
+    this.#link = source.name;
+    const { obstacles, settings } = await planLink(this.context, this.#link, given);
+    assert.is(obstacles.join(), "");
+    await alterLink(this.context, { link: this.#link, action: "create", settings });
+  }
+
+  alter(action: MirrorAction): Promise<void> {
+    return alterLink(this.context, { link: this.#link, action });
+  }
+
+  /** Waits until the summary of the link's health matches. */
+  reports(pattern: RegExp): Promise<void> {
+    return this.eventually(async () => {
+      const { summary } = linkHealth(await describeLink(this.context, this.#link));
+      assert.match(summary, pattern, summary);
+    });
+  }
+
+  /** Waits until the link is healthy, and every replica has committed all of the source. */
+  async catchUp(source: Site, topic = TOPIC): Promise<void> {
+    await this.reports(/lags by [012] s/);
+    await this.eventually(() => {
+      this.leader(topic);
+      for (const { partition, highWatermark } of this.replicas(topic)) {
+        assert.is(highWatermark, source.leader(topic, partition).log.endOffset, "It lags");
+      }
+    });
+  }
+
+  async promote(topics?: readonly string[]): Promise<readonly string[]> {
+    const plan = await planPromotion(this.context, { link: this.#link, topics });
+    if (plan.obstacles.length > 0) throw new Error(plan.obstacles.join("\n"));
+    await promote(this.context, plan);
+    return plan.warnings;
+  }
+
+  async failOver(): Promise<void> {
+    await failOver(this.context, { link: this.#link });
+  }
+
+  async resync(topic = TOPIC): Promise<void> {
+    const { obstacles, topicId, source } = await planResync(this.context, this.#link, topic);
+    if (obstacles.length > 0) throw new Error(obstacles.join("\n"));
+    await alterLink(this.context, { link: this.#link, action: "resync", topicId, source });
+  }
+}
+
+function defaultSettings(name: string, brokers: number): Properties {
+  const sources = NAMES.map((link) => [
+    `odradek.mirror.${link}.bootstrap.servers`,
+    [1, 2, 3].map((id) => `${link}-${id}:9092`),
+  ]);
+  const internal = ["offsets.topic", "transaction.state.log", "share.coordinator.state.topic"];
+  return {
+    ...Object.fromEntries(sources),
+    ...Object.fromEntries(internal.map((topic) => [`${topic}.num.partitions`, 2])),
+    ...Object.fromEntries(internal.map((topic) => [`${topic}.replication.factor`, brokers])),
+    "odradek.mirror.links": NAMES,
+    "cluster.id": name.padEnd(22, "A"),
+    "default.replication.factor": brokers,
+    "min.insync.replicas": Math.min(2, brokers),
+    "auto.create.topics.enable": false,
+    "broker.session.timeout.ms": 3000,
+    "broker.heartbeat.interval.ms": 500,
+    "replica.lag.time.max.ms": 5000,
+    "log.initial.task.delay.ms": 500,
+    "log.cleaner.backoff.ms": 500,
+    "odradek.reactors": 1,
+  };
+}
+
+/** The batches on a replica's disk, read without the code of mirroring. */
+export async function batchesOf({ log }: Partition): Promise<Batch[]> {
+  const batches: Batch[] = [];
+  for (let offset = log.localStartOffset; offset < log.endOffset; ) {
+    const request = { offset, upTo: log.endOffset, bytesMax: 1 << 20, minOneBatch: true };
+    const { lease } = await log.read(request);
+    if (lease === undefined) break;
+    batches.push(...readBatches(Uint8Array.from(lease.bytes)));
+    lease.release();
+    offset = batches.at(-1)?.nextOffset ?? Infinity;
+  }
+  return batches;
+}
+
+export async function bytesOf(replica: Partition): Promise<string> {
+  return Buffer.concat((await batchesOf(replica)).map(({ bytes }) => bytes)).toString("hex");
+}
+
+export function isBetweenSites(one: string, other: string): boolean {
+  return one !== "client" && other !== "client" && one[0] !== other[0];
+}
