@@ -14,6 +14,7 @@ import { Batch, BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, type CallOutcome, isRefused, refusedBy } from "../partitions/refused.ts";
 import type { AppendAnswer, AppendCall, Outcomes } from "../partitions/service.ts";
+import { RejectedFirstBatches } from "../partitions/batches/first_batches.ts";
 import { onlyBatch } from "../partitions/batches/validate.ts";
 import type { SchemaValidation } from "../schemas/schema_validation.ts";
 import { countOwner } from "./belonging.ts";
@@ -41,12 +42,13 @@ const NO_ERROR = errors.NONE.code;
 
 export function produceEndpoint(all: ProduceServices): Endpoint {
   const services = forDataPath(all);
+  const rejected = new RejectedFirstBatches();
   return endpoint(Produce, {
     // Old librdkafka looks for 0 and gives up compression without it.
     advertised: [0, Produce.versions[1]],
     overlaps: true,
     readsInPlace: true,
-    handle: (request, context) => handleProduce({ services, request, context }),
+    handle: (request, context) => handleProduce({ services, rejected, request, context }),
     refuse: (request, refusal) => refuseAll(request, refusal),
   });
 }
@@ -63,6 +65,8 @@ interface Part {
 /** A request with everything that the steps of its handler share. */
 interface IncomingProduce {
   readonly services: ProduceServices;
+  /** For unknown topics and partitions. A partition's owner keeps those that it rejects. */
+  readonly rejected: RejectedFirstBatches;
   readonly request: ProduceRequest;
   readonly context: RequestContext;
 }
@@ -128,7 +132,7 @@ function writableTopic(
 
 /** Sets the part's call or its outcome. Rejects the whole request for a transactional batch. */
 function prepare(
-  { services, request: { acks, transactionalId }, context }: IncomingProduce,
+  { services, rejected, request: { acks, transactionalId }, context }: IncomingProduce,
   part: Part,
   given: { readonly resolved: TopicImage | TopicError; readonly records: Uint8Array | null },
 ): void {
@@ -145,6 +149,12 @@ function prepare(
     problem = error;
   }
   try {
+    if (batch !== undefined && (typeof topic === "string" || !rejected.isEmpty)) {
+      const target = { topic: topicKey(part.topic), partition: part.index };
+      const arrived = { ...target, batch, nowMs: context.receivedAtMs };
+      if (typeof topic === "string") rejected.add(arrived, topic);
+      else rejected.check(arrived);
+    }
     if (typeof topic === "string") throw new Refusal(topic);
     if (batch === undefined) throw problem;
     checkAcks(acks);

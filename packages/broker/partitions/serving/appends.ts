@@ -5,6 +5,7 @@ import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
+import { type ArrivedBatch, RejectedFirstBatches } from "../batches/first_batches.ts";
 import { claimSpace, fullVolumeFault } from "../writing/free_space.ts";
 import type { Appended, Partition } from "../partition.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
@@ -77,6 +78,7 @@ export class Appends {
   readonly #turn: WriteTurn;
   readonly #entry: TransactionEntry | undefined;
   readonly #eviction: CacheEviction | undefined;
+  readonly #rejected = new RejectedFirstBatches();
   /** How many appends wait for the in-sync replicas. */
   waiting = 0;
 
@@ -142,8 +144,23 @@ export class Appends {
         return await this.#appendLater(partition, kept, terms);
       });
     } catch (error) {
-      return refusedBy(error);
+      return this.#remembered(call, refusedBy(error));
     }
+  }
+
+  #remembered(call: AppendCall, outcome: Refused): Refused {
+    this.#rejected.add(this.#arrived(call), outcome.refused);
+    return outcome;
+  }
+
+  #checkOrder({ log }: Partition, call: AppendCall): void {
+    const arrived = this.#arrived(call);
+    const isKnown = log.producers.get(arrived.batch.producerId) !== undefined;
+    this.#rejected.check({ ...arrived, isKnown });
+  }
+
+  #arrived({ topicId, partition, batch }: AppendCall): ArrivedBatch {
+    return { topic: topicId, partition, batch: new Batch(batch), nowMs: this.#clock.monotonic() };
   }
 
   /** As `TransactionEntry.confirm`. */
@@ -174,6 +191,7 @@ export class Appends {
     const { length: sizeBytes } = call.batch;
     const wanted: WantedAppend = { partition, sizeBytes, acks: call.acks, timeoutMs, leaderEpoch };
     try {
+      if (!this.#rejected.isEmpty) this.#checkOrder(partition, call);
       if (!claimSpace(partition.directory, sizeBytes)) {
         partition.checkLeader();
         throw fullVolumeFault(partition.directory);
@@ -192,7 +210,7 @@ export class Appends {
       if (!(appended instanceof SharedAppend)) return this.#finish(wanted, appended);
       return () => this.#written(wanted, appended);
     } catch (error) {
-      return this.#refused(wanted, error);
+      return this.#remembered(call, this.#refused(wanted, error));
     }
   }
 
