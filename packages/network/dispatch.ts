@@ -183,10 +183,10 @@ export class Dispatch {
       }
       return answer.then(
         (answered: unknown) => this.#answered(opened, answered),
-        (error: unknown) => this.#failed(opened, request, error),
+        (error: unknown) => this.#failed(opened, request, { error, context }),
       );
     } catch (error) {
-      return this.#failed(opened, request, error);
+      return this.#failed(opened, request, { error, context });
     }
   }
 
@@ -205,13 +205,15 @@ export class Dispatch {
     return { answer: endpoint.refuse(request, refusal, version), version, closes: false };
   }
 
-  #failed(opened: Opened, request: unknown, error: unknown): RequestOutcome {
+  #failed(opened: Opened, request: unknown, { error, context }: HandlerFailure): RequestOutcome {
     if (error instanceof Refusal) return this.#refused(opened, request, error);
     const { endpoint, version } = opened;
     if (error instanceof Bug) this.#fatal(error);
     const { name } = endpoint.api;
     if (error instanceof Fault) {
-      this.#logger.error(
+      // A request can outlive its connection, and then meets the threads that a shutdown stops.
+      const isAbandoned = error.kind === "process" && context.signal.aborted;
+      this.#logger[isAbandoned ? "debug" : "error"](
         { api: name, version, err: error },
         `${name} failed: ${error.message}`,
       );
@@ -226,6 +228,11 @@ export class Dispatch {
     const refusal = new Refusal("UNKNOWN_SERVER_ERROR");
     return { ...this.#refused(opened, request, refusal), closes: true };
   }
+}
+
+interface HandlerFailure {
+  readonly error: unknown;
+  readonly context: RequestContext;
 }
 
 /** A delay of these requests stalls replication, or costs a member its session. */

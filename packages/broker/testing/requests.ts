@@ -79,7 +79,7 @@ export function denying(...denied: readonly string[]): Hooks {
 
 function dispatchOf(endpoint: Endpoint, thrown: unknown[]): Dispatch {
   const error = ({ err }: { readonly err: unknown }) => void thrown.push(err);
-  const logger = { error } as unknown as DispatchOptions["logger"];
+  const logger = { error, debug: () => undefined } as unknown as DispatchOptions["logger"];
   const fatal = (bug: Error) => void thrown.push(bug);
   return new Dispatch({ endpoints: [endpoint], hooks: allowAll, logger, fatal });
 }
