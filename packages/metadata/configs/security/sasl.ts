@@ -203,6 +203,10 @@ export function readJaas({ config, jaasFile }: SaslSources, place: MechanismPlac
     const entry = parsed(path, () => withJavaProperties(found, properties));
     return checked(path, entry, config);
   }
+  // As in Kafka, a section with other modules suffices: a SCRAM listener needs no options.
+  if (entries[0] !== undefined && place.mechanism.startsWith("SCRAM")) {
+    return { ...entries[0], module, options: new Map() };
+  }
   const why = `listener ${place.listener} enables ${place.mechanism} and has no JAAS entry for it`;
   const inFile =
     jaasFile === undefined

@@ -170,4 +170,11 @@ test("readLogins asks nothing of listeners without SASL", () => {
   assert.is(readLogins(sources, listener), undefined);
 });
 
+test("only SCRAM can use a section without its login module, and gets no users from it", () => {
+  const file = `KafkaServer { ${PLAIN} required user_a="x"; };`;
+  const logins = read({ "sasl.enabled.mechanisms": "SCRAM-SHA-256" }, file);
+  assert.is(logins?.mechanisms[0]?.passwords.size, 0);
+  assert.match(refusal({ "sasl.enabled.mechanisms": "OAUTHBEARER" }, file), "no JAAS entry");
+});
+
 test.run();
