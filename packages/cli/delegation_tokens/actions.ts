@@ -104,6 +104,7 @@ function printTokens(
 /** In the time zone of the machine, to the minute. */
 function dateText(ms: number): string {
   const date = new Date(ms);
+  if (Number.isNaN(date.getTime())) return "never";
   const two = (part: number): string => `${part}`.padStart(2, "0");
   const day = [date.getFullYear(), two(date.getMonth() + 1), two(date.getDate())].join("-");
   return `${day}T${two(date.getHours())}:${two(date.getMinutes())}`;

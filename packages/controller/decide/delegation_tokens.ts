@@ -11,6 +11,8 @@ import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./
 
 type Given = Pick<Circumstances, "now" | "random" | "config">;
 
+const INT64_MAX = 2n ** 63n - 1n;
+
 /** Principals are texts such as `User:alice`. */
 export interface NewToken {
   readonly owner: string;
@@ -34,9 +36,9 @@ export function decideCreateToken(
   { owner, requester, renewers, lifetimeMs }: NewToken,
 ): MetadataDecision<DelegationTokenRecord> {
   checkSupported(next);
-  const lifetimeMsMax = BigInt(config.value("delegation.token.max.lifetime.ms"));
+  const lifetimeMsMax = exactLong(config, "delegation.token.max.lifetime.ms");
   const issueTimestamp = BigInt(now);
-  const maxTimestamp = issueTimestamp + shorter(lifetimeMs, lifetimeMsMax);
+  const maxTimestamp = least(issueTimestamp + shorter(lifetimeMs, lifetimeMsMax), INT64_MAX);
   const token = {
     owner,
     requester,
@@ -100,7 +102,12 @@ function removalOf({ tokenId }: DelegationTokenRecord): MetadataRecordDraft {
 }
 
 function renewalMs(config: Given["config"]): bigint {
-  return BigInt(config.value("delegation.token.expiry.time.ms"));
+  return exactLong(config, "delegation.token.expiry.time.ms");
+}
+
+/** `config.value` saturates at the largest safe integer. */
+function exactLong(config: Given["config"], name: string): bigint {
+  return BigInt(config.read(name).text ?? 0);
 }
 
 /** What a client asks for, unless it is nothing or too long. */

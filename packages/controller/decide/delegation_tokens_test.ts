@@ -1,6 +1,7 @@
 // Delegation tokens: how long they live, and who may change that.
 
 import type { ClusterImage } from "@odradek/metadata";
+import { configOf } from "@odradek/metadata/configs/mod";
 import { imageOf } from "@odradek/metadata/testing/image_of";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
@@ -92,6 +93,24 @@ test("decideRenewToken and decideExpireToken refuse others, and what is not ther
   }
   const old = { ...image, features: new Map([["metadata.version", 13]]) };
   refuses(() => decideRenewToken(old, given, change(image)), "UNSUPPORTED_VERSION");
+});
+
+test("the timestamps of an unlimited token saturate at the largest int64", () => {
+  const max = 2n ** 63n - 1n;
+  const config = configOf({
+    "delegation.token.max.lifetime.ms": `${max}`,
+    "delegation.token.expiry.time.ms": `${max}`,
+  });
+  const unlimited = { ...given, config };
+  const { records, reply } = decideCreateToken(imageOf([]), unlimited, {
+    ...ALICE,
+    lifetimeMs: max,
+  });
+  assert.equal([reply.maxTimestamp, reply.expirationTimestamp], [max, max]);
+  const image = imageOf(records);
+  for (const decide of [decideRenewToken, decideExpireToken]) {
+    assert.is(decide(image, unlimited, change(image, { periodMs: max })).reply, max);
+  }
 });
 
 test.run();

@@ -61,6 +61,8 @@ export interface LoginAttempt {
 
 /** Less than that after the last one, a further login is refused. */
 const REPEAT_MS_MIN = 1000;
+/** A century. The Java client converts the lifetime to nanoseconds, in 64 bits. */
+const REPORTED_SESSION_MS_MAX = 100 * 365 * 86_400_000;
 /** Characters of the name that a client has sent. */
 const USER_SHOWN_MAX = 100;
 
@@ -156,7 +158,8 @@ export class LoginState {
   /** Ms until the client has to re-authenticate; 0: it does not have to. */
   get sessionMs(): number {
     if (this.#expiresAtMs === Number.POSITIVE_INFINITY) return 0;
-    return Math.max(0, Math.round(this.#expiresAtMs - this.#offered.clock.monotonic()));
+    const leftMs = Math.round(this.#expiresAtMs - this.#offered.clock.monotonic());
+    return Math.min(Math.max(0, leftMs), REPORTED_SESSION_MS_MAX);
   }
 
   /** The connection closes without a response. `why`: empty if the cause is logged elsewhere. */

@@ -36,4 +36,11 @@ test("A password in the wrong place is not logged", async () => {
   }
 });
 
+test("the reported lifetime of an almost endless session fits into 64 bits of ns", () => {
+  const offered = { mechanisms: new Map(), failureDelayMs: 0, clock: new SimulatedClock() };
+  const before = { mechanism: "PLAIN", user: "alice", leftMs: 2 ** 63 };
+  const { sessionMs } = new LoginState(offered, { before });
+  assert.ok(sessionMs > 0 && sessionMs * 1e6 < 2 ** 62);
+});
+
 test.run();
