@@ -3,4 +3,4 @@
 
 import { testSets } from "./suite.ts";
 
-testSets(/^(?!share|security|core)/);
+testSets(/^(?!share|security|core|tiered)/);
