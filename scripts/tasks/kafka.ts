@@ -126,6 +126,16 @@ export const KAFKA_TASKS: readonly Task[] = [
     scheduled: [""],
   },
   {
+    name: "quorum-conversion",
+    purpose: "Makes a static quorum dynamic and replaces a voter with Kafka's tools, under load",
+    module: "test/integration/operations/quorum_conversion.ts",
+    usage: "[--dedicated] [--quick]",
+    details: "--dedicated separates controllers and brokers. --quick only converts a single node.",
+    needs: ["Kafka"],
+    smoke: { runs: ["--quick"], seconds: 6 },
+    scheduled: ["", "--dedicated"],
+  },
+  {
     name: "groups-beside-kafka",
     purpose: "Compares rebalance time and heartbeat cost with Kafka's",
     module: "test/measure/groups/beside_kafka.ts",

@@ -15,6 +15,7 @@ const SEND_EVERY_MS = 100;
 const CALL_MS_MAX = 300_000;
 
 export interface OperatedClusterOptions {
+  readonly seed?: number;
   /** Default: 1, 2 and 3. */
   readonly brokers?: readonly number[];
   /** Default: the brokers. */
@@ -32,8 +33,12 @@ export class OperatedCluster extends ScriptedCluster {
   #sent = 0;
   #load: { readonly stop: AbortController; readonly done: Promise<void> } | undefined;
 
-  private constructor(ids: readonly number[], settingsOf: OperatedCluster["settingsOf"]) {
-    super(1, {}, { brokers: ids, settingsOf });
+  private constructor(
+    seed: number,
+    ids: readonly number[],
+    settingsOf: OperatedCluster["settingsOf"],
+  ) {
+    super(seed, {}, { brokers: ids, settingsOf });
     this.settingsOf = settingsOf;
     this.client = this.connect("operator");
   }
@@ -43,7 +48,10 @@ export class OperatedCluster extends ScriptedCluster {
     const { brokers = [1, 2, 3], voters = brokers, isStatic = false, settings } = options;
     const ids = [...new Set([...brokers, ...voters])];
     const layout = { brokers, voters, isStatic };
-    const nodes = new OperatedCluster(ids, (id) => ({ ...settingsOf(id, layout), ...settings }));
+    const nodes = new OperatedCluster(options.seed ?? 1, ids, (id) => ({
+      ...settingsOf(id, layout),
+      ...settings,
+    }));
     await nodes.startAll(ids);
     await nodes.untilSnapshot("all have joined", (snapshot) => {
       const live = snapshot.brokers.filter(({ state }) => state === "live");
@@ -154,7 +162,7 @@ export class OperatedCluster extends ScriptedCluster {
 
 function settingsOf(
   id: number,
-  { brokers, voters, isStatic }: Required<Omit<OperatedClusterOptions, "settings">>,
+  { brokers, voters, isStatic }: Required<Omit<OperatedClusterOptions, "seed" | "settings">>,
 ): Record<string, unknown> {
   const roles = [
     ...(brokers.includes(id) ? [["broker", `PLAINTEXT://node-${id}:9092`]] : []),
