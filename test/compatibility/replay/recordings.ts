@@ -17,6 +17,8 @@ import { type ScenarioSet, scenariosOf } from "./sets.ts";
 
 /** Some steps measure time, which a busy machine distorts. */
 const MAX_ATTEMPTS = 3;
+/** The differences that a busy machine can cause. */
+const TIMING = /\.took: |"no response"|^Fetch of two remote partitions/;
 
 export function recordingOf(set: ScenarioSet, scenario: string): string {
   return `${set.name}/${basename(scenario)}`;
@@ -73,7 +75,7 @@ export async function replay(scenario: string, target: Target): Promise<string[]
   });
   for (let attempt = 1; ; attempt++) {
     const problems = compare(scenario, await runScenario(scenario, target, attempt), recorded);
-    const isTiming = problems.some((problem) => /\.took: |"no response"/.test(problem));
+    const isTiming = problems.some((problem) => TIMING.test(problem));
     if (!isTiming || attempt === MAX_ATTEMPTS) return problems;
     console.log(`Repeating ${scenario} because of its timing: ${problems[0]}`);
   }
