@@ -51,6 +51,9 @@ const THREAD_SCRIPT: BuildOptions = {
   lineLimit: 100,
 };
 
+/** Lets a test change a module while it is bundled. `file` is relative to the repository. */
+export type SourceEdit = (file: string, source: string) => string;
+
 /**
  * Writes the files to where the launcher in `home` looks for them. They are joined from what the
  * packages were compiled to, or from their sources.
@@ -58,6 +61,7 @@ const THREAD_SCRIPT: BuildOptions = {
 export async function bundle(
   home: string = join(packages, "cli"),
   from: "compiled" | "sources" = "compiled",
+  edit: SourceEdit = (_, source) => source,
 ): Promise<void> {
   const folder = join(home, FOLDER);
   await rm(folder, { recursive: true, force: true });
@@ -74,7 +78,7 @@ export async function bundle(
     // Libraries stay packages of their own, with their licences.
     external: [...(await libraries()), "#launcher/*"],
     logLevel: "warning",
-    plugins: [ownAddresses],
+    plugins: [ownAddresses(edit)],
   };
   await build({ ...common, entryPoints: ENTRIES.map(entryPoint), splitting: true, format: "esm" });
   const entryPoints = THREADS.map(entryPoint);
@@ -131,12 +135,13 @@ function compiled(module: string): string {
 }
 
 /** Keeps what a module takes for its address: all files of the bundle lie in one folder. */
-const ownAddresses: Plugin = {
+const ownAddresses = (edit: SourceEdit): Plugin => ({
   name: "own addresses",
   setup({ onLoad }) {
     onLoad({ filter: /\/packages\/.*\.[jt]s$/ }, async ({ path }) => {
-      const source = await readFile(path, "utf8");
-      if (!source.includes("import.meta.")) return undefined;
+      const original = await readFile(path, "utf8");
+      const source = edit(relative(root, path), original);
+      if (source === original && !source.includes("import.meta.")) return undefined;
       const module = relative(packages, path).replace("/dist/", "/").replace(/\.ts$/, ".js");
       const address = `new URL("./${module}", import.meta.url).href`;
       const contents = source
@@ -148,7 +153,7 @@ const ownAddresses: Plugin = {
       return { contents, loader: path.endsWith(".ts") ? "ts" : "js" };
     });
   },
-};
+});
 
 if (import.meta.main) {
   await bundle();

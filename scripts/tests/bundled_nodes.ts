@@ -5,13 +5,22 @@ import { appendFile, chmod, cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
-import { bundle } from "../packaging/bundle.ts";
+import { bundle, type SourceEdit } from "../packaging/bundle.ts";
 
 /** By this variable `test/harness/processes.ts` finds the folder. */
 const VARIABLE = "ODRADEK_TEST_BUNDLE";
 
 /** For all processes that are started from now on. Resolves with what removes it. */
 export async function bundleNodes(): Promise<() => Promise<void>> {
+  const { home, remove } = await createBundle();
+  process.env[VARIABLE] = home;
+  return remove;
+}
+
+/** Bundles the sources into a temporary folder. `home` contains the launcher's folder. */
+export async function createBundle(
+  edit?: SourceEdit,
+): Promise<{ home: string; remove(): Promise<void> }> {
   const folder = await mkdtemp(join(tmpdir(), "odradek-bundle-"));
   // The launcher's fast module resolution applies only below a folder with this name.
   const home = join(folder, "@odradek", "cli");
@@ -25,7 +34,6 @@ export async function bundleNodes(): Promise<() => Promise<void>> {
   // Some suites start a node as another user.
   await chmod(folder, 0o755);
   await symlink(join(root, "node_modules"), join(home, "node_modules"));
-  await bundle(home, "sources");
-  process.env[VARIABLE] = home;
-  return async () => await rm(folder, { recursive: true, force: true });
+  await bundle(home, "sources", edit);
+  return { home, remove: () => rm(folder, { recursive: true, force: true }) };
 }
