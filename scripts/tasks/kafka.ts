@@ -19,6 +19,22 @@ export const KAFKA_TASKS: readonly Task[] = [
     smoke: { coveredBy: ".ci/run" },
   },
   {
+    name: "kafka-suite",
+    purpose: "Runs Apache Kafka's own integration tests against Odradek",
+    module: "test/kafka_suite/main.ts",
+    usage:
+      "[--dir DIR [--resume | --retry]] [--jobs N] [--shard I/N] [--quick] [--reactors N] " +
+      "[--reuse-processes] [--of kafka] [--planted] [AREA | CLASS[#METHOD] …]",
+    details: "All tests take hours. test/kafka_suite/README.md explains the flags.",
+    needs: ["Kafka", "namespaces"],
+    smoke: { coveredBy: "test/kafka_suite/suite_test.ts" },
+    scheduled: [
+      ...[1, 2, 3, 4, 5, 6].map((shard) => `--shard ${shard}/6`),
+      "--of kafka",
+      "--planted",
+    ],
+  },
+  {
     name: "check-kafka-groups",
     purpose: "Alternates Odradek and Kafka under running consumer and streams groups",
     module: "test/data_directory/groups/main.ts",

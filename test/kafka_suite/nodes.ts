@@ -1,0 +1,91 @@
+// Bundles the checkout for a run, so that editing the sources does not affect it.
+
+import { join } from "node:path";
+import { createBundle } from "../../scripts/tests/bundled_nodes.ts";
+import { root } from "../harness/folders.ts";
+import { reactorStartConfig } from "../harness/processes.ts";
+import { runCommand } from "../harness/run_command.ts";
+import { type Patch, withBug } from "../simulation/planted/planted_bug.ts";
+
+export interface Build {
+  /** Starts a node, given a properties file. */
+  readonly command: readonly string[];
+  readonly commit: string;
+  readonly reusesProcesses: boolean;
+  remove(): Promise<void>;
+}
+
+const LISTENER = "packages/node/metrics/listener.ts";
+
+/**
+ * Tests poll a server's state in their own JVM, and expect that to be current and cheap. So the
+ * metrics listener does not cache, and serves the applied metadata offset on a page of its own.
+ * The controller updates its gauges after each commit.
+ */
+export const PROBES: readonly Patch[] = [
+  { file: LISTENER, text: "const KEPT_MS = 1000;", instead: "const KEPT_MS = 0;" },
+  {
+    file: LISTENER,
+    text: '"/livez":',
+    instead: `"/applied": () => ({ status: 200, contentType: "text/plain", text: metrics.applied }),
+      "/livez":`,
+  },
+  {
+    file: "packages/node/metrics/node_metrics.ts",
+    text: "get liveness()",
+    instead: `get applied() {
+        const { node, gauges, appliedEndOffset } = this.#options;
+        return String(node.roles.broker ? appliedEndOffset() : gauges.value("appliedEndOffset"));
+      }
+      get liveness()`,
+  },
+  {
+    file: "packages/controller/main.ts",
+    text: "[feedOf(followers, fed)]",
+    instead: `[feedOf(followers, fed),
+      { follow: () => void setImmediate(() => replica?.tellOf(gauges)), restore() {} }]`,
+  },
+];
+
+/** Lets a thread serve one node after another, each on its own port. See reused_process.ts. */
+export const REUSE: readonly Patch[] = [
+  ...["packages/broker/main.ts", "packages/controller/main.ts"].flatMap((file) => [
+    { file, text: "parentPort.once(", instead: "parentPort.on(" },
+    { file, text: "portCalls(parentPort,", instead: "portCalls(data.calls," },
+  ]),
+  // Every thread would run a full garbage collection after each start.
+  {
+    file: "packages/network/bounds/at_rest.ts",
+    text: "LOOK_MS = 2000",
+    instead: "LOOK_MS = 60000",
+  },
+];
+
+export interface BuildOptions {
+  readonly reactors: number;
+  readonly reusesProcesses: boolean;
+  readonly bugs: readonly Patch[];
+}
+
+export async function buildNodes({
+  reactors,
+  reusesProcesses,
+  bugs,
+}: BuildOptions): Promise<Build> {
+  const patches = [...PROBES, ...(reusesProcesses ? REUSE : []), ...bugs];
+  const { home, remove } = await createBundle((file, source) => {
+    if (reusesProcesses && file === "packages/cli/node_main.ts") {
+      return 'import "../../test/kafka_suite/reused_process.ts";';
+    }
+    return patches.reduce(
+      (text, patch) => withBug({ name: patch.text, caughtBy: [], ...patch }, text, file),
+      source,
+    );
+  });
+  const config = [`odradek.reactors=${reactors}`];
+  const overrides = [...config, ...reactorStartConfig(config)].map((line) => `--override=${line}`);
+  const command = [process.execPath, join(home, "launcher", "odradek.mjs"), "start", ...overrides];
+  const describe = ["describe", "--always", "--dirty", "--exclude=*"];
+  const commit = await runCommand("git", describe, { cwd: root }).catch(() => "unknown");
+  return { command, commit: commit.trim(), reusesProcesses, remove };
+}
