@@ -53,13 +53,9 @@ function printLink(link: LinkStatus, terminal: Terminal): void {
   const title = `Link ${name} from cluster ${settings.sourceClusterId}: ${linkHealth(link).state}`;
   terminal.print(terminal.paint("title", title));
   const rows = topicSummaries(partitions).map(({ topic, partitions, state, lagOffsets, lagMs }) => {
-    return [
-      topic,
-      partitions,
-      state,
-      lagOffsets ?? "-",
-      lagMs === null ? "-" : durationText(lagMs),
-    ];
+    // In any other state, the source's end offsets are outdated.
+    const lag = state === "mirroring" ? lagOffsets : null;
+    return [topic, partitions, state, lag ?? "-", lagMs === null ? "-" : durationText(lagMs)];
   });
   const columns = TITLES.map((title) => {
     return { title, width: title.length, isRagged: title === TITLES.at(-1) };
