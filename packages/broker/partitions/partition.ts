@@ -36,13 +36,12 @@ import type { KeptUp } from "./replica/progress.ts";
 import type { ReaderPlace } from "./replica/replica_cluster.ts";
 import type { ReplicaTiering } from "./replica/tiering.ts";
 import type { Waitable, Waiters } from "./waiters.ts";
-import { appendFromClient, appendOwn, checkOwnAppend } from "./writing/append.ts";
+import { appendFromClient, appendOwn, type ClientTerms, checkOwnAppend } from "./writing/append.ts";
 import type { Appended } from "./writing/appended.ts";
 import { type EndedTransactions, endTransactions } from "./writing/markers.ts";
 import { asFollower, truncate } from "./writing/copy.ts";
 import { closeOverdue, deleteRecordsBefore, retain } from "./writing/removal.ts";
 import type { SharedAppend } from "./writing/shared_write.ts";
-import type { WriteTurn } from "./writing/write_turn.ts";
 
 export type { Appended, PartitionSurroundings };
 
@@ -301,27 +300,14 @@ export class Partition {
    * the topic is configured so, timestamp and compression. Refuses like `checkLeader`, for too few
    * in-sync replicas if `acks` is -1, and for invalid records. Fault if the disk fails.
    */
-  append(batch: Batch, acks: number): Appended | Promise<Appended>;
-  /** With `turn`, the batch may be written together with others of this turn of the event loop. */
-  append(batch: Batch, acks: number, turn: WriteTurn): Appended | Promise<Appended> | SharedAppend;
-  append(
-    batch: Batch,
-    acks: number,
-    turn?: WriteTurn,
-  ): Appended | Promise<Appended> | SharedAppend {
-    return appendFromClient(this.#core, batch, { acks, turn, isGuarded: false });
+  appendProduced(batch: Batch, terms: ClientTerms): Appended | Promise<Appended> | SharedAppend {
+    return appendFromClient(this.#core, batch, terms);
   }
 
-  /**
-   * Appends a client's batch of a transaction, as `append`. Refuses it with INVALID_TXN_STATE if
-   * the transaction has ended since `serving/transaction_entry.ts` has had it confirmed.
-   */
-  appendGuarded(
-    batch: Batch,
-    acks: number,
-    turn: WriteTurn,
-  ): Appended | Promise<Appended> | SharedAppend {
-    return appendFromClient(this.#core, batch, { acks, turn, isGuarded: true });
+  /** As `appendProduced`, with a write of its own. */
+  append(batch: Batch, acks: number): Appended | Promise<Appended> {
+    const terms = { acks, turn: undefined, isGuarded: false, rejected: undefined };
+    return this.appendProduced(batch, terms) as Appended | Promise<Appended>;
   }
 
   /**

@@ -4,6 +4,9 @@
 // 1. Sequence 0 arrives just before the broker learns that it leads the partition, and is rejected.
 // 2. The next batch is already in flight, and is appended.
 // 3. Every retry of sequence 0 is out of order, and its records are never written.
+//
+// The state is local to a reactor, so it does not cover batches that reach different brokers, or a
+// connection or partition that moves between the two batches.
 
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { Batch } from "@odradek/protocol/records/batch";

@@ -10,7 +10,9 @@ import { clusterImage, type ImageDraft, testUuid } from "../../testing/images.ts
 import { ownedPartitions } from "../../testing/owned.ts";
 import { answerOf } from "../../testing/requests.ts";
 import { batchOf } from "../../testing/world.ts";
+import { isRefused } from "../refused.ts";
 import { RejectedFirstBatches } from "./first_batches.ts";
+import { BYTES_PER_ITERATION, claimValidation } from "./validation_budget.ts";
 
 const test = suite("partitions/batches/first_batches");
 
@@ -70,6 +72,27 @@ test("only retriable errors are kept, and only for five seconds", () => {
   assert.throws(() => rejected.check({ ...next, nowMs: 4999 }), /first batch of producer 7/);
   rejected.check({ ...next, nowMs: 5000 });
   assert.ok(rejected.isEmpty);
+});
+
+test("batches stay in order if the first is rejected after it has waited", async () => {
+  const { service, world, apply } = ownedPartitions();
+  const send = async (baseSequence: number) => {
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence };
+    const call = {
+      topicId: ID,
+      partition: 0,
+      batch: batchOf(["a".repeat(200_000)], producer).bytes,
+    };
+    void claimValidation(world.clock, BYTES_PER_ITERATION);
+    const appending = service.append([{ ...call, acks: 1 }], { timeoutMs: 100 });
+    assert.instance(appending, Promise);
+    const [outcome = {}] = await world.settle(appending);
+    return isRefused(outcome) ? outcome.refused : "NONE";
+  };
+  await apply(FOLLOWER);
+  const error = await send(0);
+  await apply(topicWith({ leaderEpoch: 1, partitionEpoch: 1 }));
+  assert.equal([await send(1), await send(0), await send(1)], [error, "NONE", "NONE"]);
 });
 
 test.run();

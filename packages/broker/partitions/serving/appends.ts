@@ -5,7 +5,7 @@ import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import { type ArrivedBatch, RejectedFirstBatches } from "../batches/first_batches.ts";
+import { RejectedFirstBatches } from "../batches/first_batches.ts";
 import { claimSpace, fullVolumeFault } from "../writing/free_space.ts";
 import type { Appended, Partition } from "../partition.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
@@ -148,19 +148,10 @@ export class Appends {
     }
   }
 
-  #remembered(call: AppendCall, outcome: Refused): Refused {
-    this.#rejected.add(this.#arrived(call), outcome.refused);
+  #remembered({ topicId: topic, partition, batch }: AppendCall, outcome: Refused): Refused {
+    const arrived = { topic, partition, batch: new Batch(batch), nowMs: this.#clock.monotonic() };
+    this.#rejected.add(arrived, outcome.refused);
     return outcome;
-  }
-
-  #checkOrder({ log }: Partition, call: AppendCall): void {
-    const arrived = this.#arrived(call);
-    const isKnown = log.producers.get(arrived.batch.producerId) !== undefined;
-    this.#rejected.check({ ...arrived, isKnown });
-  }
-
-  #arrived({ topicId, partition, batch }: AppendCall): ArrivedBatch {
-    return { topic: topicId, partition, batch: new Batch(batch), nowMs: this.#clock.monotonic() };
   }
 
   /** As `TransactionEntry.confirm`. */
@@ -191,16 +182,18 @@ export class Appends {
     const { length: sizeBytes } = call.batch;
     const wanted: WantedAppend = { partition, sizeBytes, acks: call.acks, timeoutMs, leaderEpoch };
     try {
-      if (!this.#rejected.isEmpty) this.#checkOrder(partition, call);
       if (!claimSpace(partition.directory, sizeBytes)) {
         partition.checkLeader();
         throw fullVolumeFault(partition.directory);
       }
       const batch = new Batch(call.batch);
-      const appended =
-        call.transaction !== undefined && this.#entry?.isGuarded(call.transaction) === true
-          ? partition.appendGuarded(batch, call.acks, this.#turn)
-          : partition.append(batch, call.acks, this.#turn);
+      const appended = partition.appendProduced(batch, {
+        acks: call.acks,
+        turn: this.#turn,
+        isGuarded:
+          call.transaction !== undefined && this.#entry?.isGuarded(call.transaction) === true,
+        rejected: this.#rejected,
+      });
       const { recordCount } = batch;
       this.#eviction?.produced(partition, sizeBytes);
       if (appended instanceof Promise) {

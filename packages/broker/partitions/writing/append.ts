@@ -6,6 +6,7 @@ import { retain } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { AtOnce } from "../batches/at_once.ts";
+import type { ArrivedBatch, RejectedFirstBatches } from "../batches/first_batches.ts";
 import { asStored, largeAsStored } from "../batches/recompress.ts";
 import { claimValidation } from "../batches/validation_budget.ts";
 import type { PartitionCore } from "../core.ts";
@@ -28,9 +29,10 @@ export interface ClientTerms {
   readonly turn: WriteTurn | undefined;
   /** Whether the batch's transaction must be known to its coordinator (KIP-890). */
   readonly isGuarded: boolean;
+  readonly rejected: RejectedFirstBatches | undefined;
 }
 
-/** As `Partition.append`. */
+/** As `Partition.appendProduced`. */
 export function appendFromClient(
   core: PartitionCore,
   batch: Batch,
@@ -60,13 +62,24 @@ function appendWithinBudget(core: PartitionCore, batch: Batch, terms: ClientTerm
 function admitted(
   core: PartitionCore,
   batch: Batch,
-  { acks, isGuarded }: ClientTerms,
+  { acks, isGuarded, rejected }: ClientTerms,
 ): Batch | undefined {
-  checkLeader(core);
-  checkWritable(core);
-  if (acks === ACKS_ALL) checkInSync(core);
+  try {
+    checkLeader(core);
+    checkWritable(core);
+    if (acks === ACKS_ALL) checkInSync(core);
+  } catch (error) {
+    if (error instanceof Refusal) rejected?.add(arrivalOf(core, batch), error.error);
+    throw error;
+  }
+  if (rejected?.isEmpty === false) rejected.check(arrivalOf(core, batch));
   if (isGuarded) core.log.producers.checkGuard(batch);
   return asStored(batch, core.config, core.clock.now());
+}
+
+function arrivalOf({ topicId, partition, log, clock }: PartitionCore, batch: Batch): ArrivedBatch {
+  const isKnown = log.producers.get(batch.producerId) !== undefined;
+  return { topic: topicId, partition, batch, isKnown, nowMs: clock.monotonic() };
 }
 
 function appendAdmitted(core: PartitionCore, batch: Batch, stored: Batch | undefined): Storing {
