@@ -36,7 +36,8 @@ export class ReactorMirrors implements MirrorService {
     onAbort(signal, () => {
       for (const name of this.#running.keys()) this.#stop(name);
     });
-    void this.#run();
+    // Without a source nothing can be fetched, and each call scans for itself.
+    if (parts.config().value("odradek.mirror.links").length > 0) void this.#run();
   }
 
   async report(): Promise<LinkReport[]> {
@@ -57,8 +58,8 @@ export class ReactorMirrors implements MirrorService {
   readonly check: MirrorService["check"] = ({ link, settings }) =>
     outcomeOf(() => checkSource(this.#context, link, settings));
 
-  readonly flush: MirrorService["flush"] = ({ link }) =>
-    outcomeOf(async () => ({ problems: await (this.#find(link).sync as LinkSync).flush() }));
+  readonly flush: MirrorService["flush"] = ({ link, quietMs }) =>
+    outcomeOf(async () => ({ problems: await (this.#find(link).sync as LinkSync).flush(quietMs) }));
 
   readonly verify: MirrorService["verify"] = (ref, call) =>
     outcomeOf(() => verifySlice(this.#context, this.#find(call.link).source, { ...ref, ...call }));

@@ -37,6 +37,6 @@ export interface MirrorService {
   report(): Promise<LinkReport[]>;
   describe(call: { readonly thread: 0 }): Outcome<typeof DescribeMirrors>;
   check(call: LinkCall & { readonly settings: LinkSettings }): Outcome<typeof CheckMirror>;
-  flush(call: LinkCall): Outcome<typeof FlushMirror>;
+  flush(call: LinkCall & { readonly quietMs: number }): Outcome<typeof FlushMirror>;
   verify(partition: PartitionRef, call: VerifyCall): Outcome<typeof VerifyMirror>;
 }

@@ -13,7 +13,7 @@ import type { DeleteTopics } from "@odradek/protocol/messages/delete_topics";
 import type { ElectLeaders } from "@odradek/protocol/messages/elect_leaders";
 import type { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
 import type { CompleteCopy, CreateCopy } from "@odradek/protocol/messages/odradek/copies";
-import type { AlterMirror } from "@odradek/protocol/messages/odradek/mirrors";
+import type { AlterMirror, UpdateMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import type { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import type { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import type { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
@@ -54,6 +54,13 @@ export const CLUSTER_RULES: AuditRules = {
     resources: ({ link, action, settings, topicId, source }, _, view) => {
       const topic = source?.name ?? view.topicName(topicId);
       const values = () => ({ action, topic, settings: settings ?? undefined });
+      return [{ type: "Mirror", name: link, values }];
+    },
+  }),
+  UpdateMirror: rule<typeof UpdateMirror>({
+    resources: ({ link, topic, halt, acls, quotas }) => {
+      const counts = { acls: acls?.length, quotas: quotas?.length };
+      const values = () => ({ topic: topic ?? undefined, halt: halt ?? undefined, ...counts });
       return [{ type: "Mirror", name: link, values }];
     },
   }),

@@ -41,6 +41,7 @@ export interface Mirror {
 export interface DetachedTopic {
   /** False: the topic was here before the link, as in a failback. */
   readonly isPromoted: boolean;
+  readonly sourceTopicId: Uuid;
   /** The sum of the end offsets at the cutover; -1 if unknown. */
   readonly endOffsetSum: number;
 }
@@ -63,10 +64,22 @@ function valuesOf(configs: Configs | undefined): ReadonlyMap<string, unknown> {
   let values = parsed.get(configs);
   if (values === undefined) {
     const own = [...configs].filter(([key]) => key.startsWith(MIRRORING_KEY_PREFIX));
-    values = new Map(own.map(([key, text]) => [key, JSON.parse(text)]));
+    values = new Map(
+      own.map(([key, text]) => [key, parseValue(text)] as const).filter(([, one]) => one),
+    );
     parsed.set(configs, values);
   }
   return values;
+}
+
+/** Kafka and older releases let clients set these keys, so a value may not be the controller's. */
+function parseValue(text: string): unknown {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function clusterValues({ configs }: ClusterImage): ReadonlyMap<string, unknown> {
@@ -80,7 +93,9 @@ export function storedUnder<Value>(image: ClusterImage, prefix: string): Map<str
 }
 
 export function linksOf(image: ClusterImage): MirrorLink[] {
-  return [...storedUnder<MirrorLink>(image, LINK_PREFIX).values()];
+  return [...storedUnder<MirrorLink>(image, LINK_PREFIX).values()].filter(
+    (link) => "settings" in link,
+  );
 }
 
 export function linkNamed(image: ClusterImage, name: string): MirrorLink | undefined {
@@ -92,7 +107,7 @@ export function mirrorOf(image: ClusterImage, topic: string): Mirror | undefined
 }
 
 /** A source that is upgraded gives ids to the topics that had none. */
-export function isSameTopic({ sourceTopicId }: Mirror, topicId: Uuid): boolean {
+export function isSameTopic({ sourceTopicId }: Mirror | DetachedTopic, topicId: Uuid): boolean {
   return sourceTopicId === topicId || sourceTopicId === ZERO_UUID;
 }
 

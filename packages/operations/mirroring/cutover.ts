@@ -31,6 +31,9 @@ export interface CutoverPlan extends OperationPlan, CutoverRequest {
 
 /** The source's end offsets must not move for this long. */
 const QUIET_MS = 5000;
+const ACL_WARNING =
+  "ACLs that already fence clients at the source were copied too. Prefixed, wildcard, group and " +
+  "transactional id ACLs follow the source until the whole link is cut over";
 const CONFIRMATION_TIMEOUT_MS = 30_000;
 
 export async function planPromotion(
@@ -45,7 +48,7 @@ export async function planPromotion(
     `Check that the source gets no record for ${durationText(QUIET_MS)}`,
     "Copy the group offsets once more",
   ];
-  const warnings = [...plan.warnings, ...found.warnings];
+  const warnings = [...new Set([...plan.warnings, ...found.warnings])];
   return { ...plan, steps: [...checks, ...plan.steps], warnings, obstacles: found.obstacles };
 }
 
@@ -53,12 +56,23 @@ export async function promote(context: OperationContext, plan: CutoverPlan): Pro
   const { cluster, signal, report } = context;
   report({ type: "step", message: "Checking that the source is idle" });
   await sleep(cluster.clock, QUIET_MS, signal);
-  const { obstacles } = await flush(context, plan);
+  const { obstacles } = await flush(context, plan, QUIET_MS);
   if (obstacles.length > 0) throw notPromoted(obstacles);
   const partitions = await confirmedPartitions(context, plan);
   await detach(context, plan.link, { partitions, isFenced: true });
-  if (plan.topics === undefined) await alterLink(context, { link: plan.link, action: "close" });
-  return partitions;
+  if (plan.topics !== undefined) return partitions;
+  const { partitions: left } = await close(context, plan.link);
+  if (left.length === 0) return partitions;
+  throw new OperationFailed(`The link has added ${named(left)} meanwhile: repeat the promotion`);
+}
+
+/** Returns the state of the link once it can create no more mirrors. */
+async function close(context: OperationContext, link: string): Promise<LinkStatus> {
+  await alterLink(context, { link, action: "close" });
+  return await waitUntil(context, async () => {
+    const status = await describeLink(context, link);
+    return status.isClosed ? status : undefined;
+  });
 }
 
 /** Waits until the source has responded to a new fetch of every partition. */
@@ -109,11 +123,7 @@ export async function failOver(
 ): Promise<Partitions> {
   const { link, topics } = request;
   // The link is closed first, so that it creates no mirror that this failover would miss.
-  if (topics === undefined) await alterLink(context, { link, action: "close" });
-  const status = await waitUntil(context, async () => {
-    const current = await describeLink(context, link);
-    return current.isClosed || topics !== undefined ? current : undefined;
-  });
+  const status = await (topics === undefined ? close : describeLink)(context, link);
   const partitions = selected(status, request);
   await detach(context, link, { partitions, isFenced: false });
   return partitions;
@@ -132,6 +142,11 @@ async function planCutover(
   const obstacles = (topics ?? [])
     .filter((topic) => !known.has(topic))
     .map((topic) => `Link ${link} does not mirror topic ${topic}`);
+  const problems = status.problems.filter(
+    ({ topic }) => !topic || (topics?.includes(topic) ?? true),
+  );
+  const warnings = [...collisions(partitions), ...problems.map(({ message }) => message)];
+  if (status.settings.copiesAcls) warnings.push(ACL_WARNING);
   const { clusterId } = context.cluster.view;
   return {
     link,
@@ -139,7 +154,7 @@ async function planCutover(
     clusterId,
     partitions,
     steps,
-    warnings: collisions(partitions),
+    warnings,
     obstacles,
   };
 }
@@ -167,8 +182,10 @@ function lossesOf(partitions: Partitions): string[] {
   ];
 }
 
-async function flush(context: OperationContext, { link, topics }: CutoverRequest) {
-  const problems = (await sendToAll(context, FlushMirror, { link })).flatMap((one) => one.problems);
+async function flush(context: OperationContext, { link, topics }: CutoverRequest, quietMs = 0) {
+  const problems = (await sendToAll(context, FlushMirror, { link, quietMs })).flatMap(
+    (one) => one.problems,
+  );
   return findingsOf(
     problems.filter(({ topic }) => topic === "" || (topics?.includes(topic) ?? true)),
   );
@@ -186,6 +203,7 @@ async function detach(
     const endOffsetSum = ends.includes(-1) ? -1 : ends.reduce((sum, end) => sum + end, 0);
     const leaderEpochs = isFenced ? own.map(({ leaderEpoch }) => leaderEpoch) : [];
     await alterLink(context, { link, action: "detach", topicId, leaderEpochs, endOffsetSum });
+    context.report({ type: "step", message: `Topic ${own[0]?.topic} is writable` });
     done += own.length;
     context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
   }

@@ -50,6 +50,7 @@ export function linkHealth(link: LinkStatus): LinkHealth {
   if (partitions.length === 0) {
     return link.isClosed ? health("ok", "is cut over") : health("failing", "mirrors no topic");
   }
+  if (link.isClosed) return health("failing", "is partly cut over: repeat promote or failover");
   return health(lagMs > LAG_MS_MAX ? "lagging" : "ok", `lags by ${durationText(lagMs)}`);
 }
 

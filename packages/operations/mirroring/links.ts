@@ -1,11 +1,13 @@
 // Plans the creation and the deletion of a link, and the resync of a topic.
 
 import { unlessAborted, type Uuid, ZERO_UUID } from "@odradek/base";
+import { OFFSET_TIMES, unwrap } from "@odradek/client";
 import {
   CheckMirror,
   type LinkSettings,
   type SourceTopic,
 } from "@odradek/protocol/messages/odradek/mirrors";
+import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted } from "../texts.ts";
 import { describeLink, describeLinks, findingsOf, send, sendToAll } from "./requests.ts";
@@ -50,6 +52,12 @@ export async function planLink(
   const [sourceClusterId = ""] = ids;
   const topics = (reached[0]?.topics ?? []).map(({ name }) => name).sort();
   const { warnings, obstacles } = findingsOf(checks.flatMap(({ problems }) => problems));
+  const mirrored = new Set(existing?.partitions.map(({ topic }) => topic));
+  const kept = ids.length === 0 ? [] : [...mirrored].filter((name) => !topics.includes(name));
+  const notes = [
+    ...(kept.length > 0 ? [`It still mirrors ${counted("topic", kept)}, until a failover`] : []),
+    ...(existing?.isClosed ? ["The link was cut over, and copies new topics and ACLs again"] : []),
+  ];
   const mixed = `The brokers reach different sources (${ids.join(", ")}): compare their configs`;
   const selected = topics.length === 0 ? "no topic yet" : counted("topic", topics);
   const step = `${existing ? "Change" : "Create"} link ${link}, which selects ${selected}`;
@@ -58,7 +66,7 @@ export async function planLink(
     settings: { ...settings, sourceClusterId },
     topics,
     steps: ids.length === 1 ? [`${step} of cluster ${sourceClusterId}`] : [],
-    warnings,
+    warnings: [...notes, ...warnings],
     obstacles: ids.length > 1 ? [mixed, ...obstacles] : obstacles,
   };
 }
@@ -85,7 +93,7 @@ export async function planResync(
   topic: string,
 ): Promise<ResyncPlan> {
   const { cluster, signal } = context;
-  const { settings, isPaused } = await describeLink(context, link);
+  const { settings, isPaused, partitions } = await describeLink(context, link);
   const check = await send(context, CheckMirror, {
     link,
     settings: { ...settings, groupPattern: "" },
@@ -99,6 +107,12 @@ export async function planResync(
   }
   const topics = await unlessAborted(cluster.admin.listTopics(), signal);
   const local = topics.find(({ name }) => name === topic);
+  const isCopy =
+    local?.topicId === source?.topicId || partitions.some((one) => one.topic === topic);
+  if (topic === SCHEMAS_TOPIC && local !== undefined && !isCopy && (await hasSchemas(context))) {
+    const risk = "This cluster has its own schemas, whose ids would then mean the source's";
+    obstacles.push(`${risk}: exclude ${topic}, or first delete it with odradek topics`);
+  }
   const deletion = `Delete topic ${topic} in this cluster, with its records and group offsets`;
   const loss =
     "Records that only this cluster has are lost. To find where it diverges, run: " +
@@ -111,4 +125,10 @@ export async function planResync(
     warnings: local ? [loss] : [],
     obstacles,
   };
+}
+
+async function hasSchemas({ cluster }: OperationContext): Promise<boolean> {
+  const query = { topic: SCHEMAS_TOPIC, partition: 0, timestamp: OFFSET_TIMES.latest };
+  const ends = await cluster.admin.listOffsets([query]);
+  return [...ends.values()].some((end) => unwrap(end).offset > 0);
 }

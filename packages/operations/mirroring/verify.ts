@@ -11,6 +11,8 @@ export interface PartitionVerification extends TopicPartition {
   readonly equalRecords: number;
   /** Records of a compacted topic that only one side still has. */
   readonly compactedRecords: number;
+  /** Local offsets that the source no longer retains. */
+  readonly skippedOffsets: number;
   /** The first difference. The comparison ends there. */
   readonly difference: { readonly offset: number; readonly description: string } | null;
 }
@@ -49,12 +51,13 @@ async function verifyPartition(
   { topic, topicId, partition }: TopicPartition & PartitionRef,
 ): Promise<PartitionVerification> {
   const leader = { ...context, target: { leaderOf: { topic, partition } } };
-  const result = { topic, partition, equalRecords: 0, compactedRecords: 0 };
+  const result = { topic, partition, equalRecords: 0, compactedRecords: 0, skippedOffsets: 0 };
   for (let [offset, end] = [0, Infinity]; offset < end; ) {
     const slice = await send(leader, VerifyMirror, { link, topicId, partition, offset });
     [offset, end] = [slice.nextOffset, Math.min(end, slice.highWatermark)];
     result.equalRecords += slice.equalRecords;
     result.compactedRecords += slice.compactedRecords;
+    result.skippedOffsets += slice.skippedOffsets;
     const { difference: description } = slice;
     if (description !== null) return { ...result, difference: { offset, description } };
   }

@@ -31,7 +31,7 @@ const ADMINISTRATIVE = words(`CreateTopics DeleteTopics CreatePartitions DeleteR
   AlterPartitionReassignments AlterReplicaLogDirs UnregisterBroker UnregisterController AddRaftVoter
   RemoveRaftVoter DeleteGroups OffsetDelete OffsetCommit AlterShareGroupOffsets
   DeleteShareGroupOffsets LeaveGroup WriteTxnMarkers CreateCopy CompleteCopy CopyScramCredentials
-  AlterBackups AlterMirror`);
+  AlterBackups AlterMirror UpdateMirror`);
 const NOT_AUDITED = {
   reads: words(`Fetch ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups
     OffsetForLeaderEpoch DescribeAcls DescribeConfigs DescribeLogDirs DescribeDelegationToken
@@ -49,7 +49,7 @@ const NOT_AUDITED = {
     BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration UpdateRaftVoter
     AssignReplicasToDirs InitializeShareGroupState ReadShareGroupState WriteShareGroupState
     DeleteShareGroupState ReadShareGroupStateSummary BrokerLoad FetchSchemas AppendSchemas
-    CompleteSweeps CheckSchemasEpoch BackUpPartitions PollMirror UpdateMirror`),
+    CompleteSweeps CheckSchemasEpoch BackUpPartitions PollMirror`),
   runsPeriodicWorkEarly: ["FlushMirror"],
 };
 

@@ -54,7 +54,11 @@ scenario("offsets follow the source, but never undo local progress", {}, async (
   assert.equal(await readPositions(b.admin, READERS), await readPositions(a.admin, READERS));
   await commit(a, 1);
   await hasOffset(b, 1);
+  const plan = await planPromotion(b.context, { link: "a" });
+  await commit(a, 2);
+  await assertFails(promote(b.context, plan), /readers.*still commits/);
   await commit(b, 4);
+  await b.reports(/readers.*further here/);
   await commit(a, 5, WORKERS);
   assert.match((await b.promote()).join(), /readers.*further here/);
   await commit(a, 5);
@@ -100,6 +104,10 @@ scenario("promote waits for transactions, producers and consumers", {}, async (a
   (await b.admin.deleteTopics([TOPIC])).forEach(unwrap);
   await b.pass(6000);
   assert.is(b.replicas().length, 0);
+  await b.reports(/mirrors no topic/);
+  await a.admin.deleteTopics([TOPIC]);
+  await a.createTopic();
+  await b.reports(/orders is not mirrored/);
 });
 
 scenario("a failover needs no source, and a failback returns", {}, async (a, b) => {
@@ -210,6 +218,9 @@ scenario("a link changes only the ACLs and quotas that it created", SECURED, asy
   await a.admin.deleteAcls([{ resourceType: "topic" }]);
   await a.admin.alterQuotas([{ entity: { user: "copied" }, unset: ["producer_byte_rate"] }]);
   await has("both,local", "3");
+  await b.promote([TOPIC]);
+  await a.admin.createAcls([acl(TOPIC), acl("later")]);
+  await has("both,later,local", "3");
 });
 
 scenario("check names missing permissions and wrong settings", SECURED, async (a, b) => {
@@ -226,6 +237,16 @@ scenario("check names missing permissions and wrong settings", SECURED, async (a
   assert.match(await obstacles("c"), /Broker 1 cannot read the source/);
   assert.match(await obstacles("d"), /add it to odradek.mirror.links/);
   await assertFails(obstacles("a", { topicPattern: "(" }), /Invalid regular expression/);
+});
+
+scenario("local schemas are kept, and half a cutover is not healthy", {}, async (a, b) => {
+  for (const site of [a, b]) await site.createTopic("_schemas", { "cleanup.policy": "compact" });
+  await b.produce("s", "_schemas");
+  await b.mirror(a);
+  await b.reports(/_schemas is not mirrored/);
+  await assertFails(b.resync("_schemas"), /its own schemas/);
+  await b.alter("close");
+  await b.reports(/partly cut over/);
 });
 
 scenario("a broker that has lost its source's settings is not healthy", {}, async (a, b) => {

@@ -227,6 +227,41 @@ scenario("records that the source deletes before they are copied halt it", {}, a
   await b.catchUp(a);
   await b.restart(1, async () => deleteBefore(a, await a.produce("cde")));
   await b.reports(/halted.*deleted offsets 2 to 3/);
+  assert.is((await verifyLink(b.context, "a"))[0]?.difference?.offset, 0);
+});
+
+scenario("a purged repartition topic and an overtaken first copy continue", {}, async (a, b) => {
+  const topic = "app-repartition";
+  await a.createTopic(topic, { "retention.ms": "-1" });
+  await a.restart();
+  await a.produce("ab", topic);
+  await b.mirror(a);
+  await b.catchUp(a, topic);
+  await b.restart(1, async () => {
+    await a.produce("cd", topic);
+    await a.admin.deleteRecords([{ topic, partition: 0, offset: 4 }]);
+  });
+  await b.eventually(() => assert.is(b.leader(topic).log.logStartOffset, 4));
+  await b.restart(1, () => a.produce("e", topic));
+  await assertIdentical(a, b, topic);
+  await a.produce("abcdefgh");
+  await b.mirror(a, { bytesPerSecond: 50 });
+  await b.resync();
+  await b.eventually(() => assert.is(b.leader().log.endOffset, 1));
+  await deleteBefore(a, 6);
+  await b.eventually(() => assert.is(b.leader().log.logStartOffset, 6));
+  await assertIdentical(a, b);
+});
+
+scenario("a backlogged topic with an idle partition starves no other", {}, async (a, b) => {
+  const topics = ["one", "two"];
+  for (const topic of topics) {
+    await a.createTopic(topic, {}, 2);
+    await a.produce("abcdefghijklmnop", topic);
+  }
+  await b.mirror(a, { bytesPerSecond: 70 });
+  await b.pass(10_000);
+  for (const topic of topics) assert.ok(2 < b.leader(topic).log.endOffset, topic);
 });
 
 scenario("a link keeps to its rate", {}, async (a, b) => {

@@ -19,6 +19,8 @@ export interface MirrorEnd {
   readonly endOffset: number;
   /** Where the copy begins. Fillers lead there, by which a later leader recognizes it. */
   readonly firstOffset: number;
+  /** The source's high watermark. It limits base offsets, which the CRC does not cover. */
+  readonly sourceEnd: number;
   /** The epoch of the last batch; -1 if there is none. */
   readonly lastEpoch: number;
   /** As `Mirror.firstEpoch`. */
@@ -49,6 +51,11 @@ export function mirroredBatches(records: Uint8Array, end: MirrorEnd): Batch[] {
   const batches: Batch[] = [];
   let [next, epoch] = [end.endOffset, Math.max(0, end.lastEpoch)];
   for (const batch of readBatches(records)) {
+    // Kafka reads the high watermark first, so later batches are normal. They are fetched again.
+    if (Math.max(next, end.firstOffset) >= end.sourceEnd) break;
+    if (batch.nextOffset > end.sourceEnd) {
+      throw new Malformed(`The source's batch after offset ${next - 1} exceeds its high watermark`);
+    }
     checkBatch(batch, next, end.firstEpoch);
     const isFar = batch.nextOffset - next > GAP_MAX;
     const filledTo = Math.min(batch.baseOffset, isFar ? Infinity : end.firstOffset);

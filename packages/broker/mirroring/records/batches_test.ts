@@ -13,7 +13,7 @@ import { compareRecords } from "./comparison.ts";
 import { Lag } from "./lag.ts";
 
 const test = suite("mirrored batches");
-const END = { endOffset: 10, firstOffset: 0, lastEpoch: 3, firstEpoch: 100 };
+const END = { endOffset: 10, firstOffset: 0, sourceEnd: 2 ** 51, lastEpoch: 3, firstEpoch: 100 };
 
 function at(offset: number, values: string, options: BatchOptions = {}): Batch {
   const batch = textBatch([...values], options);
@@ -58,6 +58,20 @@ test("mirroredBatches returns only valid, ascending batches of damaged input", (
   }
 });
 
+test("mirroredBatches accepts nothing beyond the source's high watermark", () => {
+  const end = { ...END, sourceEnd: 11 };
+  assert.is(mirroredBatches(bytesOf(at(10, "a"), at(11, "b")), end).length, 1);
+  assert.throws(() => mirroredBatches(at(2 ** 32 + 10, "a").bytes, end), /high watermark/);
+});
+
+test("compareRecords excuses a missing record only where the local log is compacted", () => {
+  const differences = [0, 1].map((compactedTo) => {
+    const range = { from: 0, to: 2, isCompacted: true, compactedTo };
+    return compareRecords([at(1, "b")], [at(0, "ab")], range).difference;
+  });
+  assert.equal(differences, ["only the source has a record", null]);
+});
+
 test("compareBatches tells compaction from other records", () => {
   const own = at(0, "ab");
   const others = [own, own.withUncompressed([], 0), at(0, "ax"), at(0, "ab", { leaderEpoch: 1 })];
@@ -76,7 +90,7 @@ test("compareRecords finds the first difference, whatever the batches are", () =
     [[at(0, "a"), at(2, "cd")], true, [4, 3, null]],
   ] as const;
   for (const [theirs, isCompacted, expected] of cases) {
-    const result = compareRecords(ours, theirs, { from: 0, to: 4, isCompacted });
+    const result = compareRecords(ours, theirs, { from: 0, to: 4, isCompacted, compactedTo: 0 });
     assert.equal([result.nextOffset, result.equalRecords, result.difference], expected);
   }
 });

@@ -11,9 +11,11 @@ export interface ComparedRange {
   readonly to: number;
   /** Whether either side may have removed a record that the other still has. */
   readonly isCompacted: boolean;
+  /** The local cleaner has removed nothing from this offset on. */
+  readonly compactedTo: number;
 }
 
-type Result = Omit<MirrorResult<typeof VerifyMirror>, "highWatermark">;
+type Result = Omit<MirrorResult<typeof VerifyMirror>, "highWatermark" | "skippedOffsets">;
 
 interface ProducedRecord extends LogRecord {
   readonly batch: Batch;
@@ -43,8 +45,9 @@ export function compareRecords(
     if (a?.offset === offset && b?.offset === offset) {
       if (!isEqual(a, b)) return result(offset, "the records differ");
       counts.equalRecords++;
-    } else if (range.isCompacted) counts.compactedRecords++;
-    else {
+    } else if (range.isCompacted && (a?.offset === offset || offset < range.compactedTo)) {
+      counts.compactedRecords++;
+    } else {
       const side = a?.offset === offset ? "this cluster" : "the source";
       return result(offset, `only ${side} has a record`);
     }

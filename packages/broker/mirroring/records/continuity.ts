@@ -40,7 +40,10 @@ export async function checkContinuity(comparison: ContinuityCheck): Promise<void
   // Fillers have epoch 0, whichever epochs the source had.
   if (epochs.latest < (last === undefined ? 1 : 0)) return;
   const epochEnd = await endOfEpoch(connection, source, epochs.latest);
-  if (epochEnd >= 0 && epochEnd < endOffset) throw truncated(epochEnd, endOffset);
+  if (epochEnd < 0 || epochEnd >= endOffset) return;
+  // A filler over deleted records extends the mirror's last epoch.
+  if (last === undefined && (await listOffset(connection, source, EARLIEST)) >= endOffset) return;
+  throw truncated(epochEnd, endOffset);
 }
 
 /** Undefined if retention or compaction has removed the batch. */
@@ -51,6 +54,9 @@ async function refetchLast(
   try {
     const { records } = await fetchOne(connection, { source, offset: endOffset - 1 }, 1);
     const [batch] = records === null ? [] : readBatches(records);
+    if (batch?.isCrcValid() === false) {
+      throw new Refusal("CORRUPT_MESSAGE", `The source's batch at ${endOffset - 1} is corrupt`);
+    }
     return batch !== undefined && batch.baseOffset < endOffset ? fingerprintOf(batch) : undefined;
   } catch (error) {
     if (error instanceof Refusal && error.error === "OFFSET_OUT_OF_RANGE") return undefined;

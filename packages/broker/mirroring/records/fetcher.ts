@@ -129,7 +129,9 @@ export class SourceFetcher {
       try {
         if (response === undefined) throw new Malformed("The source's response omits it");
         const bytes = await leader.receive(response, { ...round, source });
-        if (bytes > 0) this.#servedMs.set(leader, sentMs);
+        // A request lists a topic at its first partition, so an idle one must not stay in front.
+        const isServed = bytes > 0 || leader.fetchOffset >= response.highWatermark;
+        if (isServed) this.#servedMs.set(leader, sentMs);
         totalBytes += bytes;
       } catch (error) {
         failed(leader, error);

@@ -85,21 +85,21 @@ export class LinkFetchers {
     const due: MirrorLeader[] = [];
     for (const leader of this.#leaders.values()) {
       if (!leader.isActive || leader.retryAtMs > nowMs) continue;
-      const isRouted = leader.source !== undefined;
-      if (isRouted ? isRefresh : !leader.isFetching && (await this.#load(leader))) due.push(leader);
+      if (leader.source === undefined ? this.#prepare(leader) : isRefresh) due.push(leader);
     }
     if (due.length > 0 && !isPaused) await this.#lookUp(due);
   }
 
-  async #load(leader: MirrorLeader): Promise<boolean> {
-    try {
-      await leader.load();
-      leader.local.checkWritable();
-      return true;
-    } catch (error) {
-      this.#failed(leader, error);
-      return false;
-    }
+  /** Returns whether it can fetch. A load runs in the background, since a disk may hang. */
+  #prepare(leader: MirrorLeader): boolean {
+    if (leader.isFetching) return false;
+    if (leader.isLoaded) return true;
+    leader.isFetching = true;
+    void leader
+      .load()
+      .catch((error: unknown) => this.#failed(leader, error))
+      .finally(() => (leader.isFetching = false));
+    return false;
   }
 
   async #lookUp(leaders: readonly MirrorLeader[]): Promise<void> {
@@ -119,6 +119,7 @@ export class LinkFetchers {
   #assign(leader: MirrorLeader, topic: SourceMetadata["topics"][number] | undefined): void {
     try {
       checkTopic(leader, topic);
+      leader.local.checkWritable();
       const source = findPartition(topic, leader.partition);
       if (source.leaderEpoch <= (leader.source?.leaderEpoch ?? -Infinity)) return;
       checkEpoch(leader, source.leaderEpoch);

@@ -2,7 +2,7 @@
 // response, and why it does not advance. One fetcher at a time calls it.
 
 import { safeInteger } from "@odradek/base";
-import { producerIdRange } from "@odradek/metadata/copies";
+import { PRODUCER_ID_RANGE, producerIdRange } from "@odradek/metadata/copies";
 import { issuedProducerIds, type MirrorLink, type Mirror } from "@odradek/metadata/mirroring/state";
 import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
@@ -49,7 +49,7 @@ export class MirrorLeader {
   /** Monotonic. */
   retryAtMs = 0;
   halt: Halt | undefined;
-  /** Whether a fetcher has a request for it in flight. */
+  /** Whether a fetch or a load is in flight. */
   isFetching = false;
   readonly #context: MirrorContext;
   readonly #lag = new Lag();
@@ -61,8 +61,10 @@ export class MirrorLeader {
   #last: BatchFingerprint | undefined;
   /** The log end offset that `#last` and `#isBlank` describe. */
   #knownEnd = -1;
-  /** Whether nothing was copied yet, so that the mirror may begin at any offset. */
+  /** Whether the log has no record to keep, so that the mirror may begin at any offset. */
   #isBlank = false;
+  /** Whether this leader began with an empty log, and has not caught up since. */
+  #isFirstCopy = false;
   /** The source's log start offset when the copy began. */
   #firstOffset = 0;
   /** The log end offset before the last append. */
@@ -92,6 +94,10 @@ export class MirrorLeader {
     return Math.max(this.partition.log.endOffset, this.#firstOffset);
   }
 
+  get isLoaded(): boolean {
+    return this.#knownEnd === this.partition.log.endOffset;
+  }
+
   /** Reads the state of the log, unless it is known. It must precede a fetch. */
   async load(): Promise<void> {
     const { endOffset, epochs } = this.partition.log;
@@ -103,6 +109,7 @@ export class MirrorLeader {
     this.#last = last && fingerprintOf(last);
     this.#firstOffset = Math.max(this.#firstOffset, fillersEnd);
     this.#isBlank = fillersEnd === endOffset;
+    this.#isFirstCopy ||= this.#isBlank;
     this.#knownEnd = endOffset;
   }
 
@@ -110,7 +117,7 @@ export class MirrorLeader {
   async receive(fetched: SourceFetchResult, round: FetchRound): Promise<number> {
     const { source, sentMs, link } = round;
     if (errorName(fetched.errorCode) === "OFFSET_OUT_OF_RANGE") {
-      this.#skipTo(await findLaterStart(await this.#comparison(round)));
+      this.#skipTo(await findLaterStart(await this.#comparison(round)), link);
       return 0;
     }
     const records = checked(Fetch, fetched).records ?? NO_RECORDS;
@@ -125,7 +132,8 @@ export class MirrorLeader {
     const batches = this.#batchesOf(records, sourceEnd);
     if (batches.length > 0) await this.#append(batches, link);
     this.#checkMarkers(fetched);
-    const startMax = link.settings.followsLogStart ? Infinity : this.#firstOffset;
+    if (this.#knownEnd >= sourceEnd) this.#isFirstCopy = false;
+    const startMax = this.#followsStart(link) ? Infinity : this.#firstOffset;
     this.local.advanceStart(Math.min(startMax, safeInteger(fetched.logStartOffset)));
     this.#lag.add({ sentMs, sourceEnd });
     this.#lag.completeAtMs(this.partition.highWatermark);
@@ -147,7 +155,9 @@ export class MirrorLeader {
     const haltReason = this.mirror.haltReason ?? this.halt?.message;
     const problem = this.#problem ?? (this.#verified === this.source ? null : WAITING);
     const running = problem === null ? "mirroring" : "retrying";
-    const issued = issuedProducerIds(this.#context.metadata.image);
+    const { image } = this.#context.metadata;
+    const current = producerIdRange(image.nextProducerId) * PRODUCER_ID_RANGE;
+    const issued = [...issuedProducerIds(image), [current, current + PRODUCER_ID_RANGE] as const];
     const producers = log.producerCount === 0 ? [] : log.producers.all();
     const shared = producers
       .map(({ producerId }) => producerId)
@@ -184,10 +194,30 @@ export class MirrorLeader {
     return { connection, source, partition: this.partition, last: this.#last };
   }
 
-  #skipTo(sourceStart: number): void {
+  /** Kafka Streams bounds its repartition topics only with DeleteRecords. */
+  #followsStart({ settings }: MirrorLink): boolean {
+    const { topic, config } = this.partition;
+    return settings.followsLogStart || (topic.endsWith("-repartition") && config.retentionMs < 0);
+  }
+
+  /** Whether the mirror may drop its records, and begin again at the source's log start. */
+  #mayRestart(link: MirrorLink): boolean {
+    const { log, config } = this.partition;
+    if (log.producers.oldestOpenOffset !== undefined) return false;
+    const timestamp = this.#last?.maxTimestamp ?? -1;
+    const expires = config.cleanup.delete && config.retentionMs >= 0 && timestamp >= 0;
+    const isExpired = expires && this.#context.clock.now() - timestamp > config.retentionMs;
+    return this.#isFirstCopy || isExpired || this.#followsStart(link);
+  }
+
+  #skipTo(sourceStart: number, link: MirrorLink): void {
     if (!this.#isBlank) {
       const range = `offsets ${this.#knownEnd} to ${sourceStart - 1}`;
-      throw new Halt(`The source has deleted ${range} before they were copied`);
+      const message = `The source has deleted ${range} before they were copied`;
+      if (!this.#mayRestart(link)) throw new Halt(message);
+      const { topic, partition } = this.partition;
+      this.#context.logger.warn(`${message}: ${topic}-${partition} now starts after them`);
+      this.#isBlank = true;
     }
     this.#firstOffset = sourceStart;
   }
@@ -195,9 +225,11 @@ export class MirrorLeader {
   #batchesOf(records: Uint8Array, sourceEnd: number): Batch[] {
     const [endOffset, lastEpoch] = [this.#knownEnd, this.partition.log.epochs.latest];
     // A log start within a batch must not be filled, so this waits until the source is empty.
-    if (this.#isBlank && sourceEnd === this.#firstOffset) return fillers(endOffset, sourceEnd, 0);
+    if (this.#isBlank && sourceEnd === this.#firstOffset) {
+      return fillers(endOffset, sourceEnd, Math.max(0, lastEpoch));
+    }
     const [firstOffset, { firstEpoch }] = [this.#firstOffset, this.mirror];
-    return mirroredBatches(records, { endOffset, lastEpoch, firstOffset, firstEpoch });
+    return mirroredBatches(records, { endOffset, lastEpoch, firstOffset, firstEpoch, sourceEnd });
   }
 
   async #append(batches: readonly Batch[], link: MirrorLink): Promise<void> {

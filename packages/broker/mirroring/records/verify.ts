@@ -9,7 +9,14 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { PartitionAccess } from "../../partitions/serving/partition_access.ts";
 import type { MirrorContext } from "../context.ts";
 import type { VerifyCall } from "../service.ts";
-import { EARLIEST, fetchOne, findPartition, LATEST, listOffset } from "../source/partitions.ts";
+import {
+  EARLIEST,
+  endOfEpoch,
+  fetchOne,
+  findPartition,
+  LATEST,
+  listOffset,
+} from "../source/partitions.ts";
 import type { SourceCluster } from "../source/source_cluster.ts";
 import { compareRecords } from "./comparison.ts";
 import { LocalLog } from "./local_log.ts";
@@ -39,10 +46,21 @@ export async function verifySlice(
     listOffset(connection, source, EARLIEST),
     listOffset(connection, source, LATEST),
   ]);
-  const from = Math.max(call.offset, sourceStart, log.logStartOffset);
-  const none = { highWatermark, nextOffset: from, equalRecords: 0, compactedRecords: 0 };
-  if (from >= highWatermark) return { ...none, difference: null };
+  const first = Math.max(call.offset, log.logStartOffset);
+  const from = Math.max(first, Math.min(sourceStart, highWatermark));
+  const extent = { highWatermark, skippedOffsets: from - first };
+  const none = { ...extent, nextOffset: from, equalRecords: 0, compactedRecords: 0 };
+  if (first >= highWatermark) return { ...none, difference: null };
+  if (from >= highWatermark) {
+    return { ...none, nextOffset: first, difference: "the source retains nothing to compare with" };
+  }
   if (from >= sourceEnd) return { ...none, difference: "the source's log ends here" };
+  // Compaction at a new primary can hide a diverging tail, but its epochs still show it.
+  const needsEpochs = config.cleanup.compact && !config.isMirror;
+  const lastEpoch = log.epochs.epochAt(highWatermark - 1);
+  const epochEnd = needsEpochs ? await endOfEpoch(connection, source, lastEpoch) : -1;
+  const commonEnd = epochEnd < 0 ? Infinity : epochEnd;
+  if (from >= commonEnd) return { ...none, difference: "the leader epochs differ" };
   const { records } = await fetchOne(connection, { source, offset: from }, SLICE_BYTES);
   const theirs = records === null ? [] : [...readBatches(records)];
   const theirEnd = theirs.at(-1)?.nextOffset ?? from;
@@ -50,7 +68,12 @@ export async function verifySlice(
     throw new Refusal("OFFSET_NOT_AVAILABLE", `The source returned no batch at offset ${from}`);
   }
   const ours = await local.read(from, highWatermark, SLICE_BYTES);
-  const to = Math.min(theirEnd, ours.at(-1)?.nextOffset ?? highWatermark);
-  const range = { from, to, isCompacted: config.cleanup.compact };
-  return { highWatermark, ...compareRecords(ours, theirs, range) };
+  const to = Math.min(theirEnd, commonEnd, ours.at(-1)?.nextOffset ?? highWatermark);
+  const range = {
+    from,
+    to,
+    isCompacted: config.cleanup.compact,
+    compactedTo: log.compactedTo ?? 0,
+  };
+  return { ...extent, ...compareRecords(ours, theirs, range) };
 }

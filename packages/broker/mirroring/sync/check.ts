@@ -112,6 +112,13 @@ async function checkGroup(group: SourceGroup): Promise<MirrorProblem[]> {
   }
 }
 
+function hasShortLivedTombstones({ configs }: Result["topics"][number]): boolean {
+  const value = (key: string) => configs.find(({ name }) => name === key)?.value ?? "";
+  return (
+    value("cleanup.policy").includes("compact") && Number(value("delete.retention.ms")) < 3.6e6
+  );
+}
+
 function needs(permission: string): string {
   return `The source's principal needs ${permission}`;
 }
@@ -119,9 +126,16 @@ function needs(permission: string): string {
 function limitations(
   { config }: MirrorContext,
   topics: Result["topics"],
-  { copiesAcls }: LinkSettings,
+  { copiesAcls, topicConfigs }: LinkSettings,
 ): MirrorProblem[] {
   const notes = [
+    topicConfigs.some(({ name }) => name === "cleanup.policy" || name === "delete.retention.ms") &&
+      "With cleanup.policy or delete.retention.ms overridden, missed tombstones go undetected",
+    ...topics.filter(hasShortLivedTombstones).map(({ name }) => {
+      return `Topic ${name} halts if it lags by its delete.retention.ms, which is below an hour`;
+    }),
+    config().value("auto.create.topics.enable") &&
+      "Disable auto.create.topics.enable: a topic that a client creates first is not mirrored",
     topics.length === 0 && "No topic matches, or the source's principal may not describe any",
     topics.some(({ topicId }) => topicId === ZERO_UUID) &&
       "The source has no topic ids, so a recreated topic is detected only by its records",

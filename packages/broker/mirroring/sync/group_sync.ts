@@ -22,6 +22,8 @@ export interface SyncRound {
   readonly metadata: SourceMetadata;
   /** Whether a promotion depends on this round, so that every inexact offset is a problem. */
   readonly isFinal: boolean;
+  /** In a final round, an offset that has changed since is a problem; monotonic. */
+  readonly quietSinceMs: number;
 }
 
 interface GroupRound extends SyncRound {
@@ -29,9 +31,13 @@ interface GroupRound extends SyncRound {
   readonly logs: ReadonlyMap<string, MirrorPartitionStatus>;
 }
 
+type Finding = "offsets" | "moving" | "unread" | "rejected" | "ahead";
+
 interface Copied {
   /** The source's offsets when they were last handled, by `keyOf`. */
   readonly offsets: Map<string, number>;
+  /** When an offset of each topic was last seen to change at the source; monotonic. */
+  readonly changedMs: Map<string, number>;
   /** When all offsets were last written; monotonic. */
   renewedMs: number;
 }
@@ -51,6 +57,7 @@ export class GroupSync {
 
   async run(round: SyncRound): Promise<MirrorProblem[]> {
     const { link, metadata } = round;
+    const epochs = this.#coordinatorEpochs();
     const listed = new Set<string>();
     let logs: Promise<GroupRound["logs"]> | undefined;
     const visit = async (group: SourceGroup): Promise<MirrorProblem[]> => {
@@ -59,10 +66,24 @@ export class GroupSync {
       return await this.#copy(group, { ...round, logs: await (logs ??= this.#readLogs(round)) });
     };
     const problems = await scanGroups(this.#cluster, { metadata, settings: link.settings, visit });
+    const isComplete = problems.every(({ isWarning }) => isWarning);
     for (const groupId of this.#copied.keys()) {
-      if (!listed.has(groupId)) this.#copied.delete(groupId);
+      if (isComplete && !listed.has(groupId)) this.#copied.delete(groupId);
+    }
+    if (!round.isFinal) return problems;
+    if (epochs !== undefined && epochs !== this.#coordinatorEpochs()) {
+      problems.push(problem("Group coordinators have moved: repeat the promotion"));
+    }
+    if (!metadata.topics.some(({ name }) => name === OFFSETS_TOPIC.name)) {
+      const cause = `The link cannot see ${OFFSETS_TOPIC.name} at the source`;
+      problems.push(warning(`${cause}, so it would miss the groups of an offline coordinator`));
     }
     return problems;
+  }
+
+  #coordinatorEpochs(): string | undefined {
+    const topic = topicNamed(this.#context.metadata.image, OFFSETS_TOPIC.name);
+    return topic?.partitions.map(({ leaderEpoch }) => leaderEpoch).join();
   }
 
   async #isCoordinator(groupId: string): Promise<boolean> {
@@ -98,7 +119,11 @@ export class GroupSync {
       return log && one.offset >= 0 ? [{ ...clamped(one, log), sourceOffset: one.offset }] : [];
     });
     const stored = await readLocalOffsets(this.#context, group, targets);
-    const copied = this.#copied.get(groupId) ?? { offsets: new Map(), renewedMs: -Infinity };
+    const copied = this.#copied.get(groupId) ?? {
+      offsets: new Map(),
+      changedMs: new Map(),
+      renewedMs: -Infinity,
+    };
     this.#copied.set(groupId, copied);
     const retentionMs = 60_000 * config().value("offsets.retention.minutes");
     const nowMs = clock.monotonic();
@@ -108,18 +133,26 @@ export class GroupSync {
       const { offset = -1, metadata } = stored.get(keyOf(one)) ?? {};
       if (offset === one.offset) return !isShare && (isRenewal || metadata !== one.metadata);
       const hasChanged = (copied.offsets.get(keyOf(one)) ?? one.sourceOffset) !== one.sourceOffset;
-      if (offset > one.offset && !hasChanged) ahead.push(one);
+      if (offset > Math.max(one.offset, one.sourceOffset) && !hasChanged) ahead.push(one);
       return offset < one.offset || hasChanged;
     });
     // A topic may have been promoted while the offsets were read.
     const isWritten = await writeLocalOffsets(this.#context, group, writes.filter(isMirrored));
-    for (const one of targets) copied.offsets.set(keyOf(one), one.sourceOffset);
+    for (const one of targets) {
+      const before = copied.offsets.get(keyOf(one)) ?? -1;
+      if (before !== one.sourceOffset) copied.changedMs.set(one.topic, nowMs);
+      // A rewind stays pending until it is written.
+      if (isWritten || one.sourceOffset > before) copied.offsets.set(keyOf(one), one.sourceOffset);
+    }
     if (isRenewal) copied.renewedMs = nowMs;
-    if (!round.isFinal) return [];
+    if (!round.isFinal) return groupProblems(group, { ahead });
+    const moving = targets.filter(
+      ({ topic }) => round.quietSinceMs < (copied.changedMs.get(topic) ?? 0),
+    );
     const isChange = (one: LocalOffset) => one.offset !== stored.get(keyOf(one))?.offset;
     const unread = offsets.filter((one) => one.isPending || !round.logs.has(keyOf(one)));
     const rejected = isWritten ? [] : writes.filter(isChange);
-    return promotionProblems(group, { offsets, unread, rejected, ahead });
+    return groupProblems(group, { offsets, moving, unread, rejected, ahead });
   }
 }
 
@@ -134,16 +167,17 @@ function clamped(committed: SourceOffset, log: MirrorPartitionStatus): LocalOffs
   return { ...committed, topicId: log.topicId, offset, leaderEpoch };
 }
 
-function promotionProblems(
+function groupProblems(
   { groupId, hasMembers }: SourceGroup,
-  found: Record<"offsets" | "unread" | "rejected" | "ahead", readonly SourceOffset[]>,
+  found: Partial<Record<Finding, readonly SourceOffset[]>>,
 ): MirrorProblem[] {
-  const each = (offsets: readonly SourceOffset[], text: string, kind = problem) =>
-    [...new Set(offsets.map(({ topic }) => topic))].map((topic) =>
+  const each = (offsets: readonly SourceOffset[] | undefined, text: string, kind = problem) =>
+    [...new Set(offsets?.map(({ topic }) => topic))].map((topic) =>
       kind(`Group ${groupId} of topic ${topic} ${text}`, topic),
     );
   return [
     ...each(hasMembers ? found.offsets : [], "still has members at the source: stop them"),
+    ...each(found.moving, "still commits at the source: stop its consumers"),
     ...each(found.unread, "has offsets that cannot be copied yet: repeat the promotion"),
     ...each(found.rejected, "has members here, so its offsets cannot be copied: stop them"),
     ...each(found.ahead, "is further here than at the source, and keeps its offsets", warning),

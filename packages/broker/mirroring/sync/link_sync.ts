@@ -8,17 +8,21 @@ import type { SourceCluster } from "../source/source_cluster.ts";
 import { liveBrokers } from "../status.ts";
 import { missingPermissions } from "./check.ts";
 import { GroupSync } from "./group_sync.ts";
-import { findStragglers, syncTopics } from "./topic_sync.ts";
+import { findStragglers, type SentAccess, syncTopics } from "./topic_sync.ts";
 
 const INTERVAL_MS = 5000;
+const ROUND_MS_MAX = 60_000;
 const PROBLEMS_MAX = 100;
 
 export class LinkSync {
   /** The problems of the last round. */
-  problems: MirrorProblem[] = [problem("The source has not been read yet")];
+  #problems: MirrorProblem[] = [problem("The source has not been read yet")];
   readonly #context: MirrorContext;
   readonly #cluster: SourceCluster;
   readonly #groups: GroupSync;
+  #finishedMs = Infinity;
+  /** For `syncTopics`. */
+  readonly #sent: SentAccess = new Map();
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(context: MirrorContext, cluster: SourceCluster) {
@@ -28,9 +32,14 @@ export class LinkSync {
     void this.#run();
   }
 
+  get problems(): MirrorProblem[] {
+    if (this.#context.clock.monotonic() - this.#finishedMs < ROUND_MS_MAX) return this.#problems;
+    return [...this.#problems, problem("Group offsets and topics were not read for over a minute")];
+  }
+
   /** Runs a round that begins after this call, and returns what prevents a promotion. */
-  flush(): Promise<MirrorProblem[]> {
-    return this.#enqueue(true);
+  flush(quietMs: number): Promise<MirrorProblem[]> {
+    return this.#enqueue(true, quietMs > 0 ? this.#context.clock.monotonic() - quietMs : Infinity);
   }
 
   async #run(): Promise<void> {
@@ -38,23 +47,25 @@ export class LinkSync {
     while (!signal.aborted) {
       const problems = (await this.#enqueue(false)).slice(0, PROBLEMS_MAX);
       if (signal.aborted) return;
-      const known = new Set(this.problems.map(withoutNumbers));
+      const known = new Set(this.#problems.map(withoutNumbers));
       for (const { message } of problems.filter((one) => !known.has(withoutNumbers(one)))) {
         logger.warn(`Link ${this.#cluster.name}: ${message}`);
       }
-      this.problems = problems;
+      [this.#problems, this.#finishedMs] = [problems, this.#context.clock.monotonic()];
       await delay(this.#context, INTERVAL_MS);
     }
   }
 
   /** Rounds do not overlap, since an earlier one could overwrite the offsets of a later one. */
-  #enqueue(isFinal: boolean): Promise<MirrorProblem[]> {
-    const round = this.#running.then(() => problemsOf("read the source", this.#round(isFinal)));
+  #enqueue(isFinal: boolean, quietSinceMs = Infinity): Promise<MirrorProblem[]> {
+    const round = this.#running.then(() =>
+      problemsOf("read the source", this.#round(isFinal, quietSinceMs)),
+    );
     this.#running = round;
     return round;
   }
 
-  async #round(isFinal: boolean): Promise<MirrorProblem[]> {
+  async #round(isFinal: boolean, quietSinceMs: number): Promise<MirrorProblem[]> {
     const [context, cluster] = [this.#context, this.#cluster];
     const { link } = cluster;
     if (link === undefined || link.isPaused) return isFinal ? [problem("The link is paused")] : [];
@@ -63,7 +74,7 @@ export class LinkSync {
       return isFirstBroker ? await this.#watchAfterCutover() : [];
     }
     const metadata = await cluster.metadata(null, { withPermissions: isFinal });
-    const round = { link, metadata, isFinal };
+    const round = { link, metadata, isFinal, quietSinceMs, sent: this.#sent };
     const steps = [problemsOf("copy group offsets", this.#groups.run(round))];
     if (isFirstBroker) steps.push(problemsOf("copy topics", syncTopics(context, cluster, round)));
     if (isFirstBroker && !isFinal) {

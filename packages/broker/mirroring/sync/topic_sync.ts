@@ -1,6 +1,7 @@
 // Makes the topics, ACLs and quotas of a link follow its source. The controller decides each
 // change, so it is harmless if two brokers do this at once.
 
+import type { Uuid } from "@odradek/base";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import { changedConfigs, topicFilter } from "@odradek/metadata/mirroring/selection";
 import {
@@ -20,28 +21,48 @@ import type { SourceCluster, SourceMetadata } from "../source/source_cluster.ts"
 import { readAcls, readQuotas, readTopics } from "../source/topics.ts";
 import type { SyncRound } from "./group_sync.ts";
 
+/** Both sides of the last update of ACLs and of quotas. It is repeated only after a change. */
+export type SentAccess = Map<string, { readonly source: string; readonly local: object }>;
+
 export async function syncTopics(
   context: MirrorContext,
   cluster: SourceCluster,
-  { link, metadata, isFinal }: SyncRound,
+  { link, metadata, isFinal, sent }: SyncRound & { readonly sent: SentAccess },
 ): Promise<MirrorProblem[]> {
   const { settings, isClosed } = link;
   const send = async (update: Partial<MirrorUpdate>): Promise<MirrorProblem[]> => {
     await updateMirror(context, link, update);
     return [];
   };
-  const copy = (what: string, read: typeof readAcls | typeof readQuotas) =>
-    isClosed ? [] : problemsOf(`copy the ${what}`, read(cluster).then(send));
-  const aclProblems = settings.copiesAcls ? await copy("ACLs", readAcls) : [];
-  const quotaProblems = settings.copiesQuotas ? await copy("quotas", readQuotas) : [];
+  const copy = async (kind: "acls" | "clientQuotas", update: Partial<MirrorUpdate>) => {
+    const [source, local] = [JSON.stringify([link, update]), context.metadata.image[kind]];
+    if (sent.get(kind)?.source === source && sent.get(kind)?.local === local) return [];
+    await send(update).catch(async (error: unknown) => {
+      // An ACL that this cluster rejects must not keep revoked permissions alive.
+      if (kind === "acls") await send({ ...update, revokesOnly: true });
+      throw error;
+    });
+    sent.set(kind, { source, local });
+    return [];
+  };
+  const copyAcls = async () => await copy("acls", await readAcls(cluster));
+  const copyQuotas = async () => await copy("clientQuotas", await readQuotas(cluster));
+  const aclProblems =
+    settings.copiesAcls && !isClosed ? await problemsOf("copy ACLs", copyAcls()) : [];
+  const quotaProblems =
+    settings.copiesQuotas && !isClosed ? await problemsOf("copy quotas", copyQuotas()) : [];
   const { image } = context.metadata;
   const [isSelected, detached] = [topicFilter(settings), detachedTopics(image, link.name)];
   // A new topic must not become readable before its ACLs apply.
   const addsTopics = !isClosed && aclProblems.length === 0;
-  const isWanted = (name: string): boolean =>
+  const isPromoted = (name: string, topicId: Uuid): boolean => {
+    const known = detached.get(name);
+    return known?.isPromoted === true && isSameTopic(known, topicId);
+  };
+  const isWanted = (name: string, topicId: Uuid): boolean =>
     mirrorOf(image, name)?.link === link.name ||
-    (addsTopics && isSelected(name) && detached.get(name)?.isPromoted !== true);
-  const selected = metadata.topics.filter(({ name }) => isWanted(name ?? ""));
+    (addsTopics && isSelected(name) && !isPromoted(name, topicId));
+  const selected = metadata.topics.filter(({ name, topicId }) => isWanted(name ?? "", topicId));
   const { topics, problems } = await readTopics(cluster, selected, settings);
   for (const topic of topics) {
     const { name } = topic;
@@ -82,16 +103,18 @@ export async function findStragglers(
   { topics }: SourceMetadata,
 ): Promise<MirrorProblem[]> {
   const detached = detachedTopics(context.metadata.image, cluster.name);
+  const isSelected = cluster.link && topicFilter(cluster.link.settings);
   const problems: MirrorProblem[] = [];
   for (const metadata of topics) {
     const topic = metadata.name ?? "";
-    const { endOffsetSum = -1 } = detached.get(topic) ?? {};
-    if (endOffsetSum < 0) continue;
+    const known = detached.get(topic);
+    if (!known || known.endOffsetSum < 0 || !isSameTopic(known, metadata.topicId)) continue;
+    if (!isSelected?.(topic) || topicNamed(context.metadata.image, topic) === undefined) continue;
     const ends = metadata.partitions.map(async ({ partitionIndex: partition }) => {
       const source = findPartition(metadata, { topic, partition });
       return await listOffset(await cluster.broker(source.leaderId), source, LATEST);
     });
-    const excess = (await Promise.all(ends)).reduce((sum, end) => sum + end, -endOffsetSum);
+    const excess = (await Promise.all(ends)).reduce((sum, end) => sum + end, -known.endOffsetSum);
     const message = `The source has ${excess} offsets of topic ${topic} beyond its cutover`;
     if (excess > 0) problems.push(warning(`${message}, which are not copied`, topic));
   }

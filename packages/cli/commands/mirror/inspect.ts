@@ -72,13 +72,16 @@ export async function verifyRecords(flags: TopicFlags, terminal: Terminal): Prom
   const partitions = await withContext(flags, terminal, (context) =>
     verifyLink(context, flags.link, flags.topic),
   );
-  const total = (key: "equalRecords" | "compactedRecords"): number =>
+  const total = (key: "equalRecords" | "compactedRecords" | "skippedOffsets"): number =>
     partitions.reduce((sum, one) => sum + one[key], 0);
   if (flags.json === true) await printJson(terminal, { partitions });
   else {
     terminal.print(`Equal records at equal offsets: ${total("equalRecords")}`);
     const compacted = total("compactedRecords");
     if (compacted > 0) terminal.print(`On one side only, in compacted topics: ${compacted}`);
+    const skipped = total("skippedOffsets");
+    if (skipped > 0)
+      terminal.print(`Not compared, because the source has deleted them: ${skipped}`);
     for (const { difference, ...one } of partitions) {
       if (difference === null) continue;
       terminal.print(`${placeName(one)}, offset ${difference.offset}: ${difference.description}`);

@@ -4,8 +4,13 @@ import { type Uuid, uuidFromBytes, uuidToBytes } from "@odradek/base";
 import { xxh3 } from "@odradek/base/xxh3";
 import { type AclImage, partsOf, quotaName } from "@odradek/metadata";
 import { AclIndex } from "@odradek/metadata/access/acl_index";
-import { type MirrorLink, quotaPrefix, storedUnder } from "@odradek/metadata/mirroring/state";
-import { ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
+import {
+  detachedTopics,
+  type MirrorLink,
+  quotaPrefix,
+  storedUnder,
+} from "@odradek/metadata/mirroring/state";
+import { ACL_PATTERN_TYPES, ACL_PERMISSIONS, ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
 import type { MirrorUpdate } from "@odradek/protocol/messages/odradek/mirrors";
 import { decideAlterClientQuotas } from "../alter_client_quotas.ts";
 import { decideCreateAcls } from "../create_acls.ts";
@@ -20,13 +25,28 @@ const { Topic, Group, TransactionalId } = ACL_RESOURCE_TYPES;
 const COPIED_TYPES: readonly number[] = [Topic, Group, TransactionalId];
 
 /** All or nothing, because an Allow without its Deny would grant more than the source does. */
-export function followAcls(context: LinkContext, acls: readonly Acl[]): Records {
+export function followAcls(
+  context: LinkContext,
+  acls: readonly Acl[],
+  revokesOnly: boolean,
+): Records {
   const { image, link } = context;
-  const creations = acls.filter(({ resourceType }) => COPIED_TYPES.includes(resourceType));
+  const detached = detachedTopics(image, link.name);
+  // Fencing the old producers of a promoted topic at the source must not lock them out here.
+  const follows = ({ resourceType, resourceName }: Acl | AclImage, patternType: number) => {
+    const isOneTopic = resourceType === Topic && patternType === ACL_PATTERN_TYPES.Literal;
+    return isOneTopic
+      ? !detached.get(resourceName)?.isPromoted
+      : COPIED_TYPES.includes(resourceType);
+  };
+  const creations = acls.filter((one) => follows(one, one.resourcePatternType));
   const wanted = new Set(creations.map((one) => aclKey(one, one.resourcePatternType)));
   const removals = [...image.acls.values()]
     .filter((acl) => !wanted.has(aclKey(acl, acl.patternType)) && acl.id === ownId(link, acl.id))
+    .filter((acl) => follows(acl, acl.patternType))
+    .filter(({ permissionType }) => !revokesOnly || permissionType === ACL_PERMISSIONS.Allow)
     .map(({ id }) => ({ type: "RemoveAccessControlEntryRecord", id }) as const);
+  if (revokesOnly) return removals;
   const decision = decideCreateAcls(image, { creations, index: new AclIndex() }, context);
   const additions = recordsOf(decision).map((record) =>
     record.type === "AccessControlEntryRecord" ? { ...record, id: ownId(link, record.id) } : record,

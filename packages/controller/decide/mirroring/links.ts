@@ -50,7 +50,7 @@ export function decideAlterMirror(
 
 export function decideUpdateMirror(
   image: ClusterImage,
-  { link: name, sourceClusterId, topic, halt, producer, acls, quotas }: MirrorUpdate,
+  { link: name, sourceClusterId, topic, halt, producer, acls, revokesOnly, quotas }: MirrorUpdate,
   circumstances: Circumstances,
 ): Records {
   const link = findLink(image, name);
@@ -64,7 +64,7 @@ export function decideUpdateMirror(
   if (link.isPaused) return [];
   if (topic !== null) return followTopic(context, topic);
   if (link.isClosed) return [];
-  if (acls !== null && link.settings.copiesAcls) return followAcls(context, acls);
+  if (acls !== null && link.settings.copiesAcls) return followAcls(context, acls, revokesOnly);
   return quotas !== null && link.settings.copiesQuotas ? followQuotas(context, quotas) : [];
 }
 
@@ -93,14 +93,14 @@ function createLink(
   return [...producerJumpRecords(image, circumstances.random), link];
 }
 
-/** The leaders then check each halted topic again. */
+/** Ends a pause. Only on a running link does it clear the halts, which leaders then check again. */
 function resumeLink({ image, link }: LinkContext): Records {
-  const cleared = mirroredTopics(image, link.name).flatMap(({ name }) => {
+  if (link.isPaused) return [linkRecord({ ...link, isPaused: false })];
+  return mirroredTopics(image, link.name).flatMap(({ name }) => {
     const mirror = mirrorOf(image, name);
     if (mirror?.haltReason === undefined) return [];
     return [mirrorRecord(name, { ...mirror, haltReason: undefined })];
   });
-  return [...cleared, linkRecord({ ...link, isPaused: false })];
 }
 
 function deleteLink(image: ClusterImage, name: string): Records {

@@ -69,7 +69,13 @@ export function followTopic(context: LinkContext, source: SourceTopic): Records 
   if (link.isClosed || detachedTopics(image, link.name).has(source.name)) return [];
   if (local === undefined) return atomic(creationRecords(context, source, source.topicId));
   if (local.id !== source.topicId) return [];
-  return [detachedRecord(link, local.name, { isPromoted: false, endOffsetSum: -1 })];
+  return [
+    detachedRecord(link, local.name, {
+      isPromoted: false,
+      sourceTopicId: local.id,
+      endOffsetSum: -1,
+    }),
+  ];
 }
 
 function configRecords(context: LinkContext, source: SourceTopic): Records {
@@ -125,7 +131,8 @@ export function detachTopic(
   const elections = partitions.map(({ partition: partitionId, leader }) => {
     return { type: "PartitionChangeRecord", topicId, partitionId, leader } as const;
   });
-  const detached = detachedRecord(link, name, { isPromoted: true, endOffsetSum });
+  const { sourceTopicId } = mirror;
+  const detached = detachedRecord(link, name, { isPromoted: true, sourceTopicId, endOffsetSum });
   return atomic([mirrorRecord(name, null), detached, ...elections]);
 }
 

@@ -136,7 +136,11 @@ export const FlushMirror = api({
   name: "FlushMirror",
   versions: [0, 0],
   flexibleSince: 0,
-  request: { link: string },
+  request: {
+    link: string,
+    /** Unless 0, a group offset that has changed within this time is a problem. */
+    quietMs: int32.default(0),
+  },
   response: { ...OUTCOME, problems: PROBLEMS },
 });
 
@@ -154,6 +158,8 @@ export const VerifyMirror = api({
     equalRecords: quantity.default(0),
     /** Records of a compacted topic that only one side still has. */
     compactedRecords: quantity.default(0),
+    /** Local offsets that the source no longer retains. */
+    skippedOffsets: quantity.default(0),
     /** Describes the difference at `nextOffset`. */
     difference: string.nullable().default(null),
   },
@@ -207,6 +213,8 @@ export const UpdateMirror = api({
       operation: int8,
       permissionType: int8,
     }).nullable(),
+    /** Whether `acls` only removes the Allows that it omits. */
+    revokesOnly: boolean.default(false),
     quotas: array({
       entity: array({ entityType: string, entityName: string.nullable() }),
       key: string,
