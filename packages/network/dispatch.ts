@@ -13,6 +13,7 @@ import type { Writer } from "@odradek/protocol/wire/writer";
 import type { LargeRequests, ReleaseCharge } from "./bounds/large_requests.ts";
 import { FETCH_OF_FOLLOWER, rowOfKey } from "./counters/request_counters.ts";
 import { ThreadCounters } from "./counters/thread_counters.ts";
+import { ShutdownFault } from "./incoming/shutdown_fault.ts";
 import type { Logger } from "./logging.ts";
 import type { ConnectionFacts, Hooks, RequestContext } from "./context.ts";
 import type { Endpoint } from "./endpoint.ts";
@@ -183,10 +184,10 @@ export class Dispatch {
       }
       return answer.then(
         (answered: unknown) => this.#answered(opened, answered),
-        (error: unknown) => this.#failed(opened, request, { error, context }),
+        (error: unknown) => this.#failed(opened, request, error),
       );
     } catch (error) {
-      return this.#failed(opened, request, { error, context });
+      return this.#failed(opened, request, error);
     }
   }
 
@@ -205,15 +206,13 @@ export class Dispatch {
     return { answer: endpoint.refuse(request, refusal, version), version, closes: false };
   }
 
-  #failed(opened: Opened, request: unknown, { error, context }: HandlerFailure): RequestOutcome {
+  #failed(opened: Opened, request: unknown, error: unknown): RequestOutcome {
     if (error instanceof Refusal) return this.#refused(opened, request, error);
     const { endpoint, version } = opened;
     if (error instanceof Bug) this.#fatal(error);
     const { name } = endpoint.api;
     if (error instanceof Fault) {
-      // A request can outlive its connection, and then meets the threads that a shutdown stops.
-      const isAbandoned = error.kind === "process" && context.signal.aborted;
-      this.#logger[isAbandoned ? "debug" : "error"](
+      this.#logger[error instanceof ShutdownFault ? "debug" : "error"](
         { api: name, version, err: error },
         `${name} failed: ${error.message}`,
       );
@@ -228,11 +227,6 @@ export class Dispatch {
     const refusal = new Refusal("UNKNOWN_SERVER_ERROR");
     return { ...this.#refused(opened, request, refusal), closes: true };
   }
-}
-
-interface HandlerFailure {
-  readonly error: unknown;
-  readonly context: RequestContext;
 }
 
 /** A delay of these requests stalls replication, or costs a member its session. */

@@ -1,10 +1,9 @@
 // The failure of a call to another reactor that has stopped, as during a shutdown.
 
-import { Fault } from "@odradek/base";
+import { ShutdownFault } from "@odradek/network/incoming/shutdown_fault";
 
-/** Its kind maps to a retriable error code, so that a shutdown fails no client's request. */
-export class ReactorStopped extends Fault {
+export class ReactorStopped extends ShutdownFault {
   constructor() {
-    super("process", "The other reactor has stopped");
+    super("The other reactor has stopped");
   }
 }

@@ -10,16 +10,14 @@ import { ReactorStopped } from "./reactor_stopped.ts";
 
 const test = suite("reactors/link/reactor_stopped");
 
-test("an error is logged only if the client is still connected", async () => {
+test("the client gets a retriable error, and no error is logged", async () => {
   const failing = endpoint(ListGroups, {
     handle: () => Promise.reject(new ReactorStopped()),
     refuse: (_, { code }) => ({ errorCode: code, groups: [] }),
   });
   // `answerOf` rejects with a logged error.
-  const send = (signal: AbortSignal) =>
-    answerOf(ListGroups, failing, { version: 0, body: {}, signal });
-  assert.is((await send(AbortSignal.abort())).errorCode, errors.KAFKA_STORAGE_ERROR.code);
-  assert.instance(await send(new AbortController().signal).catch((error) => error), ReactorStopped);
+  const { errorCode } = await answerOf(ListGroups, failing, { version: 0, body: {} });
+  assert.is(errorCode, errors.KAFKA_STORAGE_ERROR.code);
 });
 
 test.run();
