@@ -363,4 +363,11 @@ test("decideAlterConfigs accepts a new cordon only from a broker, and from 4.3 o
   }
 });
 
+test("decideAlterConfigs rejects even an empty cordon before 4.3", () => {
+  const level = { type: "FeatureLevelRecord", name: "metadata.version", featureLevel: 29 } as const;
+  const resources = [resource(BROKER, "1", ["cordoned.log.dirs", SET, ""])];
+  const { errors } = decided({ resources, isForwarded: true }, imageOf([level], before));
+  assert.equal(errors, ["INVALID_CONFIG"]);
+});
+
 test.run();

@@ -15,14 +15,15 @@ export interface BrokerConfigChange {
 /** Throws Refusal INVALID_CONFIG if a new cordon would have no effect or cannot be validated. */
 export function checkCordon(image: ClusterImage, change: BrokerConfigChange): void {
   const cordoned = new Set(cordonedIn(change.before));
-  if (cordonedIn(change.after).every((path) => cordoned.has(path))) return;
-  if (!hasCordonedDirectories(image)) {
+  const addsPath = cordonedIn(change.after).some((path) => !cordoned.has(path));
+  const addsKey = change.after.has(CORDON_KEY) && !change.before.has(CORDON_KEY);
+  if ((addsPath || addsKey) && !hasCordonedDirectories(image)) {
     throw new Refusal(
       "INVALID_CONFIG",
       `${CORDON_KEY} requires metadata.version >= 4.3-IV0: raise it with odradek features upgrade`,
     );
   }
-  if (change.isForwarded) return;
+  if (!addsPath || change.isForwarded) return;
   throw new Refusal(
     "INVALID_CONFIG",
     `A controller can only remove entries from ${CORDON_KEY}, because it does not know a ` +
