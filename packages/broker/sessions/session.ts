@@ -25,6 +25,8 @@ import {
 
 const NOT_REPORTED = -1;
 
+type ReportedOffsets = readonly [highWatermark: number, logStartOffset: number];
+
 /** A session as a plain value, from which it is created or moved to another reactor. */
 export interface SessionSnapshot {
   readonly id: number;
@@ -36,6 +38,8 @@ export interface SessionSnapshot {
   readonly owner: string;
   /** In the order in which they are read. */
   readonly partitions: readonly SessionPartition[];
+  /** The offsets in the last response, for each of `partitions`. Absent for a new session. */
+  readonly reported?: readonly ReportedOffsets[];
 }
 
 export class Session {
@@ -59,13 +63,16 @@ export class Session {
   #reader: SessionReader | undefined;
   #hasEnded = false;
 
-  constructor({ id, epoch, usesIds, isFollower, owner, partitions }: SessionSnapshot) {
+  constructor({ id, epoch, usesIds, isFollower, owner, partitions, reported }: SessionSnapshot) {
     this.id = id;
     this.epoch = epoch;
     this.usesIds = usesIds;
     this.isFollower = isFollower;
     this.owner = owner;
-    for (const partition of partitions) this.#name(partition);
+    for (const [i, partition] of partitions.entries()) {
+      const entry = this.#name(partition);
+      entry.reported = reported?.[i] ?? entry.reported;
+    }
   }
 
   get size(): number {
@@ -81,7 +88,9 @@ export class Session {
     const { id, epoch, usesIds, isFollower, owner } = this;
     const entries = this.#entries();
     sortByTurn(entries);
-    return { id, epoch, usesIds, isFollower, owner, partitions: entries.map((one) => one.asked) };
+    const partitions = entries.map((one) => one.asked);
+    const reported = entries.map((one) => one.reported);
+    return { id, epoch, usesIds, isFollower, owner, partitions, reported };
   }
 
   /** Applies an incremental request. */
@@ -163,7 +172,7 @@ export class Session {
     entry.isListed = true;
   }
 
-  #name(asked: SessionPartition): void {
+  #name(asked: SessionPartition): SessionEntry {
     const key = this.usesIds ? asked.topicId : asked.topic;
     let topic = this.#topics.get(key);
     if (topic === undefined) this.#topics.set(key, (topic = new Map()));
@@ -175,6 +184,7 @@ export class Session {
     }
     this.#rouse(entry);
     entry.asked = asked;
+    return entry;
   }
 
   #forget({ topic: name, topicId, partition }: PartitionName): void {
@@ -252,6 +262,14 @@ export class SessionEntry implements Sleeper {
 
   get fetchedMs(): number {
     return this.#session.lastUsedMs;
+  }
+
+  get reported(): ReportedOffsets {
+    return [this.#highWatermark, this.#logStartOffset];
+  }
+
+  set reported(offsets: ReportedOffsets) {
+    [this.#highWatermark, this.#logStartOffset] = offsets;
   }
 
   /** Remembers the offsets of a result. Returns whether it has news for the client. */

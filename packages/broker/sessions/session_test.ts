@@ -146,4 +146,18 @@ test("Session does not let an entry rest that another connection has changed", a
   assert.equal(read(), [0, 2]);
 });
 
+test("a session that moves to another reactor reports only what has changed", async () => {
+  const { session, restAll } = await bench();
+  restAll();
+  session.follow({ ...NOTHING, reader: READER, partitions: [named(2), named(3)] });
+  for (const entry of session.toRead()) {
+    if (entry.asked.partition === 2) session.report(entry, { refused: "KAFKA_STORAGE_ERROR" });
+  }
+  const moved = new Session(structuredClone(session.snapshot));
+  const included = moved.toRead().map((entry, i) =>
+    moved.report(entry, emptyRead({ highWatermark: i === 1 ? 1 : 0, logStartOffset: 0 })),
+  );
+  assert.equal(included, [false, true, true, true]);
+});
+
 test.run();
