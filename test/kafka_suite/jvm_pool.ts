@@ -3,9 +3,6 @@
 import type { Software } from "../harness/software.ts";
 import { type Jvm, prepareRelease, type RunRequest, type RunResponse, startJvm } from "./jvm.ts";
 
-/** A skipped or failed test can leave clients running. A JVM with more of them is replaced. */
-const LEAKED_THREADS_MAX = 12;
-
 export class JvmPool {
   readonly #broker: Software["kind"];
   /** The arguments of `java`, by release. */
@@ -27,7 +24,8 @@ export class JvmPool {
   }
 
   run(release: string, request: RunRequest): Promise<RunResponse> {
-    const isClean = ({ leakedThreads }: RunResponse) => leakedThreads <= LEAKED_THREADS_MAX;
+    // A failed test can leave clients running, which Kafka's later tests would report as leaks.
+    const isClean = ({ leakedThreads }: RunResponse) => leakedThreads === 0;
     return this.#use(release, (jvm) => jvm.run(request), isClean);
   }
 

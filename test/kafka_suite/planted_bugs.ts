@@ -26,7 +26,7 @@ export const SUITE_BUGS: readonly SuiteBug[] = [
     text: "listsAborted ? abortedIn(read) : null",
     instead: "listsAborted ? [] : null",
     test: "TransactionsTest#testBasicTransactions",
-    symptom: "aborted",
+    symptom: "Consumed 4 records instead of expected 2",
   },
   {
     name: "any_acl_allows",

@@ -98,7 +98,7 @@ public record Facade(Node node) implements Part {
       case "brokerId" -> node.config.nodeId();
       case "boundPort" -> node.ports.get(((ListenerName) args[0]).value());
       case "isShutdown" -> !node.isRunning();
-      case "brokerState" -> node.isServing() ? BrokerState.RUNNING : BrokerState.NOT_RUNNING;
+      case "brokerState" -> brokerState();
       // `startup` returns only after the broker is unfenced.
       case "initialUnfenceFuture" -> completedFuture(null);
       case "groupMetadataTopicConfigs" -> offsetsTopicConfigs();
@@ -144,6 +144,12 @@ public record Facade(Node node) implements Part {
 
   private int metric(String name) {
     return (int) ServerMetrics.read(node, name).orElse(-1);
+  }
+
+  /** Kafka's broker remains in SHUTTING_DOWN after it has stopped. */
+  private BrokerState brokerState() {
+    if (node.isRunning()) return node.isServing() ? BrokerState.RUNNING : BrokerState.STARTING;
+    return node.wasStarted() ? BrokerState.SHUTTING_DOWN : BrokerState.NOT_RUNNING;
   }
 
   private boolean isActiveController() {

@@ -74,8 +74,6 @@ public final class Hooks implements ClassFileTransformer {
     add("org.apache.kafka.test.TestSslUtils", KeyPairs.class, "generateKeyPair");
     add("kafka.server.KafkaConfig", After.class, "unstableApiVersionsEnabled");
     add("kafka.server.QuorumTestHarness$", After.class, "getTestGroupProtocolParametersAll");
-    // This check covers the whole JVM, so one test's leak would fail all later tests.
-    add("kafka.utils.TestUtils$", Skip.class, "verifyNoUnexpectedThreads");
   }
 
   private void replaceServers() {
@@ -95,6 +93,7 @@ public final class Hooks implements ClassFileTransformer {
     add("kafka.integration.KafkaServerTestHarness", Before.class, "tearDown");
     add("org.apache.kafka.server.metrics.KafkaYammerMetrics", After.class, "defaultRegistry");
     add("org.junit.jupiter.api.AssertEquals", Wording.NotEqual.class, "failNotEqual");
+    add("org.junit.Assert", Wording.NotEqualInJUnit4.class, "failNotEquals");
   }
 
   private void add(String className, Class<?> code, String... methods) {
@@ -146,13 +145,6 @@ public final class Hooks implements ClassFileTransformer {
         @Advice.Origin("#m") String name,
         @Advice.Return(readOnly = false, typing = DYNAMIC) Object result) {
       result = TestKit.after(name, result);
-    }
-  }
-
-  public static final class Skip {
-    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
-    static boolean enter() {
-      return true;
     }
   }
 

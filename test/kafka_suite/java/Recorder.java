@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -135,6 +136,10 @@ final class Recorder implements TestExecutionListener {
 
   /** The innermost test frame, the failure and its root cause. */
   private static String describe(Throwable failure) {
+    // JUnit's timeout suppresses the exception that shows where the test was waiting.
+    if (failure instanceof TimeoutException && failure.getSuppressed().length > 0) {
+      return describe(failure.getSuppressed()[0]) + " (timed out)";
+    }
     Throwable root = failure;
     while (root.getCause() != null) root = root.getCause();
     String location =

@@ -82,6 +82,12 @@ final class TextAssertions extends ClassVisitor {
     }
 
     @Override
+    public void visitInsn(int opcode) {
+      if (opcode == Opcodes.IOR) pending = -1;
+      super.visitInsn(opcode);
+    }
+
+    @Override
     public void visitVarInsn(int opcode, int index) {
       if (opcode == Opcodes.ISTORE) pending = -1;
       super.visitVarInsn(opcode, index);

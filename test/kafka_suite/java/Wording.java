@@ -33,6 +33,13 @@ public final class Wording {
     }
   }
 
+  public static final class NotEqualInJUnit4 {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean enter(@Advice.Argument(1) Object expected, @Advice.Argument(2) Object actual) {
+      return tolerate(expected, actual);
+    }
+  }
+
   /** Records the difference and returns true if only a message differs. */
   public static boolean tolerate(Object expected, Object actual) {
     if (!isWording(expected, actual)) return false;
