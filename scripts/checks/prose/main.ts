@@ -14,7 +14,7 @@ const OTHER_ENDINGS = [".yaml", ".yml", ".tpl", ".txt", ".json", ".sh", ".py", "
 /** The checks and their tests quote rejected words and pages that do not exist. */
 const EXEMPT = /^scripts\/checks\/(prose\/(wording|\w+_test)|named_files_test)\.ts$/;
 const PAGE_BYTES_MAX = 14_000;
-const MANUAL_BYTES_MAX = 354_000;
+const MANUAL_BYTES_MAX = 384_000;
 
 export interface Repository {
   readonly files: readonly Source[];

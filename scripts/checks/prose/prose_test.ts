@@ -97,7 +97,7 @@ test("limits the bytes of each page and of the manual, without generated text", 
   const generated = page(`<!-- a: written by b -->\n${full}\n<!-- end of a -->`);
   assert.equal(checkSizes([page(full), generated]), []);
   assert.equal(checkSizes([page(`${full}.`)]), ["docs/x.md has 14001 bytes: shorten it to 14000"]);
-  assert.match(checkSizes(Array(26).fill(page(full))).join(), /^docs\/ has 364000 bytes/);
+  assert.match(checkSizes(Array(30).fill(page(full))).join(), /^docs\/ has 420000 bytes/);
 });
 
 test.run();
