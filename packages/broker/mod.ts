@@ -30,3 +30,4 @@ export {
 } from "./partitions/log_directories.ts";
 export type { ListenerPlace } from "./reactors/listeners.ts";
 export * from "./reactors/progress.ts";
+export { configuredCordons } from "./balancing/cordons.ts";

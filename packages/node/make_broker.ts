@@ -1,17 +1,17 @@
 // Makes the broker of a node, and connects it to the node's threads.
 
-import { resolve } from "node:path";
 import type { Uuid } from "@odradek/base";
 import {
   Broker,
   checkpointIntervalMs,
+  configuredCordons,
   ControllerLink,
   isOffline,
   type LogDirectory,
 } from "@odradek/broker";
 import type { ClusterImage } from "@odradek/metadata";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
-import { cordonedPaths, LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
+import { LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
 import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
 import type { NodeParts, NodeThreads } from "./parts.ts";
@@ -77,7 +77,6 @@ function cordonedOf(
   const live = new LiveConfig(node.config, node.nodeId);
   return (image) => {
     live.follow(image);
-    const paths = cordonedPaths(live.current).map((path) => resolve(path));
-    return logs.filter(({ path }) => paths.includes(path)).map(({ id }) => id);
+    return configuredCordons(live.current, logs);
   };
 }

@@ -29,17 +29,17 @@ import {
   type IncrementalAlterConfigsResponse,
 } from "@odradek/protocol/messages/incremental_alter_configs";
 import { Refusal } from "@odradek/protocol/refusal";
+import { CORDON_KEY, type CordonServices, waitForCordons } from "../balancing/cordons.ts";
 import { forwardedFor } from "./forwarded_for.ts";
 import type { Services } from "./services.ts";
 
-type AlterConfigsServices = Pick<
-  Services,
-  "config" | "checkListeners" | "controller" | "nodeId" | "loggers" | "hooks"
->;
+type AlterConfigsServices = CordonServices &
+  Pick<Services, "checkListeners" | "controller" | "loggers" | "hooks">;
 type ResourceAnswer = IncrementalAlterConfigsResponse["responses"][number];
 
-/** The operation of IncrementalAlterConfigs that removes a key. */
+/** Operations of IncrementalAlterConfigs. */
 const DELETE = 1;
+const SUBTRACT = 3;
 
 export function alterConfigsEndpoint(services: AlterConfigsServices): Endpoint {
   return endpoint(AlterConfigs, {
@@ -48,6 +48,7 @@ export function alterConfigsEndpoint(services: AlterConfigsServices): Endpoint {
       return apart(services, resources, {
         context,
         isReplacement: true,
+        validateOnly,
         here: () => undefined,
         forward: (rest) =>
           services.controller.forward(
@@ -73,6 +74,7 @@ export function incrementalAlterConfigsEndpoint(services: AlterConfigsServices):
       return apart(services, resources, {
         context,
         isReplacement: false,
+        validateOnly,
         here: (resource) => loggersAltered(services, resource, { validateOnly, context }),
         forward: (rest) =>
           services.controller.forward(
@@ -98,6 +100,7 @@ interface AlteredResource extends NamedResource {
 interface Ways<R> {
   readonly context: RequestContext;
   readonly isReplacement: boolean;
+  readonly validateOnly: boolean;
   /** The answer if this broker gives it alone. Throws Refusal. */
   readonly here: (resource: R) => ResourceAnswer | undefined;
   readonly forward: (
@@ -108,7 +111,7 @@ interface Ways<R> {
 async function apart<R extends AlteredResource>(
   services: AlterConfigsServices,
   resources: readonly R[],
-  { context, isReplacement, here, forward }: Ways<R>,
+  { context, isReplacement, validateOnly, here, forward }: Ways<R>,
 ): Promise<{ responses: readonly ResourceAnswer[] }> {
   const { nodeId } = services;
   const own: ResourceAnswer[] = [];
@@ -129,8 +132,26 @@ async function apart<R extends AlteredResource>(
       own.push(refused(resource, error));
     }
   }
-  const told = rest.length === 0 ? [] : (await forward(rest)).responses;
-  return { responses: [...own, ...told] };
+  const cordon = services.config.dynamic.broker.get(CORDON_KEY);
+  const forwarded = rest.length === 0 ? [] : (await forward(rest)).responses;
+  const isThisBroker = ({ resourceType, resourceName }: NamedResource): boolean =>
+    resourceType === CONFIG_RESOURCE.broker && resourceName === `${nodeId}`;
+  const isStored = !validateOnly && forwarded.find(isThisBroker)?.errorCode === errors.NONE.code;
+  if (isStored && changesCordon(rest.find(isThisBroker)?.configs ?? [], cordon, isReplacement)) {
+    await waitForCordons(services, cordon);
+  }
+  return { responses: [...own, ...forwarded] };
+}
+
+function changesCordon(
+  configs: readonly AlteredKey[],
+  current: string | undefined,
+  isReplacement: boolean,
+): boolean {
+  const key = configs.find(({ name }) => name === CORDON_KEY);
+  if (key === undefined) return isReplacement && current !== undefined;
+  if (key.configOperation === DELETE) return current !== undefined;
+  return key.configOperation === SUBTRACT || key.value !== current;
 }
 
 /** Clients send changes of a broker's configs to that broker: only it can validate them. */
@@ -197,7 +218,7 @@ function checkFound({ name, value }: { name: string; value: string }, resourceNa
 }
 
 function checkDirectories({ configs }: AlteredResource, config: ResolvedConfig): void {
-  const { value } = configs.find(({ name }) => name === "cordoned.log.dirs") ?? {};
+  const { value } = configs.find(({ name }) => name === CORDON_KEY) ?? {};
   const named = (value ?? "")
     .split(",")
     .map((one) => one.trim())

@@ -48,6 +48,7 @@ function services() {
       return Promise.reject(new Fault("configuration", "Cannot use /bad.pem"));
     },
     nodeId: nodeId(1),
+    logDirs: { all: [], space: () => Promise.resolve({ totalBytes: 0, usableBytes: 0 }) },
     hooks: allowAll,
     clock: new SimulatedClock(),
     loggers: LogLevels.of(["main"], "info"),

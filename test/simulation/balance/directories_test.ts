@@ -9,6 +9,7 @@ import {
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { restore } from "../cluster/outages/backups.ts";
+import { CONTROLLER } from "../scenarios/scripted_cluster.ts";
 import { KB, MB, TOPIC } from "./loaded_cluster.ts";
 import { DIRS, other, single, TwoDisks } from "./two_disks.ts";
 
@@ -103,6 +104,22 @@ test("cordoned and unknown directories are rejected, and a new replica obeys a h
   const reassignment = { topic: TOPIC, partition: 0, replicas: [1, 2] };
   await nodes.run(nodes.cluster.admin.alterReassignments([reassignment]));
   await nodes.until("it is there", () => nodes.entries(2).join() === `/b/${TOPIC}-0`);
+});
+
+test("a cordon and its removal are in effect when AlterConfigs responds", async () => {
+  const nodes = await TwoDisks.start(6, [1]);
+  const { admin, clock } = nodes.cluster;
+  const startMs = clock.monotonic();
+  const key = "cordoned.log.dirs";
+  const cordonedAfter = async (change: object) => {
+    await admin.alterConfigs([{ type: "broker", name: "1", ...change }]);
+    const image = nodes.machine(CONTROLLER).program?.controller.image;
+    return image?.brokers.get(1)?.cordonedDirectories?.length;
+  };
+  assert.is(await nodes.run(cordonedAfter({ set: { [key]: "*" } })), 2);
+  assert.is(await nodes.run(cordonedAfter({ set: { [key]: "/b" } })), 1);
+  assert.is(await nodes.run(cordonedAfter({ unset: [key] })), 0);
+  assert.ok(clock.monotonic() - startMs < 2000, "no response waited for the limit");
 });
 
 test("balance empties a cordoned directory, and then plans nothing", async () => {
