@@ -2,6 +2,7 @@
 
 import type { Acl, AclFilter, AclOperation, AclPermission, AclResourceType } from "@odradek/client";
 import { PATTERN_TYPES } from "@odradek/client/admin/security/acls";
+import { CONSUMER_OPERATIONS, PRODUCER_OPERATIONS } from "@odradek/operations/acls/presets";
 import { RESOURCE_OPERATIONS } from "@odradek/operations/assessment/ineffective_acls";
 import { Failure } from "../failure.ts";
 import type { AclsFlags } from "./flags.ts";
@@ -86,7 +87,7 @@ export function entriesOf(flags: AclsFlags): ResourceEntries[] {
         ? [
             ...new Set([
               ...(producer ? producing(resourceType, flags) : []),
-              ...(consumer ? (CONSUMING[resourceType] ?? []) : []),
+              ...(consumer ? (CONSUMER_OPERATIONS[resourceType] ?? []) : []),
             ]),
           ]
         : given;
@@ -99,19 +100,14 @@ export function entriesOf(flags: AclsFlags): ResourceEntries[] {
   });
 }
 
-const CONSUMING: Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>> = {
-  topic: ["read", "describe"],
-  group: ["read"],
-};
-
 /** What producers do with resources of a type. */
 function producing(
   type: AclResourceType,
   { idempotent = false }: AclsFlags,
 ): readonly AclOperation[] {
-  if (type === "topic") return ["write", "describe", "create"];
-  if (type === "transactional-id") return ["write", "describe"];
-  return type === "cluster" && idempotent ? ["idempotent-write"] : [];
+  return type === "cluster" && idempotent
+    ? ["idempotent-write"]
+    : (PRODUCER_OPERATIONS[type] ?? []);
 }
 
 function operationOf(text: string): AclOperation {

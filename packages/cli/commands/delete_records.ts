@@ -13,6 +13,7 @@ import type { Terminal } from "../terminal.ts";
 
 interface DeleteRecordsFlags {
   readonly offsetJsonFile: string;
+  readonly dryRun?: boolean;
   readonly json?: boolean;
 }
 
@@ -30,6 +31,7 @@ export const deleteRecords: CliCommand = {
           '{"partitions":[{"topic":"t","partition":0,"offset":5}],"version":1}; offset -1 is the ' +
           "high watermark",
       )
+      .option("--dry-run", "only count the records, and name the groups that still need them")
       .option("--json", "output as JSON")
       .action((flags: DeleteRecordsFlags) => run(flags, terminal));
   },
@@ -42,6 +44,7 @@ async function run(flags: DeleteRecordsFlags, terminal: Terminal): Promise<void>
   const admin = new Admin(cluster);
   await loadTopics(cluster, cuts);
   checkPartitions(cluster, cuts);
+  if (flags.dryRun === true) return await preview(cluster, cuts, { flags, terminal });
   if (flags.json !== true) terminal.print("Executing records delete operation");
   const outcomes = new Map<RecordsToDelete, number | BrokerRefused>();
   for (const batch of chunks(cuts, PARTITIONS_IN_FLIGHT)) {
@@ -59,6 +62,18 @@ async function run(flags: DeleteRecordsFlags, terminal: Terminal): Promise<void>
     } else if (flags.json !== true) terminal.print(`${what}\tlow_watermark: ${outcome}`);
   }
   if (failures > 0) throw new Failure("");
+}
+
+async function preview(
+  cluster: Cluster,
+  cuts: readonly RecordsToDelete[],
+  { flags, terminal }: { readonly flags: DeleteRecordsFlags; readonly terminal: Terminal },
+): Promise<void> {
+  const { previewChange } = await import("@odradek/operations/assessment/assess");
+  const { warnings, obstacles } = await previewChange(cluster, { deleteRecords: cuts });
+  if (flags.json === true) await printJson(terminal, { warnings, obstacles });
+  else for (const line of [...warnings, "Dry run: nothing was deleted"]) terminal.print(line);
+  if (obstacles.length > 0) throw new Failure(obstacles.join(". "));
 }
 
 function jsonOf(outcomes: ReadonlyMap<RecordsToDelete, number | BrokerRefused>): object {

@@ -1,6 +1,7 @@
 // Keys, values and headers as text. Bytes that are no UTF-8 show as U+FFFD; numbers are big-endian.
 
 import { reason } from "@odradek/base";
+import { NUMBER_FORMATS, type NumberFormat } from "@odradek/operations/records/number_formats";
 import { Failure } from "../failure.ts";
 
 /** What turns bytes into what is shown. */
@@ -12,7 +13,7 @@ function view(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-function sized(size: number, read: (view: DataView) => string): ContentText {
+function sized({ sizeBytes: size, read }: NumberFormat): ContentText {
   return (bytes) => {
     if (bytes.length !== size) {
       throw new Failure(`Cannot decode a number: expected ${size} bytes, found ${bytes.length}`);
@@ -36,11 +37,7 @@ const TEXTS: Readonly<Record<string, ContentText>> = {
   string: asString,
   json: asJson,
   hex: (bytes) => bytes.toHex(),
-  integer: sized(4, (numbers) => `${numbers.getInt32(0)}`),
-  long: sized(8, (numbers) => `${numbers.getBigInt64(0)}`),
-  short: sized(2, (numbers) => `${numbers.getInt16(0)}`),
-  double: sized(8, (numbers) => `${numbers.getFloat64(0)}`),
-  float: sized(4, (numbers) => `${numbers.getFloat32(0)}`),
+  ...Object.fromEntries(Object.entries(NUMBER_FORMATS).map(([name, one]) => [name, sized(one)])),
   uuid: asString,
   bytearray: asString,
 };

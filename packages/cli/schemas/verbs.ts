@@ -1,5 +1,6 @@
 // What the verbs of `odradek schemas` do.
 
+import { assessCompatibility } from "@odradek/operations/assessment/schemas";
 import {
   type CompatibilityLevel,
   indentSchema,
@@ -162,10 +163,13 @@ export const deleteSchemas: SchemasVerb = async (registry, flags) => {
 };
 
 export const compatibilityLevel: SchemasVerb = async (registry, { subject, set }) => {
+  // Setting the level does not require the permission to read it.
+  const before = set && (await registry.compatibility(subject).catch(() => undefined));
   if (set !== undefined) await registry.setCompatibility(set, subject);
   const compatibility = set ?? (await registry.compatibility(subject));
   // Without the permission to describe the subject, there is no remark.
   const isNew = subject !== undefined && !(await hasVersions(registry, subject).catch(() => true));
   const remarks = isNew ? [`${subject} has no versions yet`] : [];
+  if (before && !isNew) remarks.push(...assessCompatibility(before, compatibility));
   return { json: { subject: subject ?? null, compatibility }, lines: [compatibility], remarks };
 };

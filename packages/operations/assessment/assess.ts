@@ -12,6 +12,7 @@ import { ineffectiveAcls } from "./ineffective_acls.ts";
 import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
 import { assessProtection } from "./protected_topics.ts";
 import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
+import { assessRecordDeletions, assessWrites, compactionObstacles } from "./records.ts";
 import type { TopicTransition } from "./tightening.ts";
 import { assessUntiering } from "./remote_records.ts";
 
@@ -25,7 +26,7 @@ export async function assessChange(
   change: ProposedChange,
   { isPreview }: AssessOptions,
 ): Promise<ChangeAssessment> {
-  const { alterConfig = [], deleteTopic = [] } = change;
+  const { alterConfig = [], deleteTopic = [], deleteRecords = [], writeRecord = [] } = change;
   const findings: ChangeFindings = { consequences: [], inherited: [], unknown: [] };
   const { clusterId } = await cluster.admin.describeCluster();
   const missingPermissions = await permissionObstacles(cluster, requiredPermissions(change));
@@ -47,11 +48,36 @@ export async function assessChange(
     await assessUntiering(cluster, transitions, findings);
     if (isPreview) {
       await assessDeletions(cluster, deleteTopic, findings);
-      await assessProtection(cluster, deleteTopic, findings);
+      await assessRecordDeletions(cluster, deleteRecords, findings);
+      await assessWrites(cluster, writeRecord, findings);
+      await assessProtection(cluster, { kind: "delete", topics: deleteTopic }, findings);
+      await assessProtection(
+        cluster,
+        { kind: "deleteRecords", topics: topicsOf(deleteRecords) },
+        findings,
+      );
       await readBrokerResets(cluster, alterConfig, findings);
     }
   }
   return { clusterId, missingPermissions, ...findings };
+}
+
+/** The assessment as the checks of a plan. An obstacle is something that the brokers reject. */
+export async function previewChange(
+  cluster: Cluster,
+  change: ProposedChange,
+): Promise<Record<"warnings" | "obstacles", string[]>> {
+  const assessment = await assessChange(cluster, change, { isPreview: true });
+  const { consequences, unknown, missingPermissions } = assessment;
+  const compacted = await compactionObstacles(cluster, topicsOf(change.deleteRecords));
+  return {
+    warnings: [...consequences, ...unknown].map(({ message }) => message),
+    obstacles: [...missingPermissions, ...compacted],
+  };
+}
+
+function topicsOf(items: readonly { readonly topic: string }[] = []): string[] {
+  return [...new Set(items.map(({ topic }) => topic))];
 }
 
 function requiredPermissions(change: ProposedChange): RequiredPermission[] {
@@ -60,6 +86,8 @@ function requiredPermissions(change: ProposedChange): RequiredPermission[] {
   const required: RequiredPermission[] = [];
   for (const { name } of addPartitions) required.push({ operation: "Alter", topic: name });
   for (const topic of deleteTopic) required.push({ operation: "Delete", topic });
+  for (const topic of topicsOf(change.deleteRecords)) required.push({ operation: "Delete", topic });
+  for (const topic of topicsOf(change.writeRecord)) required.push({ operation: "Write", topic });
   for (const { type, name } of alterConfig) {
     if (type === "group") continue;
     required.push({ operation: "AlterConfigs", topic: type === "topic" ? name : undefined });
@@ -95,10 +123,13 @@ async function assessAccess(
 
 async function stateTopicProblems(
   cluster: Cluster,
-  { deleteTopic = [], addPartitions = [] }: ProposedChange,
+  { deleteTopic = [], addPartitions = [], deleteRecords }: ProposedChange,
   transitions: readonly TopicTransition[],
 ): Promise<string[]> {
   const problems = deleteTopic.map((name) => stateTopicProblem(name, { kind: "delete" }));
+  for (const name of topicsOf(deleteRecords)) {
+    problems.push(stateTopicProblem(name, { kind: "deleteRecords" }));
+  }
   for (const { name, partitions: after } of addPartitions.filter((one) => isStateTopic(one.name))) {
     const topic = (await cluster.admin.listTopics()).find((one) => one.name === name);
     const before = topic?.partitions.length ?? after;

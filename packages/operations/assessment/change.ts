@@ -1,6 +1,12 @@
 // A proposed change of a cluster, and what its assessment reports.
 
-import type { Acl, ConfigChange, NewPartitions, ScramMechanism } from "@odradek/client";
+import type {
+  Acl,
+  ConfigChange,
+  NewPartitions,
+  RecordsToDelete,
+  ScramMechanism,
+} from "@odradek/client";
 import type { Unknown } from "../snapshot/unknown.ts";
 
 export interface UserCredential {
@@ -8,10 +14,18 @@ export interface UserCredential {
   readonly mechanism: ScramMechanism;
 }
 
+/** A record that a user enters, or copies from an earlier one. */
+export interface ManualWrite {
+  readonly topic: string;
+  readonly kind: "new" | "copy" | "tombstone";
+}
+
 /** The requests that would be sent together. */
 export interface ProposedChange {
   readonly addPartitions?: readonly NewPartitions[];
   readonly deleteTopic?: readonly string[];
+  readonly deleteRecords?: readonly RecordsToDelete[];
+  readonly writeRecord?: readonly ManualWrite[];
   readonly alterConfig?: readonly ConfigChange[];
   readonly alterQuota?: readonly unknown[];
   readonly setCredential?: readonly (UserCredential & { readonly password: string })[];

@@ -60,6 +60,6 @@ function limitsText({ ms, bytes }: ExpiryLimits): string {
   return [...time, ...(bytes < Infinity ? [`retention.bytes=${bytes}`] : [])].join(" and ");
 }
 
-function recordsText(count: number): string {
+export function recordsText(count: number): string {
   return count === 1 ? "1 record" : `${count} records`;
 }

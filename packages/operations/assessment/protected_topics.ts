@@ -13,7 +13,7 @@ import { unlessRejected } from "./reads.ts";
 /** Only warns, and reads only the cluster-wide configs: the controller enforces the policies. */
 export async function assessProtection(
   cluster: Cluster,
-  topics: readonly string[],
+  { kind, topics }: { kind: "delete" | "deleteRecords"; topics: readonly string[] },
   { consequences }: ChangeFindings,
 ): Promise<void> {
   if (topics.length === 0 || !(await readAccess(cluster))("DescribeConfigs")) return;
@@ -30,10 +30,11 @@ export async function assessProtection(
     .filter((policy) => typeof policy !== "string");
   const names = topics
     .filter((name) => !matchesAny(exempt, name))
-    .filter((name) => policies.some((policy) => policyProblem(policy, name, { kind: "delete" })));
+    .filter((name) => policies.some((policy) => policyProblem(policy, name, { kind })));
   if (names.length === 0) return;
+  const what = `${kind === "delete" ? "" : "the records of "}${counted("topic", names)}`;
   const message =
-    `${POLICIES_KEY} currently protects ${counted("topic", names)} from deletion. ` +
+    `${POLICIES_KEY} currently protects ${what} from deletion. ` +
     `To override, set the cluster-wide broker config ${EXEMPT_KEY}`;
   consequences.push({ kind: "data-loss", needsOverride: false, message });
 }
