@@ -85,6 +85,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "snappy": [/^packages\/protocol\/records\/libraries\.ts$/],
   "lz4-napi": [/^packages\/protocol\/records\/libraries\.ts$/],
   "uvu/assert": [/^packages\/[a-z]+\/testing\//],
+  "openid-client": [/^packages\/console\/server\/oidc\/provider\.ts$/],
   "preact": [/^packages\/console\/web\//],
   "preact/hooks": [/^packages\/console\/web\//],
   "commander": [/^packages\/cli\//],
@@ -157,7 +158,7 @@ const HTTP_DRIVERS: readonly RegExp[] = [
   /^packages\/network\/security\/sasl\/(client\/token_endpoint|tokens\/read_url)\.ts$/,
   /^packages\/serdes\/registry\/transport\.ts$/,
   /^packages\/cli\/flags\/kubernetes\.ts$/,
-  /^packages\/console\/web\/lib\/api\.ts$/,
+  /^packages\/console\/(web\/lib\/api|server\/oidc\/provider)\.ts$/,
   /^packages\/[a-z]+\/testing\//,
 ];
 /** Node's HTTP modules, or a call of the global `fetch`. Many methods are named `fetch` too. */

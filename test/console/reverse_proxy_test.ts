@@ -49,6 +49,31 @@ test("a public URL beyond loopback needs TLS and SASL, or the waiver", () => {
   assert.ok(read(`${URL_KEY}=http://h`, "odradek.console.allow.insecure=true"));
 });
 
+test("single sign-on needs a secure issuer, a client, a public URL and OAUTHBEARER", () => {
+  const oidc = "odradek.console.oidc";
+  const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
+  const valid = [
+    ...SASL,
+    "sasl.enabled.mechanisms=OAUTHBEARER",
+    `listener.name.users.oauthbearer.sasl.jaas.config=${module}`,
+    `${URL_KEY}=https://h`,
+    `${oidc}.issuer.url=https://id/realm`,
+    `${oidc}.client.id=console`,
+  ];
+  assert.equal(read(...valid, `${oidc}.scopes=email`).listener.oidc?.scopes, ["openid", "email"]);
+  for (const [setting, message] of [
+    [`${oidc}.client.id=`, /needs both keys/],
+    [`${oidc}.issuer.url=http://id`, /without TLS/],
+    [`${oidc}.issuer.url=https://id/.well-known/openid-configuration`, /iss claim/],
+    [`${oidc}.parameters=redirect_uri=x`, /is reserved/],
+    [`${oidc}.parameters=audience`, /name=value/],
+    [`${URL_KEY}=`, /fixed redirect URI/],
+    ["sasl.enabled.mechanisms=PLAIN", /does not accept OAUTHBEARER/],
+  ] as const) {
+    assert.throws(() => read(...valid, setting), message, setting);
+  }
+});
+
 test("the client is the last address that no trusted proxy has", () => {
   for (const [peer, header, client] of [
     ["192.0.2.1", "192.0.2.2", "192.0.2.1"],

@@ -7,6 +7,7 @@ import {
   type AppContext,
   type HttpApp,
   HttpError,
+  type HttpHeaders,
   type HttpRequest,
   type HttpResponse,
   jsonResponse,
@@ -16,6 +17,7 @@ import { auditEventOf } from "./audit.ts";
 import { type ApiFailure, explainedErrorOf, PermissionDenied } from "./failures.ts";
 import { checkApiRequest, checkHost, checkOrigin, securityHeaders } from "./guards.ts";
 import { name, object, optional, text } from "./input.ts";
+import type { OidcFlow } from "./oidc/flow.ts";
 import type { ConsoleOptions } from "./options.ts";
 import { type BrowserRequest, ReverseProxy } from "./reverse_proxy.ts";
 import { type ApiRoute, commandLine, type NeededAcl } from "./route.ts";
@@ -27,6 +29,7 @@ export type SessionView =
   | {
       readonly user: null;
       readonly mechanisms: readonly string[];
+      readonly hasSingleSignOn: boolean;
       readonly clusterName: string | null;
     }
   | {
@@ -44,6 +47,10 @@ export type SessionView =
 const BODY_BYTES_MAX = 3 << 20;
 const SIGN_IN_BYTES_MAX = 32 << 10;
 const CALLS_PER_SESSION_MAX = 24;
+const CALLBACKS_IN_FLIGHT_MAX = 32;
+/** The path must fit into a cookie. */
+const REDIRECT = object({ returnTo: text(1500, 1) });
+const CALLBACK = object({ query: text(16_000) });
 const SECRET = object({
   username: optional(name),
   password: optional(text(10_000)),
@@ -62,6 +69,7 @@ class ConsoleApp implements HttpApp {
   readonly #routes = new Map(Object.entries(ROUTES) as [string, ApiRoute<unknown, unknown>][]);
   readonly #callsInFlight = new WeakMap<object, number>();
   #assets: Promise<WebAssets> | undefined;
+  #oidcFlow: Promise<OidcFlow> | undefined;
 
   constructor(context: AppContext, options: ConsoleOptions) {
     this.#context = context;
@@ -126,7 +134,11 @@ class ConsoleApp implements HttpApp {
   async #serveSession(call: string, request: BrowserRequest): Promise<HttpResponse> {
     const sessions = this.#sessions;
     if (call === "session.close") {
-      return json(this.#viewOf(undefined), { "set-cookie": sessions.signOut(request) });
+      const [cookie, signOutUrl] = await sessions.signOut(request);
+      return json({ ...this.#viewOf(undefined), signOutUrl }, { "set-cookie": cookie });
+    }
+    if (call === "session.redirect" || call === "session.callback") {
+      return await this.#serveSingleSignOn(call, request);
     }
     if (call === "session.open") {
       const {
@@ -136,8 +148,7 @@ class ConsoleApp implements HttpApp {
       } = SECRET.parse(await request.json(SIGN_IN_BYTES_MAX), "");
       const secret = token === undefined ? { username, password } : { token };
       const [session, cookie] = await sessions.signIn(secret, request);
-      const fields = { user: session.user, address: request.clientAddress };
-      this.#context.logger.info(fields, "Console sign-in");
+      this.#logSignIn(session);
       return json(this.#viewOf(session), { "set-cookie": cookie });
     }
     if (call !== "session.get") throw new HttpError(404, "No such route");
@@ -148,15 +159,42 @@ class ConsoleApp implements HttpApp {
     return json(this.#viewOf(session));
   }
 
+  async #serveSingleSignOn(call: string, request: BrowserRequest): Promise<HttpResponse> {
+    const { oidc, publicUrl } = this.#options;
+    if (oidc === undefined || publicUrl === undefined) {
+      throw new HttpError(404, "Single sign-on is off: set odradek.console.oidc.issuer.url");
+    }
+    const input = await request.json(SIGN_IN_BYTES_MAX);
+    const flow = await (this.#oidcFlow ??= import("./oidc/flow.ts").then(
+      ({ OidcFlow }) => new OidcFlow(this.#context, oidc, publicUrl),
+    ));
+    if (call === "session.redirect") {
+      const { url, cookie } = await flow.begin(REDIRECT.parse(input, "").returnTo, request);
+      return json({ url }, { "set-cookie": cookie });
+    }
+    const complete = () => flow.complete(CALLBACK.parse(input, "").query, request);
+    const completed = await this.#limited(flow, CALLBACKS_IN_FLIGHT_MAX, complete);
+    const [session, cookie] = this.#sessions.signInWith(completed.grant, request);
+    this.#logSignIn(session);
+    return json({ returnTo: completed.returnTo }, { "set-cookie": [cookie, completed.cookie] });
+  }
+
+  #logSignIn({ user, identity }: ConsoleSession): void {
+    this.#context.logger.info({ user, address: identity.clientAddress }, "Console sign-in");
+  }
+
   #viewOf(session: ConsoleSession | undefined): SessionView {
     const { access, nodeId, clusterId } = this.#context;
     const { isReadOnly, connectionFlags, clusterName = null } = this.#options;
-    if (session === undefined) return { user: null, mechanisms: access.mechanisms, clusterName };
+    if (session === undefined) {
+      const hasSingleSignOn = this.#options.oidc !== undefined;
+      return { user: null, mechanisms: access.mechanisms, hasSingleSignOn, clusterName };
+    }
     const cluster = { nodeId, clusterId, clusterName, version: VERSION, connectionFlags };
     return { user: session.user, canSignOut: this.#sessions.needsSignIn, isReadOnly, ...cluster };
   }
 
-  /** `owner` is a session or a route. */
+  /** `owner` is a session, a route or the sign-in flow. */
   async #limited<T>(owner: object, max: number, work: () => Promise<T>): Promise<T> {
     const inFlight = (): number => this.#callsInFlight.get(owner) ?? 0;
     if (inFlight() >= max) throw new HttpError(429, "Too many requests are in flight: try again");
@@ -206,6 +244,6 @@ class ConsoleApp implements HttpApp {
   }
 }
 
-function json(value: unknown, headers: Record<string, string> = {}): HttpResponse {
+function json(value: unknown, headers: HttpHeaders = {}): HttpResponse {
   return jsonResponse(value, { headers: { ...securityHeaders(), ...headers } });
 }

@@ -1,6 +1,7 @@
 // The settings of the console.
 
 import type { IpNetwork } from "@odradek/base/texts/ip_address";
+import type { OidcSettings } from "@odradek/metadata/configs/node/http/console";
 
 export interface ConsoleOptions {
   /** Rejects every request that would change the cluster. */
@@ -13,6 +14,8 @@ export interface ConsoleOptions {
   readonly publicUrl?: string | undefined;
   /** The peers whose `X-Forwarded-*` headers are accepted. */
   readonly trustedProxies?: readonly IpNetwork[] | undefined;
+  /** Enables single sign-on, together with `publicUrl`. */
+  readonly oidc?: OidcSettings | undefined;
   readonly clusterName?: string | undefined;
   /** The flags with which the commands that the page shows connect to the cluster. */
   readonly connectionFlags: readonly string[];

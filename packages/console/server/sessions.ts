@@ -5,6 +5,8 @@ import type { Timer } from "@odradek/base";
 import type { Cluster, SaslCredentials } from "@odradek/client";
 import { type AppContext, HttpError, type HttpRequest, type UserSecret } from "@odradek/http";
 import type { Principal } from "@odradek/network";
+import { cookieHeader, cookieIn } from "./cookies.ts";
+import type { OidcGrant } from "./oidc/grant.ts";
 import { SessionPlans } from "./plans.ts";
 import { ClusterReadings } from "./readings.ts";
 import { SchemaAccess } from "./records/schemas.ts";
@@ -30,6 +32,8 @@ interface SessionIdentity {
   readonly clientAddress: string;
   readonly credentials?: SaslCredentials;
   readonly secret?: UserSecret;
+  /** Replaces `secret` after a single sign-on. */
+  readonly grant?: OidcGrant;
 }
 
 export class ConsoleSession implements TaskOwner {
@@ -108,23 +112,32 @@ export class ConsoleSessions {
   async signIn(secret: UserSecret, request: BrowserRequest): Promise<[ConsoleSession, string]> {
     if (!this.needsSignIn) throw new HttpError(400, "This cluster does not use authentication");
     const identity = await this.#context.access.signIn(secret, request);
+    return this.#open({ ...identity, secret, clientAddress: request.clientAddress }, request);
+  }
+
+  /** Like `signIn`. The session's connections re-authenticate with the grant's latest token. */
+  signInWith(grant: OidcGrant, request: BrowserRequest): [ConsoleSession, string] {
+    const credentials = { mechanism: "OAUTHBEARER", token: () => grant.token() } as const;
+    const { clientAddress } = request;
+    return this.#open({ principal: grant.principal, credentials, grant, clientAddress }, request);
+  }
+
+  #open(identity: SessionIdentity, request: BrowserRequest): [ConsoleSession, string] {
     this.#checkHostRules(identity.principal);
     this.#end(this.#idOf(request));
     this.#makeSpace(identity.principal);
     const id = Buffer.from(this.#context.random.bytes(32)).toString("base64url");
-    const session = new ConsoleSession(this.#context, {
-      ...identity,
-      secret,
-      clientAddress: request.clientAddress,
-    });
+    const session = new ConsoleSession(this.#context, identity);
     this.#byId.set(id, session);
     return [session, this.#cookie(id, request)];
   }
 
-  /** Returns the Set-Cookie header that removes the cookie. */
-  signOut(request: BrowserRequest): string {
-    if (this.needsSignIn) this.#end(this.#idOf(request));
-    return `${this.#cookie("", request)}; Max-Age=0`;
+  /** Returns the Set-Cookie header that removes the cookie, and the provider's sign-out page. */
+  async signOut(request: BrowserRequest): Promise<[cookie: string, url: string | undefined]> {
+    const id = this.#idOf(request);
+    const grant = this.#byId.get(id)?.identity.grant;
+    if (this.needsSignIn) this.#end(id);
+    return [`${this.#cookie("", request)}; Max-Age=0`, await grant?.signOut()];
   }
 
   close(): void {
@@ -148,15 +161,18 @@ export class ConsoleSessions {
   /** The secret is checked on each request, so deleting a user ends the user's sessions. */
   async #signedIn(id: string, request: HttpRequest): Promise<ConsoleSession> {
     const session = this.#byId.get(id);
-    const secret = session?.identity.secret;
-    if (session === undefined || secret === undefined) throw new HttpError(401, "Sign in first");
+    if (session === undefined) throw new HttpError(401, "Sign in first");
+    const { identity } = session;
     try {
+      const secret = identity.secret ?? { token: (await identity.grant?.token()) ?? "" };
       await this.#context.access.signIn(secret, request);
     } catch (error) {
       if (!(error instanceof HttpError) || error.status !== 401) throw error;
       this.#end(id);
       throw new HttpError(401, "Your credentials have changed or expired: sign in again");
     }
+    // The user may have signed out during a refresh.
+    if (!this.#byId.has(id)) throw new HttpError(401, "Sign in first");
     return session;
   }
 
@@ -184,15 +200,12 @@ export class ConsoleSessions {
   }
 
   #idOf(request: HttpRequest): string {
-    const prefix = `${this.#cookieName}=`;
-    const cookies = (request.header("cookie") ?? "").split(";").map((one) => one.trim());
-    return cookies.find((one) => one.startsWith(prefix))?.slice(prefix.length) ?? "";
+    return cookieIn(request, this.#cookieName);
   }
 
   #cookie(id: string, { isHttps }: BrowserRequest): string {
-    const secure = this.#context.isSecure || isHttps ? "; Secure" : "";
-    const attributes = `Path=${this.#cookiePath}; HttpOnly; SameSite=Strict${secure}`;
-    return `${this.#cookieName}=${id}; ${attributes}`;
+    const isSecure = this.#context.isSecure || isHttps;
+    return cookieHeader(this.#cookieName, id, { path: this.#cookiePath, isSecure });
   }
 
   #end(id: string): void {

@@ -20,7 +20,8 @@ export function openConsole(context: AppContext, node: NodeConfig): HttpApp {
   yieldToOthers(NICENESS);
   if (!runInBackground()) context.logger.debug("Cannot schedule the console as background work");
   const { config, advertised } = node;
-  const { address = context.address, publicUrl, trustedProxies } = readConsoleListener(node) ?? {};
+  const listener = readConsoleListener(node);
+  const { address = context.address, publicUrl, trustedProxies, oidc } = listener ?? {};
   return createConsole(context, {
     isReadOnly: config.value("odradek.console.read.only"),
     isLoopback: isLoopback(address.host),
@@ -30,6 +31,7 @@ export function openConsole(context: AppContext, node: NodeConfig): HttpApp {
     ],
     publicUrl,
     trustedProxies,
+    oidc,
     clusterName: config.value("odradek.cluster.name") || undefined,
     connectionFlags: connectionFlagsOf(node),
   });

@@ -36,6 +36,8 @@ export function asApiError(error: unknown): ApiError {
 }
 
 export const session = new SharedValue<SessionView | undefined>(undefined);
+/** Why the sign-in page is shown; empty on a first visit. */
+export const signInProblem = new SharedValue("");
 /** The time of the first request that got no response; undefined while the node responds. */
 export const unreachableSinceMs = new SharedValue<number | undefined>(undefined);
 /** Incremented after a change, which makes every query on the page load again. */
@@ -69,7 +71,7 @@ export function refreshAll(): void {
   revision.set(revision.value + 1);
 }
 
-async function post(name: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
+export async function post(name: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
   const headers = { "content-type": "application/json" };
   const request = { method: "POST", headers, body: JSON.stringify(input), signal: signal ?? null };
   const response = await fetchFromNode(name, request).catch(() => {
@@ -82,7 +84,7 @@ async function post(name: string, input: unknown, signal?: AbortSignal): Promise
   throw new ApiError(response.status, await response.json().catch(() => ({})));
 }
 
-export async function updateSession(verb: "get" | "open" | "close", input = {}): Promise<void> {
+export async function updateSession(verb: "get" | "open", input = {}): Promise<void> {
   session.set((await post(`session.${verb}`, input)) as SessionView);
 }
 
@@ -94,7 +96,10 @@ export async function call<Name extends RouteName>(
   try {
     return (await post(name, input, signal)) as OutputOf<Name>;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 401) await updateSession("get");
+    if (error instanceof ApiError && error.status === 401) {
+      if (session.value?.user) signInProblem.set("Your session has ended. Sign in again.");
+      await updateSession("get");
+    }
     throw error;
   }
 }

@@ -42,7 +42,11 @@ export function withParams(params: UrlParams, base: string = current.value.href)
 
 /** Changes parameters without adding an entry to the history. */
 export function setParams(params: UrlParams): void {
-  history.replaceState(null, "", withBasePath(withParams(params)));
+  replaceUrl(withParams(params));
+}
+
+export function replaceUrl(path: string): void {
+  history.replaceState(null, "", withBasePath(path));
   current.set(withoutBasePath(location.href));
 }
 

@@ -12,7 +12,6 @@ import {
   asApiError,
   session,
   unreachableSinceMs,
-  updateSession,
 } from "../lib/api.ts";
 import {
   a,
@@ -33,6 +32,7 @@ import { useUrl } from "../lib/router.ts";
 import { useShared } from "../lib/store.ts";
 import { showPalette } from "./palette.ts";
 import { pageAt, SECTIONS } from "./sections.ts";
+import { resumeSession, signOut } from "./session.ts";
 import { SignIn } from "./sign_in.ts";
 import { Tray } from "./tray.ts";
 import { toggleTheme } from "./theme.ts";
@@ -41,7 +41,7 @@ export function App(): VNode | null {
   const current = useShared(session);
   const [error, setError] = useState<ApiError | undefined>(undefined);
   useEffect(() => {
-    updateSession("get").catch((thrown: unknown) => setError(asApiError(thrown)));
+    resumeSession().catch((thrown: unknown) => setError(asApiError(thrown)));
   }, []);
   if (current === undefined) return error ? main("centered", errorNotice(error)) : null;
   return current.user === null ? h(SignIn, current) : h(Shell, { ...current, key: current.user });
@@ -97,7 +97,7 @@ function Sidebar(active: ActiveSession): VNode {
         span("muted", `Node ${nodeId} · v${version}`),
       ),
       iconButton("theme", "Switch theme", toggleTheme),
-      canSignOut && iconButton("signOut", "Sign out", () => updateSession("close")),
+      canSignOut && iconButton("signOut", "Sign out", signOut),
     ),
   );
 }

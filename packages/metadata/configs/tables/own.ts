@@ -1,9 +1,9 @@
 // Keys that Kafka does not have. They begin with "odradek.", so that no key of Kafka's can ever
 // collide; the cluster's id is the one exception, since users know it by that name.
 
-import { boolean, int, list, long, string, table } from "../definition.ts";
+import { boolean, int, list, long, password, string, table } from "../definition.ts";
 import { TOPIC_POLICIES } from "../topic_policies.ts";
-import { form } from "../validity.ts";
+import { form, oneOf } from "../validity.ts";
 
 export const OWN = table({
   "cluster.id": string(null, { internal: true },
@@ -107,6 +107,23 @@ export const OWN = table({
   "odradek.console.trusted.proxies": list([], {},
     "IP addresses and CIDR networks of reverse proxies. The console accepts `X-Forwarded-For`, " +
       "`X-Forwarded-Host` and `X-Forwarded-Proto` only from these."),
+  "odradek.console.oidc.issuer.url": string(null, {},
+    "Issuer URL of an OpenID Connect provider, which enables single sign-on to the console. The " +
+      "console's security listener must accept the provider's tokens with OAUTHBEARER."),
+  "odradek.console.oidc.client.id": string(null, {},
+    "Client id of the console at the provider. Its redirect URI is `odradek.console.public.url` " +
+      "followed by `/oidc/callback`."),
+  "odradek.console.oidc.client.secret": password(null, {},
+    "Client secret of the console at the provider. Leave it unset for a public client."),
+  "odradek.console.oidc.scopes": list(["openid", "profile"], {},
+    "Scopes that the console requests. Many providers issue a refresh token only with " +
+      "`offline_access`."),
+  "odradek.console.oidc.parameters": list([], {},
+    "Additional parameters of the authorization request, such as `audience=kafka`, " +
+      "`resource=urn:kafka` or `prompt=consent`."),
+  "odradek.console.oidc.token": string("access", { validity: oneOf(["access", "id"]) },
+    "Token with which a console user authenticates to the brokers. Use `id` if the provider's " +
+      "access tokens are not JWTs; its audience is the client id."),
   "odradek.console.read.only": boolean(false, {},
     "Makes the console reject every change, whatever the user's ACLs allow."),
   "odradek.schema.registry.listener": string(null,

@@ -5,6 +5,7 @@ import type { BrokerConfigName } from "../../catalogue.ts";
 import type { NodeConfig } from "../../node_config.ts";
 import type { ResolvedConfig } from "../../resolved_config.ts";
 import { isLoopback } from "../endpoints.ts";
+import type { ListenerConfig } from "../listeners.ts";
 import { refuseKeys } from "../refuse.ts";
 import { type HttpListener, type HttpListenerSources, readHttpListener } from "./http_listener.ts";
 
@@ -12,10 +13,27 @@ export const CONSOLE_PORT = 9480;
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: CONSOLE_PORT };
 const PUBLIC_URL = "odradek.console.public.url";
 
+export interface OidcSettings {
+  readonly issuerUrl: string;
+  readonly clientId: string;
+  /** Undefined for a public client. */
+  readonly clientSecret: string | undefined;
+  readonly scopes: readonly string[];
+  /** Additional parameters of the authorization request. */
+  readonly parameters: Readonly<Record<string, string>>;
+  /** The token with which the user authenticates to the brokers. */
+  readonly token: "access_token" | "id_token";
+}
+
+const ISSUER = "odradek.console.oidc.issuer.url";
+const CLIENT_ID = "odradek.console.oidc.client.id";
+const RESERVED = /^(client_|code_challenge|response_|request)|^(redirect_uri|scope|state|nonce)$/;
+
 export interface ConsoleListener extends HttpListener {
   /** Normalized, without a trailing slash. */
   readonly publicUrl: string | undefined;
   readonly trustedProxies: readonly IpNetwork[];
+  readonly oidc: OidcSettings | undefined;
 }
 
 /** Undefined: the console is disabled. Throws Fault "configuration" if it would be exposed. */
@@ -27,7 +45,8 @@ export function readConsoleListener(
   const listener = readHttpListener(node, "odradek.console", fallback);
   if (listener === undefined) return undefined;
   const publicUrl = readPublicUrl(config);
-  const settings = { ...listener, publicUrl, trustedProxies: readTrustedProxies(config) };
+  const oidc = readConsoleOidc(config, listener.security);
+  const settings = { ...listener, publicUrl, oidc, trustedProxies: readTrustedProxies(config) };
   if (!config.value("odradek.console.allow.insecure")) checkExposure(config, settings);
   return settings;
 }
@@ -77,4 +96,58 @@ function readTrustedProxies(config: ResolvedConfig): IpNetwork[] {
     const why = `"${text}" is neither an IP address nor a network such as 10.0.0.0/8`;
     return parseIpNetwork(text) ?? refuseKeys(config, ["odradek.console.trusted.proxies"], why);
   });
+}
+
+/** Undefined: single sign-on is off. Throws Fault "configuration". */
+function readConsoleOidc(
+  config: ResolvedConfig,
+  security: ListenerConfig,
+): OidcSettings | undefined {
+  const issuerUrl = config.value("odradek.console.oidc.issuer.url");
+  const clientId = config.value("odradek.console.oidc.client.id");
+  if (!issuerUrl && !clientId) return undefined;
+  if (!issuerUrl || !clientId) {
+    return refuseKeys(config, [ISSUER, CLIENT_ID], "single sign-on needs both keys");
+  }
+  checkIssuer(config, issuerUrl);
+  if (!config.value("odradek.console.public.url")) {
+    const why = "the provider needs a fixed redirect URI; set the URL that browsers open";
+    refuseKeys(config, [ISSUER, "odradek.console.public.url"], why);
+  }
+  const mechanisms = config.valueFor(security.name, "sasl.enabled.mechanisms");
+  if (!security.protocol.startsWith("SASL_") || !mechanisms.includes("OAUTHBEARER")) {
+    const why = `listener ${security.name} does not accept OAUTHBEARER`;
+    refuseKeys(config, [ISSUER], `${why}; enable it, or set odradek.console.security.listener`);
+  }
+  return {
+    issuerUrl,
+    clientId,
+    clientSecret: config.value("odradek.console.oidc.client.secret") || undefined,
+    scopes: [...new Set(["openid", ...config.value("odradek.console.oidc.scopes")])],
+    parameters: readParameters(config),
+    token: config.value("odradek.console.oidc.token") === "id" ? "id_token" : "access_token",
+  };
+}
+
+function checkIssuer(config: ResolvedConfig, text: string): void {
+  const url = URL.parse(text);
+  const isPlain = url !== null && url.href === url.origin + url.pathname;
+  if (!isPlain || !/^https?:$/.test(url.protocol) || url.pathname.includes("/.well-known/")) {
+    refuseKeys(config, [ISSUER], "expected https://host[:port][/path], as in a token's iss claim");
+  }
+  const isSafe = url.protocol === "https:" || isLoopback(url.hostname.replace(/^\[|\]$/g, ""));
+  if (isSafe || config.value("odradek.console.allow.insecure")) return;
+  const remedy = "use https://, or set odradek.console.allow.insecure=true";
+  refuseKeys(config, [ISSUER], `tokens would be sent without TLS; ${remedy}`);
+}
+
+function readParameters(config: ResolvedConfig): Record<string, string> {
+  const reject = (why: string): never =>
+    refuseKeys(config, ["odradek.console.oidc.parameters"], why);
+  const pairs = config.value("odradek.console.oidc.parameters").map((entry) => {
+    const [, name = "", value = ""] =
+      /^([\w.-]+)=(.+)$/.exec(entry) ?? reject(`"${entry}" is not of the form name=value`);
+    return RESERVED.test(name) ? reject(`${name} is reserved; remove it`) : [name, value];
+  });
+  return Object.fromEntries(pairs);
 }
