@@ -90,10 +90,11 @@ async function injectAxe(page: Page): Promise<void> {
 }
 
 /** The serious and critical violations that axe-core finds in the current view. */
-export async function violationsOf(page: Page): Promise<string[]> {
+export async function violationsOf(page: Page, selector = "html"): Promise<string[]> {
   if (!(await page.evaluate(() => "axe" in globalThis))) await injectAxe(page);
   const violations = (await page.evaluate(
-    "axe.run({ resultTypes: ['violations'], preload: false }).then((all) => all.violations)",
+    `axe.run("${selector}", { resultTypes: ["violations"], preload: false })
+      .then((all) => all.violations)`,
   )) as axe.Result[];
   return violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")

@@ -132,6 +132,7 @@ export const ROUTE_ROWS: { readonly [Name in RouteName]?: readonly [InputOf<Name
   "groups.describe": [{ groupId: "g" }, FLAGS],
   "groups.offsets": [{ groupId: "g" }, FLAGS],
   "groups.planReset": [{ groupId: "g", topic: "solo", to: "latest" }, READS_SOLO],
+  "records.planDeletion": [{ topic: "solo", before: "end" }, READS_SOLO],
   "deadLetters.plan": [{ topic: "solo" }, READS_SOLO],
   "changes.plan": [
     { alterConfig: { type: "topic", name: "solo", key: "retention.ms", value: "60000" } },
@@ -160,11 +161,12 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
   "returns data without a verdict": [
     ...["overview.history", "overview.search", "configs.list", "records.browse", "records.tail"],
     ...["records.get", "records.export", "transactions.list", "schemas.list", "schemas.describe"],
-    ...["acls.list", "users.list", "quotas.list"],
+    ...["acls.list", "users.list", "quotas.list", "topics.retention"],
   ],
   "sends the change that the user names, and reports the response": [
     ...["topics.create", "topics.addPartitions", "quotas.set"],
-    ...["records.produce", "groups.delete", "transactions.abort"],
+    ...["records.produce", "groups.delete", "transactions.abort", "records.republish"],
+    ...["acls.planPreset", "schemas.planVersion", "schemas.planCompatibility"],
   ],
   "reports what the backup coordinator returns": ["overview.backup"],
   "reports a partition as unknown unless its leader responds": ["overview.mirrors"],

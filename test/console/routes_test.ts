@@ -58,6 +58,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "overview.search": [{ search: "" }, 200],
   "topics.list": [{ withInternal: true }, 200],
   "topics.describe": [{ topic }, 403],
+  "topics.retention": [{ topic }, 403],
   "topics.partitions": [{ topic }, 403],
   "topics.create": [{ topic: "new", configs: [] }, 403],
   "topics.addPartitions": [{ topic, partitions: 9 }, 403],
@@ -69,6 +70,8 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "records.get": [{ topic, partition: 0, offset: 0 }, 403],
   "records.export": [{ ...search, format: "csv", limit: 10 }, 403],
   "records.produce": [{ topic, key: null, value: "x", headers: [] }, 403],
+  "records.republish": [{ topic, source: { topic, partition: 0, offset: 0 } }, 403],
+  "records.planDeletion": [{ topic, before: "end" }, 403],
   "deadLetters.plan": [{ topic }, 403],
   "groups.list": [{}, 200],
   "groups.describe": [{ groupId }, 403],
@@ -90,6 +93,12 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "transactions.abort": [{ transactionalId }, 403],
   "schemas.list": [{}, 200],
   "schemas.describe": [{ subject: `${topic}-value` }, 403],
+  "schemas.planVersion": [
+    { subject: `${topic}-value`, schemaType: "AVRO", schema: '"long"', references: [] },
+    403,
+  ],
+  "schemas.planCompatibility": [{ level: "NONE" }, 403],
+  "acls.planPreset": [{ principal: "User:guest", readTopics: ["*"] }, 200],
   "changes.plan": [{ deleteUser: { user: "eve", mechanisms: ["SCRAM-SHA-512"] } }, 200],
   "acls.list": [{}, 403],
   "acls.create": [acl, 403],
@@ -101,7 +110,9 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "quotas.set": [{ entity: { user: "eve" }, key: "producer_byte_rate", value: 1 }, 403],
 };
 const calls = Object.entries(CALLS);
-const SESSION_ROUTES = ["session.get", "session.open", "session.close"];
+const SESSION_ROUTES = ["get", "open", "close", "redirect", "callback"].map(
+  (verb) => `session.${verb}`,
+);
 
 function signInAsAdmin(url: string): Promise<ConsoleClient> {
   return ConsoleClient.signedIn(url, "admin", PASSWORDS.admin);

@@ -10,6 +10,7 @@ export const VIEWS: Readonly<Record<string, string>> = {
   "partitions": "/topics/page-views/partitions",
   "topic-groups": "/topics/orders/groups",
   "topic-configuration": "/topics/orders/configuration",
+  "topic-acls": "/topics/orders/acls",
   "groups": "/groups",
   "group": "/groups?id=fulfillment",
   "brokers": "/brokers",

@@ -53,7 +53,7 @@ export const INSPECT_CLUSTER: readonly NeededAcl[] = [
 
 /** An `odradek` command line, quoted for a POSIX shell. */
 export function commandLine(
-  { connectionFlags }: ConsoleOptions,
+  { connectionFlags }: Pick<ConsoleOptions, "connectionFlags">,
   words: readonly (string | number)[],
 ): string {
   const all = ["odradek", ...words.map(String), ...connectionFlags];

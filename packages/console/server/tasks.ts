@@ -94,7 +94,8 @@ export class ConsoleTasks {
     } catch (error) {
       status.state = signal.aborted ? "stopped" : "failed";
       status.message = signal.aborted ? STOPPED : reason(error);
-      const isExpected = signal.aborted || error instanceof Fault || error instanceof BrokerRefused;
+      const isExpected =
+        signal.aborted || [Fault, BrokerRefused, HttpError].some((type) => error instanceof type);
       if (!isExpected) bug = error;
     }
     cluster.destroy();

@@ -3,7 +3,7 @@
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
 import { type MeasurementRun, startMeasuredNode } from "./single_node.ts";
 
-const TARGET_BYTES = 150_000;
+const TARGET_BYTES = 120_000;
 
 export async function measureSize({ report }: MeasurementRun): Promise<void> {
   await using measured = await startMeasuredNode();

@@ -34,6 +34,7 @@ export function jsonLine(topic: string, record: RecordView): string {
   const { partition, offset, timestamp, state, key, value } = record;
   const fields = (name: string, content: ContentView | null) => ({
     [name]: content?.text ?? null,
+    ...(content?.format && { [`${name}Format`]: content.format }),
     ...(content?.isTruncated && { [`${name}Truncated`]: true }),
     ...(content && content.encoding !== "text" && { [`${name}Encoding`]: content.encoding }),
   });

@@ -2,7 +2,7 @@
 // ACLs. The codecs are large, and are loaded only if the registry is enabled and used.
 
 import { reason } from "@odradek/base";
-import { SchemaMismatch } from "@odradek/client";
+import { type ConsumerRecord, SchemaMismatch } from "@odradek/client";
 import { type AppContext, HttpError } from "@odradek/http";
 import type { Principal } from "@odradek/network";
 import type { SchemaRegistryClient } from "@odradek/serdes";
@@ -16,6 +16,9 @@ interface RegistryConnection {
   readonly decoder: ReturnType<Serdes["recordDecoder"]>;
 }
 
+const LOCAL_URL = "http://registry";
+/** A check may have to wait for the start of the registry's parser thread. */
+const TIMEOUT_MS = 30_000;
 const FORMATS = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
 /** Binary values can look as if each had another schema id, which would cost a request each. */
 const FAILURES_PER_CALL_MAX = 50;
@@ -38,7 +41,9 @@ export class SchemaAccess {
     try {
       return await work(registry, serdes);
     } catch (error) {
-      if (error instanceof serdes.RegistryUnavailable) throw new HttpError(503, error.message);
+      if (error instanceof serdes.RegistryUnavailable) {
+        throw new HttpError(503, error.message.replace(`at ${LOCAL_URL}`, "of this node"));
+      }
       if (error instanceof serdes.SchemaRegistryError)
         throw new HttpError(error.status, error.message);
       if (error instanceof SchemaMismatch || error instanceof serdes.InvalidSchema)
@@ -56,6 +61,26 @@ export class SchemaAccess {
         throw new HttpError(422, "Use odradek produce to encode a value with a JSON Schema");
       }
       return (await recordEncoder(registry, version)).encode(json);
+    });
+  }
+
+  /** Encodes JSON with the schema, and the Protobuf message type, of an existing record. */
+  encodeLike(record: ConsumerRecord, part: "key" | "value", json: string): Promise<Uint8Array> {
+    return this.use(async (registry, { recordEncoder }) => {
+      const { topic, headers, [part]: bytes } = record;
+      const { decoder } = await this.#connect();
+      const decoded =
+        bytes && (await decoder.decode(bytes, { topic, isKey: part === "key", headers }));
+      if (!decoded || !("id" in decoded.schemaId)) {
+        throw new HttpError(
+          422,
+          `The original ${part} has no numeric schema id: choose another format`,
+        );
+      }
+      const { id } = decoded.schemaId;
+      if (decoded.schemaType === "JSON") return withSchemaId(id, json);
+      const schema = { ...(await registry.schema({ id })), id };
+      return (await recordEncoder(registry, schema, { message: decoded.recordName })).encode(json);
     });
   }
 
@@ -84,8 +109,24 @@ export class SchemaAccess {
     const fetch = this.#fetch;
     if (fetch === undefined) throw new HttpError(404, "The schema registry is off on this node");
     return (this.#connection ??= import("@odradek/serdes").then((serdes) => {
-      const registry = serdes.schemaRegistry("http://registry", { fetch, retries: 0 });
+      const registry = serdes.schemaRegistry(LOCAL_URL, {
+        fetch,
+        retries: 0,
+        timeoutMs: TIMEOUT_MS,
+      });
       return { serdes, registry, decoder: serdes.recordDecoder(registry) };
     }));
   }
+}
+
+/** Checks only the syntax, for the reason given in `encode`. The dialog states that. */
+function withSchemaId(id: number, json: string): Uint8Array {
+  try {
+    JSON.parse(json);
+  } catch (error) {
+    throw new HttpError(422, `Invalid JSON: ${reason(error)}`);
+  }
+  const prefix = Buffer.alloc(5);
+  prefix.writeInt32BE(id, 1);
+  return Buffer.concat([prefix, Buffer.from(json)]);
 }

@@ -4,6 +4,8 @@ import { isUtf8 } from "node:buffer";
 import type { ConsumerRecord } from "@odradek/client";
 import { letterOf } from "@odradek/operations/dead_letters/letter";
 import type { RecordState } from "@odradek/operations/records/windows";
+import { type ContentFormat, decodeAs } from "./formats.ts";
+import { envelopePayload } from "./json_fields.ts";
 
 export interface ContentView {
   /** `json` was decoded with a schema. `hex` is used for bytes that are not readable text. */
@@ -13,6 +15,10 @@ export interface ContentView {
   readonly isTruncated?: boolean;
   /** The schema that it was decoded with, or why decoding failed. */
   readonly note?: string;
+  /** The chosen deserializer, if it has produced `text`. */
+  readonly format?: ContentFormat;
+  /** In a preview, the start of the payload of a Kafka Connect envelope. */
+  readonly payload?: string;
 }
 
 export interface RecordView {
@@ -23,6 +29,8 @@ export interface RecordView {
   readonly key: ContentView | null;
   readonly value: ContentView | null;
   readonly headers: readonly { readonly key: string; readonly value: ContentView | null }[];
+  /** The requested fields of a JSON value; null for a missing one. */
+  readonly fields?: readonly (string | null)[];
   /** Where a dead letter came from. */
   readonly source: {
     readonly topic: string;
@@ -38,18 +46,33 @@ export type ContentDecoder = (
   part: "key" | "value",
 ) => Promise<{ readonly json?: string; readonly note: string } | undefined>;
 
-/** Control characters other than tabs and line breaks indicate binary content. */
-const BINARY = /[^\P{Cc}\t\n\r]/u;
+export interface Decoding {
+  /** Used for a part without a chosen format. */
+  readonly decode: ContentDecoder | undefined;
+  readonly keyFormat?: ContentFormat | undefined;
+  readonly valueFormat?: ContentFormat | undefined;
+}
+
+const COLOR_CODE = "\x1b\\[[\\d;]{0,40}[mK]";
+/** Control characters other than tabs, line breaks and color codes indicate binary content. */
+const BINARY = new RegExp(`(?!${COLOR_CODE})[^\\P{Cc}\\t\\n\\r]`, "u");
 /** A small compressed batch can hold a value that would exhaust the heap as a string. */
 const CONTENT_BYTES_MAX = 4 << 20;
 /** A preview shows no headers, but a record can have any number of them. */
 const PREVIEW_HEADERS_MAX = 20;
 
-function plainView(bytes: Uint8Array | null): ContentView | null {
+function plainView(bytes: Uint8Array | null, format?: ContentFormat): ContentView | null {
   if (bytes === null) return null;
   const sizeBytes = bytes.length;
   const start = Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(sizeBytes, CONTENT_BYTES_MAX));
   const size = { sizeBytes, ...(sizeBytes > CONTENT_BYTES_MAX && { isTruncated: true }) };
+  if (format !== undefined) {
+    const text = decodeAs(format, start);
+    if (text !== undefined)
+      return { encoding: format === "hex" ? "hex" : "text", text, format, ...size };
+    const note = `not decoded: these ${sizeBytes} bytes do not have the format ${format}`;
+    return { ...(plainView(bytes) as ContentView), note };
+  }
   const text = isUtf8(bytes) ? start.toString() : undefined;
   return text === undefined || BINARY.test(text)
     ? { encoding: "hex", text: start.toString("hex"), ...size }
@@ -59,10 +82,12 @@ function plainView(bytes: Uint8Array | null): ContentView | null {
 export async function recordView(
   record: ConsumerRecord,
   state: RecordState,
-  decode: ContentDecoder | undefined,
+  { decode, ...formats }: Decoding,
 ): Promise<RecordView> {
   const contentOf = async (part: "key" | "value"): Promise<ContentView | null> => {
-    const plain = plainView(record[part]);
+    const format = formats[`${part}Format`];
+    const plain = plainView(record[part], format);
+    if (format !== undefined) return plain;
     const decoded = plain && !plain.isTruncated && (await decode?.(record, part));
     if (!plain || !decoded) return plain;
     const { json, note } = decoded;
@@ -100,11 +125,17 @@ export function truncated(view: RecordView, lengthMax: number): RecordView {
     content === null || content.text.length <= lengthMax
       ? content
       : { ...content, text: cut(content.text), isTruncated: true };
-  const { key, value, headers, source } = view;
+  const preview = (content: ContentView | null): ContentView | null => {
+    const shown = short(content);
+    const payload = content && lengthMax < Infinity ? envelopePayload(content.text) : undefined;
+    return shown && payload !== undefined ? { ...shown, payload: cut(payload) } : shown;
+  };
+  const { key, value, headers, source, fields } = view;
   return {
     ...view,
-    key: short(key),
-    value: short(value),
+    key: preview(key),
+    value: preview(value),
+    ...(fields && { fields: fields.map((one) => one && cut(one)) }),
     headers: headers
       .slice(0, Math.max(PREVIEW_HEADERS_MAX, lengthMax / 100))
       .map((one) => ({ key: cut(one.key), value: short(one.value) })),

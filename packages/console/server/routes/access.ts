@@ -1,6 +1,12 @@
 // Lists and changes ACLs, SCRAM users and quotas.
 
-import { BrokerRefused, type QuotaEntity, type QuotaFilter, unwrap } from "@odradek/client";
+import {
+  type AclFilter,
+  BrokerRefused,
+  type QuotaEntity,
+  type QuotaFilter,
+  unwrap,
+} from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { randomSalt, SCRAM_ITERATIONS, saltedPassword } from "@odradek/network/security/sasl/scram";
 import { flag, name, nullable, object, optional, positive, text } from "../input.ts";
@@ -11,10 +17,14 @@ import { ACL_INPUT, CONFIRMATION, checkChange, PASSWORD_INPUT, USER_INPUT } from
 const ACL = object({ ...ACL_INPUT, ...CONFIRMATION });
 
 const listAcls = route({
-  input: object(PAGING),
+  /** `topic` selects the ACLs that apply to it, also by a prefix or wildcard. */
+  input: object({ ...PAGING, topic: optional(name) }),
   needs: () => [["Describe", "cluster"]],
-  async run(paging, { cluster }) {
-    const acls = await cluster.admin.describeAcls().catch((error: unknown) => {
+  async run({ topic, ...paging }, { cluster }) {
+    const filter: AclFilter = topic
+      ? { resourceType: "topic", resourceName: topic, patternType: "match" }
+      : {};
+    const acls = await cluster.admin.describeAcls(filter).catch((error: unknown) => {
       if (error instanceof BrokerRefused && error.error === "SECURITY_DISABLED") return undefined;
       throw error;
     });

@@ -54,6 +54,7 @@ export const CONFIRMATION = { isConfirmed: optional(flag) };
 const CHANGE = object({
   alterConfig: optional(object(CONFIG_INPUT)),
   deleteTopic: optional(name),
+  writeRecord: optional(object({ topic: name, kind: oneOf(["new", "copy", "tombstone"]) })),
   createAcl: optional(object(ACL_INPUT)),
   deleteAcl: optional(object(ACL_INPUT)),
   setPassword: optional(object(PASSWORD_INPUT)),
@@ -75,6 +76,7 @@ function proposed(change: DialogChange): ProposedChange {
   return {
     alterConfig: alterConfig ? [configChangeOf(alterConfig)] : [],
     deleteTopic: deleteTopic ? [deleteTopic] : [],
+    writeRecord: change.writeRecord ? [change.writeRecord] : [],
     createAcl: createAcl ? [createAcl] : [],
     deleteAcl: deleteAcl ? [deleteAcl] : [],
     setCredential:

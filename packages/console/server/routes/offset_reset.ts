@@ -1,12 +1,13 @@
 // Previews an offset reset. The offsets in the preview are the ones that are committed.
 
 import { keyOf } from "@odradek/base";
+import { HttpError } from "@odradek/http";
 import { kindOf, readPositions, writeGroupOffsets } from "@odradek/operations/groups/kinds";
 import type { GroupPosition } from "@odradek/operations/groups/lag";
 import { activeStateOf, planGroupReset, type ResetTarget } from "@odradek/operations/groups/reset";
 import type { TopicScope } from "@odradek/operations/groups/topics";
 import type { OperationContext } from "@odradek/operations/operation";
-import { integer, name, object, oneOf, optional, type ParsedBy } from "../input.ts";
+import { int32, integer, name, object, oneOf, optional, type ParsedBy } from "../input.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";
 import { groupNamed } from "./groups.ts";
 import { previewOf } from "./operations.ts";
@@ -18,6 +19,7 @@ const TIME_MS_MAX = 8.64e15;
 const RESET = object({
   groupId: name,
   topic: optional(name),
+  partition: optional(int32),
   to: oneOf(["earliest", "latest", "time", "offset", "shift"]),
   /** Epoch ms, an offset, or a number of records. */
   value: optional(integer(-TIME_MS_MAX, TIME_MS_MAX)),
@@ -37,12 +39,16 @@ function targetOf({ to, value = 0 }: ResetInput): [ResetTarget, ...(string | num
   return to === "offset" ? [value, "--to-offset", value] : [to, `--to-${to}`];
 }
 
-/** The form cannot select partitions, so a shift applies to those that the group knows. */
+/** A shift of a whole topic applies to the partitions that the group knows. */
 async function scopeOf(
-  { topic, to }: ResetInput,
+  { topic, partition, to }: ResetInput,
   positions: readonly GroupPosition[],
   context: RouteContext,
 ): Promise<TopicScope | undefined> {
+  if (partition !== undefined) {
+    if (topic === undefined) throw new HttpError(400, "Invalid partition: it needs a topic");
+    return { topic, partitions: [partition] };
+  }
   if (topic === undefined) return undefined;
   const { length } = (await topicNamed(context, topic)).partitions;
   const partitions = positions.filter((one) => one.topic === topic).map((one) => one.partition);

@@ -1,4 +1,4 @@
-// Browses, tails, exports and produces records. The browser holds the position, so the node keeps
+// Browses, tails and exports records. The browser holds the position, so the node keeps
 // nothing between two calls, however busy the topic or slow the tab.
 
 import type { ConsumerRecord } from "@odradek/client";
@@ -17,7 +17,6 @@ import {
   integer,
   list,
   name,
-  nullable,
   object,
   oneOf,
   optional,
@@ -25,7 +24,10 @@ import {
   text,
 } from "../input.ts";
 import { CSV_HEADER, csvLine, jsonLine } from "../records/export.ts";
-import { FILTER, matcherOf } from "../records/filter.ts";
+import { FILTER, matcherOf, type ViewFilter } from "../records/filter.ts";
+import { CONTENT_FORMATS } from "../records/formats.ts";
+import { INTERNAL_DECODERS } from "../records/internal_topics.ts";
+import { fieldReader } from "../records/json_fields.ts";
 import { recordView, truncated } from "../records/view.ts";
 import { type NeededAcl, type RouteContext, route } from "../route.ts";
 import { topicNamed } from "./topics.ts";
@@ -46,7 +48,20 @@ const SPAN: InputParser<PartitionSpan> = {
   },
 };
 const SPANS = optional(list(SPAN, 100_000));
-const SCOPE = { topic: name, partition: optional(int32), filter: optional(FILTER) };
+const FORMAT = optional(oneOf(CONTENT_FORMATS));
+const FORMATS = { keyFormat: FORMAT, valueFormat: FORMAT };
+export const RECORD_ADDRESS = { topic: name, partition: int32, offset: integer() };
+const SCOPE = {
+  ...FORMATS,
+  topic: name,
+  partition: optional(int32),
+  filter: optional(FILTER),
+  /** Combined with each other and with `filter`. */
+  filters: optional(list(FILTER, 8)),
+  match: optional(oneOf(["all", "any"])),
+  /** The paths of the JSON fields to return with each record. */
+  fields: optional(list(text(200), 8)),
+};
 const SEARCH = {
   ...SCOPE,
   order: oneOf(["newest", "oldest"]),
@@ -97,14 +112,24 @@ async function spansOf(
   });
 }
 
+function filtersOf({ filter, filters = [] }: ScopeInput): readonly ViewFilter[] {
+  return filter === undefined ? filters : [filter, ...filters];
+}
+
 /** The parts of a `browse` request that decode and filter. */
-function selection({ topic, filter }: ScopeInput, context: RouteContext, lengthMax: number) {
+function selection(input: ScopeInput, context: RouteContext, lengthMax: number) {
   const { session, signal } = context;
-  const decode = session.schemas.decoder();
-  const matches = matcherOf(filter);
+  const { topic, keyFormat, valueFormat } = input;
+  const decode = INTERNAL_DECODERS.get(topic) ?? session.schemas.decoder();
+  const matches = matcherOf(filtersOf(input), input.match);
   const select = async (record: ConsumerRecord, state: RecordState) => {
-    const view = await recordView(record, state, decode);
-    return matches(view) ? truncated(view, lengthMax) : undefined;
+    const view = await recordView(record, state, { decode, keyFormat, valueFormat });
+    const readField = fieldReader(view.value?.text);
+    if (!matches(view, readField)) return undefined;
+    // Whole records need no fields, each of which could be as large as the value.
+    const paths = lengthMax < Infinity ? input.fields : undefined;
+    const fields = paths?.map((path) => readField(path) ?? null);
+    return truncated(fields ? { ...view, fields } : view, lengthMax);
   };
   return { topic, select, signal };
 }
@@ -136,7 +161,7 @@ const browseRecords = route({
   needs: needsRead,
   run({ limit = PAGE.limit, ...input }, context) {
     // A match could otherwise be withheld until gigabytes of other partitions have been searched.
-    const whenSpent = input.filter === undefined ? "wait" : "return";
+    const whenSpent = filtersOf(input).length === 0 ? "wait" : "return";
     return search(input, context, { ...PAGE, limit, whenSpent });
   },
 });
@@ -156,8 +181,9 @@ const exportRecords = route({
     const lines = records.map((record) => (isCsv ? csvLine : jsonLine)(input.topic, record));
     return { text: header + lines.join(""), count: records.length, remaining };
   },
-  exported: ({ format, partition, filter }, output) => {
-    return { format, partition, isFiltered: filter !== undefined, records: output?.count };
+  exported: (input, output) => {
+    const { format, partition } = input;
+    return { format, partition, isFiltered: filtersOf(input).length > 0, records: output?.count };
   },
 });
 
@@ -192,49 +218,33 @@ const tailRecords = route({
   },
 });
 
+/** Throws HttpError 404 if the record was deleted or compacted. */
+export async function readRecord<T>(
+  { topic, partition, offset }: Pick<ConsumerRecord, "topic" | "partition" | "offset">,
+  context: RouteContext,
+  select: (record: ConsumerRecord, state: RecordState) => Promise<T | undefined>,
+): Promise<T> {
+  const { bounds, offline } = await boundsOf({ topic, partition }, context);
+  if (offline.length > 0) throw new HttpError(503, `Partition ${partition} has no leader`);
+  const { items } = await browse(context.cluster, {
+    topic,
+    select,
+    bounds,
+    signal: context.signal,
+    spans: [[partition, offset, offset + 1]],
+    order: "oldest",
+    limit: 1,
+    budget: PAGE.budget,
+  });
+  if (items[0] !== undefined) return items[0];
+  throw new HttpError(404, `Partition ${partition} has no record at offset ${offset}`);
+}
+
 const getRecord = route({
-  input: object({ topic: name, partition: int32, offset: integer() }),
+  input: object({ ...RECORD_ADDRESS, ...FORMATS }),
   concurrencyMax: 8,
   needs: needsRead,
-  async run(input, context) {
-    const { partition, offset } = input;
-    const { items } = await browse(context.cluster, {
-      ...selection(input, context, Infinity),
-      bounds: (await boundsOf(input, context)).bounds,
-      spans: [[partition, offset, offset + 1]],
-      order: "oldest",
-      limit: 1,
-      budget: PAGE.budget,
-    });
-    if (items[0] !== undefined) return items[0];
-    throw new HttpError(404, `Partition ${partition} has no record at offset ${offset}`);
-  },
-});
-
-const CONTENT = nullable(text(1 << 20));
-
-const produceRecord = route({
-  input: object({
-    topic: name,
-    partition: optional(int32),
-    key: CONTENT,
-    value: CONTENT,
-    /** Encodes the value, given as JSON, with the latest schema of this subject. */
-    valueSubject: optional(name),
-    headers: list(object({ key: text(1000, 1), value: text(10_000) }), 100),
-  }),
-  needs: ({ topic }) => [["Write", "topic", topic]],
-  change: ({ topic }) => `produce a record to ${topic}`,
-  async run({ partition, valueSubject, ...record }, context) {
-    const { cluster, session } = context;
-    await topicNamed(context, record.topic);
-    const value =
-      valueSubject === undefined || record.value === null
-        ? record.value
-        : await session.schemas.encode(valueSubject, record.value);
-    await using producer = cluster.producer({ deliveryTimeoutMs: 15_000 });
-    return await producer.send({ ...record, value, ...(partition !== undefined && { partition }) });
-  },
+  run: (input, context) => readRecord(input, context, selection(input, context, Infinity).select),
 });
 
 export const RECORD_ROUTES = {
@@ -242,5 +252,4 @@ export const RECORD_ROUTES = {
   "records.tail": tailRecords,
   "records.get": getRecord,
   "records.export": exportRecords,
-  "records.produce": produceRecord,
 };

@@ -1,19 +1,33 @@
 // Lists the subjects of this node's schema registry, and shows their versions.
 
+import { readAccess } from "@odradek/operations/snapshot/access";
 import { int32, name, object, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { route } from "../route.ts";
 
+export function nullIfStatus(status: number): (error: unknown) => null {
+  return (error) => {
+    if (error instanceof Error && "status" in error && error.status === status) return null;
+    throw error;
+  };
+}
+
 /** Listing a subject, reading its schemas and reading its level need three different ACLs. */
-function unlessDenied(error: unknown): null {
-  if (error instanceof Error && "status" in error && error.status === 403) return null;
-  throw error;
+const unlessDenied = nullIfStatus(403);
+
+/** The topic whose ACLs apply to a subject. */
+export function topicOfSubject(subject: string): string {
+  return subject.replace(/(?<=.)-(key|value)$/, "");
 }
 
 const listSubjects = route({
   input: object(PAGING),
-  async run(paging, { session: { schemas } }) {
-    if (!schemas.isEnabled) return { rows: [], total: 0, page: 0, pageSize: 0, isEnabled: false };
+  async run(paging, { cluster, session: { schemas } }) {
+    if (!schemas.isEnabled) {
+      return { rows: [], total: 0, page: 0, pageSize: 0, isEnabled: false, compatibility: null };
+    }
+    // The registry logs each denial, and the page polls.
+    const mayReadLevel = (await readAccess(cluster))("DescribeConfigs");
     return await schemas.use(async (registry) => {
       const subjects = (await registry.subjects()).map((subject) => ({ subject }));
       const page = pageOf(subjects, paging, ({ subject }) => [subject]);
@@ -23,14 +37,19 @@ const listSubjects = route({
         const compatibility = await registry.compatibility(subject).catch(unlessDenied);
         return { subject, version, id, schemaType, compatibility };
       });
-      return { ...page, rows: await Promise.all(rows), isEnabled: true };
+      return {
+        ...page,
+        rows: await Promise.all(rows),
+        isEnabled: true,
+        compatibility: mayReadLevel ? await registry.compatibility().catch(unlessDenied) : null,
+      };
     });
   },
 });
 
 const describeSubject = route({
   input: object({ subject: name, version: optional(int32), against: optional(int32) }),
-  needs: ({ subject }) => [["Read", "topic", subject.replace(/-(key|value)$/, "")]],
+  needs: ({ subject }) => [["Read", "topic", topicOfSubject(subject)]],
   run: ({ subject, version, against }, { session }) =>
     session.schemas.use(async (registry, { indentSchema }) => {
       const read = async (wanted: number | undefined) => {

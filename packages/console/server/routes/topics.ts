@@ -4,6 +4,8 @@ import { keyOf } from "@odradek/base";
 import { type PartitionView, type TopicView, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
+import { ifAvailable } from "@odradek/operations/assessment/reads";
+import { readTopicConfigs } from "@odradek/operations/assessment/records";
 import { readBounds } from "@odradek/operations/records/browse";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates, type TrafficRates } from "@odradek/operations/traffic/rates";
@@ -168,6 +170,31 @@ const describeTopic = route({
   },
 });
 
+/** Separate from `topics.describe`, because it waits for every leader. Null is unknown. */
+const describeRetention = route({
+  input: object({ topic: name }),
+  needs: ({ topic }) => [["Describe", "topic", topic]],
+  async run({ topic }, context) {
+    const { cluster, readings } = context;
+    const { partitions } = await topicNamed(context, topic);
+    const silent = unresponsiveIds(await readings.unreachable.get());
+    const isReadable = partitions.every(
+      ({ leader }) => leader !== undefined && !silent.includes(leader),
+    );
+    const scope = { topic, partitions: partitions.map(({ partition }) => partition) };
+    const [bounds, configs] = await Promise.all([
+      isReadable ? ifAvailable(cluster, readBounds(cluster, scope)) : undefined,
+      readTopicConfigs(cluster, topic),
+    ]);
+    return {
+      offsets: bounds?.reduce((sum, { start, end }) => sum + end - start, 0) ?? null,
+      cleanupPolicy: configs?.get("cleanup.policy") ?? null,
+      retentionMs: configs ? Number(configs.get("retention.ms")) : null,
+      retentionBytes: configs ? Number(configs.get("retention.bytes")) : null,
+    };
+  },
+});
+
 const listPartitions = route({
   input: object({ ...PAGING, topic: name }),
   needs: ({ topic }) => [["Describe", "topic", topic]],
@@ -209,7 +236,7 @@ const createTopic = route({
 });
 
 /** The controller's guard may be turned off, or missing while it runs an earlier release. */
-function rejectStateTopic(topic: string): void {
+export function rejectStateTopic(topic: string): void {
   if (!isStateTopic(topic)) return;
   throw new HttpError(422, `Topic ${topic} is internal, and read-only here; use odradek topics`);
 }
@@ -238,6 +265,7 @@ const deleteTopic = route({
 export const TOPIC_ROUTES = {
   "topics.list": listTopics,
   "topics.describe": describeTopic,
+  "topics.retention": describeRetention,
   "topics.partitions": listPartitions,
   "topics.create": createTopic,
   "topics.addPartitions": addPartitions,

@@ -1,7 +1,7 @@
 // A form that shows the consequences of its change, and requires a confirmation if there are any.
 
 import type { ComponentChild, VNode } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, type InputOf, type OutputOf, refreshAll } from "../lib/api.ts";
 import { div, form, h, input, label, p } from "../lib/dom.ts";
 import {
@@ -19,6 +19,7 @@ type Change = InputOf<"changes.plan">;
 
 interface AssessedFormOptions {
   readonly title: string;
+  readonly kind?: "wide";
   readonly description?: string | undefined;
   readonly fields?: ComponentChild;
   readonly submitText: string;
@@ -63,7 +64,7 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
     }
     return () => controller.abort();
   }, []);
-  const { isBusy, error, onSubmit } = useSubmit(async (values) => {
+  const { isBusy, error, onSubmit, clearError } = useSubmit(async (values) => {
     const proposed = typeof change === "function" ? change(values) : change;
     const hasWarned = shown?.key === JSON.stringify(proposed) && shown.warnings.length > 0;
     if (!hasWarned) {
@@ -77,8 +78,13 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
     if (!controller.signal.aborted) closeDialog();
     refreshAll();
   });
+  const ref = useRef<HTMLDivElement>(null);
+  // In a long form, a warning or an error would appear out of view.
+  useLayoutEffect(() => {
+    if (shown || error) ref.current?.scrollTo(0, ref.current.scrollHeight);
+  }, [shown, error]);
   const body = div(
-    { "class": "dialog-body", "aria-live": "polite" },
+    { ref, "class": "dialog-body", "aria-live": "polite" },
     description && p("muted", description),
     fields,
     isLoading && loading("Assessing the change"),
@@ -87,7 +93,11 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
   );
   const isDangerous = options.isDangerous || Boolean(shown?.warnings.length);
   const foot = dialogFoot(options.submitText, { isDangerous, isBusy, isDisabled: isLoading });
-  return h(Modal, { title }, form({ onSubmit }, body, foot));
+  return h(
+    Modal,
+    { title, kind: options.kind },
+    form({ onSubmit, onInput: clearError }, body, foot),
+  );
 }
 
 export function showAssessedForm(options: AssessedFormOptions): void {

@@ -1,7 +1,8 @@
-// Command lines and highlighted JSON.
+// Command lines, highlighted JSON and differences.
 
 import type { ComponentChild, VNode } from "preact";
 import { useState } from "preact/hooks";
+import { diffLines } from "../lib/diff.ts";
 import { code, div, h, pre, span } from "../lib/dom.ts";
 import { jsonTokens } from "../lib/json.ts";
 import { iconButton } from "./basics.ts";
@@ -38,5 +39,24 @@ export function commandBlock(command: string): VNode {
   return codeBlock(
     command,
     command.split(/(\s+)/).map((word) => (word.startsWith("-") ? span("nowrap", word) : word)),
+  );
+}
+
+const MARKS = { same: " ", added: "+", removed: "−" };
+
+/** With `context`, only that many unchanged lines are shown around each change. */
+export function diffView(before: string, after: string, context?: number): VNode {
+  const all = diffLines(before, after);
+  const isShown = (i: number): boolean =>
+    context === undefined ||
+    all.slice(Math.max(0, i - context), i + context + 1).some(({ kind }) => kind !== "same");
+  const lines = all.map(({ kind, text }, i) =>
+    isShown(i)
+      ? div(`diff-line ${kind}`, span("diff-mark", MARKS[kind]), text)
+      : (i === 0 || isShown(i - 1)) && div("diff-line muted", span("diff-mark", "⋯")),
+  );
+  return div(
+    { "class": "diff", "role": "group", "aria-label": "Difference", "tabIndex": 0 },
+    lines,
   );
 }

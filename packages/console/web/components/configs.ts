@@ -2,11 +2,14 @@
 
 import type { VNode } from "preact";
 import { call, type OutputOf, useQuery } from "../lib/api.ts";
-import { div, span } from "../lib/dom.ts";
+import { div, h, span } from "../lib/dom.ts";
 import { bytes, duration } from "../lib/format.ts";
+import { quantityOf, withoutUnit } from "../lib/units.ts";
 import { showAssessedForm } from "./assessed_dialog.ts";
 import { action, badge, clipped, muted } from "./basics.ts";
+import type { FormValues } from "./dialog.ts";
 import { textField } from "./fields.ts";
+import { QuantityField } from "./quantity_field.ts";
 import { emptyState } from "./states.ts";
 import { actionsColumn, pagedList, usePaging } from "./table.ts";
 
@@ -21,8 +24,8 @@ interface ConfigsProps {
 function readable({ key, value }: Entry): string | undefined {
   const number = Number(value);
   if (!Number.isSafeInteger(number) || number < 1000) return undefined;
-  if (key.endsWith(".ms")) return duration(number / 1000);
-  return key.endsWith(".bytes") ? bytes(number) : undefined;
+  if (quantityOf(key) === "ms") return duration(number / 1000);
+  return quantityOf(key) === "bytes" ? bytes(number) : undefined;
 }
 
 function valueCell(entry: Entry): VNode {
@@ -32,17 +35,24 @@ function valueCell(entry: Entry): VNode {
 }
 
 function edit(resource: ConfigsProps, { key, value, documentation, isSensitive }: Entry): void {
+  const inputOf = (values: FormValues) => ({
+    ...resource,
+    key,
+    value: withoutUnit(key, values.text("value")),
+  });
   showAssessedForm({
     title: `Edit ${key}`,
     description: documentation,
-    fields: textField("value", "Value", {
-      value: value ?? "",
-      type: isSensitive ? "password" : "text",
-    }),
+    fields: quantityOf(key)
+      ? h(QuantityField, { name: "value", label: "Value", of: key, value: value ?? "" })
+      : textField("value", "Value", {
+          value: value ?? "",
+          type: isSensitive ? "password" : "text",
+        }),
     submitText: "Save",
-    change: (values) => ({ alterConfig: { ...resource, key, value: values.text("value") } }),
+    change: (values) => ({ alterConfig: inputOf(values) }),
     async submit(values, isConfirmed) {
-      await call("configs.alter", { ...resource, key, value: values.text("value"), isConfirmed });
+      await call("configs.alter", { ...inputOf(values), isConfirmed });
       return `Saved ${key}`;
     },
   });

@@ -83,17 +83,29 @@ export class FormValues {
     return this.#entries.has(name);
   }
 
-  /** Parses lines of `key=value`. */
-  pairs(name: string): { readonly key: string; readonly value: string }[] {
-    const lines = this.text(name)
+  /** The comma-separated items of all fields with this name, without duplicates. */
+  list(name: string): string[] {
+    const items = this.#entries.getAll(name).join(",").split(",");
+    return [...new Set(items.map((item) => item.trim()))].filter((item) => item !== "");
+  }
+
+  /** Omits blank lines. */
+  lines(name: string): string[] {
+    return this.text(name)
       .split(/\r?\n/)
       .filter((line) => line.trim() !== "");
-    return lines.map((line) => {
-      const at = line.indexOf("=");
-      if (at < 1) throw new Error(`Invalid line "${line}": expected key=value`);
-      return { key: line.slice(0, at).trim(), value: line.slice(at + 1).trim() };
-    });
   }
+
+  /** Parses lines of `key=value`. */
+  pairs(name: string): ReturnType<typeof parsePair>[] {
+    return this.lines(name).map(parsePair);
+  }
+}
+
+export function parsePair(line: string): { readonly key: string; readonly value: string } {
+  const at = line.indexOf("=");
+  if (at < 1) throw new Error(`Invalid line "${line}": expected key=value`);
+  return { key: line.slice(0, at).trim(), value: line.slice(at + 1).trim() };
 }
 
 /** Runs an action from a form, and tracks whether it is in progress or has failed. */
@@ -110,7 +122,8 @@ export function useSubmit(submit: (values: FormValues) => Promise<void>) {
       setState({ isBusy: false, error: asApiError(error) });
     }
   };
-  return { ...state, onSubmit };
+  const clearError = (): void => setState((last) => (last.error ? { isBusy: false } : last));
+  return { ...state, onSubmit, clearError };
 }
 
 export function dialogFoot(
@@ -148,7 +161,7 @@ function FormDialog({
 }: FormOptions): VNode {
   const [controller] = useState(() => new AbortController());
   useLayoutEffect(() => () => controller.abort(), []);
-  const { isBusy, error, onSubmit } = useSubmit(async (values) => {
+  const { isBusy, error, onSubmit, clearError } = useSubmit(async (values) => {
     toast.set(await submit(values, controller.signal));
     if (!controller.signal.aborted) closeDialog();
     refreshAll();
@@ -162,7 +175,7 @@ function FormDialog({
   return h(
     Modal,
     { title },
-    form({ onSubmit }, body, dialogFoot(submitText, { isDangerous, isBusy })),
+    form({ onSubmit, onInput: clearError }, body, dialogFoot(submitText, { isDangerous, isBusy })),
   );
 }
 

@@ -54,8 +54,8 @@ export function areaField(
   text: string,
   options: FieldOptions & { rows?: number } = {},
 ): VNode {
-  const { hint, value = "", placeholder, rows = 3 } = options;
-  const attributes = { rows, placeholder, spellcheck: false, defaultValue: `${value}` };
+  const { hint, value = "", placeholder, required, rows = 3 } = options;
+  const attributes = { rows, placeholder, required, spellcheck: false, defaultValue: `${value}` };
   return field(name, { text, hint }, textarea({ ...identity(name, hint), ...attributes }));
 }
 
@@ -66,12 +66,25 @@ export function selectOptions(choices: SelectChoices, selected?: string): VNode[
   return choices.map((choice) => {
     const [value, text] = typeof choice === "string" ? [choice, choice] : choice;
     const initial = { defaultSelected: value === selected };
-    return option({ value, ...initial }, text);
+    return option({ key: value, value, ...initial }, text);
   });
 }
 
-export function selectField(name: string, text: string, choices: SelectChoices): VNode {
-  return field(name, { text }, select(identity(name, undefined), selectOptions(choices)));
+interface Selection {
+  readonly choices: SelectChoices;
+  readonly value: string | undefined;
+  /** Makes the field controlled. Otherwise `value` is only the initial one. */
+  readonly setValue?: (value: string) => void;
+}
+
+export function selectField(name: string, text: string, of: SelectChoices | Selection): VNode {
+  const { choices, value, setValue }: Selection =
+    "choices" in of ? of : { choices: of, value: undefined };
+  // The form can render again between the input and change events, which would undo the choice.
+  const onInput = (event: { currentTarget: HTMLSelectElement }) =>
+    setValue?.(event.currentTarget.value);
+  const attributes = { ...identity(name, undefined), ...(setValue && { value, onInput }) };
+  return field(name, { text }, select(attributes, selectOptions(choices, value)));
 }
 
 export function checkField(name: string, text: string): VNode {

@@ -36,6 +36,7 @@ const PATHS = {
   down: "M12 5v14M6 13l6 6 6-6",
   left: "M14 6l-6 6 6 6",
   right: "M10 6l6 6-6 6",
+  columns: "M4 5h16v14H4zM9.5 5v14M14.5 5v14",
   balance: "M4 7h9M17 7h3M15 4v6M4 17h3M11 17h9M9 14v6",
 };
 

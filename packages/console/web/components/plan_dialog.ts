@@ -4,7 +4,8 @@ import type { ComponentChild, VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { PlanPreview } from "../../server/routes/operations.ts";
 import { asApiError, call, type QueryState, refreshAll } from "../lib/api.ts";
-import { div, form, h, h3, li, ol, p } from "../lib/dom.ts";
+import { div, form, h, h3, input, label, li, ol, p } from "../lib/dom.ts";
+import { textButton } from "./basics.ts";
 import { commandBlock } from "./code.ts";
 import { closeDialog, dialogFoot, FormValues, Modal, showDialog, useSubmit } from "./dialog.ts";
 import { errorNotice, loading, notice } from "./states.ts";
@@ -16,11 +17,24 @@ interface PlanOptions<Plan extends PlanPreview> {
   readonly fields?: ComponentChild | ((values: FormValues | undefined) => ComponentChild);
   readonly executeText: string;
   readonly isDangerous?: boolean;
+  /** The text of a checkbox that the user must select for each plan. */
+  readonly confirmation?: string;
+  /** Runs when the task has ended, in any state. */
+  readonly afterwards?: () => void;
   plan(values: FormValues, signal: AbortSignal): Promise<Plan>;
   details?(plan: Plan): ComponentChild;
 }
 
 const TYPING_MS = 250;
+
+/** By the id of a task that this tab has started. The tray runs each when its task has ended. */
+export const followUps = new Map<string, (() => void) | undefined>();
+
+function confirmationBox(text: string): VNode {
+  // Selecting the box must not replace the plan that it confirms.
+  const onInput = (event: Event): void => event.stopPropagation();
+  return label("check confirmation", input({ type: "checkbox", required: true, onInput }), text);
+}
 
 function planView(plan: PlanPreview, details: ComponentChild): ComponentChild {
   const { steps, warnings, obstacles, command } = plan;
@@ -36,23 +50,25 @@ function planView(plan: PlanPreview, details: ComponentChild): ComponentChild {
           steps.map((step) => li("", step)),
         ),
       ),
-    details,
     warnings.map((text) => notice("warning", text)),
+    details,
     div("", h3("", "Equivalent command"), commandBlock(command)),
   ];
 }
 
-function PlanDialog<Plan extends PlanPreview>(options: PlanOptions<Plan>): VNode {
+type Preview<Plan> = QueryState<Plan> & { readonly isIncomplete?: boolean };
+
+function usePreview<Plan extends PlanPreview>(options: PlanOptions<Plan>) {
   const ref = useRef<HTMLFormElement>(null);
   const [values, setValues] = useState<FormValues | undefined>(undefined);
-  const [{ data: plan, error }, setPreview] = useState<QueryState<Plan>>({});
+  const [shown, setPreview] = useState<Preview<Plan>>({});
   useEffect(() => {
     const controller = new AbortController();
-    const show = (state: QueryState<Plan>) => controller.signal.aborted || setPreview(state);
+    const show = (state: Preview<Plan>) => controller.signal.aborted || setPreview(state);
     const preview = async (): Promise<void> => {
       try {
-        if (!ref.current?.checkValidity()) throw new Error("Fill in the fields to see the plan.");
-        show({ data: await options.plan(new FormValues(ref.current), controller.signal) });
+        if (!ref.current?.checkValidity()) show({ isIncomplete: true });
+        else show({ data: await options.plan(new FormValues(ref.current), controller.signal) });
       } catch (thrown) {
         show({ error: asApiError(thrown) });
       }
@@ -63,6 +79,15 @@ function PlanDialog<Plan extends PlanPreview>(options: PlanOptions<Plan>): VNode
       controller.abort();
     };
   }, [values]);
+  const onInput = (): void => {
+    setPreview({});
+    setValues(new FormValues(ref.current as HTMLFormElement));
+  };
+  return { ...shown, ref, values, onInput };
+}
+
+function PlanDialog<Plan extends PlanPreview>(options: PlanOptions<Plan>): VNode {
+  const { data: plan, error, isIncomplete, ref, values, onInput } = usePreview(options);
   const execution = useSubmit(async () => {
     if (!plan?.planId) return;
     // A plan can be started only once, so a rejected one is replaced by a new preview.
@@ -70,28 +95,31 @@ function PlanDialog<Plan extends PlanPreview>(options: PlanOptions<Plan>): VNode
       onInput();
       throw thrown;
     });
+    followUps.set(plan.planId, options.afterwards);
     closeDialog();
     refreshAll();
   });
-  const onInput = (): void => {
-    setPreview({});
-    setValues(new FormValues(ref.current as HTMLFormElement));
-  };
   const { title, description, fields, executeText, isDangerous } = options;
-  const failure = execution.error ?? error;
+  const failure = error ?? execution.error;
   const body = div(
     "dialog-body",
     p("muted", description),
     typeof fields === "function" ? fields(values) : fields,
-    plan ? planView(plan, options.details?.(plan)) : !error && loading("Planning"),
+    plan && planView(plan, options.details?.(plan)),
+    isIncomplete
+      ? p("muted", "Fill in the fields to see the plan.")
+      : !plan && !error && loading("Planning"),
     failure && errorNotice(failure),
+    error?.isTransient && div("", textButton("Retry", onInput)),
   );
+  const confirmation =
+    plan?.planId && options.confirmation && confirmationBox(options.confirmation);
   const isDisabled = !plan?.planId;
   const foot = dialogFoot(executeText, { isDangerous, isDisabled, isBusy: execution.isBusy });
   return h(
     Modal,
     { title, kind: "wide" },
-    form({ ref, onInput, onSubmit: execution.onSubmit }, body, foot),
+    form({ ref, onInput, onSubmit: execution.onSubmit }, body, confirmation, foot),
   );
 }
 

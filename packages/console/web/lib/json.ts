@@ -51,3 +51,24 @@ export function indentJson(json: string): string {
   });
   return indented.join("");
 }
+
+const PATHS_MAX = 100;
+const PATH_DEPTH_MAX = 6;
+
+/** The paths of a value's plain fields. An array contributes its first element. */
+export function leafPaths(json: string): string[] {
+  const paths: string[] = [];
+  const visit = (value: unknown, steps: readonly string[]): void => {
+    if (paths.length >= PATHS_MAX) return;
+    if (typeof value !== "object" || value === null || steps.length >= PATH_DEPTH_MAX) {
+      paths.push(steps.join("."));
+      return;
+    }
+    const isEnvelope = steps.length === 0 && "payload" in value;
+    for (const [name, inner] of Object.entries(Array.isArray(value) ? value.slice(0, 1) : value)) {
+      if (!isEnvelope || name !== "schema") visit(inner, [...steps, name]);
+    }
+  };
+  if (isJson(json)) visit(JSON.parse(json), []);
+  return paths;
+}

@@ -6,6 +6,7 @@ import * as assert from "uvu/assert";
 import { diffLines } from "./diff.ts";
 import { bytes, duration } from "./format.ts";
 import { indentJson, jsonTokens } from "./json.ts";
+import { withoutUnit, withUnit } from "./units.ts";
 
 const test = suite("the console's page");
 
@@ -47,6 +48,21 @@ test("sizes and durations have the largest fitting unit", () => {
     "1 h 2 min",
     "1 d 1 h",
   ]);
+});
+
+test("units convert exactly in both directions, and an unknown one is rejected", () => {
+  const texts = ["1.5h", "2 weeks", " -1 ", "5m"].map((text) => withoutUnit("retention.ms", text));
+  assert.equal(texts, ["5400000", "1209600000", "-1", "300000"]);
+  assert.is(withoutUnit("segment.bytes", "5m"), "5242880");
+  assert.is(withoutUnit("compression.type", "5m"), "5m");
+  for (const text of ["", "1.5", "1M", "1 GiB", "-1d", "1,000"]) {
+    assert.throws(() => withoutUnit("retention.ms", text), /expected a number/, text);
+  }
+  const values = fc.tuple(fc.bigInt(0n, 1n << 63n), fc.constantFrom(1n, 1024n, 60_000n));
+  const property = fc.property(fc.constantFrom("a.ms", "a.bytes"), values, (key, [n, unit]) =>
+    assert.is(withoutUnit(key, withUnit(key, `${n * unit}`)), `${n * unit}`),
+  );
+  fc.assert(property, { seed: 1 });
 });
 
 test.run();

@@ -18,6 +18,7 @@ import {
   setPassword,
   setQuota,
 } from "./access_actions.ts";
+import { grantAccess } from "./acl_presets.ts";
 
 type AclRow = OutputOf<"acls.list">["rows"][number];
 type UserRow = OutputOf<"users.list">["rows"][number];
@@ -67,15 +68,19 @@ const ACL_COLUMNS: readonly TableColumn<AclRow>[] = [
   ),
 ];
 
-function Acls(): VNode {
+export function Acls({ topic }: { readonly topic?: string }): VNode {
   const paging = usePaging("principal");
-  const query = useQuery("acls.list", paging);
+  const query = useQuery("acls.list", { ...paging, topic });
   if (query.data?.hasAuthorizer === false) {
     const setting = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     const text = "Every client may do everything. To enforce ACLs, add this setting on all nodes:";
     return div("card", emptyState("access", "Authorization is off", text, codeBlock(setting)));
   }
-  const tools = action("Add ACL", createAcl, { kind: "primary", icon: "plus" });
+  const tools = div(
+    "row",
+    action("Add ACL", () => createAcl(topic)),
+    action("Grant access", () => grantAccess(topic), { kind: "primary", icon: "plus" }),
+  );
   return pagedList(query, {
     label: "ACLs",
     paging,

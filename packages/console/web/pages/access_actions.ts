@@ -2,9 +2,10 @@
 
 import { showAssessedForm } from "../components/assessed_dialog.ts";
 import { type FormValues, showForm } from "../components/dialog.ts";
-import { fieldRow, numberField, selectField, textField } from "../components/fields.ts";
+import { fieldRow, selectField, textField } from "../components/fields.ts";
 import { call, type InputOf, type OutputOf } from "../lib/api.ts";
 import { sentence } from "../lib/format.ts";
+import { withoutUnit, withUnit } from "../lib/units.ts";
 
 type AclInput = InputOf<"acls.create">;
 type UserRow = OutputOf<"users.list">["rows"][number];
@@ -56,7 +57,7 @@ function aclOf(values: FormValues): AclInput {
   };
 }
 
-export function createAcl(): void {
+export function createAcl(topic?: string): void {
   showAssessedForm({
     title: "Add ACL",
     fields: [
@@ -70,6 +71,7 @@ export function createAcl(): void {
         selectField("patternType", "Pattern", capitalized(["literal", "prefixed"])),
       ),
       textField("resourceName", "Resource name", {
+        value: topic,
         hint: "* matches all. Not needed for the cluster.",
       }),
       textField("host", "Host", {
@@ -89,7 +91,10 @@ export function createAcl(): void {
 
 export function deleteAcl(acl: AclInput): void {
   const { permission, principal, operation, resourceType, resourceName } = acl;
-  const resource = `${resourceType} ${resourceName}`;
+  const resource =
+    acl.patternType === "prefixed"
+      ? `every ${resourceType} that starts with ${resourceName}`
+      : `${resourceType} ${resourceName}`;
   showAssessedForm({
     title: "Delete ACL",
     description: `${sentence(permission)} ${principal} to ${operation} ${resource}`,
@@ -155,6 +160,14 @@ export function deleteUser(row: UserRow): void {
   });
 }
 
+const LIMIT = { required: true, hint: "A byte rate can have a unit: 10 MiB" };
+
+function limitOf(key: string, values: FormValues): number {
+  const limit = Number(withoutUnit(key, values.text("limit").replace(/\/s$/, "")));
+  if (limit > 0 && limit < Infinity) return limit;
+  throw new Error(`Invalid limit "${values.text("limit")}": expected a positive number`);
+}
+
 export function setQuota(): void {
   const entityName = (text: string) => (text === "*" ? null : text || undefined);
   showForm({
@@ -167,10 +180,7 @@ export function setQuota(): void {
         textField("client", "Client id"),
         textField("ip", "IP address"),
       ),
-      fieldRow(
-        selectField("key", "Quota", QUOTA_KEYS),
-        numberField("limit", "Limit", { required: true, min: 1 }),
-      ),
+      fieldRow(selectField("key", "Quota", QUOTA_KEYS), textField("limit", "Limit", LIMIT)),
     ],
     submitText: "Save",
     async submit(values) {
@@ -181,7 +191,7 @@ export function setQuota(): void {
       await call("quotas.set", {
         entity,
         key: values.text("key"),
-        value: values.number("limit") ?? 0,
+        value: limitOf(values.text("key"), values),
       });
       return "Saved the quota";
     },
@@ -191,10 +201,10 @@ export function setQuota(): void {
 export function editQuota({ entity, label, key, value }: QuotaRow): void {
   showForm({
     title: `Edit the quota of ${label}`,
-    fields: numberField("limit", key, { required: true, min: 1, value }),
+    fields: textField("limit", key, { ...LIMIT, value: withUnit(key, `${value}`) }),
     submitText: "Save",
     async submit(values) {
-      await call("quotas.set", { entity, key, value: values.number("limit") ?? value });
+      await call("quotas.set", { entity, key, value: limitOf(key, values) });
       return "Saved the quota";
     },
   });

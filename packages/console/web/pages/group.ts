@@ -17,6 +17,7 @@ import { fieldRow, numberField, selectField, textField } from "../components/fie
 import { showPlan } from "../components/plan_dialog.ts";
 import { emptyState, loaded } from "../components/states.ts";
 import {
+  actionsColumn,
   dataTable,
   numberColumn,
   pagedList,
@@ -46,7 +47,7 @@ export function GroupPage({ groupId }: { readonly groupId: string }): VNode {
     loaded(query, (group) => [
       totals(group),
       div("columns", lagChart(group), members(group)),
-      h(Offsets, { groupId }),
+      h(Offsets, { group }),
     ]),
   );
 }
@@ -109,7 +110,8 @@ function nextRecordLink({ topic, partition, offset }: OffsetRow): VNode {
   return nameLink(`${topic}-${partition}`, withParams(position, topicUrl(topic)));
 }
 
-function Offsets({ groupId }: { readonly groupId: string }): VNode {
+function Offsets({ group }: { readonly group: Described }): VNode {
+  const { groupId } = group;
   const paging = usePaging("-lag");
   return pagedList(useQuery("groups.offsets", { groupId, ...paging }), {
     label: "partitions",
@@ -121,6 +123,10 @@ function Offsets({ groupId }: { readonly groupId: string }): VNode {
       numberColumn("End offset", "endOffset", { isWide: true }),
       numberColumn("Lag", "lag"),
       { title: "Behind by", class: "number", cell: ({ lagSeconds }) => duration(lagSeconds) },
+      actionsColumn((row) => {
+        const label = `Reset ${row.topic}-${row.partition}`;
+        return action("Reset", () => resetOffsets(group, row), { kind: "quiet", label });
+      }),
     ],
   });
 }
@@ -147,17 +153,26 @@ const TARGETS = [
   ["shift", "Shift by records"],
 ] as const;
 
-function resetFields({ topics, type }: Described, values: FormValues | undefined): VNode {
-  const to = values?.text("to");
+/** The reset of one row starts as a skip of its next record. */
+function resetFields(
+  { topics, type }: Described,
+  values: FormValues | undefined,
+  row?: OffsetRow,
+): VNode {
+  const initial = typeof row?.offset === "number" ? "shift" : "earliest";
+  const to = values?.text("to") ?? initial;
+  const names = new Set(topics.concat(row?.topic ?? []));
   const hourAgo = localIso(Math.floor(Date.now() / 3_600_000 - 1) * 3_600_000).slice(0, 19);
   const all = type === "streams" ? "All input topics" : "All topics";
   return fieldRow(
-    selectField("topic", "Topic", [["", all], ...topics]),
-    selectField("to", "Reset to", TARGETS),
+    selectField("topic", "Topic", { choices: [["", all], ...names], value: row?.topic }),
+    Boolean(values?.text("topic") ?? row) &&
+      numberField("partition", "Partition", { min: 0, placeholder: "All", value: row?.partition }),
+    selectField("to", "Reset to", { choices: TARGETS, value: initial }),
     to === "time" &&
       textField("time", "Local time", { type: "datetime-local", required: true, value: hourAgo }),
     to === "offset" && numberField("offset", "Offset", { required: true, min: 0, value: 0 }),
-    to === "shift" && numberField("shift", "Records", { required: true, value: -100 }),
+    to === "shift" && numberField("shift", "Records", { required: true, value: row ? 1 : -100 }),
   );
 }
 
@@ -180,12 +195,12 @@ function resetTable({ resets, total }: ResetPlan): ComponentChild {
   ];
 }
 
-function resetOffsets(group: Described): void {
+function resetOffsets(group: Described, row?: OffsetRow): void {
   const { groupId } = group;
   showPlan({
     title: "Reset offsets",
     description: `Choose where ${groupId} continues when its consumers start again.`,
-    fields: (values: FormValues | undefined) => resetFields(group, values),
+    fields: (values: FormValues | undefined) => resetFields(group, values, row),
     executeText: "Reset offsets",
     isDangerous: true,
     details: resetTable,
@@ -193,7 +208,8 @@ function resetOffsets(group: Described): void {
       const to = values.choice<InputOf<"groups.planReset">["to"]>("to");
       const value = to === "time" ? new Date(values.text("time")).getTime() : values.number(to);
       const topic = values.text("topic") || undefined;
-      return call("groups.planReset", { groupId, topic, to, value }, signal);
+      const partition = values.number("partition");
+      return call("groups.planReset", { groupId, topic, partition, to, value }, signal);
     },
   });
 }

@@ -1,26 +1,19 @@
 // The subjects of the schema registry, and the difference between two versions.
 
 import type { ComponentChild, VNode } from "preact";
-import { badge, card, muted, nameLink, page, stats } from "../components/basics.ts";
-import { codeBlock, highlighted } from "../components/code.ts";
+import { action, badge, card, muted, nameLink, page, stats } from "../components/basics.ts";
+import { codeBlock, diffView, highlighted } from "../components/code.ts";
 import { type SelectChoices, selectOptions } from "../components/fields.ts";
 import { emptyState, loaded } from "../components/states.ts";
 import { pagedList, type TableColumn, usePaging } from "../components/table.ts";
 import { type OutputOf, useQuery } from "../lib/api.ts";
-import { diffLines } from "../lib/diff.ts";
-import { div, label, li, select, span, ul } from "../lib/dom.ts";
-import { count, plural, sentence } from "../lib/format.ts";
+import { div, label, li, select, ul } from "../lib/dom.ts";
+import { count, plural } from "../lib/format.ts";
 import { integerParam, setParams, subjectUrl, useUrl, withParams } from "../lib/router.ts";
+import { levelText, registerSchema, SCHEMA_FORMATS, setCompatibility } from "./schema_actions.ts";
 
 type Row = OutputOf<"schemas.list">["rows"][number];
 type Described = OutputOf<"schemas.describe">;
-
-const FORMATS = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
-const MARKS = { same: " ", added: "+", removed: "−" };
-
-function levelText(level: string | null): string {
-  return level === null ? "–" : sentence(level.toLowerCase().replace("_", " "));
-}
 
 const COLUMNS: readonly TableColumn<Row>[] = [
   {
@@ -29,7 +22,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
     class: "fill",
     cell: ({ subject }) => nameLink(subject, subjectUrl(subject)),
   },
-  { title: "Format", cell: ({ schemaType }) => schemaType && badge(FORMATS[schemaType]) },
+  { title: "Format", cell: ({ schemaType }) => schemaType && badge(SCHEMA_FORMATS[schemaType]) },
   { title: "Compatibility", class: "wide", cell: ({ compatibility }) => levelText(compatibility) },
   { title: "Latest version", class: "number", cell: ({ version }) => version },
   { title: "Schema id", class: "number wide", cell: ({ id }) => id },
@@ -49,8 +42,13 @@ export function SchemasPage(): VNode {
     "No schemas",
     "A subject appears when a serializer registers its schema.",
   );
+  const level = query.data?.compatibility ?? null;
+  const actions = query.data?.isEnabled && [
+    action("Default compatibility", () => setCompatibility(level)),
+    action("Register schema", () => registerSchema(), { kind: "primary", icon: "plus" }),
+  ];
   return page(
-    { title: "Schemas", description: "The subjects of the built-in schema registry." },
+    { title: "Schemas", description: "The subjects of the built-in schema registry.", actions },
     query.data?.isEnabled === false
       ? div("card", disabled)
       : pagedList<Row>(query, { label: "subjects", paging, columns: COLUMNS, empty }),
@@ -61,9 +59,14 @@ export function SubjectPage({ subject }: { readonly subject: string }): VNode {
   const url = useUrl();
   const chosen = { version: integerParam(url, "version"), against: integerParam(url, "against") };
   const query = useQuery("schemas.describe", { subject, ...chosen }, 10_000);
-  const badges = query.data && badge(FORMATS[query.data.shown.schemaType]);
+  const badges = query.data && badge(SCHEMA_FORMATS[query.data.shown.schemaType]);
+  const { data } = query;
+  const actions = data && [
+    action("Set compatibility", () => setCompatibility(data.compatibility, subject)),
+    action("New version", () => registerSchema(data.shown), { kind: "primary", icon: "plus" }),
+  ];
   return page(
-    { title: subject, parent: ["Schemas", "/schemas"], badges },
+    { title: subject, parent: ["Schemas", "/schemas"], badges, actions },
     loaded(query, subjectView),
   );
 }
@@ -79,16 +82,6 @@ function versionPicker(
     "row tight",
     muted(text),
     select({ value: `${value ?? ""}`, onChange }, selectOptions(choices)),
-  );
-}
-
-function diffView(before: string, after: string): VNode {
-  const lines = diffLines(before, after).map(({ kind, text }) =>
-    div(`diff-line ${kind}`, span("diff-mark", MARKS[kind]), text),
-  );
-  return div(
-    { "class": "diff", "role": "group", "aria-label": "Difference", "tabIndex": 0 },
-    lines,
   );
 }
 

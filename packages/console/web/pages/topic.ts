@@ -17,16 +17,28 @@ import { emptyState, loaded, notice } from "../components/states.ts";
 import { numberColumn, pagedList, type TableColumn, usePaging } from "../components/table.ts";
 import { type OutputOf, useQuery } from "../lib/api.ts";
 import { a, div, h } from "../lib/dom.ts";
-import { byteRate, bytes, count, duration, plural, rate, sentence } from "../lib/format.ts";
+import {
+  byteRate,
+  bytes,
+  compact,
+  count,
+  duration,
+  plural,
+  rate,
+  sentence,
+} from "../lib/format.ts";
 import { topicUrl, withParams } from "../lib/router.ts";
+import { Acls } from "./access.ts";
 import { changeReplicationFactor } from "./broker_actions.ts";
 import { GroupList } from "./groups.ts";
+import { deleteRecords } from "./records/deletion.ts";
 import { produceRecord } from "./records/produce.ts";
 import { Records } from "./records/records.ts";
 import { addPartitions, deleteTopic } from "./topic_actions.ts";
 import { topicBadges } from "./topics.ts";
 
 type Described = OutputOf<"topics.describe">;
+type Retention = OutputOf<"topics.retention">;
 type Row = OutputOf<"topics.partitions">["rows"][number];
 
 const TONES = {
@@ -44,8 +56,10 @@ const REMOTE_COLUMNS: readonly TableColumn<Row>[] = [
 export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab: string }): VNode {
   const query = useQuery("topics.describe", { topic });
   const { data } = query;
+  const retention = useQuery("topics.retention", { topic }, 5000);
   const actions = data?.isReadOnly === false && [
     action("Delete", () => deleteTopic(topic), { kind: "danger" }),
+    action("Delete records", () => deleteRecords(topic)),
     action("Produce", () => produceRecord(topic, data.partitions), {
       kind: "primary",
       icon: "send",
@@ -56,6 +70,7 @@ export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab
     ["Partitions", topicUrl(topic, "partitions")],
     ["Groups", topicUrl(topic, "groups")],
     ["Configuration", topicUrl(topic, "configuration")],
+    ["ACLs", topicUrl(topic, "acls")],
   ] as const;
   return page(
     { title: topic, parent: ["Topics", "/topics"], badges: data && topicBadges(data), actions },
@@ -65,15 +80,39 @@ export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab
       described.tieringProblems.map(({ fault, remedy }) =>
         notice("error", `${sentence(fault)}. ${sentence(remedy)}.`),
       ),
-      totals(described),
+      totals(described, retention.error ? undefined : retention.data),
       tabs("Topic", links),
       content(described, tab),
     ]),
   );
 }
 
-function totals(topic: Described): VNode {
+function retentionTile(retention: Retention | undefined): StatTile {
+  const { cleanupPolicy, retentionMs: ms, retentionBytes: size } = retention ?? {};
+  const label = "Retention";
+  if (typeof ms !== "number" || typeof size !== "number") {
+    return { label, value: "–", note: retention && "Needs DescribeConfigs" };
+  }
+  const note = `Policy: ${cleanupPolicy || "none"}`;
+  if (!cleanupPolicy?.includes("delete")) {
+    return { label, value: cleanupPolicy ? "Compacted" : "Unlimited", note };
+  }
+  const limit = size < 0 ? "" : `; ${bytes(size)} per partition`;
+  const isTimed = ms >= 0 && Number.isSafeInteger(ms);
+  return {
+    label,
+    value: isTimed ? duration(ms / 1000) : limit ? "By size" : "Unlimited",
+    note: note + limit,
+  };
+}
+
+function totals(topic: Described, retention: Retention | undefined): VNode {
+  const { offsets } = retention ?? {};
+  // Transaction markers and compacted records have offsets too.
+  const records = (offsets ?? 0) < 1e7 ? count(offsets) : compact(offsets);
   return stats([
+    { label: "Records", value: records, note: "At most, by offsets" },
+    retentionTile(retention),
     {
       label: "Partitions",
       value: count(topic.partitions),
@@ -109,7 +148,8 @@ function content(described: Described, tab: string): ComponentChild {
   if (tab === "partitions") return h(Partitions, described);
   if (tab === "groups") return h(GroupList, { topic });
   if (tab === "configuration") return h(Configs, { type: "topic", name: topic, isReadOnly });
-  return h(Records, { topic, partitions });
+  if (tab === "acls") return h(Acls, { topic });
+  return h(Records, { topic, partitions, isReadOnly });
 }
 
 function partitionColumns({ topic, isTiered }: Described): TableColumn<Row>[] {

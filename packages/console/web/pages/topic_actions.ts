@@ -4,11 +4,14 @@ import type { VNode } from "preact";
 import { showAssessedForm } from "../components/assessed_dialog.ts";
 import { action } from "../components/basics.ts";
 import { commandBlock } from "../components/code.ts";
-import { showForm } from "../components/dialog.ts";
-import { areaField, fieldRow, numberField, textField } from "../components/fields.ts";
+import { type FormValues, showForm } from "../components/dialog.ts";
+import { areaField, fieldRow, numberField, selectField, textField } from "../components/fields.ts";
+import { QuantityField } from "../components/quantity_field.ts";
 import { emptyState } from "../components/states.ts";
 import { activeSession, call } from "../lib/api.ts";
+import { h } from "../lib/dom.ts";
 import { navigate, topicUrl } from "../lib/router.ts";
+import { withoutUnit } from "../lib/units.ts";
 
 export function produceCommand(topic: string): string {
   const flags = activeSession().connectionFlags.join(" ");
@@ -25,6 +28,23 @@ export function firstRecordGuide(): VNode {
   );
 }
 
+const CLEANUP_POLICIES = [
+  ["", "Broker default"],
+  ["delete", "Delete old records"],
+  ["compact", "Compact: keep the latest record of each key"],
+  ["compact,delete", "Compact, and delete old records"],
+] as const;
+
+function configsOf(values: FormValues): { key: string; value: string }[] {
+  const listed = values.pairs("configs");
+  const named = ["cleanup.policy", "retention.ms", "retention.bytes"]
+    .map((key) => ({ key, value: values.text(key).trim() }))
+    .filter(({ value }) => value !== "");
+  const twice = named.find(({ key }) => listed.some((one) => one.key === key));
+  if (twice) throw new Error(`${twice.key} is set twice: remove it from Configuration`);
+  return [...named, ...listed].map(({ key, value }) => ({ key, value: withoutUnit(key, value) }));
+}
+
 export function createTopic(): void {
   const optional = { min: 1, placeholder: "Broker default" };
   showForm({
@@ -38,8 +58,17 @@ export function createTopic(): void {
         numberField("partitions", "Partitions", optional),
         numberField("factor", "Replication factor", optional),
       ),
+      selectField("cleanup.policy", "Cleanup policy", CLEANUP_POLICIES),
+      fieldRow(
+        h(QuantityField, { name: "retention.ms", label: "Retention time", of: "retention.ms" }),
+        h(QuantityField, {
+          name: "retention.bytes",
+          label: "Retention size",
+          of: "retention.bytes",
+        }),
+      ),
       areaField("configs", "Configuration", {
-        placeholder: "cleanup.policy=compact",
+        placeholder: "max.message.bytes=2 MiB",
         hint: "One key=value per line",
       }),
     ],
@@ -50,7 +79,7 @@ export function createTopic(): void {
         partitions: values.number("partitions"),
         replicationFactor: values.number("factor"),
       };
-      await call("topics.create", { topic, ...layout, configs: values.pairs("configs") });
+      await call("topics.create", { topic, ...layout, configs: configsOf(values) });
       navigate(topicUrl(topic));
       return `Created topic ${topic}`;
     },

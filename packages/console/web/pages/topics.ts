@@ -31,7 +31,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     title: "Topic",
     sort: "topic",
-    class: "fill",
+    class: "fill whole",
     cell: (row) => div("row tight", nameLink(row.topic, topicUrl(row.topic)), topicBadges(row)),
   },
   { title: "Load by partition", class: "wide", cell: ({ heat }) => heatStrip(heat) },

@@ -8,6 +8,7 @@ import { commandBlock } from "../components/code.ts";
 import { toast } from "../components/dialog.ts";
 import { meter } from "../components/graphics.ts";
 import { icon } from "../components/icons.ts";
+import { followUps } from "../components/plan_dialog.ts";
 import { call, refreshAll, useQuery } from "../lib/api.ts";
 import { div, p, span, strong } from "../lib/dom.ts";
 import { bytes, count } from "../lib/format.ts";
@@ -49,6 +50,12 @@ export function Tray(): VNode {
     if (isBusy && !isRunning) refreshAll();
     setBusy(isRunning);
   }, [isRunning]);
+  useEffect(() => {
+    for (const { id } of tasks.filter(({ state }) => state !== "running")) {
+      followUps.get(id)?.();
+      if (followUps.delete(id)) refreshAll();
+    }
+  });
   const message = useShared(toast);
   useEffect(() => {
     const timer = setTimeout(() => toast.set(""), TOAST_MS);

@@ -12,6 +12,19 @@ import { bytes, count, localIso } from "../../lib/format.ts";
 import { indentJson, isJson } from "../../lib/json.ts";
 import { setParams, topicUrl, withParams } from "../../lib/router.ts";
 import { resendLetters } from "./export.ts";
+import { republishRecord } from "./produce.ts";
+
+const ESCAPE = "\x1b";
+const COLOR_CODES = new RegExp(`${ESCAPE}\\[[\\d;]*[mK]`, "g");
+
+export function withoutColors(text: string): string {
+  return text.replace(COLOR_CODES, "");
+}
+
+function closeDrawer(): void {
+  document.querySelector("dialog")?.close();
+  setParams({ record: undefined });
+}
 
 export function stateBadge(state: RecordView["state"]): VNode | null {
   if (state === "committed") return null;
@@ -23,11 +36,14 @@ function contentSection(title: string, content: ContentView | null): VNode {
   const { encoding, text, sizeBytes, note, isTruncated } = content;
   const remarks = [
     bytes(sizeBytes),
-    encoding === "hex" && "hexadecimal",
+    encoding === "hex" ? "hexadecimal" : content.format,
     note,
     isTruncated && "truncated",
   ];
-  let block = codeBlock(text, encoding === "hex" ? text.replace(/../g, "$& ") : text);
+  let block = codeBlock(
+    text,
+    encoding === "hex" ? text.replace(/../g, "$& ") : text.replaceAll(ESCAPE, "␛"),
+  );
   if (isJson(text)) block = codeBlock(text, highlighted(indentJson(text)));
   return div("", h3("row", title, muted(remarks.filter(Boolean).join(" · "))), block);
 }
@@ -39,8 +55,7 @@ function deadLetterNotice(topic: string, source: NonNullable<RecordView["source"
     topicUrl(source.topic),
   );
   const resend = (): void => {
-    document.querySelector("dialog")?.close();
-    setParams({ record: undefined });
+    closeDrawer();
     resendLetters({
       topic,
       sourceTopic: source.topic,
@@ -83,12 +98,28 @@ function recordView(topic: string, record: RecordView): ComponentChild {
   ];
 }
 
-export function RecordDrawer({ topic, partition, offset }: InputOf<"records.get">): VNode {
-  const query = useQuery("records.get", { topic, partition, offset }, Infinity);
+type DrawerProps = InputOf<"records.get"> & { readonly isReadOnly: boolean };
+
+export function RecordDrawer({ isReadOnly, ...input }: DrawerProps): VNode {
+  const { topic } = input;
+  const query = useQuery("records.get", input, Infinity);
+  const republish = (record: RecordView) => (): void => {
+    closeDrawer();
+    republishRecord(topic, record);
+  };
+  const edit =
+    !isReadOnly &&
+    query.data &&
+    action("Edit and republish", republish(query.data), { icon: "send" });
   const onClose = () => setParams({ record: undefined });
   const body = div(
     "dialog-body",
     loaded(query, (record) => recordView(topic, record)),
   );
-  return h(Modal, { title: "Record", kind: "drawer", onClose }, body);
+  return h(
+    Modal,
+    { title: "Record", kind: "drawer", onClose },
+    body,
+    edit && div("dialog-foot", edit),
+  );
 }

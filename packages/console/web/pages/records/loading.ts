@@ -13,8 +13,12 @@ const PAGED_RECORDS_MAX = 500;
 const TAIL_RECORDS_MAX = 100;
 const TAIL_EVERY_MS = 1000;
 
-/** Incremented when a record was produced, which restarts the search. */
-export const produced = new SharedValue(0);
+const revision = new SharedValue(0);
+
+/** Restarts the search, after records were produced or deleted. */
+export function reloadRecords(): void {
+  revision.set(revision.value + 1);
+}
 
 export interface RecordFeed {
   /** Undefined until the first response. */
@@ -39,7 +43,7 @@ interface PagedFeed extends RecordFeed {
 const FIRST_PAGE: PagedFeed = { read: 0, unread: 0, found: 0, isBusy: true };
 
 export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: () => void } {
-  const key = JSON.stringify([query, useShared(produced)]);
+  const key = JSON.stringify([query, useShared(revision)]);
   const [feed, setFeed] = useState(FIRST_PAGE);
   const [next, setNext] = useState<{ key: string; spans: Spans | undefined } | undefined>(
     undefined,
@@ -54,7 +58,7 @@ export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: (
     };
     if (spans === undefined) setNext(undefined);
     show({ isBusy: true });
-    const isFiltered = query.filter !== undefined;
+    const isFiltered = query.filters !== undefined;
     const limit = PAGE_RECORDS - (isFiltered ? 0 : before.found % PAGE_RECORDS);
     call("records.browse", { ...query, spans, limit }, controller.signal).then(
       (page) => {
@@ -84,9 +88,8 @@ interface TailFeed extends RecordFeed {
   readonly received: number;
 }
 
-export function useTail({ topic, partition, filter }: RecordQuery): TailFeed {
+export function useTail({ order, timeMs, offset, ...scope }: RecordQuery): TailFeed {
   const [feed, setFeed] = useState<TailFeed>({ skipped: 0, received: 0 });
-  const scope = { topic, partition, filter };
   useEffect(() => {
     const controller = new AbortController();
     const { signal } = controller;

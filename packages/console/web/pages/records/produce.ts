@@ -1,7 +1,10 @@
-// The dialog that produces one record.
+// The dialogs that produce a new record, and an edited copy of an existing one.
 
 import type { VNode } from "preact";
-import { showForm } from "../../components/dialog.ts";
+import { useState } from "preact/hooks";
+import type { ContentView, RecordView } from "../../../server/records/view.ts";
+import { showAssessedForm } from "../../components/assessed_dialog.ts";
+import { type FormValues, parsePair } from "../../components/dialog.ts";
 import {
   areaField,
   fieldRow,
@@ -9,26 +12,84 @@ import {
   selectField,
   textField,
 } from "../../components/fields.ts";
-import { call, useQuery } from "../../lib/api.ts";
-import { h } from "../../lib/dom.ts";
-import { produced } from "./loading.ts";
+import { call, type InputOf, useQuery } from "../../lib/api.ts";
+import { div, h } from "../../lib/dom.ts";
+import { sentence } from "../../lib/format.ts";
+import { indentJson } from "../../lib/json.ts";
+import { FORMAT_NAMES } from "./display.ts";
+import { reloadRecords } from "./loading.ts";
 
-/** Offers the topic's subject first, because its consumers then expect encoded values. */
-function EncodingField({ subject }: { readonly subject: string }): VNode {
+type Part = "key" | "value";
+type Copy = InputOf<"records.republish">;
+
+interface FormatProps {
+  readonly topic: string;
+  readonly part: Part;
+  /** Undefined for a new record. */
+  readonly original?: ContentView | null;
+}
+
+function formatOf(content: ContentView | null): string {
+  if (content === null) return "null";
+  return content.format ?? (content.encoding === "json" ? "original" : content.encoding);
+}
+
+/** A text area changes every line break to a line feed. */
+function normalized(text: string): string {
+  return text.replace(/\r\n?/g, "\n");
+}
+
+function editableText(content: ContentView | null): string {
+  return normalized(
+    content?.encoding === "json" ? indentJson(content.text) : (content?.text ?? ""),
+  );
+}
+
+/** A new record defaults to the topic's subject, because its consumers expect encoded values. */
+function FormatField({ topic, part, original }: FormatProps): VNode {
+  const subject = `${topic}-${part}`;
   const { data } = useQuery("schemas.list", { search: subject }, Infinity);
-  const format = data?.rows.find((row) => row.subject === subject)?.schemaType;
-  const canEncode = format === "AVRO" || format === "PROTOBUF";
-  const choices = [
-    ...(canEncode ? [["schema", `JSON, encoded with ${subject}`] as const] : []),
-    ["text", format ? "Text, without a schema id" : "Text"] as const,
-    ["null", "No value (tombstone)"] as const,
-  ];
-  return selectField("encoding", "Value format", choices);
+  const type = data?.rows.find((row) => row.subject === subject)?.schemaType;
+  const canEncode = type === "AVRO" || type === "PROTOBUF";
+  const [chosen, setChosen] = useState(original === undefined ? undefined : formatOf(original));
+  const value = chosen ?? (canEncode ? "schema" : "text");
+  const note = original?.encoding === "json" ? original.note : undefined;
+  const choices = Object.entries({
+    ...(note && { original: note.startsWith("JSON") ? `${note}, not validated` : note }),
+    ...((canEncode || value === "schema") && { schema: `JSON, encoded with ${subject}` }),
+    ...FORMAT_NAMES,
+    ...(type && { text: "Text, without a schema id" }),
+    null: part === "key" ? "No key" : "No value (tombstone)",
+  });
+  return selectField(`${part}Format`, `${sentence(part)} format`, {
+    choices,
+    value,
+    setValue: setChosen,
+  });
+}
+
+function contentOf(values: FormValues, part: Part): string | null {
+  const text = normalized(values.text(part));
+  if (values.text(`${part}Format`) !== "null") return text;
+  if (text === "") return null;
+  throw new Error(`Clear the ${part}, or choose another ${part} format`);
+}
+
+function targetOf(values: FormValues, topic: string): Omit<Copy, "source" | "headers" | Part> {
+  const encoding = (part: Part) => {
+    const format = values.text(`${part}Format`);
+    if (format === "schema") return { [`${part}Subject`]: `${topic}-${part}` };
+    return format === "null" ? {} : { [`${part}Format`]: format };
+  };
+  return { topic, partition: values.number("partition"), ...encoding("key"), ...encoding("value") };
+}
+
+function writeOf(values: FormValues, topic: string, kind: "new" | "copy"): InputOf<"changes.plan"> {
+  return { writeRecord: { topic, kind: contentOf(values, "value") === null ? "tombstone" : kind } };
 }
 
 export function produceRecord(topic: string, partitions: number): void {
-  const subject = `${topic}-value`;
-  showForm({
+  showAssessedForm({
     title: `Produce to ${topic}`,
     fields: [
       fieldRow(
@@ -40,22 +101,91 @@ export function produceRecord(topic: string, partitions: number): void {
         }),
       ),
       areaField("value", "Value", { rows: 6 }),
-      h(EncodingField, { subject }),
+      fieldRow(h(FormatField, { topic, part: "key" }), h(FormatField, { topic, part: "value" })),
       areaField("headers", "Headers", { rows: 2, hint: "One name=value per line" }),
     ],
     submitText: "Produce",
-    async submit(values) {
-      const encoding = values.text("encoding");
+    change: (values) => writeOf(values, topic, "new"),
+    async submit(values, isConfirmed) {
       const { partition, offset } = await call("records.produce", {
-        topic,
-        partition: values.number("partition"),
-        key: values.text("key") || null,
-        value: encoding === "null" ? null : values.text("value"),
-        valueSubject: encoding === "schema" ? subject : undefined,
+        ...targetOf(values, topic),
+        key: contentOf(values, "key") || null,
+        value: contentOf(values, "value"),
         headers: values.pairs("headers"),
+        isConfirmed,
       });
-      produced.set(produced.value + 1);
+      reloadRecords();
       return `Produced to partition ${partition} at offset ${offset}`;
+    },
+  });
+}
+
+function headerLine({ key, value }: RecordView["headers"][number]): string {
+  const text = value === null ? "(null)" : `${value.encoding === "hex" ? "0x" : ""}${value.text}`;
+  return `${key}=${text}`.replace(/[\r\n]/g, "↵");
+}
+
+/** Only the edited parts are sent. An unchanged header line becomes the index of the original. */
+function editsOf(values: FormValues, record: RecordView): Pick<Copy, "headers" | Part> {
+  const edited = (part: Part) => {
+    const content = contentOf(values, part);
+    const hasSameFormat = values.text(`${part}Format`) === formatOf(record[part]);
+    return hasSameFormat && (content ?? "") === editableText(record[part]) ? undefined : content;
+  };
+  const [before, after] = [record.headers.map(headerLine), values.lines("headers")];
+  const headers =
+    before.join("\n") === after.join("\n")
+      ? undefined
+      : after.map((line) => (before.includes(line) ? before.indexOf(line) : parsePair(line)));
+  return { key: edited("key"), value: edited("value"), headers };
+}
+
+function CopyFields({ source, record }: { source: string; record: RecordView }): VNode {
+  const [topic, setTopic] = useState(source);
+  const onChange = ({ target }: Event): void => {
+    if (target instanceof HTMLInputElement && target.name === "topic")
+      setTopic(target.value.trim());
+  };
+  const placeholder =
+    topic === source ? `${record.partition}, unless the key changes` : "Automatic";
+  return div(
+    { class: "fields", onChange },
+    fieldRow(
+      textField("topic", "Topic", { required: true, value: source }),
+      numberField("partition", "Partition", { min: 0, placeholder }),
+    ),
+    areaField("key", "Key", {
+      rows: record.key?.encoding === "json" ? 3 : 1,
+      value: editableText(record.key),
+    }),
+    areaField("value", "Value", { rows: 7, value: editableText(record.value) }),
+    fieldRow(
+      h(FormatField, { topic, part: "key", original: record.key }),
+      h(FormatField, { topic, part: "value", original: record.value }),
+    ),
+    areaField("headers", "Headers", {
+      rows: Math.min(6, record.headers.length + 1),
+      value: record.headers.map(headerLine).join("\n"),
+      hint: "One name=value per line. An edited line is sent as text.",
+    }),
+  );
+}
+
+export function republishRecord(topic: string, record: RecordView): void {
+  const source = { topic, partition: record.partition, offset: record.offset };
+  const caution = record.state === "committed" ? "" : " Its transaction has not been committed.";
+  showAssessedForm({
+    title: "Edit and republish",
+    kind: "wide",
+    description: `Appends a copy of this record. Unedited parts keep their exact bytes.${caution}`,
+    fields: h(CopyFields, { source: topic, record }),
+    submitText: "Republish",
+    change: (values) => writeOf(values, values.text("topic").trim(), "copy"),
+    async submit(values, isConfirmed) {
+      const copy = { ...targetOf(values, values.text("topic").trim()), ...editsOf(values, record) };
+      const sent = await call("records.republish", { ...copy, source, isConfirmed });
+      reloadRecords();
+      return `Republished to ${sent.topic}-${sent.partition} at offset ${sent.offset}`;
     },
   });
 }

@@ -11,10 +11,11 @@ import { count, plural, timestamp } from "../../lib/format.ts";
 import { looksLikeJson } from "../../lib/json.ts";
 import { setParams, useUrl, withParams } from "../../lib/router.ts";
 import { produceCommand } from "../topic_actions.ts";
-import { RecordDrawer, stateBadge } from "./detail.ts";
+import { RecordDrawer, stateBadge, withoutColors } from "./detail.ts";
+import { displayOf, displayTools, useRememberedDisplay } from "./display.ts";
 import { exportRecords, resendLetters } from "./export.ts";
 import { type RecordFeed, usePages, useTail } from "./loading.ts";
-import { queryOf, type RecordQuery, SearchForm } from "./search.ts";
+import { queryOf, type RecordQuery, SearchForm, searchFormKey } from "./search.ts";
 
 /** More does not fit into a row of a wide screen. */
 const PREVIEW_LENGTH = 200;
@@ -23,25 +24,34 @@ const UNREAD = "could not be read this far within the limit of one request";
 export function Records({
   topic,
   partitions,
+  isReadOnly,
 }: {
   readonly topic: string;
   readonly partitions: number;
+  readonly isReadOnly: boolean;
 }): VNode {
   const url = useUrl();
+  useRememberedDisplay(topic, url);
   const query = queryOf(topic, url);
   const isLive = url.searchParams.has("live");
   const [, partition, offset] = /^(\d+)-(\d+)$/.exec(url.searchParams.get("record") ?? "") ?? [];
   return section(
     "card records",
-    h(SearchForm, { query, partitions, isLive }),
+    h(SearchForm, { key: searchFormKey(url), query, partitions, isLive }),
     h(isLive ? Tail : Pages, { query }),
-    offset && h(RecordDrawer, { topic, partition: Number(partition), offset: Number(offset) }),
+    offset &&
+      h(RecordDrawer, {
+        ...displayOf(topic, url),
+        isReadOnly,
+        partition: Number(partition),
+        offset: Number(offset),
+      }),
   );
 }
 
 function preview(content: ContentView | null): ComponentChild {
   if (content === null) return muted("null");
-  const text = content.text.slice(0, PREVIEW_LENGTH);
+  const text = withoutColors(content.payload ?? content.text).slice(0, PREVIEW_LENGTH);
   if (content.encoding === "hex") return muted(`0x${text}`);
   return looksLikeJson(text) ? highlighted(text) : text;
 }
@@ -64,26 +74,50 @@ const COLUMNS: readonly TableColumn<RecordView>[] = [
   { title: "Time", cell: recordLink },
   { title: "Partition", class: "number wide", cell: ({ partition }) => partition },
   { title: "Offset", class: "number wide", cell: ({ offset }) => count(offset) },
-  { title: "Key", class: "wide", cell: ({ key }) => span("clipped mono record-key", preview(key)) },
   {
-    title: "Value",
-    class: "fill",
-    cell: ({ value, state, source }) =>
-      div(
-        "row tight",
-        stateBadge(state),
-        source && badge("Dead letter", "warning"),
-        value?.note !== undefined && value.encoding !== "json" && badge("Not decoded", "warning"),
-        span("clipped mono", preview(value)),
-      ),
+    title: "Key",
+    class: "wide",
+    cell: ({ key }) =>
+      div("row tight", decodingBadge(key), span("clipped mono record-key", preview(key))),
   },
 ];
 
+function decodingBadge(content: ContentView | null): ComponentChild {
+  const hasFailed = content?.note !== undefined && content.encoding !== "json";
+  return hasFailed && badge("Not decoded", "warning");
+}
+
+function withBadges({ value, state, source }: RecordView, ...content: ComponentChild[]): VNode {
+  const letter = source && badge("Dead letter", "warning");
+  return div("row tight", stateBadge(state), letter, decodingBadge(value), ...content);
+}
+
+const VALUE_COLUMN: TableColumn<RecordView> = {
+  title: "Value",
+  class: "fill",
+  cell: (row) =>
+    withBadges(
+      row,
+      row.value?.payload !== undefined && badge("payload"),
+      span("clipped mono", preview(row.value)),
+    ),
+};
+
+function fieldColumn(path: string, i: number, all: readonly string[]): TableColumn<RecordView> {
+  const cell = (row: RecordView): VNode => {
+    const content = span("clipped mono", row.fields?.[i] ?? muted(row.value ? "–" : "null"));
+    return i === 0 ? withBadges(row, content) : content;
+  };
+  return { title: path, class: i === all.length - 1 ? "fill" : "", cell };
+}
+
 function feedView(
   { records, error, offline = 0, behind = 0 }: RecordFeed,
+  { fields }: RecordQuery,
   empty: ComponentChild,
 ): ComponentChild {
   if (records === undefined) return error ? errorState(error) : loading();
+  const columns = COLUMNS.concat(fields?.map(fieldColumn) ?? VALUE_COLUMN);
   const keyOf = ({ partition, offset }: RecordView): string => `${partition}-${offset}`;
   return [
     error && errorNotice(error),
@@ -91,17 +125,15 @@ function feedView(
       notice("warning", `${plural(offline, "partition")} without a leader could not be read.`),
     behind > 0 &&
       notice("warning", `Records may be missing here: ${plural(behind, "partition")} ${UNREAD}.`),
-    records.length === 0
-      ? empty
-      : dataTable(records, { label: "records", columns: COLUMNS, keyOf }),
+    records.length === 0 ? empty : dataTable(records, { label: "records", columns, keyOf }),
   ];
 }
 
 function Pages({ query }: { readonly query: RecordQuery }): ComponentChild {
   const feed = usePages(query);
-  const { topic, filter } = query;
+  const { topic, filters } = query;
   const { records = [], read, unread, found, isBusy } = feed;
-  const isNarrowed = (filter ?? query.partition ?? query.timeMs ?? query.offset) !== undefined;
+  const isNarrowed = (filters ?? query.partition ?? query.timeMs ?? query.offset) !== undefined;
   const empty =
     isNarrowed || unread > 0
       ? emptyState("search", unread > 0 ? "No matches yet" : "No matching records")
@@ -112,10 +144,13 @@ function Pages({ query }: { readonly query: RecordQuery }): ComponentChild {
           commandBlock(produceCommand(topic)),
         );
   const progress = `searched ${count(read)} of ${plural(read + unread, "offset")}`;
-  const total = filter ? `${count(found)} found, ${progress}` : `${plural(found, "record")} loaded`;
+  const total = filters
+    ? `${count(found)} found, ${progress}`
+    : `${plural(found, "record")} loaded`;
   const summary = found > records.length ? `${total}; showing the last ${records.length}` : total;
   const tools = div(
     "row",
+    displayTools(query, records),
     records.some(({ source }) => source) &&
       action("Resend dead letters", () => resendLetters({ topic }), { icon: "resend" }),
     textButton("Export", () => exportRecords(query), {
@@ -124,7 +159,7 @@ function Pages({ query }: { readonly query: RecordQuery }): ComponentChild {
     }),
     textButton("Live tail", () => setParams({ live: 1 }), { icon: "play" }),
   );
-  const more = textButton(filter ? "Continue the search" : "Load more", feed.loadMore, {
+  const more = textButton(filters ? "Continue the search" : "Load more", feed.loadMore, {
     isDisabled: isBusy,
   });
   return [
@@ -133,7 +168,7 @@ function Pages({ query }: { readonly query: RecordQuery }): ComponentChild {
       span({ class: "muted", role: "status" }, isBusy ? "Reading…" : summary),
       tools,
     ),
-    feedView(feed, isBusy ? loading() : empty),
+    feedView(feed, query, isBusy ? loading() : empty),
     unread > 0 && div("card-foot", muted(`${plural(unread, "offset")} left`), more),
   ];
 }
@@ -145,10 +180,15 @@ function Tail({ query }: { readonly query: RecordQuery }): ComponentChild {
     div(
       "toolbar subdued",
       div("row", status("Live", "good"), muted(`${count(feed.received)} received`), skipped),
-      textButton("Stop", () => setParams({ live: undefined }), { icon: "pause" }),
+      div(
+        "row",
+        displayTools(query, feed.records ?? []),
+        textButton("Stop", () => setParams({ live: undefined }), { icon: "pause" }),
+      ),
     ),
     feedView(
       feed,
+      query,
       emptyState("play", "Waiting for records", "New records appear here as they arrive."),
     ),
   ];

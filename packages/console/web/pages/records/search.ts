@@ -1,16 +1,19 @@
 // The search of the records tab, as it is kept in the URL, and the form that edits it.
 
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { iconButton, textButton } from "../../components/basics.ts";
 import { FormValues } from "../../components/dialog.ts";
 import { type SelectChoices, selectOptions } from "../../components/fields.ts";
 import { icon } from "../../components/icons.ts";
 import type { InputOf } from "../../lib/api.ts";
-import { button, div, form, input, label, select } from "../../lib/dom.ts";
+import { button, div, form, h, input, label, select } from "../../lib/dom.ts";
 import { localIso } from "../../lib/format.ts";
 import { choiceParam, integerParam, setParams } from "../../lib/router.ts";
+import { displayOf } from "./display.ts";
 
-export type RecordQuery = Omit<InputOf<"records.browse">, "spans">;
+export type RecordQuery = Omit<InputOf<"records.browse">, "spans" | "filter">;
+type Filter = NonNullable<RecordQuery["filters"]>[number];
 
 const FIELDS = [
   ["any", "Anywhere"],
@@ -19,7 +22,20 @@ const FIELDS = [
   ["json", "JSON field"],
   ["header", "Header"],
 ] as const;
-const OPERATORS = ["contains", "equals", "excludes"] as const;
+const OPERATORS = [
+  ["contains", "contains"],
+  ["excludes", "excludes"],
+  ["equals", "equals"],
+  ["differs", "is not"],
+  ["above", "is above"],
+  ["below", "is below"],
+] as const;
+const MATCHES = [
+  ["all", "Match all filters"],
+  ["any", "Match any filter"],
+] as const;
+/** The suffixes of each filter's parameters: `filter`, `filter2`, and so on. */
+const SLOTS = ["", "2", "3", "4", "5", "6", "7", "8"];
 const ORDERS = [
   ["newest", "Newest first"],
   ["oldest", "Oldest first"],
@@ -32,40 +48,65 @@ const STARTS = [
 /** A topic with more partitions gets a number field instead of a list. */
 const LISTED_PARTITIONS_MAX = 200;
 
-export function queryOf(topic: string, url: URL): RecordQuery {
-  const value = url.searchParams.get("filter");
-  const field =
-    choiceParam(
-      url,
-      "field",
-      FIELDS.map(([one]) => one),
-    ) ?? "any";
-  const operator = choiceParam(url, "operator", OPERATORS) ?? "contains";
-  const path = url.searchParams.get("path") ?? undefined;
+function filterIn(url: URL, slot: string): Filter | undefined {
+  const value = url.searchParams.get(`filter${slot}`);
+  if (value === null) return undefined;
+  const chosen = <T extends string>(name: string, choices: readonly (readonly [T, string])[]) =>
+    choices.find(([one]) => one === url.searchParams.get(name + slot))?.[0];
   return {
-    topic,
+    field: chosen("field", FIELDS) ?? "any",
+    operator: chosen("operator", OPERATORS) ?? "contains",
+    path: url.searchParams.get(`path${slot}`) ?? undefined,
+    value,
+  };
+}
+
+export function queryOf(topic: string, url: URL): RecordQuery {
+  const filters = SLOTS.flatMap((slot) => filterIn(url, slot) ?? []);
+  return {
+    ...displayOf(topic, url),
     partition: integerParam(url, "partition"),
     order: choiceParam(url, "order", ["newest", "oldest"]) ?? "newest",
     timeMs: integerParam(url, "time"),
     offset: integerParam(url, "offset"),
-    filter: value === null ? undefined : { field, operator, path, value },
+    filters: filters.length === 0 ? undefined : filters,
+    match: choiceParam(url, "match", ["any"]),
   };
+}
+
+/** The search that the form has last written to the URL, and a key that changes with any other. */
+const applied = { search: "", key: 0 };
+
+function searchOf(url: URL): string {
+  const { keyFormat, valueFormat, fields, ...search } = queryOf("", url);
+  return JSON.stringify(search);
+}
+
+/** The fields are uncontrolled, so a link or the Back button must create the form again. */
+export function searchFormKey(url: URL): string {
+  if (searchOf(url) !== applied.search) applied.key++;
+  applied.search = searchOf(url);
+  return `${applied.key}`;
 }
 
 function apply(element: HTMLFormElement): void {
   const values = new FormValues(element);
   const unless = (name: string, standard: string) =>
     values.text(name) === standard ? "" : values.text(name);
+  const filters = SLOTS.flatMap((slot) =>
+    Object.entries({ field: "any", operator: "contains", path: "", filter: "" }).map(
+      ([name, standard]) => [name + slot, unless(name + slot, standard)],
+    ),
+  );
   setParams({
     partition: values.text("partition"),
     order: unless("order", "newest"),
     time: values.text("time") && new Date(values.text("time")).getTime(),
     offset: values.text("offset"),
-    field: unless("field", "any"),
-    operator: unless("operator", "contains"),
-    path: values.text("path"),
-    filter: values.text("filter"),
+    match: unless("match", "all"),
+    ...Object.fromEntries(filters),
   });
+  applied.search = searchOf(new URL(location.href));
 }
 
 function picker([name, text]: [string, string], choices: SelectChoices, selected: string): VNode {
@@ -94,6 +135,61 @@ function partitionPicker(partitions: number, chosen: number | undefined): VNode 
   return picker(named, [["", "All partitions"], ...each], `${chosen ?? ""}`);
 }
 
+interface FilterProps {
+  readonly slot: string;
+  readonly remove?: () => void;
+}
+
+function FilterRow({ slot, remove }: FilterProps): VNode {
+  const [filter] = useState(() => filterIn(new URL(location.href), slot));
+  const [field, setField] = useState<string>(filter?.field ?? "any");
+  const named = (name: string, text: string): [string, string] => [
+    name + slot,
+    `${text} ${slot}`.trim(),
+  ];
+  const onChange = ({ target }: Event): void => {
+    if (target instanceof HTMLSelectElement && target.name === `field${slot}`)
+      setField(target.value);
+  };
+  const placeholder = field === "json" ? "Path, such as user.id" : "Header name";
+  const search = { type: "search", maxLength: 1000, placeholder: "Filter records" };
+  return div(
+    { class: "row filter", onChange },
+    picker(named("field", "Field"), FIELDS, filter?.field ?? "any"),
+    (field === "json" || field === "header") &&
+      box(named("path", field === "json" ? "Path" : placeholder), filter?.path, {
+        maxLength: 200,
+        placeholder,
+      }),
+    picker(named("operator", "Operator"), OPERATORS, filter?.operator ?? "contains"),
+    label("search", icon("search"), box(named("filter", "Filter records"), filter?.value, search)),
+    remove && iconButton("close", `Remove filter ${slot || 1}`, remove),
+  );
+}
+
+/** The rows of the filters, and the button that adds one. */
+function useFilterRows(formOf: () => HTMLFormElement): [rows: VNode[], add: VNode] {
+  const [slots, setSlots] = useState(() => {
+    const used = SLOTS.filter((slot) => filterIn(new URL(location.href), slot));
+    return used.length === 0 ? [""] : used;
+  });
+  const [initial] = useState(slots);
+  useLayoutEffect(() => {
+    if (slots === initial) return;
+    apply(formOf());
+    formOf()
+      .querySelector<HTMLElement>(`[name=filter${slots.at(-1)}]`)
+      ?.focus();
+  }, [slots]);
+  const rows = slots.map((slot) => {
+    const remove = (): void => setSlots(slots.filter((one) => one !== slot));
+    return h(FilterRow, { key: `filter${slot}`, slot, ...(slots.length > 1 && { remove }) });
+  });
+  const free = SLOTS.filter((slot) => !slots.includes(slot)).slice(0, 1);
+  const look = { kind: "quiet", icon: "plus", isDisabled: free.length === 0 } as const;
+  return [rows, textButton("Add filter", () => setSlots([...slots, ...free]), look)];
+}
+
 interface SearchFormProps {
   readonly query: RecordQuery;
   readonly partitions: number;
@@ -101,16 +197,14 @@ interface SearchFormProps {
 }
 
 export function SearchForm({ query, partitions, isLive }: SearchFormProps): VNode {
-  const { filter, timeMs, offset } = query;
+  const { timeMs, offset } = query;
   const initialStart = timeMs !== undefined ? "time" : offset !== undefined ? "offset" : "";
-  const [{ start, field }, setShape] = useState({
-    start: initialStart,
-    field: `${filter?.field ?? "any"}`,
-  });
+  const [start, setStart] = useState(initialStart);
+  const ref = useRef<HTMLFormElement>(null);
+  const [rows, addButton] = useFilterRows(() => ref.current as HTMLFormElement);
   const onChange = ({ currentTarget, target }: Event): void => {
     const element = currentTarget as HTMLFormElement;
-    const values = new FormValues(element);
-    setShape({ start: values.text("start"), field: values.text("field") });
+    setStart(new FormValues(element).text("start"));
     // The fields that depend on a changed list must be rendered before the form is read.
     if (target instanceof HTMLSelectElement) setTimeout(() => apply(element));
   };
@@ -119,20 +213,13 @@ export function SearchForm({ query, partitions, isLive }: SearchFormProps): VNod
     apply(event.currentTarget as HTMLFormElement);
   };
   const time = timeMs === undefined ? "" : localIso(timeMs).slice(0, 19);
-  const pathText = field === "json" ? "Path, such as user.id" : "Header name";
   return form(
-    { class: "toolbar record-search", role: "search", onChange, onSubmit },
+    { ref, class: "toolbar record-search", role: "search", onChange, onSubmit },
+    div("filters", rows),
     div(
-      "row filter",
-      picker(["field", "Field"], FIELDS, filter?.field ?? "any"),
-      (field === "json" || field === "header") &&
-        box(["path", pathText], filter?.path, { maxLength: 200 }),
-      picker(["operator", "Operator"], OPERATORS, filter?.operator ?? "contains"),
-      label(
-        "search",
-        icon("search"),
-        box(["filter", "Filter records"], filter?.value, { type: "search", maxLength: 1000 }),
-      ),
+      "row",
+      addButton,
+      rows.length > 1 && picker(["match", "Match"], MATCHES, query.match ?? "all"),
     ),
     div(
       "row",

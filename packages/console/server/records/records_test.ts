@@ -1,0 +1,95 @@
+// Deserializers, JSON paths and combined filters.
+
+import type { ConsumerRecord } from "@odradek/client";
+import { HttpError } from "@odradek/http";
+import fc from "fast-check";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { matcherOf, type ViewFilter } from "./filter.ts";
+import { CONTENT_FORMATS, decodeAs, encodeAs } from "./formats.ts";
+import { INTERNAL_DECODERS } from "./internal_topics.ts";
+import { fieldReader } from "./json_fields.ts";
+import { recordView } from "./view.ts";
+
+const test = suite("the console's records");
+const SEEDED = { seed: 1, numRuns: 300 };
+
+function recordOf(value: Uint8Array, key: Uint8Array | null = null): ConsumerRecord {
+  return { topic: "t", partition: 0, offset: 0, timestamp: 0, key, value, headers: [] } as never;
+}
+
+test("each format has the bytes of Kafka's serializer, and rejects what does not fit", () => {
+  for (const [format, text, hex, invalid] of [
+    ["short", "-2", "fffe", "32768"],
+    ["integer", "256", "00000100", "1.5"],
+    ["long", "9223372036854775807", "7fffffffffffffff", "9223372036854775808"],
+    ["float", "1.5", "3fc00000", "1e39"],
+    ["double", "-Infinity", "fff0000000000000", ""],
+    ["hex", "0aff", "0aff", "0af"],
+    ["base64", "/w==", "ff", "/w=!"],
+    ["uuid", "00000000-0000-0000-0000-0000000000ff", `${"0".repeat(30)}ff`, "ff"],
+    ["windowed", "@@1970-01-01T00:00:00.255Z", "4000000000000000ff", "a@1"],
+  ] as const) {
+    assert.is(decodeAs(format, Buffer.from(hex, "hex")), text);
+    assert.is(Buffer.from(encodeAs(format, text, "key")).toString("hex"), hex);
+    assert.throws(
+      () => encodeAs(format, invalid, "key"),
+      (error: unknown) => error instanceof HttpError,
+      format,
+    );
+  }
+});
+
+test("whatever a format decodes can be encoded again", () => {
+  const property = fc.property(fc.uint8Array({ maxLength: 16, size: "max" }), (bytes) => {
+    for (const format of CONTENT_FORMATS) {
+      const text = decodeAs(format, Buffer.from(bytes));
+      if (text !== undefined)
+        assert.is(decodeAs(format, Buffer.from(encodeAs(format, text, ""))), text);
+    }
+  });
+  fc.assert(property, SEEDED);
+});
+
+test("a malformed record of an internal topic gets a note", async () => {
+  const bytes = fc.uint8Array({ max: 3, maxLength: 12 });
+  const property = fc.asyncProperty(bytes, bytes, async (key, value) => {
+    for (const decode of INTERNAL_DECODERS.values()) {
+      assert.ok((await recordView(recordOf(value, key), "committed", { decode })).value?.note);
+    }
+  });
+  await fc.assert(property, SEEDED);
+});
+
+test("paths reach arrays and dotted names, and keep the digits of numbers", () => {
+  const read = fieldReader('{"a":[{"n":12345678901234567890}],"x.y":{"z":null},"x":1}');
+  assert.equal(["$.a[0].n", "a.0", "x.y.z", "x.rawJSON", "constructor"].map(read), [
+    "12345678901234567890",
+    '{"n":12345678901234567890}',
+    "null",
+    undefined,
+    undefined,
+  ]);
+  assert.is(fieldReader(`${"[".repeat(50_000)}${"]".repeat(50_000)}`)("0"), undefined);
+});
+
+test("filters compare numbers exactly, and combine with all or any", async () => {
+  const json = '{"id":9007199254740993,"n":9,"day":"2026-02-01","none":null}';
+  const view = await recordView(recordOf(Buffer.from(json)), "committed", { decode: undefined });
+  const matches = (texts: readonly string[], match?: "any"): boolean => {
+    const filters = texts.map((text) => {
+      const [path, operator, value] = text.split(" ");
+      return { field: "json", path, operator, value } as ViewFilter;
+    });
+    return matcherOf(filters, match)(view, fieldReader(json));
+  };
+  const yes = ["id above 9007199254740992", "n below 10.5", "day above 2026-01-31", "n differs 8"];
+  const no = ["n above 9", "day above 1", "missing below 1", "none above 2026-01", "n differs 9"];
+  assert.equal(
+    [matches(yes), matches([...no, ...yes], "any"), matches([], "any")],
+    [true, true, true],
+  );
+  assert.equal([matches(no, "any"), matches([...yes, ...no])], [false, false]);
+});
+
+test.run();

@@ -1,0 +1,213 @@
+// The record browser and the editing actions in Chromium, on one node with ACLs. Each test checks
+// its dialog with axe-core, the result with a Kafka client, and the audit event.
+// SCREENSHOTS names a folder that receives each checked view in both themes.
+// Runs in test:full.
+// CI runs it nightly.
+
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { eventually } from "../../harness/wait.ts";
+import { type ConsoleUser, startConsoleUser } from "./console_user.ts";
+
+const test = suite("the console's actions in a browser");
+const CITIES = ["Prague", "Oslo", "Lisbon"];
+let user: ConsoleUser;
+
+function envelope(id: number): string {
+  const fields = Array.from({ length: 20 }, (_, i) => ({ type: "string", field: `column${i}` }));
+  const payload = { id, total: 10 * id, customer: { city: CITIES[id % 3] } };
+  return JSON.stringify({ schema: { type: "struct", fields }, payload });
+}
+
+function avro(...more: object[]): string {
+  const fields = [{ name: "id", type: "long" }, ...more];
+  return JSON.stringify({ type: "record", name: "Refund", fields }, null, 2);
+}
+
+test.before(async () => {
+  user = await startConsoleUser();
+  const orders = Array.from({ length: 12 }, (_, i) => ({
+    partition: i % 2,
+    key: `ord-${i}`,
+    value: envelope(i),
+  }));
+  await user.createTopic("orders", orders);
+  const offsets = [0, 1].map((partition) => ({ topic: "orders", partition, offset: 1 }));
+  await user.cluster.admin.alterGroupOffsets("billing", offsets);
+});
+
+test.after.each(() => assert.equal(user.problems.splice(0), []));
+test.after(() => user?.[Symbol.asyncDispose]());
+
+test("fields become columns, filters combine, and the columns are remembered", async () => {
+  const { page } = user;
+  await user.visit("/topics/orders");
+  await user.sees('{"id":7,"total":70', "Policy: delete");
+  assert.equal((await page.locator(".stat-value").allInnerTexts()).slice(0, 2), ["12", "7 d"]);
+  await user.open("Columns");
+  await page.getByLabel("payload.customer.city").check();
+  await user.fill({ "Other paths": "payload.total" });
+  await user.submit("columns");
+  await user.fill({ "Filter records": "Oslo" });
+  await user.click("Add filter");
+  await user.fill({
+    "Field 2": "json",
+    "Path 2": "payload.total",
+    "Operator 2": "above",
+    "Filter records 2": "90",
+  });
+  await user.click("Apply");
+  await user.sees(/^1 found/);
+  assert.equal((await page.getByRole("cell").allInnerTexts()).slice(3), ["ord-10", "Oslo", "100"]);
+  await user.fill({ Match: "any" });
+  await user.sees(/^5 found/);
+  await page.reload();
+  await user.sees(/^5 found/);
+  await user.check("filters");
+  await user.click("Remove filter 1");
+  await user.sees(/^2 found/);
+  await page.getByRole("link", { name: "Records", exact: true }).click();
+  await user.sees("12 records loaded", "payload.customer.city");
+  assert.is(await page.getByLabel("Filter records").inputValue(), "");
+});
+
+test("a deserializer is chosen, and a republished record keeps its unedited bytes", async () => {
+  const key = "\x1b[31mred\r\n";
+  const headers = [
+    { key: "trace", value: Uint8Array.of(255, 0) },
+    { key: "none", value: null },
+  ];
+  const value = Buffer.from("0020000000000001", "hex");
+  await user.createTopic("counts", [{ partition: 1, key, value, headers }], "compact");
+  await user.visit("/topics/__consumer_offsets");
+  await user.sees('"group":"billing"', '"offset":1');
+  await user.visit("/topics/counts");
+  await user.fill({ "Value deserializer": "long" });
+  await user.sees("9007199254740993", /^red\s*$/);
+  await user.page.locator(".row-link").click();
+  await user.open("Edit and republish", { Value: "-2", Headers: "trace=0xff00\nnone=(null)\na=b" });
+  await user.click("Republish");
+  await user.sees("replaces the latest value of its key");
+  await user.page.getByLabel("Proceed anyway").check();
+  await user.submit("republish");
+  const address = { topic: "counts", partition: 1, offset: 1 };
+  const copy = await user.api.call("records.get", address);
+  assert.equal([copy.key?.text, copy.value?.text], [key, "fffffffffffffffe"]);
+  assert.equal(
+    copy.headers.map((one) => one.value?.text),
+    ["ff00", undefined, "b"],
+  );
+  await user.isAudited("republish offset 0 of counts-1 to counts, with edited value, headers");
+});
+
+test("the reset of one partition skips one record", async () => {
+  await user.visit("/groups?id=billing");
+  await user.open("Reset orders-1");
+  await user.sees("Skips 1 record");
+  await user.execute("reset-partition");
+  const offsets = await user.cluster.admin.listGroupOffsets("billing");
+  assert.equal(
+    offsets.map(({ offset }) => offset),
+    [1, 2],
+  );
+  await user.isAudited("--topic orders:1 --shift-by=1");
+});
+
+test("a deletion of records names the groups that need them, and keeps later ones", async () => {
+  await user.visit("/topics/orders");
+  await user.open("Delete records", { Partition: "0" });
+  await user.sees("deletes about 6 records", "not yet consumed by 1 group (billing)");
+  await user.api.call("records.produce", {
+    topic: "orders",
+    partition: 0,
+    key: "late",
+    value: "",
+    headers: [],
+  });
+  await user.page.getByLabel("Delete these records permanently").check();
+  await user.execute("delete-records");
+  await user.sees("7 records loaded", /^late$/);
+  await user.isAudited("odradek delete-records");
+});
+
+test("durations and sizes are entered with units", async () => {
+  await user.visit("/topics");
+  await user.open("Create topic", {
+    "Name": "refunds",
+    "Retention time": "36h",
+    "Retention size": "1.5 GiB",
+  });
+  await user.sees("129,600,000 ms");
+  await user.submit("create-topic");
+  await user.sees("1 d 12 h", "1.5 GiB per partition");
+  await user.visit("/topics/refunds/configuration?search=retention");
+  await user.open("Edit retention.ms", { Value: "1 fortnight" });
+  await user.click("Save");
+  await user.sees("expected a number with ms, s, min");
+  await user.click("30 d");
+  await user.submit("units");
+  await user.sees("2592000000");
+  await user.isAudited("set retention.ms of topic refunds to 2592000000");
+});
+
+test("a preset grants a consumer's ACLs, and the topic lists those that apply", async () => {
+  await user.visit("/topics/orders/acls");
+  await user.open("Grant access", {
+    Principal: "guest",
+    Topics: "ord*, counts",
+    Groups: "billing",
+  });
+  await user.sees("Allow read on group billing");
+  await user.execute("acl-preset");
+  await eventually(async () => {
+    const acls = await user.cluster.admin.describeAcls({ principal: "User:guest" });
+    assert.equal(
+      acls.map((one) => `${one.operation} ${one.patternType} ${one.resourceName}`).sort(),
+      [
+        "describe literal counts",
+        "describe prefixed ord",
+        "read literal billing",
+        "read literal counts",
+        "read prefixed ord",
+      ],
+    );
+    assert.is(await user.page.locator("tbody tr").count(), 2);
+  });
+  await user.isAudited("acls --add --allow-principal User:guest");
+});
+
+test("a schema is registered, and an incompatible version needs another level", async () => {
+  const breaking = avro({ name: "reason", type: "string" });
+  await user.visit("/schemas");
+  await user.open("Register schema", { Subject: "refunds-value", Schema: avro() });
+  await user.execute("register-schema");
+  const record = { topic: "refunds", key: null, value: '{"id":1}', headers: [] };
+  await user.api.call("records.produce", { ...record, valueSubject: "refunds-value" });
+  await user.page.getByRole("link", { name: "refunds-value" }).click();
+  await user.open("New version", { Schema: breaking });
+  await user.sees("not BACKWARD compatible");
+  await user.check("incompatible-schema");
+  await user.click("Cancel");
+  await user.open("Set compatibility", { Level: "FORWARD" });
+  await user.sees("nothing checks that new schemas can read");
+  await user.execute("compatibility");
+  await user.open("New version", { Schema: breaking });
+  await user.execute();
+  await user.sees("2 versions");
+  await user.isAudited("schemas compatibility --subject refunds-value --set FORWARD");
+  await user.isAudited("schemas register --subject refunds-value");
+});
+
+test("an edited record keeps its schema version", async () => {
+  await user.visit("/topics/refunds?record=0-0");
+  await user.open("Edit and republish", { Value: '{"id":2}' });
+  await user.submit();
+  const { key, value } = await user.api.call("records.get", {
+    topic: "refunds",
+    partition: 0,
+    offset: 1,
+  });
+  assert.equal([key, value?.text, value?.note], [null, '{"id":2}', "Avro, schema 1"]);
+});
+
+test.run();
