@@ -14,7 +14,11 @@ RUN mkdir -p /opt/kafka/bin && \
       ln -s /opt/odradek/node_modules/@odradek/cli/launcher/odradek.mjs /opt/kafka/bin/$name; \
     done
 
-FROM node:26-bookworm-slim
+FROM node:26-bookworm-slim AS runtime
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libgssapi-krb5-2 && \
+    rm -rf /var/lib/apt/lists/*
+
+FROM runtime
 COPY --from=build /build/node_modules /opt/odradek/node_modules
 # LICENSE, NOTICE and sbom.cdx.json.
 COPY --from=build /build/dist/image /opt/odradek
@@ -23,6 +27,8 @@ COPY docker /etc/kafka/docker
 # The start script and probes that the Strimzi operator runs.
 COPY docker/strimzi /opt/kafka
 ENV PATH=/opt/kafka/bin:$PATH NODE_COMPILE_CACHE=/opt/odradek/cache
+# The replay cache of Kerberos. This directory is writable even on a read-only file system.
+ENV KRB5RCACHEDIR=/dev/shm
 RUN mkdir -p /var/lib/kafka/data /mnt/shared/config /opt/odradek/cache /etc/kafka/secrets && \
     chown 1000:1000 /var/lib/kafka/data /opt/odradek/cache /etc/kafka/secrets
 # Mount points of docker-compose.secure.yml: a new volume takes the owner of its mount point.

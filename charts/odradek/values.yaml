@@ -208,6 +208,8 @@ monitoring:
   # For the Prometheus operator: a ServiceMonitor, and a PrometheusRule with the alerts.
   serviceMonitor: false
   rules: false
+  # The ServiceMonitor also scrapes the metrics that clients push.
+  clientMetrics: false
   # A ConfigMap with the dashboards, which Grafana's sidecar finds by its label.
   dashboards: false
   # Labels by which your Prometheus selects the ServiceMonitor and the PrometheusRule.

@@ -12,6 +12,7 @@ import { windowShare } from "@odradek/log/disk/windows";
 import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
 import { NativeZstdEncoder } from "@odradek/log/native/codecs/zstd_encoder";
 import { duplicate } from "@odradek/log/native/duplicate";
+import { systemGss } from "@odradek/log/native/gss/system";
 import { threadTimes } from "@odradek/log/native/process/thread_times";
 import { nativeTls } from "@odradek/log/native/tls/engines";
 import { trimMemory } from "@odradek/log/native/trim";
@@ -153,6 +154,7 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
       jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
       transport: reactorTransport((message) => logger.warn(message)),
       lookup: lookupAddress,
+      gss: systemGss,
       tiered: storage?.client,
     },
     main: mainThread(data, () => main),
@@ -200,6 +202,7 @@ function mainThread({ controller }: ReactorThreadOptions, main: () => PortCalls)
     forget: together((entries) => main().ask("forget", entries)),
     startSpares: (config) => main().ask("startSpares", config),
     tellReport: (asked) => main().ask("tellReport", asked),
+    receiveMetrics: (push) => main().ask("receiveMetrics", push, [push.payload]),
     fatal,
   };
 }

@@ -44,6 +44,7 @@ const ASKING: readonly (readonly string[])[] = [
   ["acls", "--list"],
   ["export"],
   ["top"],
+  ["client-metrics", "--list"],
   ["delegation-tokens", "--describe"],
   ["log-dirs", "--describe"],
   ["delete-records", "--offset-json-file", "FILE"],

@@ -73,7 +73,7 @@ test("run refuses what a client's configuration asks for and cannot be honoured"
   const asked = ["topics", "--list", "--command-property", "security.protocol=SASL_SSL"];
   const [code, out, error] = await ran(...asked);
   assert.equal([code, out], [1, ""]);
-  assert.match(error, /^Cannot use sasl\.mechanism: Kerberos \(GSSAPI\), its default, is not supp/);
+  assert.match(error, /^Cannot use sasl\.mechanism: Kerberos \(GSSAPI\), its default, has no JAAS/);
 });
 
 test("run shows the errors of topics on standard output, as Kafka's tool does", async () => {

@@ -116,6 +116,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/configs.ts")).configs,
   },
   {
+    name: "client-metrics",
+    summary: "subscribe to the metrics of clients, and show them",
+    tools: ["kafka-client-metrics"],
+    load: async () => (await import("./commands/client_metrics.ts")).clientMetrics,
+  },
+  {
     name: "acls",
     summary: "list, add and remove ACLs (authorization)",
     tools: ["kafka-acls"],

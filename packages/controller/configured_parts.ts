@@ -10,6 +10,7 @@ import {
   type Transport,
   type Uuid,
 } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import {
   type ClusterImage,
   type EndpointImage,
@@ -67,6 +68,8 @@ export interface MetadataReplicaOptions {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
+  /** Absent: GSSAPI is not available. */
+  readonly gss?: LoadGss | undefined;
   readonly jobs: Jobs;
   readonly transport: Transport;
   /** Absent: names of hosts in bounds of connections match no address. */

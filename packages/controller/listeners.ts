@@ -3,6 +3,7 @@
 // process reach it past all bounds.
 
 import type { Clock, Files, Random, Socket, Transport } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import {
   ConnectionLimitsReader,
   listenBacklog,
@@ -43,6 +44,7 @@ export interface ControllerListenersOptions {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
+  readonly gss?: LoadGss | undefined;
   readonly logger: Logger;
   /** Those who may log in by SCRAM. */
   readonly scramUsers: ScramUsers;

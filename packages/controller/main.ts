@@ -7,6 +7,7 @@ import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odrad
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { useBallastOf } from "@odradek/log/disk/ballast";
 import { diskFiles } from "@odradek/log/disk/files";
+import { systemGss } from "@odradek/log/native/gss/system";
 import { trimMemory } from "@odradek/log/native/trim";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
@@ -76,6 +77,7 @@ function host(data: QuorumThreadOptions): void {
     jobs: inlineJobs(files),
     transport: tcpTransport(limitUnsent),
     lookup: lookupAddress,
+    gss: systemGss,
     bounds: new NodeBounds(data.bounds),
     counters,
     logger: createLogger(data.logging),

@@ -59,7 +59,7 @@ export class MetadataReplica {
   }
 
   #makeListeners(): ControllerListeners {
-    const { node, clusterId, bounds, transport, lookup } = this.#options;
+    const { node, clusterId, bounds, transport, lookup, gss } = this.#options;
     const { files, clock, random, logger } = this.#options;
     const services = this.#services();
     return new ControllerListeners({
@@ -71,6 +71,7 @@ export class MetadataReplica {
       bounds,
       transport,
       lookup,
+      gss,
       files,
       clock,
       random,

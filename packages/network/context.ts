@@ -36,6 +36,7 @@ export interface ConnectionFacts {
   readonly securityProtocol: string;
   /** The client's IP address, without a port. */
   readonly clientAddress: string;
+  readonly clientPort?: number;
   /** The local IP address that the client has connected to. */
   readonly localHost: string;
   principal: Principal;

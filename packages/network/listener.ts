@@ -168,6 +168,7 @@ export class Listener implements Entrance {
       listener: name,
       securityProtocol,
       clientAddress: socket.remote.host,
+      clientPort: socket.remote.port,
       localHost: socket.local.host,
       // Who has to log in is nobody before, whatever the certificate says.
       principal: login === undefined ? certified : ANONYMOUS,

@@ -31,6 +31,7 @@ import {
 } from "@odradek/network";
 import { AUDIT_LOGGER } from "@odradek/network/log_levels";
 import { lineQueueMemory } from "@odradek/network/output/line_queue";
+import { metricsReceiver } from "./client_metrics/receiver.ts";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
 import { type Hosts, initialReactorCount, memoryBytes, reactorCount } from "./hosts.ts";
@@ -51,6 +52,7 @@ import { type ReactorRings, reactorRings } from "./reactor_ways.ts";
 import { keepLastWords, keepStop, keepUncaught } from "./report/last_words.ts";
 import { type NodeReports, reportsOf } from "./report/node_reports.ts";
 import { logDescriptorsMax } from "./resources.ts";
+import { checkKeytabs } from "./security/keytabs.ts";
 import { startThreads, threadNames, type Threads, type ThreadsOptions } from "./threads.ts";
 import type { NodeStorage } from "./tiered/node_storage.ts";
 import { type Told, toldOf } from "./told.ts";
@@ -101,6 +103,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     ...checkLogins({ ...node.loginSources, config: node.config }, node.listeners),
     ...securityNearMisses(node),
   ];
+  await checkKeytabs(node);
   const reactors = reactorCount(node);
   options.hosts.expectReactors(initialReactorCount(node, reactors));
   const { logging, writers } = loggingOf(node, { isTerminal: options.isTerminal, reactors });
@@ -248,7 +251,7 @@ async function startParts(
   const jobs = pooledJobs({ threadsMax: node.config.value("num.recovery.threads.per.data.dir") });
   const startStorage = await loadStorage(node, prepared, starting);
   const isTiered = startStorage !== undefined;
-  const threading = { prepared, starting, brokerEpoch, rings, jobs, isTiered };
+  const threading = { node, prepared, starting, brokerEpoch, rings, jobs, isTiered };
   const { broker, threads, watchdog, start, stop } = composeNode({
     ...starting,
     node,
@@ -330,6 +333,7 @@ function loggingOf(
 }
 
 interface Threading {
+  readonly node: NodeConfig;
   readonly prepared: Prepared;
   readonly starting: Starting & Told;
   readonly brokerEpoch: BrokerEpoch;
@@ -373,6 +377,11 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     logging,
     counters,
     tellReport: starting.reports.tell,
+    receiveMetrics: metricsReceiver(starting.metrics, {
+      bytesMax: threading.node.config.value("odradek.client.metrics.max.bytes"),
+      clock: systemClock,
+      logger: starting.logger,
+    }),
     died: (thread, cause) => {
       keepLastWords(logging, { thread, cause });
       starting.writers.flushSync();

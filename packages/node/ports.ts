@@ -8,13 +8,17 @@ import {
   systemRandom,
   type Transport,
 } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import { diskFiles } from "@odradek/log/disk/files";
+import { systemGss } from "@odradek/log/native/gss/system";
 import type { Lookup } from "@odradek/metadata/configs/mod";
 import { lookupAddress, tcpTransport } from "@odradek/network";
 
 export interface NodePorts {
   readonly clock: Clock;
   readonly random: Random;
+  /** Absent: GSSAPI is not available. */
+  readonly gss?: LoadGss | undefined;
   readonly files: Files;
   readonly transport: Transport;
   /** Resolves host names in `max.connections.per.ip.overrides`. Absent: they match no address. */
@@ -29,5 +33,6 @@ export function systemPorts(): NodePorts {
     files: diskFiles({ clock: systemClock }),
     transport: tcpTransport(),
     lookup: lookupAddress,
+    gss: systemGss,
   };
 }

@@ -8,6 +8,7 @@ import type { FeedMessage, ReactorThreadOptions } from "@odradek/broker/main";
 import type { PooledJobs } from "@odradek/broker/reactors/jobs";
 import { endsMemory } from "@odradek/broker/reactors/lending/ends_board";
 import { loadMemory } from "@odradek/broker/reactors/moves/load_board";
+import type { ReceiveMetrics } from "@odradek/broker/telemetry/receiver";
 import type { QuorumThreadOptions } from "@odradek/controller/main";
 import type { ClonedState } from "@odradek/metadata/cloned_state";
 import {
@@ -52,6 +53,7 @@ export interface ThreadsOptions {
   readonly main: MainCalls;
   /** Makes the node's part of a report. */
   readonly tellReport: TellReport;
+  readonly receiveMetrics: ReceiveMetrics;
 }
 
 export interface ReactorThread extends ReactorHandle, ToldReactor {
@@ -196,7 +198,7 @@ function reactorStarter(
 
 type WorkersOptions = Pick<
   ThreadsOptions,
-  "hosts" | "logging" | "counters" | "died" | "main" | "tellReport" | "jobs"
+  "hosts" | "logging" | "counters" | "died" | "main" | "tellReport" | "receiveMetrics" | "jobs"
 >;
 
 /** The worker threads. One that ends before any was stopped has died. */
@@ -211,7 +213,7 @@ class Workers {
   }
 
   start(host: HostPackage, thread: string, { data, ports }: Start): PortCalls {
-    const { hosts, logging, died, main, tellReport } = this.#options;
+    const { hosts, logging, died, main, tellReport, receiveMetrics } = this.#options;
     const counters = this.#options.counters.get(thread)?.memory;
     const worker = hosts.give(host, thread, {
       data: { ...data, counters, logging: { ...logging, thread } },
@@ -224,6 +226,7 @@ class Workers {
     });
     return portCalls(worker, {
       tellReport,
+      receiveMetrics,
       startSpares: main.startSpares,
       runJobs: this.#options.jobs.runBatch,
       forget: (entries: readonly CheckpointEntry[]) =>

@@ -94,7 +94,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   ...Object.fromEntries(
     ["", "/reflect", "/txtpb", "/wire", "/wkt"].map((entry) => [
       `@bufbuild/protobuf${entry}`,
-      [/^packages\/(schemas|serdes)\/protobuf\//],
+      [/^packages\/(schemas|serdes)\/protobuf\//, /^packages\/node\/client_metrics\/otlp\.ts$/],
     ]),
   ),
   ...Object.fromEntries(

@@ -103,6 +103,25 @@ export const KAFKA_TASKS: readonly Task[] = [
     scheduled: ["", "--secure"],
   },
   {
+    name: "client-metrics",
+    purpose: "Checks the metrics that clients push with promtool, and the memory for them",
+    module: "test/clients/metrics/main.ts",
+    usage: "[--pushes N] [java] [librdkafka] [franz-go] [names]",
+    needs: ["Kafka", "Python", "Go", "promtool"],
+    smoke: { runs: ["--pushes 3 names"], seconds: 10 },
+    scheduled: [""],
+  },
+  {
+    name: "kerberos",
+    purpose:
+      "Runs Kerberos-only clusters with Kafka's clients and brokers, and compares name rules",
+    module: "test/security/kerberos/main.ts",
+    usage: "[--ticket-seconds N] [--seed N] [rules] [cluster] [kafka]",
+    needs: ["Kafka", "kcat", "MIT Kerberos"],
+    smoke: { runs: ["--ticket-seconds 10 cluster"], seconds: 60 },
+    scheduled: [""],
+  },
+  {
     name: "group-migration",
     purpose: "Moves running Java groups from the classic to the consumer protocol and back",
     module: "test/clients/groups/migration.ts",

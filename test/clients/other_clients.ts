@@ -9,6 +9,8 @@ import type { ClientGroups } from "./groups/scenarios.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
+export const CONFLUENT_KAFKA = "confluent-kafka==2.16.1";
+export const FRANZ_GO = "github.com/twmb/franz-go@v1.22.3";
 const ALL = ["none", "gzip", "snappy", "lz4", "zstd"];
 const CRAMJAM = "cramjam==2.15.1";
 const PYTHON_CODECS = ["python-snappy==0.7.3", CRAMJAM, "lz4==4.4.5", "zstandard==0.26.0"];
@@ -134,14 +136,14 @@ export const otherClients: readonly Client[] = [
     file: "kafka_python.py",
     mayRepeat: true,
   }),
-  python("confluent-kafka", ["confluent-kafka==2.16.1"], {
+  python("confluent-kafka", [CONFLUENT_KAFKA], {
     file: "confluent_kafka_program.py",
     transactions: "confluent_kafka_transactions.py",
     member: "confluent_kafka_member.py",
     logins: [BY_CERTIFICATE],
   }),
   python("aiokafka", ["aiokafka==0.14.0", CRAMJAM], { file: "aiokafka_program.py" }),
-  go("franz-go", "github.com/twmb/franz-go@v1.22.3", {
+  go("franz-go", FRANZ_GO, {
     file: "franz_go.go",
     transactions: "franz_go_transactions.go",
     // A GroupTransactSession reports only the first revocation between two transactions.

@@ -96,7 +96,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   "prints responses without a verdict": [
     ...["log-dirs", "get-offsets", "api-versions", "cluster cluster-id", "cluster api-versions"],
     ...["cluster list-endpoints", "transactions list", "transactions describe"],
-    ...["transactions describe-producers", "features describe"],
+    ...["transactions describe-producers", "features describe", "client-metrics"],
   ],
   "sends the change that the user names, and reports the response": [
     ...["delegation-tokens", "delete-records", "cluster unregister-controller"],

@@ -212,7 +212,7 @@ async function outage({ folder, classes }: Context): Promise<void> {
   const kerberos = join(folder, "kerberos.properties");
   const file = await readFile(nodes.fileOf(1), "utf8");
   await writeFile(kerberos, `${file}${KERBEROS.join("\n")}`);
-  await expectCheck("Kerberos in a file", [kerberos, ...both], {
+  await expectCheck("Kerberos without a JAAS entry", [kerberos, ...both], {
     blockers: ["rejected-config"],
     names: ["GSSAPI"],
   });

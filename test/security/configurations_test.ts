@@ -62,7 +62,7 @@ const STARTING: Readonly<Record<string, Starting>> = {
 };
 
 const REFUSED: Readonly<Record<string, RegExp>> = {
-  "refused_kerberos.properties": /sasl\.enabled\.mechanisms.*Kerberos \(GSSAPI\) is not supported/,
+  "refused_kerberos.properties": /Cannot use the keytab ".*absent\.keytab"|needs Linux with/,
   "refused_operator_oauth.properties":
     /listener\.name\.oauth-9092\.oauthbearer\.sasl\.server\.callback\.handler\.class/,
   "refused_operator_secrets.properties":

@@ -48,7 +48,7 @@ const CASES: readonly [what: string, name: string, value: string, offered: strin
   ["an entry with an unresolved reference", JAAS_KEY, REFERENCE, ["SCRAM-SHA-512"]],
   ["a malformed entry", JAAS_KEY, `${PLAIN} user_a=`, ["SCRAM-SHA-512"]],
   ["an entry of another login module", JAAS_KEY, SCRAM, ["SCRAM-SHA-512"]],
-  ["an unsupported mechanism", MECHANISMS_KEY, "GSSAPI,SCRAM-SHA-512", ["SCRAM-SHA-512"]],
+  ["a mechanism without an entry", MECHANISMS_KEY, "GSSAPI,SCRAM-SHA-512", ["SCRAM-SHA-512"]],
   ["a mechanism without an entry", MECHANISMS_KEY, "SCRAM-SHA-256", []],
   ["no mechanism", MECHANISMS_KEY, "", []],
   ["mechanisms with an unresolved reference", "sasl.enabled.mechanisms", REFERENCE, []],

@@ -13,14 +13,17 @@ spec:
       {{- include "odradek.selector" . | nindent 6 }}
       odradek/metrics: "true"
   endpoints:
+    {{- range $path := list "/metrics" (.Values.monitoring.clientMetrics | default false | ternary "/client_metrics" "") | compact }}
     - port: metrics
-      {{- with include "odradek.tokenSecret" . }}
+      path: {{ $path }}
+      {{- with include "odradek.tokenSecret" $ }}
       authorization: { type: Bearer, credentials: { name: {{ quote . }}, key: token } }
       {{- end }}
       # Dashboards and alerts identify a node by these labels.
       relabelings:
         - { targetLabel: cluster, replacement: {{ $name }} }
         - { targetLabel: broker, sourceLabels: [__meta_kubernetes_pod_name] }
+    {{- end }}
 {{- end }}
 {{- if .Values.monitoring.rules }}
 {{- $brokers := 0 }}

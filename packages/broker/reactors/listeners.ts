@@ -1,6 +1,7 @@
 // The listeners of one reactor, under the bounds that it shares with the others.
 
 import type { Address, Clock, Files, Random, Transport } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import {
   ConnectionLimitsReader,
   listenBacklog,
@@ -49,6 +50,7 @@ export interface ListenersOptions {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
+  readonly gss?: LoadGss | undefined;
   readonly logger: Logger;
   /** Those who may log in by SCRAM. */
   readonly scramUsers: ScramUsers;

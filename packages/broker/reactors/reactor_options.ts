@@ -2,6 +2,7 @@
 // threads of its node.
 
 import type { Bug, Clock, Files, Jobs, Random, Socket, Transport, Uuid } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import type { CompactionShare } from "@odradek/log";
 import type { InheritedConfig, Lookup, NodeConfig } from "@odradek/metadata/configs/mod";
 import type {
@@ -18,6 +19,7 @@ import type { CheckpointEntry } from "../checkpoint_files.ts";
 import type { Drops, LogDirectory } from "../partitions/log_directories.ts";
 import type { EndsBoard } from "../partitions/serving/lent.ts";
 import type { GatheringTerms } from "../partitions/writing/write_turn.ts";
+import type { ReceiveMetrics } from "../telemetry/receiver.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
 import type { ReactorLoad } from "./moves/load_board.ts";
@@ -65,6 +67,8 @@ export interface ReactorPorts {
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
+  /** Absent: GSSAPI is not available. */
+  readonly gss?: LoadGss | undefined;
   readonly jobs: Jobs;
   readonly transport: Transport;
   /** Absent: names of hosts in bounds of connections match no address. */
@@ -82,6 +86,8 @@ export interface MainThread {
   readonly startSpares: (config: InheritedConfig) => Promise<boolean>;
   /** Absent: the node tells no report. */
   readonly tellReport?: TellReport;
+  /** Absent: the node stores no client metrics. */
+  readonly receiveMetrics?: ReceiveMetrics;
   /** The process must end. */
   readonly fatal: (bug: Bug) => void;
 }

@@ -135,6 +135,7 @@ export class Serving {
       bounds: this.#bounds,
       transport,
       lookup,
+      gss: options.reactor.ports.gss,
       files,
       clock,
       random,
@@ -254,7 +255,7 @@ export class Serving {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
     const { broker, shared } = reactor;
     const { files, clock, random, tiered } = reactor.ports;
-    const { fatal, tellReport } = reactor.main;
+    const { fatal, tellReport, receiveMetrics } = reactor.main;
     const { nodeId, interBrokerListener } = broker.node;
     const { logger, loggers, counters } = reactor.diagnostics;
     const image = () => metadata.image;
@@ -296,7 +297,7 @@ export class Serving {
       clock,
       random,
       bounds: this.#bounds,
-      tellReport,
+      ...{ tellReport, receiveMetrics },
       tiered,
       backup,
       mirrors,

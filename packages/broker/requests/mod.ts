@@ -67,6 +67,7 @@ import { streamsGroupHeartbeatEndpoint } from "./streams_group_heartbeat.ts";
 import { topologyDescriptionUpdateEndpoint } from "./streams_group_topology_description_update.ts";
 import { syncGroupEndpoint } from "./sync_group.ts";
 import type { Services } from "./services.ts";
+import { telemetryEndpoints } from "./telemetry.ts";
 import { txnOffsetCommitEndpoint } from "./txn_offset_commit.ts";
 import { verifyRemoteLogEndpoint } from "./verify_remote_log.ts";
 import { writeTxnMarkersEndpoint } from "./write_txn_markers.ts";
@@ -110,6 +111,7 @@ export function brokerEndpoints(
     ...shareGroupStateEndpoints(services),
     ...schemaLogEndpoints(services),
     ...backupEndpoints(services),
+    ...telemetryEndpoints(services),
     ...mirrorEndpoints(services),
     addPartitionsToTxnEndpoint(services),
     addOffsetsToTxnEndpoint(services),

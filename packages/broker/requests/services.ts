@@ -30,6 +30,7 @@ import type { SessionCache } from "../sessions/session_cache.ts";
 import type { LocalShareCoordinators } from "../share/client/local.ts";
 import type { ShareStateClient } from "../share/state.ts";
 import type { ShareSessions } from "../sessions/share_sessions.ts";
+import type { ReceiveMetrics } from "../telemetry/receiver.ts";
 import type { TransactionTypes } from "../transactions/types.ts";
 
 /** The log directories of this broker, as requests see them. */
@@ -86,6 +87,8 @@ export interface Services {
   readonly bounds: Pick<ThreadBounds, "met">;
   /** See `nodeReportEndpoint`. */
   readonly tellReport?: TellReport | undefined;
+  /** Absent: no metrics are requested from clients. */
+  readonly receiveMetrics?: ReceiveMetrics | undefined;
 }
 
 /**

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { addressText, Bug, Fault } from "@odradek/base";
 import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
 import { VERSION } from "@odradek/base/version";
+import { useKerberosConfig } from "@odradek/log/native/gss/system";
 import {
   brokerDefinition,
   type JaasFile,
@@ -12,6 +13,7 @@ import {
   type NodeConfigSources,
   type ResolvedConfig,
 } from "@odradek/metadata/configs/mod";
+import { kerberosConfigPath } from "@odradek/metadata/configs/sources/java_properties";
 import { type Hosts, type RunningNode, startNode } from "@odradek/node";
 import { lookUpFor, withReferencedFiles } from "../flags/references.ts";
 import { readPropertiesText, readText } from "../flags/text_file.ts";
@@ -101,6 +103,7 @@ export async function readSources(
   overrides: readonly string[],
 ): Promise<NodeConfigSources> {
   const path = named ?? (existsSync(MOUNTED_PROPERTIES) ? MOUNTED_PROPERTIES : undefined);
+  useKerberosConfig(kerberosConfigPath(process.env));
   const jaasFile = await readJaasFile();
   const given = { environment: process.env, overrides, ...(jaasFile && { jaasFile }) };
   const file = path === undefined

@@ -1,10 +1,13 @@
 // How a command reaches a cluster: as the client properties say, or without TLS and login.
 
-import { type Files, systemClock } from "@odradek/base";
+import { type Files, systemClock, systemRandom } from "@odradek/base";
 import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import type { ClusterOptions } from "@odradek/client";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
+import { systemGss, useKerberosConfig } from "@odradek/log/native/gss/system";
 import { readClientSecurity } from "@odradek/metadata/configs/security/client_properties";
+import type { SaslIdentity } from "@odradek/metadata/configs/security/identity";
+import { kerberosConfigPath } from "@odradek/metadata/configs/sources/java_properties";
 import { tcpTransport } from "@odradek/network/transport";
 import type { Terminal } from "../terminal.ts";
 import { readPropertiesText } from "./text_file.ts";
@@ -24,13 +27,12 @@ const FILES: Pick<Files, "readWhole"> = {
 export async function securityOf(
   properties: ReadonlyMap<string, string>,
   terminal: Pick<Terminal, "environment" | "remark">,
-): Promise<Pick<ClusterOptions, "transport" | "sasl">> {
+): Promise<Pick<ClusterOptions, "transport" | "sasl" | "login">> {
   const { environment } = terminal;
   const transport = tcpTransport();
   const readJaasFile = readPropertiesText;
   const { tls, sasl } = await readClientSecurity({ properties, environment, readJaasFile });
-  const { credentialsOf } = await import("@odradek/network/security/sasl/client/configured");
-  const login = sasl && { sasl: credentialsOf(sasl, { clock: systemClock, files: FILES }) };
+  const login = sasl && (await loginOf(sasl, terminal));
   if (tls === undefined) return { transport, ...login };
   // Most commands need none of it.
   const { loadMaterial, tlsConnecting } = await import("@odradek/network/security/tls/mod");
@@ -43,4 +45,23 @@ export async function securityOf(
     terminal.remark(`${effect}: ${problem}`, "warning");
   }
   return { transport: { ...transport, ...tlsConnecting(transport, () => material) }, ...login };
+}
+
+async function loginOf(
+  identity: SaslIdentity,
+  terminal: Pick<Terminal, "environment" | "remark">,
+): Promise<Pick<ClusterOptions, "sasl" | "login">> {
+  const ports = { clock: systemClock, random: systemRandom, files: FILES, gss: systemGss };
+  if (identity.mechanism !== "GSSAPI") {
+    const { credentialsOf } = await import("@odradek/network/security/sasl/client/configured");
+    return { sasl: credentialsOf(identity, ports) };
+  }
+  useKerberosConfig(kerberosConfigPath(terminal.environment));
+  const { gssapiLogin } = await import("@odradek/network/security/sasl/client/gssapi");
+  const shown = new Set<string>();
+  const warn = (message: string): void => {
+    if (!shown.has(message)) terminal.remark(message, "warning");
+    shown.add(message);
+  };
+  return { login: gssapiLogin(identity, { ...ports, warn }) };
 }

@@ -92,6 +92,9 @@ async function addSecurity(
     throw new Failure("--mechanism, --password-file and --ask-password need --user");
   }
   const mechanism = flags.mechanism ?? properties.get("sasl.mechanism") ?? DEFAULT_MECHANISM;
+  if (mechanism === "GSSAPI") {
+    throw new Failure("GSSAPI has no user and password: put its JAAS entry in --command-config");
+  }
   let entry = `${loginModule(mechanism, "sasl.mechanism")} required username=${jaasString(user)}`;
   if (askPassword !== true) {
     const password = await readPassword({ file, of: user, isVerbatim: true }, terminal);

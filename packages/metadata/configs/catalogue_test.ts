@@ -29,7 +29,6 @@ interface Listed {
 
 /** Where we differ on purpose. */
 const OTHER_DEFAULTS = new Map([
-  ["sasl.enabled.mechanisms", ""],
   ["follower.fetch.last.tiered.offset.enable", "true"],
   // Kafka describes the first of `group.streams.assignors` as the default.
   ["streams.assignor.name", "sticky"],

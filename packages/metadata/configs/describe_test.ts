@@ -84,7 +84,6 @@ test("describeBroker gives every line that Kafka's tool printed", () => {
   assert.equal(missing, [
     "allow.everyone.if.no.acl.found",
     "follower.fetch.last.tiered.offset.enable",
-    "sasl.enabled.mechanisms",
   ]);
 });
 

@@ -40,7 +40,10 @@ export const IGNORED: readonly string[] = [
   "ssl.provider",
   "ssl.engine.factory.class",
   "ssl.*manager.algorithm",
-  "sasl.kerberos.*",
+  // Kerberos tickets are obtained on demand.
+  "sasl.kerberos.kinit.cmd",
+  "sasl.kerberos.min.time.before.relogin",
+  "sasl.kerberos.ticket.renew.*",
   // The fine points of the coordinator of share groups.
   "share.coordinator.threads",
   "share.coordinator.cached.buffer.max.bytes",

@@ -5,6 +5,7 @@ import { addressText, type Transport } from "@odradek/base";
 import { RareLines } from "../bounds/rare_lines.ts";
 import { type ConfiguredCredentials, credentialsOf } from "../security/sasl/client/configured.ts";
 import { saslLogin } from "../security/sasl/client/credentials.ts";
+import { type GssapiSettings, gssapiLogin } from "../security/sasl/client/gssapi.ts";
 import type { NodeRoute } from "./dial.ts";
 import type { ConnectingSettings, RoutePorts } from "./tls_to_nodes.ts";
 
@@ -16,7 +17,7 @@ export interface RouteSettings<Config extends object> {
   /** Undefined: there is no TLS. */
   readonly tls: ((config: Config) => ConnectingSettings) | undefined;
   /** Undefined: no SASL. */
-  readonly sasl: ConfiguredCredentials | undefined;
+  readonly sasl: ConfiguredCredentials | GssapiSettings | undefined;
 }
 
 export function nodeRoute<Config extends object>(
@@ -25,9 +26,13 @@ export function nodeRoute<Config extends object>(
 ): NodeRoute {
   const { transport, random, clock, logger } = ports;
   const lines = new RareLines(clock, logger);
+  const warn = (text: string): void => lines.write("kdc", { level: "warn", fields: {}, text });
   return {
     transport: tls === undefined ? transport : byTls(() => tlsRoute(listener, tls, ports)),
-    sasl: sasl && saslLogin(credentialsOf(sasl, ports), random),
+    sasl:
+      sasl?.mechanism === "GSSAPI"
+        ? gssapiLogin(sasl, { ...ports, warn })
+        : sasl && saslLogin(credentialsOf(sasl, ports), random),
     reportUnsupported: ({ api, message }) =>
       lines.write(api, { level: "warn", fields: { api }, text: message }),
     reportWrongNode: ({ address, message }) => {

@@ -1,6 +1,7 @@
 // TLS between nodes. A node connects with its own settings for the listener that it connects to.
 
 import type { Clock, Files, Random, Transport } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import type { ThreadCounters } from "../counters/thread_counters.ts";
 import type { Logger } from "../logging.ts";
 import type { ThreadTls } from "../security/thread_tls.ts";
@@ -22,6 +23,8 @@ export interface RoutePorts<Config extends object> {
   readonly transport: Pick<Transport, "connect">;
   readonly clock: Clock;
   readonly random: Random;
+  /** Absent: GSSAPI is not available. */
+  readonly gss?: LoadGss | undefined;
   readonly files: Pick<Files, "readWhole" | "modifiedMs">;
   readonly logger: Logger;
   readonly counters?: ThreadCounters | undefined;

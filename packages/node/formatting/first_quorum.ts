@@ -12,6 +12,7 @@ import {
   systemRandom,
   ZERO_UUID,
 } from "@odradek/base";
+import { systemGss } from "@odradek/log/native/gss/system";
 import {
   type NodeConfig,
   type ResolvedConfig,
@@ -75,7 +76,12 @@ export function askEpochAsNode(
 ): AskEpoch {
   const { clock } = ports;
   const config = (): ResolvedConfig => node.config;
-  const route = nodeRoute(routeToControllers(node), { ...ports, config, random: systemRandom });
+  const route = nodeRoute(routeToControllers(node), {
+    ...ports,
+    config,
+    random: systemRandom,
+    gss: systemGss,
+  });
   const limits = { connectTimeoutMs: ANSWER_MS_MAX, timeoutMs: ANSWER_MS_MAX };
   return async (controller) => {
     // Few nodes need it, and only at their first start.

@@ -22,7 +22,7 @@ const KEPT_MS = 1000;
 const KEY = "odradek.metrics.listener";
 
 type Told = Pick<NodeMetrics, "families" | "liveness" | "readiness" | "partitions"> &
-  Partial<Pick<NodeMetrics, "setMetricsTls">>;
+  Partial<Pick<NodeMetrics, "setMetricsTls" | "clientMetrics">>;
 
 export interface MetricsPlace {
   /** Undefined: metrics are switched off. */
@@ -101,6 +101,11 @@ function pagesOf(metrics: Told, who: Answering): Pages {
   return {
     "/metrics": kept(async () => textOf(await families())),
     "/public_metrics": kept(async () => textOf(withoutDetails(await families()))),
+    "/client_metrics": () => ({
+      status: 200,
+      contentType: "text/plain; version=0.0.4; charset=utf-8",
+      text: metrics.clientMetrics?.text() ?? "",
+    }),
     "/livez": () => healthAnswer(metrics.liveness, who),
     "/readyz": () => healthAnswer(metrics.readiness, who),
     // It goes through all partitions.

@@ -155,7 +155,7 @@ test("listenForMetrics shows metrics only to who has the token, and health to al
       return (await fetch(base + path, { headers })).status;
     };
     try {
-      for (const path of ["/metrics", "/public_metrics", "/health/partitions"]) {
+      for (const path of ["/metrics", "/public_metrics", "/client_metrics", "/health/partitions"]) {
         assert.is(await status(path), 401, path);
         assert.is(await status(path, "Bearer firs"), 401, path);
         assert.is(await status(path, "Bearer first"), 200, path);

@@ -15,6 +15,7 @@ import {
 } from "@odradek/metadata/configs/mod";
 import { type NodeBounds, startPulse, type ThreadCounters, type TlsStatus } from "@odradek/network";
 import type { TrafficReport } from "@odradek/protocol/messages/odradek/traffic_report";
+import type { ClientMetricsStore } from "../client_metrics/store.ts";
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
@@ -103,6 +104,8 @@ export class NodeMetrics {
   readonly history: RequestHistory;
   /** Undefined: the node has no audit file. */
   audit: AuditFileStatus | undefined;
+  /** Undefined until a client pushes metrics. */
+  clientMetrics: ClientMetricsStore | undefined;
   readonly #options: NodeMetricsOptions;
   readonly #requests = new Windows();
   readonly #lags = new Windows();
@@ -158,6 +161,7 @@ export class NodeMetrics {
 
   close(): void {
     this.#pulse.cancel();
+    this.clientMetrics?.close();
   }
 
   get liveness(): Health {
@@ -246,6 +250,7 @@ export class NodeMetrics {
       ...syncFamilies(this.#syncs(), this.#syncWindows, nowMs),
       ...await diskFamilies(),
       ...auditFamilies(this.audit),
+      ...this.clientMetrics?.families() ?? [],
       ...this.#watchdog === undefined ? [] : stallFamilies(this.#watchdog.stalls),
       ...await this.#brokerFamilies(),
       ...(await Promise.all(this.#optional.map((part) => part.families()))).flat(),

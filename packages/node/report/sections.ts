@@ -5,6 +5,7 @@ import type { Worker } from "node:worker_threads";
 import { type Clock, type Files, type Jobs, reason, sleep } from "@odradek/base";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { ThreadCounters } from "@odradek/network";
+import { CLIENT_METRICS_FILE } from "@odradek/protocol/messages/odradek/client_metrics_report";
 import { HISTORY_FILE } from "@odradek/protocol/messages/odradek/history_report";
 import type { ReportSection } from "@odradek/protocol/messages/odradek/node_report";
 import { TRAFFIC_FILE, TRAFFIC_WINDOW_MS } from "@odradek/protocol/messages/odradek/traffic_report";
@@ -55,6 +56,7 @@ const MAKERS: Readonly<Record<ReportSection, Make>> = {
   metrics: twoSamples,
   traffic: trafficFile,
   history: historyFile,
+  "client-metrics": clientMetricsFile,
   partition: (reporting) =>
     partitionFiles({ ...reporting, directories: directoriesOf(reporting.node) }),
   profile: (reporting) => threadProfiles({ ...reporting, names: [...reporting.counters.keys()] }),
@@ -88,6 +90,11 @@ async function* trafficFile({ metrics, windowMs }: ReportingNode): AsyncGenerato
 
 async function* historyFile({ metrics }: ReportingNode): AsyncGenerator<ReportPart> {
   yield { name: HISTORY_FILE, bytes: Buffer.from(JSON.stringify(metrics.history.samples())) };
+}
+
+async function* clientMetricsFile(reporting: ReportingNode): AsyncGenerator<ReportPart> {
+  const clients = reporting.metrics.clientMetrics?.clients(reporting.partition) ?? [];
+  yield { name: CLIENT_METRICS_FILE, bytes: Buffer.from(JSON.stringify(clients)) };
 }
 
 /** Clients look up the advertised names elsewhere: a difference is worth knowing. */

@@ -2,6 +2,7 @@
 
 import { systemClock, systemRandom } from "@odradek/base";
 import type { Cluster, ClusterSettings } from "@odradek/client";
+import { systemGss } from "@odradek/log/native/gss/system";
 import type { ResolvedConfig, RouteKeys } from "@odradek/metadata/configs/mod";
 import { nodeRoute, type RoutePorts } from "@odradek/network";
 
@@ -18,7 +19,7 @@ export async function nodeClient(
   // Most nodes never need it.
   const { Cluster, parseAddresses } = await import("@odradek/client");
   const [clock, random] = [systemClock, systemRandom];
-  const { transport, sasl: login } = nodeRoute(route, { ...ports, clock, random });
+  const { transport, sasl: login } = nodeRoute(route, { ...ports, clock, random, gss: systemGss });
   const bootstrap = parseAddresses(addresses);
   return new Cluster({ ...settings, bootstrap, transport, login, clock, random });
 }

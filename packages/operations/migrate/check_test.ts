@@ -121,13 +121,13 @@ test("the same problem on several nodes is one finding", () => {
   expectLines(linesOf({ nodes }, "blockers"), [/^rejected-config \[1,2,3\]/]);
 });
 
-test("Kerberos blocks, and hidden JAAS entries do not", () => {
+test("neither Kerberos nor a hidden JAAS entry blocks", () => {
   const sasl = {
     listeners: "PLAINTEXT://broker:9092,CONTROLLER://broker:9093,SECURE://broker:9094",
     "listener.security.protocol.map":
       "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_PLAINTEXT",
   };
-  expectLines(linesOf(withNode2({ configs: sasl }), "blockers"), [/SECURE .*Kerberos/]);
+  expectLines(linesOf(withNode2({ configs: sasl }), "blockers"), []);
   const configs = { ...sasl, "sasl.enabled.mechanisms": "SCRAM-SHA-512" };
   expectLines(linesOf(withNode2({ configs }), "blockers"), []);
   expectLines(linesOf({ files: [fileWith(2, configs)] }, "blockers"), [/^rejected-config .*jaas/i]);

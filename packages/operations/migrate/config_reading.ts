@@ -48,7 +48,7 @@ export function readConfiguration(sources: NodeConfigSources, hasSecrets: boolea
       if (hasSecrets) {
         return { settings, errors, warnings: [...warnings, ...checkSecurity(node).map(shown)] };
       }
-      return { settings, errors: [...errors, ...kerberosErrors(node)], warnings };
+      return { settings, errors, warnings };
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       const { message } = error;
@@ -94,19 +94,4 @@ function checkSecurity(node: NodeConfig): string[] {
   checkRoutes(node);
   const { config, loginSources, listeners } = node;
   return [...checkLogins({ ...loginSources, config }, listeners), ...securityNearMisses(node)];
-}
-
-function kerberosErrors({ config, listeners }: NodeConfig): string[] {
-  return listeners
-    .filter(({ name, protocol }) => {
-      const mechanisms = config.valueFor(name, "sasl.enabled.mechanisms");
-      // GSSAPI is Kafka's default.
-      const isKerberos = mechanisms.length === 0 || mechanisms.includes("GSSAPI");
-      return protocol.startsWith("SASL_") && isKerberos;
-    })
-    .map(
-      ({ name }) =>
-        `Listener ${name} enables Kerberos (GSSAPI), which is not supported; ` +
-        "use SCRAM, PLAIN, OAUTHBEARER or mTLS",
-    );
 }

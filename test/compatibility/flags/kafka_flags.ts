@@ -9,6 +9,9 @@ export const KAFKA_FLAGS: Readonly<Record<string, string>> = {
     --group= --idempotent --list --operation= --principal= --producer --remove
     --resource-pattern-type= --topic= --transactional-id= --user-principal= --version`,
   "kafka-broker-api-versions": "--bootstrap-server= --command-config= --version",
+  "kafka-client-metrics": `
+    --alter --bootstrap-server= --command-config= --delete --describe --generate-name --interval=
+    --list --match= --metrics= --name= --version`,
   "kafka-cluster": "",
   "kafka-cluster api-versions": `
     --bootstrap-controller= --bootstrap-server= --command-config= --config= -C= -b= -c=`,

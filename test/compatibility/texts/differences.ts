@@ -248,13 +248,12 @@ export const DIFFERENCES: readonly Difference[] = [
     rewrite: withoutUnlisted,
   },
   {
-    ours: "Odradek's own settings are shown; no SASL mechanism is on by default.",
-    reason: "GSSAPI, Kafka's default mechanism, is not supported. KIP-1023 is on by default.",
+    ours: "Odradek's own settings are shown.",
+    reason: "KIP-1023 is on by default.",
     files: "configs-describe-broker-all",
     without: [
       "  allow.everyone.if.no.acl.found=",
       "  follower.fetch.last.tiered.offset.enable=",
-      "  sasl.enabled.mechanisms=",
       "  odradek.",
     ],
   },

@@ -1,4 +1,4 @@
-// Runs Kafka's class of this name with SASL/PLAIN instead of Kerberos, which Odradek lacks. Its
+// Runs Kafka's class of this name with SASL/PLAIN instead of Kerberos, which needs a KDC. Its
 // tests are about ACLs and delegation tokens.
 
 package suite;

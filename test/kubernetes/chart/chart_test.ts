@@ -196,12 +196,14 @@ helmTest("pods have no more rights than they need", () => {
 });
 
 helmTest("dashboards and alerts are those of the repository", () => {
-  const monitoring = { serviceMonitor: true, rules: true, dashboards: true };
+  const monitoring = { serviceMonitor: true, rules: true, dashboards: true, clientMetrics: true };
   const rendered = render({ monitoring, replicas: 5 });
   assert.match(textOf(rendered, "PrometheusRule/kafka"), "< 5");
   assert.match(textOf(rendered, "PrometheusRule/kafka"), "{{ $value }} partitions");
   assert.match(textOf(rendered, "ConfigMap/kafka-dashboards"), "failover.json: ");
   assert.match(textOf(rendered, "ServiceMonitor/kafka"), "targetLabel: broker");
+  const { endpoints } = parse(textOf(rendered, "ServiceMonitor/kafka")).spec;
+  assert.equal(endpoints.slice(1), [{ ...endpoints[0], path: "/client_metrics" }]);
 });
 
 const AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";

@@ -58,6 +58,7 @@ export class JavaPattern {
       for (const match of this.#find(input)) {
         output += input.slice(end, match.index) + parts.map((part) => expand(match, part)).join("");
         end = match.index + match[0].length;
+        if (options.isFirstOnly) break;
       }
       return output + input.slice(end);
     };

@@ -8,6 +8,8 @@ const TOKEN = /\\(.)|\$(\d+)|\$\{([A-Za-z][A-Za-z\d]*)\}|([^\\$]+)|./gs;
 export interface ReplacementOptions {
   /** Whether `$4` is literal text if there is no such group. Default: it is an error. */
   readonly keepsUnknownGroups?: boolean;
+  /** Whether only the first match is replaced, like `String.replaceFirst`. */
+  readonly isFirstOnly?: boolean;
 }
 
 /** Returns literal strings and the numbers of groups. Throws PatternError. */

@@ -38,7 +38,7 @@ export async function readSourceRoute(context: MirrorContext, link: string): Pro
     // This environment names no JAAS file.
     readJaasFile: async () => "",
   });
-  const { transport, clock, random, files } = reactor.ports;
-  const ports = { transport, clock, random, files, logger, config: () => config };
+  const { transport, clock, random, files, gss } = reactor.ports;
+  const ports = { transport, clock, random, files, gss, logger, config: () => config };
   return { ...nodeRoute({ listener: link, tls: tls && (() => tls), sasl }, ports), bootstrap };
 }

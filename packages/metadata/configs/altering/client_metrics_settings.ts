@@ -7,14 +7,14 @@ import { parseConfig } from "../parse.ts";
 
 const INTERVAL_MS = { min: 100, max: 3_600_000 } as const;
 /** What clients may be told apart by. */
-const SELECTORS = new Set([
+export const SELECTORS = [
   "client_instance_id",
   "client_id",
   "client_software_name",
   "client_software_version",
   "client_source_address",
   "client_source_port",
-]);
+] as const;
 
 /** Refuses with INVALID_REQUEST or INVALID_CONFIG, as Kafka does. */
 export function checkClientMetricsSettings(settings: ReadonlyMap<string, string>): void {
@@ -41,8 +41,8 @@ function checkInterval(ms: number): void {
 function checkSelectors(selectors: readonly string[]): void {
   for (const selector of selectors) {
     const [name = "", pattern, ...more] = selector.split("=").map((part) => part.trim());
-    const isGood = SELECTORS.has(name) && pattern !== undefined && more.length === 0 &&
-      !isInvalidInJava(pattern);
+    const isGood = SELECTORS.some((known) => known === name) && pattern !== undefined &&
+      more.length === 0 && !isInvalidInJava(pattern);
     if (isGood) continue;
     throw new Refusal("INVALID_CONFIG", `Illegal client matching pattern: ${selector}`);
   }

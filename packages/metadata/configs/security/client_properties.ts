@@ -33,6 +33,10 @@ export interface ClientSecurity {
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 const JAAS = "sasl.jaas.config";
 const SECTION = "KafkaClient";
+const EXAMPLE_OPTIONS: Readonly<Record<string, string>> = {
+  OAUTHBEARER: "",
+  GSSAPI: " useTicketCache=true",
+};
 /** Java classes that have no built-in replacement. */
 const CLASSES: readonly BrokerConfigName[] = [
   "sasl.client.callback.handler.class",
@@ -83,12 +87,21 @@ function refuseClasses(config: ResolvedConfig): void {
 }
 
 async function readLogin(config: ResolvedConfig, sources: ClientSources): Promise<SaslIdentity> {
-  // Kafka's default, Kerberos, is not supported, so the mechanism must be set.
-  const mechanism = sources.properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
+  const named = sources.properties.get("sasl.mechanism")?.trim();
+  const mechanism = named ?? "GSSAPI";
   const module = loginModule(mechanism, "sasl.mechanism");
+  const entry = await readEntry(config, sources);
+  if (named === undefined && entry?.module !== module) {
+    const why = "Kerberos (GSSAPI), its default, has no JAAS entry";
+    throw wrong("sasl.mechanism", `${why}; set it to the listener's mechanism, or set ${JAAS}`);
+  }
+  if (entry === undefined) {
+    const options = EXAMPLE_OPTIONS[mechanism] ?? ` username="…" password="…"`;
+    throw wrong(JAAS, `it is missing; set it to: ${module} required${options};`);
+  }
   return readIdentity({
     mechanism: mechanism as SaslIdentity["mechanism"],
-    entry: await readEntry(config, { ...sources, module }),
+    entry,
     nameOf: (name) => name,
     value: <N extends BrokerConfigName>(name: N): BrokerConfigValue<N> => config.value(name),
     allowedUrls: allowedUrls(sources.environment),
@@ -97,15 +110,12 @@ async function readLogin(config: ResolvedConfig, sources: ClientSources): Promis
 
 async function readEntry(
   config: ResolvedConfig,
-  { module, environment, readJaasFile }: ClientSources & { readonly module: string },
-): Promise<JaasEntry> {
+  { environment, readJaasFile }: ClientSources,
+): Promise<JaasEntry | undefined> {
   const text = config.value(JAAS);
   if (text !== null) return checked(JAAS, config, () => parseJaasEntry(text));
   const path = jaasFilePath(environment);
-  if (path === undefined) {
-    const options = module.includes("OAuth") ? "" : ` username="…" password="…"`;
-    throw wrong(JAAS, `it is missing; set it to: ${module} required${options};`);
-  }
+  if (path === undefined) return undefined;
   const file = await readJaasFile(path);
   const [entry, ...more] = parsed(path, () => parseJaasFile(file)).get(SECTION) ?? [];
   if (entry === undefined || more.length > 0) {

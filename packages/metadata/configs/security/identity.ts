@@ -4,7 +4,13 @@
 import { Fault } from "@odradek/base";
 import type { BrokerConfigName, BrokerConfigValue } from "../catalogue.ts";
 import { ALLOWED_URLS } from "../sources/java_properties.ts";
+import { type AssertionOrigin, hasClientAssertion, readAssertion } from "./assertion.ts";
 import type { JaasEntry } from "./jaas.ts";
+import {
+  KERBEROS_MODULE,
+  type KerberosIdentity,
+  readKerberosIdentity,
+} from "./kerberos/login_module.ts";
 
 export interface PasswordIdentity {
   readonly mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512";
@@ -36,10 +42,19 @@ export type TokenOrigin =
       readonly isUrlEncoded: boolean;
       readonly timeoutMs: number;
     }
+  | {
+      readonly kind: "assertion";
+      readonly url: string;
+      readonly grant: "jwt-bearer" | "client_credentials";
+      readonly assertion: AssertionOrigin;
+      readonly clientId: string | undefined;
+      readonly scope: string | undefined;
+      readonly timeoutMs: number;
+    }
   /** Read for each login: others may write a new token into it. */
   | { readonly kind: "file"; readonly path: string };
 
-export type SaslIdentity = PasswordIdentity | TokenIdentity;
+export type SaslIdentity = PasswordIdentity | TokenIdentity | KerberosIdentity;
 
 export interface IdentityKeys {
   readonly mechanism: SaslIdentity["mechanism"];
@@ -61,8 +76,8 @@ const ISSUED = [
   `${KAFKA}.oauthbearer.OAuthBearerLoginCallbackHandler`,
   `${KAFKA}.oauthbearer.secured.OAuthBearerLoginCallbackHandler`,
 ];
-const RETRIEVERS = ["DefaultJwtRetriever", "ClientCredentialsJwtRetriever", "FileJwtRetriever"].map(
-  (name) => `${KAFKA}.oauthbearer.${name}`,
+const RETRIEVERS = ["Default", "ClientCredentials", "JwtBearer", "File"].map(
+  (name) => `${KAFKA}.oauthbearer.${name}JwtRetriever`,
 );
 /** With the login module that stands for each. */
 const MECHANISMS = {
@@ -70,6 +85,7 @@ const MECHANISMS = {
   "SCRAM-SHA-256": PASSWORD_MODULES[1],
   "SCRAM-SHA-512": PASSWORD_MODULES[1],
   "OAUTHBEARER": TOKEN_MODULE,
+  "GSSAPI": KERBEROS_MODULE,
 } as const;
 const TOKEN_TIMEOUT_MS = 10_000;
 const LIFETIME_SECONDS = "3600";
@@ -81,11 +97,7 @@ const LIFETIME_SECONDS = "3600";
 export function loginModule(mechanism: string, key: string): string {
   if (isClientMechanism(mechanism)) return MECHANISMS[mechanism];
   const known = Object.keys(MECHANISMS).join(", ");
-  const why =
-    mechanism === "GSSAPI"
-      ? "Kerberos (GSSAPI), its default, is not supported"
-      : `unknown SASL mechanism ${mechanism}`;
-  throw wrong(key, `${why}; set it to one of ${known}`);
+  throw wrong(key, `unknown SASL mechanism ${mechanism}; set it to one of ${known}`);
 }
 
 /** Throws Fault "configuration", with the key, for what is missing or cannot be honoured. */
@@ -96,7 +108,8 @@ export function readIdentity(keys: IdentityKeys): SaslIdentity {
     nameOf,
   } = keys;
   const jaas = nameOf("sasl.jaas.config");
-  const known: readonly string[] = mechanism === "OAUTHBEARER" ? [TOKEN_MODULE] : PASSWORD_MODULES;
+  const hasPassword = mechanism !== "OAUTHBEARER" && mechanism !== "GSSAPI";
+  const known: readonly string[] = hasPassword ? PASSWORD_MODULES : [MECHANISMS[mechanism]];
   if (!known.includes(module)) {
     const why = `${mechanism} does not match the login module ${module}`;
     throw wrong(jaas, `${why}; use ${MECHANISMS[mechanism]}`);
@@ -108,6 +121,10 @@ export function readIdentity(keys: IdentityKeys): SaslIdentity {
   }
   const handler = keys.value("sasl.login.callback.handler.class");
   if (handler !== null) throw javaClass(nameOf("sasl.login.callback.handler.class"), handler);
+  if (mechanism === "GSSAPI") {
+    const service = keys.value("sasl.kerberos.service.name");
+    return readKerberosIdentity(options, service, (problem) => wrong(jaas, problem));
+  }
   const [username, password] = [options.get("username"), options.get("password")];
   if (username === undefined || password === undefined) {
     const missing = username === undefined ? "username" : "password";
@@ -142,6 +159,17 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
   }
   const url = allowedUrl(keys);
   if (url.protocol === "file:") return { kind: "file", path: decodeURIComponent(url.pathname) };
+  const endpoint = {
+    url: url.href,
+    scope: value("sasl.oauthbearer.scope") ?? entry.options.get("scope"),
+    timeoutMs: value("sasl.login.read.timeout.ms") ?? TOKEN_TIMEOUT_MS,
+  };
+  const grant = retriever?.endsWith(".JwtBearerJwtRetriever") ? "jwt-bearer" : "client_credentials";
+  if (grant === "jwt-bearer" || hasClientAssertion(keys)) {
+    const clientId =
+      value("sasl.oauthbearer.client.credentials.client.id") ?? entry.options.get("clientId");
+    return { kind: "assertion", ...endpoint, grant, clientId, assertion: readAssertion(keys) };
+  }
   const credential = (key: CredentialKey, option: string): string => {
     const found = value(key) ?? entry.options.get(option);
     if (found) return found;
@@ -149,12 +177,10 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
   };
   return {
     kind: "endpoint",
-    url: url.href,
+    ...endpoint,
     clientId: credential("sasl.oauthbearer.client.credentials.client.id", "clientId"),
     clientSecret: credential("sasl.oauthbearer.client.credentials.client.secret", "clientSecret"),
-    scope: value("sasl.oauthbearer.scope") ?? entry.options.get("scope"),
     isUrlEncoded: false,
-    timeoutMs: value("sasl.login.read.timeout.ms") ?? TOKEN_TIMEOUT_MS,
   };
 }
 

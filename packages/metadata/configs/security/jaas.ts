@@ -61,7 +61,10 @@ export function parseJaasFile(text: string): ReadonlyMap<string, readonly JaasEn
  * is parsed as an option, so only well-known names are shown.
  */
 export function describeOption(name: string, index: number): string {
-  const isKnown = /^(username|password|client(Id|Secret)|user_[\w.@-]+|unsecured\w+)$/.test(name);
+  const isKnown =
+    /^(username|password|keyTab|principal|client(Id|Secret)|user_[\w.@-]+|unsecured\w+)$/.test(
+      name,
+    );
   return isKnown ? name : `option ${index + 1}`;
 }
 

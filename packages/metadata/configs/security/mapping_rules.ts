@@ -75,7 +75,7 @@ function readRule(source: string, replacement: string, toCase: string): Rule {
   }
 }
 
-function inCase(name: string, toCase: string): string {
+export function inCase(name: string, toCase: string): string {
   if (toCase === "") return name;
   return toCase === "L" ? name.toLowerCase() : name.toUpperCase();
 }

@@ -5,7 +5,7 @@ import { refuseKeys } from "../node/refuse.ts";
 import type { NodeConfig } from "../node_config.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
 import { readIdentity, type SaslIdentity } from "./identity.ts";
-import { isSaslMechanism, readJaas, valueFor } from "./sasl.ts";
+import { isSaslMechanism, jaasSource, readJaas, valueFor } from "./sasl.ts";
 import { readTls, type TlsKeys } from "./tls.ts";
 
 /** In the form of `nodeRoute` in the network package. */
@@ -69,10 +69,6 @@ function routeBy(
   const mechanism = config.value(key);
   const offered = config.valueFor(listener, "sasl.enabled.mechanisms");
   const isOwn = listeners.some(({ name }) => name === listener);
-  if (isOwn && offered.includes("GSSAPI")) {
-    const why = "Kerberos (GSSAPI) is not supported; use SCRAM-SHA-512 or OAUTHBEARER";
-    refuseKeys(config, ["sasl.enabled.mechanisms", key], why);
-  }
   if (!isSaslMechanism(mechanism) || (isOwn && !offered.includes(mechanism))) {
     const why = `nodes must authenticate on ${listener} with a mechanism that it enables`;
     refuseKeys(config, [key], `${why}; set it to ${offered.join(" or ") || "one, such as PLAIN"}`);
@@ -86,8 +82,5 @@ function routeBy(
     value: (name) => valueFor(config, place, name),
     allowedUrls: loginSources.allowedUrls,
   });
-  const own = `${prefix}.sasl.jaas.config`;
-  const isInFile = config.read(own).source === "default";
-  const loginKey = isInFile ? (loginSources.jaasFile?.path ?? own) : own;
-  return { listener, tls, sasl, loginKey };
+  return { listener, tls, sasl, loginKey: jaasSource({ ...loginSources, config }, place) };
 }

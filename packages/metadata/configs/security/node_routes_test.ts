@@ -2,6 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { KERBEROS_MODULE } from "./kerberos/login_module.ts";
 import { readNodeConfig } from "../node_config.ts";
 import { checkRoutes, routeToBrokers, routeToControllers } from "./node_routes.ts";
 
@@ -52,10 +53,19 @@ test("a broker without a listener of controllers reaches theirs as its keys say"
   assert.is(routeToControllers(node).sasl?.mechanism, "PLAIN");
 });
 
+const kerberos = (options: string) => ({
+  "listener.name.in.sasl.enabled.mechanisms": "GSSAPI",
+  "sasl.mechanism.inter.broker.protocol": "GSSAPI",
+  "listener.name.in.gssapi.sasl.jaas.config": `${KERBEROS_MODULE} required ${options};`,
+});
+
 const REFUSED: readonly [more: Readonly<Record<string, string | undefined>>, message: RegExp][] = [
   // The default is GSSAPI.
   [{ "sasl.mechanism.inter.broker.protocol": undefined }, /inter\.broker.*on IN .*it to PLAIN$/],
-  [{ "sasl.enabled.mechanisms": "GSSAPI" }, /enabled\.mechanisms.*Kerberos \(GSSAPI\) is not supp/],
+  [{ "sasl.enabled.mechanisms": "GSSAPI" }, /inter\.broker.*on IN .*it to GSSAPI$/],
+  [kerberos(""), /set sasl\.kerberos\.service\.name/],
+  [{ ...kerberos("serviceName=a"), "sasl.kerberos.service.name": "b" }, /serviceName differs/],
+  [kerberos("serviceName=a"), /has no keyTab.*or useTicketCache=true/],
   [{ "sasl.mechanism.controller.protocol": "SCRAM-SHA-256" }, /controller.*CONTROLLER .* PLAIN$/],
   [{ "listener.name.in.plain.sasl.jaas.config": `${MODULE} user_a="a";` }, /has no username/],
   [{ "listener.name.controller.plain.sasl.jaas.config": undefined }, /no JAAS entry/],

@@ -1,6 +1,7 @@
 // How clients of a listener log in: its mechanisms, each with its JAAS entry (KIP-85, KIP-103). A
 // doubt closes: what cannot be honoured keeps the node from starting.
 
+import type { KeytabCredentials } from "@odradek/base/gss";
 import { type BrokerConfigName, type BrokerConfigValue, withoutListener } from "../catalogue.ts";
 import { nonAsciiWarnings, problemOfJaasEntry, unusableCredential } from "../credentials/checks.ts";
 import { withJavaProperties } from "../credentials/jaas_properties.ts";
@@ -14,6 +15,13 @@ import {
   parseJaasEntry,
   parseJaasFile,
 } from "./jaas.ts";
+import { KERBEROS_MODULE, readKeytab } from "./kerberos/login_module.ts";
+import {
+  type KerberosMapping,
+  NAME_RULES,
+  problemOfNameRules,
+  readNameRules,
+} from "./kerberos/name_rules.ts";
 import { readTokens, type TokenConfig } from "./oauth.ts";
 import { securityRefusal } from "./refusal.ts";
 
@@ -22,12 +30,16 @@ export type SaslMechanism = keyof typeof MODULES;
 const JAAS_CONFIG = "sasl.jaas.config";
 const HANDLER = "sasl.server.callback.handler.class";
 const PACKAGE = "org.apache.kafka.common.security";
+const KERBEROS_BY_DEFAULT =
+  "Without Kerberos, set sasl.enabled.mechanisms, sasl.mechanism.inter.broker.protocol and " +
+  "sasl.mechanism.controller.protocol, whose default is GSSAPI";
 /** The login module that stands for each mechanism. */
 const MODULES = {
   "PLAIN": `${PACKAGE}.plain.PlainLoginModule`,
   "SCRAM-SHA-256": `${PACKAGE}.scram.ScramLoginModule`,
   "SCRAM-SHA-512": `${PACKAGE}.scram.ScramLoginModule`,
   "OAUTHBEARER": `${PACKAGE}.oauthbearer.OAuthBearerLoginModule`,
+  "GSSAPI": KERBEROS_MODULE,
 } as const;
 
 export interface SaslMechanismConfig {
@@ -38,6 +50,8 @@ export interface SaslMechanismConfig {
   readonly sessionMsMax: number;
   /** Those that OAUTHBEARER takes. */
   readonly tokens?: TokenConfig;
+  /** The service key and the name rules of GSSAPI. */
+  readonly kerberos?: KeytabCredentials & { readonly userOf: KerberosMapping };
 }
 
 export interface SaslSources {
@@ -96,10 +110,6 @@ function readMechanisms(sources: SaslSources, listener: string): SaslMechanismCo
     refuseKeys(config, [key], `listener ${listener} needs a SASL mechanism; set one of ${known}`);
   }
   return [...names].map((name) => {
-    if (name === "GSSAPI") {
-      const what = "Kerberos (GSSAPI) is not supported";
-      refuseKeys(config, [key], `${what}; use SCRAM-SHA-512 or OAUTHBEARER and remove GSSAPI`);
-    }
     if (!isSaslMechanism(name)) {
       refuseKeys(config, [key], `"${name}" is not a SASL mechanism; expected one of ${known}`);
     }
@@ -119,8 +129,21 @@ function readMechanism(sources: SaslSources, place: MechanismPlace): SaslMechani
       valueFor(config, place, key);
     return { ...read, tokens: readTokens({ ...handler, value, options, allowedUrls }) };
   }
-  if (handler.handler === null) return read;
-  throw securityRefusal(handler.handlerKey, "Java classes cannot be loaded; remove the key");
+  if (handler.handler !== null) {
+    throw securityRefusal(handler.handlerKey, "Java classes cannot be loaded; remove the key");
+  }
+  if (name !== "GSSAPI") return read;
+  const keytab = readKeytab(options, (why) => securityRefusal(jaasSource(sources, place), why));
+  const rules = valueFor(config, place, "sasl.kerberos.principal.to.local.rules");
+  const problem = problemOfNameRules(rules);
+  if (problem !== undefined) throw securityRefusal(NAME_RULES, problem);
+  return { ...read, kerberos: { ...keytab, userOf: readNameRules(rules) } };
+}
+
+/** The key or the file that has the JAAS entry of a mechanism. */
+export function jaasSource({ config, jaasFile }: SaslSources, place: MechanismPlace): string {
+  const key = `${prefixOf(place)}.${JAAS_CONFIG}`;
+  return config.read(key).source === "default" ? (jaasFile?.path ?? key) : key;
 }
 
 /** The class that would check credentials. Without the prefix of a mechanism Kafka ignores it. */
@@ -146,6 +169,7 @@ export function problemOfLogin(name: string, text: string): string | undefined {
       `"${unknown}" is not a SASL mechanism; expected one of ${Object.keys(MODULES).join(", ")}`
     );
   }
+  if (key === NAME_RULES) return problemOfNameRules(text.split(",").map((rule) => rule.trim()));
   if (key !== JAAS_CONFIG) return undefined;
   try {
     parseJaasEntry(text);
@@ -212,7 +236,9 @@ export function readJaas({ config, jaasFile }: SaslSources, place: MechanismPlac
     jaasFile === undefined
       ? `name a JAAS file with -D${JAAS_FILE}=… in KAFKA_OPTS`
       : `add that entry to the section KafkaServer of ${jaasFile.path}`;
-  throw securityRefusal(key, `${why}; set the key to "${module} required …;", or ${inFile}`);
+  const remedy = `set the key to "${module} required …;", or ${inFile}`;
+  const hint = place.mechanism === "GSSAPI" ? `. ${KERBEROS_BY_DEFAULT}` : "";
+  throw securityRefusal(key, `${why}; ${remedy}${hint}`);
 }
 
 function checked(source: string, entry: JaasEntry, config: ResolvedConfig): JaasEntry {

@@ -3,6 +3,8 @@
 import { Fault } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { KERBEROS_MODULE } from "./kerberos/login_module.ts";
+import { NAME_RULES as RULES } from "./kerberos/name_rules.ts";
 import { configOf, type ResolvedConfig } from "../resolved_config.ts";
 import { checkLogins, type ListenerLogins, problemOfLogin, readLogins } from "./sasl.ts";
 
@@ -81,9 +83,18 @@ test("readLogins falls back to the file: its section for the listener, then Kafk
 test("readLogins refuses a listener to which no client could log in, and names the key", () => {
   const key = "listener.name.out.plain.sasl.jaas.config";
   const plain = { "sasl.enabled.mechanisms": "PLAIN" };
+  const kerberos = (options: string): Given => ({
+    "listener.name.out.gssapi.sasl.jaas.config": `${KERBEROS_MODULE} required ${options};`,
+  });
   const table: [given: Given, why: RegExp][] = [
-    [{}, /sasl\.enabled\.mechanisms.*listener OUT needs a SASL mechanism/],
-    [{ "sasl.enabled.mechanisms": "GSSAPI" }, /Kerberos \(GSSAPI\) is not supported; use SCRAM/],
+    [{ "sasl.enabled.mechanisms": "" }, /enabled\.mechanisms.*listener OUT needs a SASL mechanism/],
+    [{}, /OUT enables GSSAPI and has no JAAS entry.*Without Kerberos, set sasl\.enabled/],
+    [kerberos("useTicketCache=true"), /gssapi\.sasl\.jaas\.config: the entry has no keyTab/],
+    [kerberos('keyTab="k" principal="p"'), /has no useKeyTab=true/],
+    [
+      { ...kerberos('useKeyTab=true keyTab="k" principal="p"'), [RULES]: "x" },
+      /rules: "x" is neith/,
+    ],
     [{ "sasl.enabled.mechanisms": "plain" }, /"plain" is not a SASL mechanism/],
     [plain, /listener\.name\.out\.plain\.sasl\.jaas\.config: listener OUT enables PLAIN/],
     [{ ...plain, "sasl.jaas.config": `${PLAIN} required;` }, /has no JAAS entry for it/],
@@ -160,7 +171,8 @@ test("problemOfLogin refuses what would keep a node from starting", () => {
   );
   const mechanisms = "listener.name.out.sasl.enabled.mechanisms";
   assert.is(problemOfLogin(mechanisms, "PLAIN,OAUTHBEARER"), undefined);
-  assert.match(problemOfLogin(mechanisms, "GSSAPI") ?? "", /^"GSSAPI" is not a SASL mechanism/);
+  assert.match(problemOfLogin(mechanisms, "NTLM") ?? "", /^"NTLM" is not a SASL mechanism/);
+  assert.match(problemOfLogin(RULES, "DEFAULT, x") ?? "", /^"x" is neither/);
   assert.is(problemOfLogin("num.partitions", "x"), undefined);
 });
 

@@ -87,6 +87,7 @@ function readMechanism(
   const unreadable = unreadableKeys(config, listener.name).filter(
     (name) =>
       withoutListener(name) === MECHANISMS_KEY ||
+      (mechanism === "GSSAPI" && withoutListener(name).startsWith("sasl.kerberos.")) ||
       name.startsWith(`${prefix}${mechanism.toLowerCase()}.`),
   );
   if (unreadable.length > 0) throw new Fault("configuration", unreadableText(unreadable));

@@ -6,7 +6,8 @@ export const JAAS_FILE = "java.security.auth.login.config";
 /** URLs from which keys and tokens of OAuth may be fetched, separated by commas. */
 export const ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 const PREFER_IPV4 = "java.net.preferIPv4Stack";
-const USED = [JAAS_FILE, ALLOWED_URLS, PREFER_IPV4];
+const KRB5_FILE = "java.security.krb5.conf";
+const USED = [JAAS_FILE, KRB5_FILE, ALLOWED_URLS, PREFER_IPV4];
 
 /** In the order of Java's command line: a later one overrides an earlier one. */
 const VARIABLES = [
@@ -36,6 +37,11 @@ export function javaProperties(environment: Environment): ReadonlyMap<string, st
 export function jaasFilePath(environment: Environment): string | undefined {
   const value = javaProperties(environment).get(JAAS_FILE) ?? "";
   return withoutQuotes(value.replace(/^=/, "")).replace(/^file:(\/\/(?=\/))?/, "") || undefined;
+}
+
+/** The path of krb5.conf, if a property names one. */
+export function kerberosConfigPath(environment: Environment): string | undefined {
+  return withoutQuotes(javaProperties(environment).get(KRB5_FILE) ?? "") || undefined;
 }
 
 /** Whether `0.0.0.0` excludes IPv6. */

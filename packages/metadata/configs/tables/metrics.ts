@@ -19,15 +19,15 @@ export const METRICS = table({
     "Polling interval, in seconds, of Yammer metrics reporters."),
 
   // Metrics that clients push (KIP-714).
-  "telemetry.max.bytes": int(1_048_576, { min: 1, importance: "low", noEffect: true },
-    "Maximum size, in bytes, of the metrics that a client pushes, after compression."),
+  "telemetry.max.bytes": int(1_048_576, { min: 1, importance: "low" },
+    "Maximum size, in bytes, of the metrics in one push of a client."),
 });
 
-/** Of a subscription (KIP-714): kept and shown; no node takes pushed metrics yet. */
+/** The keys of a subscription (KIP-714). */
 export const CLIENT_METRICS_KEYS = table({
-  "interval.ms": int(300_000, { noEffect: true }, "How often, in ms, clients push their metrics."),
-  match: list([], { noEffect: true },
+  "interval.ms": int(300_000, {}, "How often, in ms, clients push their metrics."),
+  match: list([], {},
     "Client selectors, each as name=pattern; empty: all clients."),
-  metrics: list([], { noEffect: true },
+  metrics: list([], {},
     "Prefixes of the metrics that are pushed; empty: none, *: all."),
 });

@@ -84,6 +84,9 @@ export const OWN = table({
   "odradek.metrics.tls.file": string(null, {},
     "PEM file with a private key and certificate chain. Enables TLS for metrics and health " +
       "checks. The file is reloaded every minute."),
+  "odradek.client.metrics.max.bytes": int(33_554_432, { min: 0 },
+    "Memory for the metrics that clients push to this broker. One principal at one address can " +
+      "use an eighth. 0 disables the client metrics APIs."),
   "odradek.console.listener": string(null,
     { validity: form("host:port, :port, or nothing", /^$|^(\[.+\]|[^:]*):\d{1,5}$/) },
     "Address, as host:port, at which this broker serves the web console. If it is unset, a node " +

@@ -74,7 +74,8 @@ async function takeToken(
     const { user: name, isByToken } = step;
     connection.principal = { type: "User", name, ...(isByToken === true && { isByToken }) };
   } else if (step?.kind === "failed" || step?.kind === "malformed") {
-    await connection.login?.fail(step.text ?? "its credentials are invalid");
+    const detail = step.kind === "failed" ? step.detail : undefined;
+    await connection.login?.fail(detail ?? step.text ?? "its credentials are invalid");
     context.closeConnection();
   }
   return step;

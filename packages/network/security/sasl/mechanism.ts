@@ -7,8 +7,13 @@ export type ExchangeStep =
   | { readonly kind: "challenge"; readonly token: Uint8Array }
   | LoggedIn
   /** The connection ends, and the client learns why. Absent: its credentials are bad. */
-  | { readonly kind: "failed"; readonly text?: string }
-  /** The token is malformed: the connection closes without a response. */
+  | {
+      readonly kind: "failed";
+      readonly text?: string;
+      /** Replaces `text` in the log. The client does not see it. */
+      readonly detail?: string;
+    }
+  /** A malformed token, or a transient failure: the connection closes without a response. */
   | { readonly kind: "malformed"; readonly text: string };
 
 /** A successful authentication. */

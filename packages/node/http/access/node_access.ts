@@ -95,6 +95,7 @@ export class NodeAccess implements AppAccess {
     if (this.#signIns === undefined) {
       throw new HttpError(401, `Listener ${listener.security.name} does not use SASL`);
     }
+    this.#rejectIfKerberosOnly();
     const client = { listener: "HTTP", clientAddress: request.clientAddress };
     try {
       const signedIn = await this.#signIns.verify(secret, request.clientAddress);
@@ -112,12 +113,15 @@ export class NodeAccess implements AppAccess {
     if (request.principal !== undefined) return request.principal;
     const certified = this.#certified(request);
     if (this.#signIns === undefined) return certified;
+    this.#rejectIfKerberosOnly();
     try {
       const secret = secretIn(request.header("authorization"));
       return (await this.signIn(secret, request)).principal;
     } catch (error) {
       if (!(error instanceof HttpError) || error.status !== 401) throw error;
-      const schemes = this.mechanisms.map((name) => (name === "OAUTHBEARER" ? "Bearer" : "Basic"));
+      const schemes = this.mechanisms
+        .filter((name) => name !== "GSSAPI")
+        .map((name) => (name === "OAUTHBEARER" ? "Bearer" : "Basic"));
       const challenges = [...new Set(schemes)].map((scheme) => `${scheme} realm="odradek"`);
       throw new HttpError(401, error.message, { "www-authenticate": challenges });
     }
@@ -139,6 +143,14 @@ export class NodeAccess implements AppAccess {
 
   hasHostRules(principal: Principal): boolean {
     return this.#authorizer?.hasHostRules(principal) ?? false;
+  }
+
+  #rejectIfKerberosOnly(): void {
+    if (this.mechanisms.join() !== "GSSAPI") return;
+    const { prefix, security } = this.#options.listener;
+    const what = `Listener ${security.name} enables only Kerberos, which HTTP clients cannot use`;
+    const remedy = `add SCRAM or OAUTHBEARER to it, or set ${prefix}.security.listener`;
+    throw new HttpError(401, `${what}: ${remedy}`);
   }
 
   #decide(caller: Caller, operation: Operation, resource: Resource): AccessDecision | undefined {

@@ -25,6 +25,7 @@ export const REPORT_SECTIONS = [
   "heap",
   "traffic",
   "history",
+  "client-metrics",
 ] as const;
 
 /** A part of a report that a node makes by itself. */
@@ -45,7 +46,7 @@ export const NodeReport = api({
   flexibleSince: 0,
   request: {
     section: string,
-    /** `topic-0`, for the section of this name. */
+    /** `topic-0`, for the section of this name; an instance id for "client-metrics". */
     partition: string.default("").tag(0),
     /** The time over which the section "traffic" measures. */
     windowMs: int32.default(0).tag(1),

@@ -27,7 +27,7 @@ export interface HttpListener {
 export type HttpListenerSources = Pick<NodeConfig, "config" | "listeners" | "interBrokerListener">;
 
 /** The default security listener is the first that matches, so no service is open by accident. */
-const PREFERRED: readonly SecurityProtocol[] = ["SASL_SSL", "SASL_PLAINTEXT", "SSL", "PLAINTEXT"];
+const PREFERRED = ["SASL_SSL", "SASL_PLAINTEXT", "Kerberos", "SSL", "PLAINTEXT"] as const;
 
 /**
  * `fallback` applies if the address is unset. Returns undefined if the service is disabled or the
@@ -58,10 +58,13 @@ function securityListener(
   prefix: HttpKeyPrefix,
 ): ListenerConfig {
   const own = listeners.filter(({ isController }) => !isController);
+  const isKerberosOnly = (name: string, protocol: SecurityProtocol): boolean =>
+    protocol.startsWith("SASL_") &&
+    config.valueFor(name, "sasl.enabled.mechanisms").join() === "GSSAPI";
   // Users are on client listeners. Without security, the inter-broker listener is the one that is
   // certain to be reachable from a node.
   const rank = ({ name, protocol }: ListenerConfig): number =>
-    2 * PREFERRED.indexOf(protocol) +
+    2 * PREFERRED.indexOf(isKerberosOnly(name, protocol) ? "Kerberos" : protocol) +
     Number((name === interBrokerListener) !== (protocol === "PLAINTEXT"));
   const wanted = config.value(`${prefix}.security.listener`)?.toUpperCase();
   const found = wanted

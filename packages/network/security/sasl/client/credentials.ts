@@ -84,5 +84,6 @@ function unknownMechanism(mechanism: unknown): Fault {
   const known = CLIENT_MECHANISMS.join(", ");
   const text = `Cannot use sasl.mechanism ${JSON.stringify(mechanism)}: expected one of ${known}`;
   const isKerberos = mechanism === "GSSAPI";
-  return new Fault("configuration", isKerberos ? `${text}; Kerberos is not supported` : text);
+  const hint = isKerberos ? "; in this client library, Kerberos is not supported" : "";
+  return new Fault("configuration", text + hint);
 }

@@ -1,5 +1,5 @@
 // Tokens for OAUTHBEARER from the one who issues them (RFC 6749, section 4.4): the client shows its
-// id and secret, and gets a token that is good for a while.
+// id and secret, or a JWT assertion (RFC 7523), and gets a token that is good for a while.
 
 import { type Clock, Fault, reason } from "@odradek/base";
 import { PeerRefused } from "../../../outgoing/peer_refused.ts";
@@ -16,6 +16,15 @@ export interface TokenEndpoint {
   /** Time for the issuer's whole answer. */
   readonly timeoutMs: number;
 }
+
+export interface AssertionEndpoint extends Pick<TokenEndpoint, "url" | "scope" | "timeoutMs"> {
+  /** The assertion is either the grant, or authenticates the client (RFC 7523, 2.1 and 2.2). */
+  readonly grant: "jwt-bearer" | "client_credentials";
+  readonly clientId: string | undefined;
+  readonly assertion: () => Promise<string>;
+}
+
+type Issuer = TokenEndpoint | AssertionEndpoint;
 
 interface Issued {
   readonly token: string;
@@ -35,7 +44,7 @@ const SHOWN_CHARACTERS_MAX = 200;
  * expire. It throws PeerRefused if the issuer refuses the client, and Fault "network".
  */
 export function issuedTokens(
-  endpoint: TokenEndpoint,
+  endpoint: Issuer,
   clock: Pick<Clock, "monotonic">,
 ): () => Promise<string> {
   let known: Issued | undefined;
@@ -50,7 +59,7 @@ export function issuedTokens(
   };
 }
 
-async function askFor(endpoint: TokenEndpoint, clock: Pick<Clock, "monotonic">): Promise<Issued> {
+async function askFor(endpoint: Issuer, clock: Pick<Clock, "monotonic">): Promise<Issued> {
   const askedMs = clock.monotonic();
   const answer = await post(endpoint);
   const { access_token: token, expires_in: lifetimeSeconds } = answer;
@@ -61,16 +70,19 @@ async function askFor(endpoint: TokenEndpoint, clock: Pick<Clock, "monotonic">):
   return { token, renewAtMs: askedMs + RENEWAL_PART * lifetimeMs };
 }
 
-async function post(endpoint: TokenEndpoint): Promise<Record<string, unknown>> {
+async function post(endpoint: Issuer): Promise<Record<string, unknown>> {
   const { url, scope, timeoutMs } = endpoint;
-  const grant = new URLSearchParams({ grant_type: "client_credentials" });
+  const grant = new URLSearchParams(await grantOf(endpoint));
   if (scope !== undefined) grant.set("scope", scope);
   let text: string;
   let status: number;
   try {
     const response = await fetch(url, {
       method: "POST",
-      headers: { accept: "application/json", authorization: authorizationOf(endpoint) },
+      headers: {
+        accept: "application/json",
+        ...("clientSecret" in endpoint && { authorization: authorizationOf(endpoint) }),
+      },
       body: grant,
       // The secret is for this address alone.
       redirect: "error",
@@ -94,12 +106,26 @@ async function post(endpoint: TokenEndpoint): Promise<Record<string, unknown>> {
   }
 }
 
+async function grantOf(endpoint: Issuer): Promise<Record<string, string>> {
+  if ("clientSecret" in endpoint) return { grant_type: "client_credentials" };
+  const assertion = await endpoint.assertion();
+  if (endpoint.grant === "jwt-bearer") {
+    return { grant_type: "urn:ietf:params:oauth:grant-type:jwt-bearer", assertion };
+  }
+  return {
+    grant_type: "client_credentials",
+    client_assertion_type: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
+    client_assertion: assertion,
+    ...(endpoint.clientId && { client_id: endpoint.clientId }),
+  };
+}
+
 function authorizationOf({ clientId, clientSecret, isUrlEncoded }: TokenEndpoint): string {
   const parts = [clientId, clientSecret];
   const written = isUrlEncoded === true ? parts.map(encodeURIComponent) : parts;
   return `Basic ${Buffer.from(written.join(":")).toString("base64")}`;
 }
 
-function failed({ url }: TokenEndpoint, why: string): Fault {
+function failed({ url }: Issuer, why: string): Fault {
   return new Fault("network", `Cannot get a token at "${url}": ${why}`);
 }

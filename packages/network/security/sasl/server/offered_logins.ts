@@ -1,6 +1,7 @@
 // Makes the mechanisms of a listener from what its configuration says.
 
 import type { Clock, Files, Random } from "@odradek/base";
+import type { LoadGss } from "@odradek/base/gss";
 import { RareLines } from "../../../bounds/rare_lines.ts";
 import type { Logger } from "../../../logging.ts";
 import type { OfferedLogins, OfferedMechanism } from "../../login_state.ts";
@@ -8,6 +9,7 @@ import type { ServerExchange } from "../mechanism.ts";
 import { isScramMechanism } from "../scram.ts";
 import { type TokenOptions, type TokenPorts, tokenCheck } from "../tokens/token_check.ts";
 import { BearerExchange } from "./bearer_exchange.ts";
+import type { GssapiOptions } from "./gssapi_exchange.ts";
 import { plainExchange } from "./plain.ts";
 import { ScramExchange, type ScramUsers } from "./scram_exchange.ts";
 
@@ -19,12 +21,15 @@ export interface MechanismOptions {
   readonly passwords: ReadonlyMap<string, string>;
   /** For OAUTHBEARER. */
   readonly tokens?: TokenOptions;
+  /** For GSSAPI. */
+  readonly kerberos?: GssapiOptions;
 }
 
 export interface LoginOptions {
   readonly mechanisms: readonly MechanismOptions[];
   readonly scramUsers: ScramUsers;
   readonly failureDelayMs: number;
+  readonly gss?: LoadGss | undefined;
   readonly files: Files;
   readonly clock: Clock;
   readonly random: Random;
@@ -46,11 +51,15 @@ export async function offeredLogins(options: LoginOptions): Promise<OfferedLogin
 }
 
 async function beginning(
-  { name, passwords, tokens }: MechanismOptions,
+  { name, passwords, tokens, kerberos }: MechanismOptions,
   options: LoginOptions,
 ): Promise<() => ServerExchange> {
   const { scramUsers, clock, random, logger } = options;
   if (isScramMechanism(name)) return () => new ScramExchange(name, scramUsers, random);
+  if (kerberos !== undefined) {
+    const { gssapiExchanges } = await import("./gssapi_exchange.ts");
+    return await gssapiExchanges(kerberos, options.gss);
+  }
   if (tokens === undefined) return () => plainExchange(passwords);
   const lines = new RareLines(clock, logger);
   const refused = (why: string): void =>

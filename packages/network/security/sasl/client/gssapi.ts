@@ -1,0 +1,90 @@
+// The client's end of GSSAPI. It always requires the node to prove its identity too.
+
+import { type Clock, Fault, type Random } from "@odradek/base";
+import type { GssCredentials, InitiatedContext, LoadGss } from "@odradek/base/gss";
+import { PeerRefused } from "../../../outgoing/peer_refused.ts";
+import { LAYER_MESSAGE, NO_LAYER, noGss } from "../gssapi.ts";
+import { NO_TOKEN } from "../mechanism.ts";
+import type { ClientExchange, SaslLogin } from "./exchange.ts";
+
+export interface GssapiSettings {
+  readonly mechanism: "GSSAPI";
+  /** The first component of the nodes' principals. */
+  readonly service: string;
+  readonly credentials: GssCredentials;
+}
+
+export interface GssapiPorts {
+  readonly gss?: LoadGss | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Reports an unreachable KDC, which callers would take for an unreachable node. */
+  readonly warn: (message: string) => void;
+}
+
+const TICKET_TIMEOUT_MS = 10_000;
+/** Limits the load on the KDC from connections that a node keeps rejecting. */
+const DISCARD_INTERVAL_MS = 5000;
+
+export function gssapiLogin(settings: GssapiSettings, ports: GssapiPorts): SaslLogin {
+  const { mechanism, service, credentials } = settings;
+  const { gss = noGss, clock, random, warn } = ports;
+  let discardedMs = Number.NEGATIVE_INFINITY;
+  // After a key rotation, a node rejects cached tickets that have not expired.
+  const refused = async (refusal: PeerRefused): Promise<PeerRefused> => {
+    if ("keytab" in credentials && clock.monotonic() - discardedMs >= DISCARD_INTERVAL_MS) {
+      discardedMs = clock.monotonic();
+      await (await gss()).discardTickets(credentials);
+    }
+    return refusal;
+  };
+  const begin: SaslLogin["begin"] = ({ host }): ClientExchange => {
+    const tokens = tokensOf(async () =>
+      inTime((await gss()).initiate(credentials, { service, host }), clock),
+    );
+    return {
+      refused,
+      async step(challenge) {
+        try {
+          return (await tokens.next(challenge)).value;
+        } catch (error) {
+          if (!(error instanceof Fault)) throw error;
+          if (error.kind === "configuration") {
+            throw new PeerRefused("SASL_AUTHENTICATION_FAILED", error.message);
+          }
+          warn(error.message);
+          throw error;
+        }
+      },
+    };
+  };
+  return { mechanism, random, begin };
+}
+
+/** Yields each token of the client, and receives the server's response to it. */
+async function* tokensOf(
+  initiate: () => Promise<InitiatedContext>,
+): AsyncGenerator<Uint8Array, undefined, Uint8Array> {
+  const context = await initiate();
+  try {
+    await context.complete(yield context.token);
+    const [layers = 0] = await context.unwrap(yield NO_TOKEN);
+    if ((layers & NO_LAYER) === 0) {
+      throw new Fault("configuration", "The node requires an unsupported SASL security layer");
+    }
+    yield await context.wrap(LAYER_MESSAGE);
+  } finally {
+    context.close();
+  }
+}
+
+/** The call cannot be cancelled. If it succeeds later, the next attempt finds its ticket. */
+function inTime<T>(call: Promise<T>, clock: Clock): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.schedule(TICKET_TIMEOUT_MS, () => {
+      const why = `the KDC did not respond within ${TICKET_TIMEOUT_MS / 1000} s`;
+      reject(new Fault("network", `Cannot get a Kerberos ticket: ${why}`));
+    });
+    void call.then(resolve, reject).finally(() => timer.cancel());
+  });
+}

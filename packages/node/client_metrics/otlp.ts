@@ -1,0 +1,125 @@
+// Decodes the gauges and sums of OpenTelemetry's `MetricsData` one series at a time, so that memory
+// does not depend on the input. These fields are read:
+//
+//   MetricsData      1 ResourceMetrics
+//   ResourceMetrics  1 Resource { 1 KeyValue }, 2 ScopeMetrics { 2 Metric }
+//   Metric           1 name, 5 Gauge { 1 point }, 7 Sum { 1 point, 2 temporality, 3 is_monotonic }
+//   point            4 as_double, 6 as_int, 7 KeyValue
+//   KeyValue         1 key, 2 AnyValue { 1 string, 2 bool, 3 int, 4 double }
+
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+
+export type Attribute = readonly [key: string, value: string];
+
+export interface OtlpSeries {
+  readonly name: string;
+  readonly isCounter: boolean;
+  /** Those of the data point, then those of its resource. */
+  readonly attributes: readonly Attribute[];
+  readonly value: number;
+}
+
+export interface SeriesSink {
+  /** Whether further series would be dropped, and need not be decoded. */
+  readonly isFull: boolean;
+  add(series: OtlpSeries): void;
+  /** Counts a series that has another type or exceeds a limit. */
+  drop(): void;
+}
+
+const STRING_BYTES_MAX = 256;
+const ATTRIBUTES_MAX = 16;
+const CUMULATIVE = 2;
+const { Varint, Bit64, LengthDelimited } = WireType;
+const EMPTY: Uint8Array = new Uint8Array(0);
+const utf8 = new TextDecoder();
+
+/** Throws if the bytes are not Protobuf. */
+export function decodeMetrics(payload: Uint8Array, sink: SeriesSink): void {
+  forEachPart(payload, 1, (resource) => {
+    const shared = attributesOf(partOf(resource, 1), 1);
+    forEachPart(resource, 2, (scope) =>
+      forEachPart(scope, 2, (metric) => decodeMetric(metric, shared, sink)),
+    );
+  });
+}
+
+function decodeMetric(metric: Uint8Array, shared: Attribute[] | undefined, sink: SeriesSink): void {
+  const sum = partOf(metric, 7);
+  const points = sum.length > 0 ? sum : partOf(metric, 5);
+  const name = sink.isFull ? undefined : stringOf(partOf(metric, 1));
+  if (points.length === 0) sink.drop();
+  let [isCumulative, isMonotonic] = [false, false];
+  forEachField(sum, (reader, field, type) => {
+    if (type === Varint && field === 2) isCumulative = reader.int32() === CUMULATIVE;
+    if (type === Varint && field === 3) isMonotonic = reader.bool();
+  });
+  forEachPart(points, 1, (point) => {
+    const own = name && !sink.isFull ? attributesOf(point, 7) : undefined;
+    if (!name || own === undefined || shared === undefined) return sink.drop();
+    let value = Number.NaN;
+    forEachField(point, (reader, field, type) => {
+      if (type === Bit64 && field === 4) value = reader.double();
+      if (type === Bit64 && field === 6) value = Number(reader.sfixed64());
+    });
+    // Java reports NaN or an infinity for a statistic without samples.
+    if (!Number.isFinite(value)) return;
+    const isCounter = isCumulative && isMonotonic;
+    sink.add({ name, isCounter, attributes: [...own, ...shared], value });
+  });
+}
+
+/** Undefined if they exceed a limit. */
+function attributesOf(message: Uint8Array, field: number): Attribute[] | undefined {
+  let all: Attribute[] | undefined = [];
+  forEachPart(message, field, (pair) => {
+    if (all === undefined) return;
+    const [key, value] = [stringOf(partOf(pair, 1)), scalarOf(partOf(pair, 2))];
+    if (key === undefined || value === undefined || all.length === ATTRIBUTES_MAX) all = undefined;
+    else all.push([key, value]);
+  });
+  return all;
+}
+
+function scalarOf(anyValue: Uint8Array): string | undefined {
+  let text: string | undefined = "";
+  forEachField(anyValue, (reader, field, type) => {
+    if (type === LengthDelimited && field === 1) text = stringOf(reader.bytes());
+    if (type === Varint && field === 2) text = `${reader.bool()}`;
+    if (type === Varint && field === 3) text = `${reader.int64()}`;
+    if (type === Bit64 && field === 4) text = `${reader.double()}`;
+  });
+  return text;
+}
+
+function stringOf(bytes: Uint8Array): string | undefined {
+  return bytes.length > STRING_BYTES_MAX ? undefined : utf8.decode(bytes);
+}
+
+/** The last value of a length-delimited field; empty if there is none. */
+function partOf(message: Uint8Array, field: number): Uint8Array {
+  let last = EMPTY;
+  forEachPart(message, field, (part) => (last = part));
+  return last;
+}
+
+function forEachPart(message: Uint8Array, wanted: number, visit: (part: Uint8Array) => void): void {
+  forEachField(message, (reader, field, type) => {
+    if (field === wanted && type === LengthDelimited) visit(reader.bytes());
+  });
+}
+
+/** Skips each field that `visit` does not read. */
+function forEachField(
+  message: Uint8Array,
+  visit: (reader: BinaryReader, field: number, type: WireType) => void,
+): void {
+  if (message.length === 0) return;
+  const reader = new BinaryReader(message);
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    const start = reader.pos;
+    visit(reader, field, type);
+    if (reader.pos === start) reader.skip(type, field);
+  }
+}

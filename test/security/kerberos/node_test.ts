@@ -1,0 +1,157 @@
+// A node that accepts only Kerberos, with a real KDC: authentication and its errors.
+// Runs in test:full.
+// Runs in its own process.
+
+import { systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
+import { GssLibrary } from "@odradek/log/native/gss/library";
+import { systemGss } from "@odradek/log/native/gss/system";
+import { Peer, tcpTransport } from "@odradek/network";
+import { SaslAuthenticate } from "@odradek/protocol/messages/sasl_authenticate";
+import { SaslHandshake } from "@odradek/protocol/messages/sasl_handshake";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { textOf } from "../../harness/commands.ts";
+import { HAS_KDC, KERBEROS_MODULE, REALM, startKdc, type TestKdc } from "./kdc.ts";
+import { freePort } from "../../harness/ports.ts";
+import { runCommand } from "../../harness/run_command.ts";
+import { eventually, until } from "../../harness/wait.ts";
+
+const all = suite("Kerberos");
+const test = requiring(all, HAS_KDC, "MIT Kerberos");
+const SERVICE = "kafka/localhost";
+let kdc: TestKdc;
+let nodes: TestCluster;
+let registry: string;
+
+/** Runs a command as a principal. `properties` override those of its file. */
+async function as(principal: string, line: string, ...properties: string[]): Promise<string> {
+  const flags = properties.flatMap((property) => ["--command-property", property]);
+  flags.push("--command-config", await kdc.clientFile(principal));
+  return await textOf(...line.split(" "), "--bootstrap-server", nodes.addresses, ...flags);
+}
+
+async function tokenOf(principal: string, host = "localhost"): Promise<Uint8Array> {
+  const credentials = { principal: `${principal}@${REALM}`, keytab: kdc.keytabOf(principal) };
+  const context = await (await systemGss()).initiate(credentials, { service: "kafka", host });
+  context.close();
+  return context.token;
+}
+
+/** Sends tokens on a new connection. Returns the last error message, "accepted" or "closed". */
+async function send(...tokens: Uint8Array[]): Promise<string> {
+  const socket = await tcpTransport().connect({ host: "localhost", port: nodes.portOf(1) });
+  const peer = new Peer(socket, { clock: systemClock, clientId: "test" });
+  const limit = { timeoutMs: 60_000 };
+  await peer.ask(SaslHandshake, { version: 1, body: { mechanism: "GSSAPI" } }, limit);
+  let result = "";
+  for (const authBytes of tokens) {
+    result = await peer.ask(SaslAuthenticate, { version: 1, body: { authBytes } }, limit).then(
+      ({ errorCode, errorMessage }) => (errorCode === 0 ? "accepted" : `${errorMessage}`),
+      () => "closed",
+    );
+  }
+  peer.destroy();
+  return result;
+}
+
+all.before(async () => {
+  if (!HAS_KDC) return;
+  kdc = await startKdc();
+  for (const name of [SERVICE, "admin", "alice"]) await kdc.add(name);
+  registry = `127.0.0.1:${await freePort()}`;
+  const config = [
+    ...kdc.nodeConfig(),
+    "sasl.kerberos.principal.to.local.rules=RULE:[2:$2](ADMIN)/L,RULE:[2:$1](kafka),RULE:[1:$1]",
+    `odradek.schema.registry.listener=${registry}`,
+  ];
+  nodes = await startCluster({ nodes: [{ host: "localhost" }], config });
+});
+all.after(async () => {
+  await nodes?.[Symbol.asyncDispose]();
+  await kdc?.[Symbol.asyncDispose]();
+});
+
+all("a missing library is reported with its package", () => {
+  assert.throws(() => new GssLibrary("libabsent.so"), /libabsent\.so: install libgssapi-krb5-2/);
+});
+
+test("a replayed ticket is rejected", async () => {
+  const token = await tokenOf("alice");
+  assert.equal([await send(token), await send(token)], ["accepted", "closed"]);
+  await until(() => nodes.outputOf(1).includes("Request is a replay"));
+});
+
+test("ACLs apply to the name that the rules give", async () => {
+  for (const name of ["bob/ADMIN", "bob/other"]) await kdc.add(name);
+  assert.match(await as("alice", "topics --create --topic t"), /uthoriz.*exit 1/s);
+  assert.is(await as("bob/ADMIN", "topics --create --topic t"), "Created topic t.\n");
+  assert.match(await as("bob/other", "topics --list"), /cannot map bob\/other@\S+ no rule applies/);
+});
+
+test("a command uses the ticket cache of kinit", async () => {
+  const jaas = `sasl.jaas.config=${KERBEROS_MODULE} required useTicketCache=true;`;
+  assert.match(await as("alice", "topics --list", jaas), /run kinit.*exit 1/s);
+  await runCommand("kinit", ["-k", "-t", kdc.keytabOf("admin"), "admin"]);
+  await eventually(async () => assert.match(await as("alice", "topics --list", jaas), /^t$/m));
+});
+
+test("invalid tokens and tickets for other services are rejected", async () => {
+  const empty = new Uint8Array(0);
+  const token = await tokenOf("alice");
+  const altered = token.with(-1, (token.at(-1) ?? 0) ^ 1);
+  for (const tokens of [[empty], [token.subarray(0, 99)], [altered], [token, empty, token]]) {
+    assert.match(await send(...tokens), /^Kerberos authentication failed: /);
+  }
+  assert.match(await send(new Uint8Array(70_000)), "exceeds 65535 bytes");
+  await kdc.add("kafka/other.odradek.test");
+  assert.match(await send(await tokenOf("alice", "Other.odradek.test")), "isn't for us");
+});
+
+test("a client's errors name their cause", async () => {
+  const list = (name: string, ...more: string[]) => as(name, "topics --list", ...more);
+  assert.match(await list("absent"), /Cannot use the keytab ".*absent\.keytab"/);
+  const unknown = await list("alice", "sasl.kerberos.service.name=other");
+  assert.match(unknown, /other\/localhost.*not found.*check sasl\.kerberos\.service\.name/);
+  await kdc.add("stale");
+  await kdc.rotate("stale", kdc.keytabOf("elsewhere"));
+  assert.match(await list("stale"), /stale\.keytab" lacks the current key/);
+});
+
+test("a new key applies without a restart, and clients replace rejected tickets", async () => {
+  await kdc.add("late");
+  await tokenOf("admin");
+  await kdc.rotate(SERVICE);
+  for (const name of ["admin", "late"]) assert.is(await send(await tokenOf(name)), "accepted");
+  await kdc.admin("ktremove", "-k", kdc.keytabOf(SERVICE), SERVICE, "old");
+  assert.match(await as("admin", "topics --list"), /[Kk]ey version is not available/);
+  assert.match(await as("admin", "topics --list"), /^t$/m);
+});
+
+test("without the KDC, cached tickets work and new clients get the cause", async () => {
+  await kdc.add("new");
+  await kdc.stop();
+  assert.match(await as("admin", "topics --list"), /^t$/m);
+  assert.match(await tokenOf("new").then(String, String), /Cannot contact any KDC.*krb5\.conf/);
+  await kdc.start();
+});
+
+test("an HTTP service admits no user of a Kerberos-only listener, and says why", async () => {
+  const response = await fetch(`http://${registry}/subjects`);
+  assert.is(response.status, 401);
+  assert.match(await response.text(), "only Kerberos");
+});
+
+test("an expired ticket and clock skew are rejected by name", async () => {
+  await kdc.add("brief", 2);
+  // An old token looks like one from a client whose clock is behind.
+  const [expiring, aging] = [await eventually(() => tokenOf("brief")), await tokenOf("late")];
+  const madeMs = Date.now();
+  await kdc.configure(1);
+  await until("the end of the ticket", () => Date.now() > madeMs + 4000);
+  assert.match(await send(expiring), "Ticket expired");
+  assert.match(await send(aging), "Clock skew too great");
+});
+
+all.run();
