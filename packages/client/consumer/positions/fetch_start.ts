@@ -4,16 +4,18 @@
 import type { ClusterView } from "../../cluster/view.ts";
 import type { FetchPosition } from "../fetch_request.ts";
 import type { PartitionCursor } from "../fetched.ts";
+import type { ReadingPosition } from "../sessions/reading_session.ts";
 import { epochIn } from "./position_check.ts";
 
 /** The cursor's position must be an offset. */
 export function beginFetch(
   one: PartitionCursor,
   view: ClusterView,
-): FetchPosition & { readonly key: string; readonly one: PartitionCursor } {
+): FetchPosition & ReadingPosition & { readonly one: PartitionCursor } {
   const { topic, partition, key, position } = one;
   one.checkedEpoch = epochIn(view, one);
   one.topicId = view.topics.get(topic)?.topicId;
   one.clusterId = view.clusterId;
-  return { topic, partition, key, offset: position as number, one };
+  const lacksEnd = one.end === undefined && one.fetchCount > 0;
+  return { topic, partition, key, offset: position as number, one, lacksEnd };
 }

@@ -10,6 +10,8 @@ export interface ReadingPosition extends TopicPartition {
   /** By which the session remembers it. */
   readonly key: string;
   readonly offset: number;
+  /** It was assigned again, and the session has omitted it as unchanged. */
+  readonly lacksEnd?: boolean;
 }
 
 /** What a request says, and about which partitions. */
@@ -56,6 +58,8 @@ export class ReadingSession {
     const step = ++this.#step;
     // The session would go on with the topic that had the name before.
     if (wanted.some(({ key, topic }) => this.#isOtherTopic(key, topic, view))) this.restart();
+    // Only a full response reports the end offset again, without which the lag stays unknown.
+    if (wanted.some(({ lacksEnd }) => lacksEnd)) this.restart();
     const changed = wanted.filter((one) => this.#isChanged(one, view));
     const forgotten: ForgottenPartition[] = [];
     if (this.#told.size > wanted.length) {
