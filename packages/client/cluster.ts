@@ -1,7 +1,14 @@
 // A Kafka cluster as programs see it: where they get their producers, consumers and admin client.
 
 import { Admin } from "./admin/admin.ts";
-import { Adopted, type CloseOptions, closeTimeoutMs, endsWithin } from "./cluster/adopted.ts";
+import {
+  ADOPT,
+  Adopted,
+  type Closable,
+  type CloseOptions,
+  closeTimeoutMs,
+  endsWithin,
+} from "./cluster/adopted.ts";
 import { Connections } from "./cluster/connections.ts";
 import { Consumer, type ReadOptions } from "./consumer/consumer.ts";
 import type { BatchOf } from "./consumer/records/record_batch.ts";
@@ -62,6 +69,10 @@ export class Cluster extends Connections {
   /** Creates a member of a group that consumes, transforms and produces exactly once. */
   processor(groupId: string, options?: ProcessorOptions): Processor {
     return this.#adopted.add(new Processor(this, groupId, options), "consumers");
+  }
+
+  [ADOPT](consumer: Closable): void {
+    this.#adopted.add(consumer, "consumers");
   }
 
   /** Creates a worker of a work queue. `name` is the id of its share group. */

@@ -1,10 +1,12 @@
-// `@odradek/client/internal`: what `@odradek/kafkajs` and `@odradek/testing` use. It is not a
+// `@odradek/client/internal`: what the packages kafkajs, streams and testing use. It is not a
 // public interface, and may change in any release.
 
 export { parseAddresses } from "./addresses.ts";
 export { deleteGroups, listGroups } from "./admin/groups.ts";
 export { deleteRecords } from "./admin/topics.ts";
 export { Cluster } from "./cluster.ts";
+export { ADOPT } from "./cluster/adopted.ts";
+export { backoffMs } from "./cluster/backoff.ts";
 export { type ClusterPorts, Connections, type Target } from "./cluster/connections.ts";
 export { Coordinator } from "./cluster/coordinator.ts";
 export type { Lane } from "./cluster/links.ts";
@@ -14,8 +16,23 @@ export { visibleBatches } from "./consumer/committed.ts";
 export { Fetcher } from "./consumer/fetcher.ts";
 export { askOffsets, OFFSET_TIMES } from "./consumer/offsets.ts";
 export type { IsolationLevel, StartOffset } from "./consumer/record.ts";
+export { decodedRecord } from "./consumer/records/decoding.ts";
 export { RawRecords } from "./consumer/records/raw_records.ts";
+export { RecordEvents } from "./consumer/records/record_events.ts";
 export type { UnpackedBatch } from "./consumer/records/record_walk.ts";
+export { Dispatcher } from "./dispatch/dispatcher.ts";
+export { LoopPacer } from "./dispatch/loop_pacer.ts";
+export { RecordTask } from "./dispatch/record_task.ts";
+export type { TaskSource } from "./dispatch/task_source.ts";
+export { notOurs } from "./groups/commits.ts";
+export {
+  decodeAssignmentUserData,
+  decodeSubscription,
+  encodeAssignment,
+  encodeSubscription,
+} from "./groups/consumer_protocol.ts";
+export { type GroupReader, READING } from "./groups/group_reading.ts";
+export { Membership } from "./groups/membership.ts";
 export {
   commitOffsets,
   type Committer,
@@ -23,6 +40,7 @@ export {
   type GroupOffset,
   NOBODY,
 } from "./groups/offsets.ts";
+export { consumerSettings, type GroupConsumerSettings } from "./groups/options.ts";
 export { ClassicProtocol } from "./groups/protocols/classic_protocol.ts";
 export type {
   EmbeddedProtocol,
@@ -31,13 +49,38 @@ export type {
   OfferedAssignor,
 } from "./groups/protocols/embedded_protocol.ts";
 export type { MemberSubscription } from "./groups/protocols/member_protocol.ts";
+export { DeadLetterTopic } from "./groups/running/dead_letter_topic.ts";
+export {
+  type DeadLetter,
+  type HandlerFailure,
+  sendLetter,
+  smallerLetter,
+} from "./groups/running/dead_letters.ts";
+export { type RunSettings, runSettings } from "./groups/running/run_options.ts";
+export { within } from "./groups/running/within.ts";
+export { checkOptions } from "./options/check_options.ts";
+export { sizeOf } from "./processor/backlog.ts";
+export { commitFailureOf } from "./processor/commit_errors.ts";
+export {
+  PROCESSOR_NAMES,
+  type ProcessorSettings,
+  pickOptions,
+  processorSettings,
+  runOptionsOf,
+} from "./processor/options.ts";
+export { OutputSerializer, sendOutputs, type StagedOutput } from "./processor/outputs.ts";
 export { murmur2 } from "./producer/murmur2.ts";
 export { PartitionQueue } from "./producer/partition_queue.ts";
 export { type BatchTerms, PendingBatch } from "./producer/pending_batch.ts";
 export { Sender } from "./producer/sender.ts";
+export { type AnyRecord, topicOf } from "./producer/sending/outgoing_record.ts";
 export { SendBuffer } from "./producer/sending/send_buffer.ts";
 export type { WrittenBatch } from "./producer/sending/send_call.ts";
 export { BrokerRefused, ClusterClosed, mayRetry, throwIfRefused } from "./refused.ts";
+export { isPromise } from "./serdes/is_promise.ts";
 export { text } from "./serdes/serde.ts";
-export { topic } from "./serdes/topic.ts";
+export { isTopic, topic } from "./serdes/topic.ts";
+export { wrongArgument } from "./settings.ts";
+export { tellRebalance } from "./telemetry/rebalances.ts";
+export { tracedHandler } from "./telemetry/traced_handler.ts";
 export { TransactionSession } from "./transactions/session.ts";

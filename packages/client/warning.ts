@@ -43,6 +43,12 @@ export type WarningCode =
   | "ODRADEK_FENCED"
   /** A processor's transaction has failed. It is retried, or its input is processed again. */
   | "ODRADEK_COMMIT_FAILED"
+  /** A streams application has dropped a record that is late, or lacks a key or value. */
+  | "ODRADEK_DROPPED"
+  /** A key of a stateful input is not in the partition that the default partitioner selects. */
+  | "ODRADEK_MISPARTITIONED"
+  /** A local store does not match its changelog, and is restored from the beginning. */
+  | "ODRADEK_STATE_DISCARDED"
   /** An error has stopped a table. */
   | "ODRADEK_TABLE_FAILED"
   /** A reader with the default isolation level has met a transaction, which may be aborted. */

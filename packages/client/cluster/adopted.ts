@@ -34,6 +34,9 @@ export interface Closable {
   close(): Promise<void>;
 }
 
+/** The key of the method with which another package ties a consumer to `Cluster.close`. */
+export const ADOPT: unique symbol = Symbol("adopt");
+
 /** Consumers close first, because their handlers may still send records. */
 const STAGES = ["consumers", "producers"] as const;
 type Stage = (typeof STAGES)[number];

@@ -41,8 +41,11 @@ export function decodeSubscription(bytes: Uint8Array): Subscription {
   };
 }
 
-export function encodeAssignment(partitions: readonly TopicPartition[]): Uint8Array {
-  const draft = { assignedPartitions: byTopic(partitions), userData: null };
+export function encodeAssignment(
+  partitions: readonly TopicPartition[],
+  userData: Uint8Array | null = null,
+): Uint8Array {
+  const draft = { assignedPartitions: byTopic(partitions), userData };
   return encodeVersioned(ConsumerProtocolAssignment, draft, VERSION);
 }
 
@@ -50,6 +53,12 @@ export function encodeAssignment(partitions: readonly TopicPartition[]): Uint8Ar
 export function decodeAssignment(bytes: Uint8Array): TopicPartition[] {
   if (bytes.length === 0) return [];
   return flat(decodeVersionedOrNewer(ConsumerProtocolAssignment, bytes).message.assignedPartitions);
+}
+
+/** The assignor's own data in an assignment. Throws like `decodeAssignment`. */
+export function decodeAssignmentUserData(bytes: Uint8Array): Uint8Array | null {
+  if (bytes.length === 0) return null;
+  return decodeVersionedOrNewer(ConsumerProtocolAssignment, bytes).message.userData;
 }
 
 interface PartitionsOfTopic {

@@ -35,6 +35,8 @@ export interface MembershipOptions extends Omit<ClassicProtocolOptions, OwnOptio
   readonly rack?: string | undefined;
   /** By preference. */
   readonly assignors: readonly Assignor[];
+  /** Replaces `assignors` in the classic protocol. */
+  readonly embedded?: ClassicProtocolOptions["embedded"];
   readonly heartbeatMs: number;
 }
 
@@ -211,7 +213,7 @@ export class Membership {
       return new ConsumerGroupProtocol({ ...options, cluster, coordinator, aside });
     }
     const ofStatic = options.instanceId === null ? undefined : aside;
-    const embedded = new AssignorProtocol(cluster, options.assignors, ofStatic);
+    const embedded = options.embedded ?? new AssignorProtocol(cluster, options.assignors, ofStatic);
     return new ClassicProtocol({ ...options, coordinator, aside, embedded });
   }
 

@@ -5,7 +5,7 @@ import { keyOf, type TopicPartition } from "@odradek/base";
 import type { ConsumerRecord } from "../consumer/record.ts";
 import type { GroupOffset } from "../groups/offsets.ts";
 import type { DeadLetter } from "../groups/running/dead_letters.ts";
-import type { StagedOutput } from "./attempt.ts";
+import type { StagedOutput } from "./outputs.ts";
 
 /** A transaction takes records until it has this size. The input counts too: it stays in memory. */
 const TRANSACTION_BYTES_MAX = 8 * 1024 * 1024;

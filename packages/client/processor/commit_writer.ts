@@ -9,11 +9,10 @@ import { fetchOffsets } from "../groups/offsets.ts";
 import { DeadLetterTopic } from "../groups/running/dead_letter_topic.ts";
 import { sendLetter } from "../groups/running/dead_letters.ts";
 import { Producer, type ProducerSettings } from "../producer/producer.ts";
-import { topicOf } from "../producer/sending/outgoing_record.ts";
 import type { TransactionScope } from "../transactions/transaction.ts";
 import { TransactionError } from "../transactions/transaction_error.ts";
-import type { StagedOutput } from "./attempt.ts";
 import type { Commit } from "./backlog.ts";
+import { sendOutputs } from "./outputs.ts";
 import { outputsOf } from "./rejected_outputs.ts";
 
 /** How long a shutdown waits for the abort of a transaction, which otherwise times out. */
@@ -52,7 +51,7 @@ export class CommitWriter {
     const outputs = commit.entries.flatMap(outputsOf);
     const work = (transaction: TransactionScope): void => {
       transaction.commit(this.#readerOf(commit), commit.offsets);
-      this.#send(transaction, outputs);
+      sendOutputs(cluster, transaction, outputs);
       for (const letter of letters) {
         void sendLetter(letter, { cluster, groupId, topic }, transaction.send);
       }
@@ -100,21 +99,6 @@ export class CommitWriter {
         this.#producer = new Producer(this.#options.cluster, this.#options.producer);
       }
       throw error;
-    }
-  }
-
-  /** The transaction waits for the writes, and reports their errors. */
-  #send(transaction: TransactionScope, outputs: readonly StagedOutput[]): void {
-    const { propagator } = this.#options.cluster;
-    if (propagator?.within === undefined) {
-      for (const records of Map.groupBy(outputs, ({ topic }) => topic).values()) {
-        void transaction.sendAll(topicOf(records[0] as StagedOutput), records);
-      }
-      return;
-    }
-    // Each record continues the trace of its handler.
-    for (const output of outputs) {
-      void propagator.within(output.trace ?? {}, () => transaction.send(output));
     }
   }
 

@@ -64,7 +64,7 @@ const CONSUMER_OPTIONS = without(CONSUMER_NAMES.known, [
 ]);
 const OUTPUT_OPTIONS = { compression: true, batchBytesMax: true, requestBytesMax: true } as const;
 
-const NAMES: OptionNames<ProcessorOptions> = {
+export const PROCESSOR_NAMES: OptionNames<ProcessorOptions> = {
   of: "processor()",
   known: {
     ...(CONSUMER_OPTIONS as OptionNames<Omit<GroupConsumerOptions, FixedOptions>>["known"]),
@@ -102,7 +102,7 @@ export function processorSettings(
   groupId: string,
   given: ProcessorOptions,
 ): ProcessorSettings {
-  const options = checkOptions(given, NAMES, cluster);
+  const options = checkOptions(given, PROCESSOR_NAMES, cluster);
   const own = pickOptions(options, DEFAULTS);
   const { transactionalIdPrefix, ...commits } = withDefaults(DEFAULTS, own);
   const { maxRecords, transactionTimeoutMs } = commits;
@@ -139,7 +139,7 @@ export function runOptionsOf(cluster: Connections, given: ProcessorRunOptions): 
   return pickOptions(checkOptions(given, PROCESSOR_RUN_NAMES, cluster), PROCESSOR_RUN_NAMES.known);
 }
 
-function pickOptions<T extends object, Names extends object>(
+export function pickOptions<T extends object, Names extends object>(
   options: T,
   names: Names,
 ): Pick<T, keyof T & keyof Names> {

@@ -16,11 +16,10 @@ import { GroupConsumer } from "../groups/group_consumer.ts";
 import { READING, type RecordSink, SINK } from "../groups/group_reading.ts";
 import type { Rebalance } from "../groups/rebalancing.ts";
 import { deadLetterTopicOf, type RunOptions } from "../groups/running/run_options.ts";
-import type { RecordWarnings } from "../producer/sending/record_warnings.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { TransactionError } from "../transactions/transaction_error.ts";
-import { HandlerAttempt, type StagedOutput, type ProcessorContext } from "./attempt.ts";
+import { HandlerAttempt, type ProcessorContext } from "./attempt.ts";
 import { CommitWriter } from "./commit_writer.ts";
 import { BacklogCommitter } from "./committer.ts";
 import {
@@ -29,6 +28,7 @@ import {
   processorSettings,
   runOptionsOf,
 } from "./options.ts";
+import { OutputSerializer, type StagedOutput } from "./outputs.ts";
 
 export type ProcessorHandler<T extends TopicSource> = (
   record: RecordOf<T>,
@@ -138,12 +138,12 @@ export class Processor implements AsyncDisposable {
   ): Promise<void> {
     const signals = [this.#stopping.signal, ...(options.signal ? [options.signal] : [])];
     const internal = { ...options, signal: AbortSignal.any(signals), [SINK]: this.#sink() };
-    const warnings = new Map<string, RecordWarnings>();
+    const serializer = new OutputSerializer(this.#cluster);
     return this.#consumer.run(
       topics,
       (record, context): HandlerResult | Promise<HandlerResult> => {
         const attempts = context.failures + 1;
-        const outputs = new HandlerAttempt(this.#cluster, context, warnings).run((own) =>
+        const outputs = new HandlerAttempt(this.#cluster, context, serializer).run((own) =>
           handler(record, own),
         );
         if (Array.isArray(outputs)) return { outputs, attempts };

@@ -2,7 +2,7 @@
 
 import type { ClusterView } from "../cluster/view.ts";
 import { BrokerRefused } from "../refused.ts";
-import type { StagedOutput } from "./attempt.ts";
+import type { StagedOutput } from "./outputs.ts";
 import { type Processed, sizeOf } from "./backlog.ts";
 
 /** A dead letter replaces the output. */

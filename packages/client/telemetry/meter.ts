@@ -57,6 +57,8 @@ export type ConsumerEvent = keyof typeof CONSUMER_COUNTERS;
 export class Meter {
   /** Nothing is counted before the first look. */
   isOn = false;
+  /** The metrics of packages that build on the client. */
+  readonly extensions = new Set<() => ClientMetric[]>();
   readonly #requests = new Count();
   readonly #requestSeconds = new Count();
   readonly #failedRequests = new Count();
@@ -142,6 +144,7 @@ export class Meter {
         counter(name, help, this.#consumerEvents.get(event)?.values("topic") ?? []),
       ),
       counter("processor_transactions", "Transactions of processors", this.#transactionCounts()),
+      ...[...this.extensions].flatMap((read) => read()),
     ];
   }
 

@@ -1,0 +1,92 @@
+// The output of handlers: serialized when it is sent, and written later in a transaction.
+
+import type { Connections } from "../cluster/connections.ts";
+import { asRejected } from "../dispatch/rejected.ts";
+import type { HeaderContent, ProducerRecord } from "../producer/record.ts";
+import { type AnyRecord, OutgoingRecord, topicOf } from "../producer/sending/outgoing_record.ts";
+import { RecordWarnings } from "../producer/sending/record_warnings.ts";
+import type { Content } from "../serdes/content.ts";
+import type { AnyTopic } from "../serdes/topic.ts";
+import { wrongArgument } from "../settings.ts";
+import { type TraceHeaders, withTrace } from "../telemetry/trace_headers.ts";
+import type { TransactionScope } from "../transactions/transaction.ts";
+
+const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/;
+
+/** A serialized record that shares no memory with the application. */
+export interface StagedOutput extends ProducerRecord {
+  readonly key: Content;
+  readonly value: Content;
+  readonly headers: readonly HeaderContent[];
+  /** The trace context of the handler, if the client has a propagator. */
+  readonly trace: TraceHeaders | undefined;
+}
+
+export class OutputSerializer {
+  readonly #cluster: Connections | undefined;
+  readonly #warnings = new Map<string, RecordWarnings>();
+
+  /** Without a cluster there are no traces or warnings. */
+  constructor(cluster?: Connections) {
+    this.#cluster = cluster;
+  }
+
+  /** `timestamp` is the default for the record. Returns a promise only if a serde does. */
+  serialize(
+    topic: AnyTopic,
+    record: AnyRecord,
+    timestamp: number,
+  ): StagedOutput | Promise<StagedOutput> {
+    const propagator = this.#cluster?.propagator;
+    const trace: TraceHeaders | undefined = propagator && {};
+    if (trace !== undefined) propagator?.inject(trace);
+    const source = trace === undefined ? record : withTrace(record, trace);
+    const warnings = this.#warnings.get(topic.name) ?? this.#addTopic(topic.name);
+    const outgoing = new OutgoingRecord();
+    const serializing = outgoing.take(source, topic, timestamp);
+    warnings?.check(outgoing);
+    if (serializing === undefined) return outputOf(topic.name, outgoing, trace);
+    return serializing.then(() => outputOf(topic.name, outgoing, trace));
+  }
+
+  #addTopic(topic: string): RecordWarnings | undefined {
+    if (!TOPIC_NAME.test(topic)) {
+      const expected = 'at most 249 ASCII letters, digits, ".", "_" and "-"';
+      throw asRejected(wrongArgument("topic", topic, expected));
+    }
+    if (this.#cluster === undefined) return undefined;
+    const warnings = new RecordWarnings(this.#cluster, topic);
+    this.#warnings.set(topic, warnings);
+    return warnings;
+  }
+}
+
+/** The transaction waits for the writes, and reports their errors. */
+export function sendOutputs(
+  { propagator }: Connections,
+  transaction: TransactionScope,
+  outputs: readonly StagedOutput[],
+): void {
+  if (propagator?.within === undefined) {
+    for (const records of Map.groupBy(outputs, ({ topic }) => topic).values()) {
+      void transaction.sendAll(topicOf(records[0] as StagedOutput), records);
+    }
+    return;
+  }
+  // Each record continues the trace of its handler.
+  for (const output of outputs) {
+    void propagator.within(output.trace ?? {}, () => transaction.send(output));
+  }
+}
+
+function outputOf(
+  topic: string,
+  record: OutgoingRecord,
+  trace: StagedOutput["trace"],
+): StagedOutput {
+  record.source = undefined;
+  record.own();
+  const { key, value, headers, timestamp, partition } = record;
+  const output = { topic, key, value, headers, timestamp, trace };
+  return partition === undefined ? output : { ...output, partition };
+}
