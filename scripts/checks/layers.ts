@@ -19,6 +19,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "protocol", "network"],
   kafkajs: ["base", "protocol", "network", "client"],
   serdes: ["base", "schemas", "client"],
+  streams: ["base", "client"],
   operations: ["base", "protocol", "network", "metadata", "client"],
   http: ["base", "network", "client"],
   registry: ["base", "protocol", "network", "http", "schemas"],
@@ -69,7 +70,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 /**
  * Packages that use only the client's declared entries. The node and the CLI load single modules.
  */
-const USE_CLIENT_ENTRIES = ["kafkajs", "serdes", "testing"];
+const USE_CLIENT_ENTRIES = ["kafkajs", "serdes", "streams", "testing"];
 const DEEP_CLIENT_IMPORT = /^@odradek\/client\/(?!internal$|testing\/)/;
 
 /** Where a library of npm may be imported: a prefix of the path, or a pattern. */
@@ -133,6 +134,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/protocol\/records\/compression\.ts$/,
   /^packages\/(node|cli|testing)\//,
   /^packages\/operations\/dead_letters\/resent_offsets\.ts$/,
+  /^packages\/streams\/storage\/sqlite\.ts$/,
   // The console's page runs in a browser.
   /^packages\/console\/(web\/|server\/assets\.ts$)/,
   // The simulated drivers, and what tests need around them.
@@ -170,7 +172,7 @@ const MARKUP = /(inner|outer|insertAdjacent)HTML|\beval\(|new Function\b/i;
 
 /** What programs import: it runs on Node 22, which cannot read these declarations. */
 const IMPORTED =
-  /^packages\/(base|client|kafkajs|network|protocol|schemas|serdes)\/(?!.*testing\/)/;
+  /^packages\/(base|client|kafkajs|network|protocol|schemas|serdes|streams)\/(?!.*testing\/)/;
 const USING = /^\s*(await )?using \w+ =/m;
 
 export function checkSource({ path, text }: Source): string[] {

@@ -2,7 +2,8 @@
 // all habits, add it to `APIS`.
 
 import { sleep } from "@odradek/base";
-import type { RecordBatch, Topic } from "@odradek/client";
+import { type RecordBatch, type Topic, text } from "@odradek/client";
+import { store, streams, topology } from "@odradek/streams";
 import { GroupCommits } from "../../packages/kafkajs/connection/group_commits.ts";
 import { openSession } from "../../packages/kafkajs/connection/session.ts";
 import { createConsumer } from "../../packages/kafkajs/consumer/consumer.ts";
@@ -132,6 +133,20 @@ export const APIS: readonly Api[] = [
     start({ kafka }, usage) {
       const owner = kafka.processor(GROUP, { ...MEMBER, reset: usage.reset });
       return { owner, running: owner.run(...runArguments(usage)) };
+    },
+  },
+  {
+    name: "streams",
+    traits: ["native", "commits", "retries", "dispatches"],
+    start({ kafka }, usage) {
+      const [input, handler, options] = runArguments(usage);
+      const last = store("last", { value: text });
+      const storing = topology(GROUP).on(input, { last }, (record, context) => {
+        context.state.last.set(record.value ?? "");
+        return handler(record, context);
+      });
+      const owner = streams(kafka, storing, { ...MEMBER, reset: usage.reset });
+      return { owner, running: owner.run(options) };
     },
   },
   {

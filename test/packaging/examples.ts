@@ -14,7 +14,7 @@ import { startCommand } from "../harness/processes.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { eventually, until } from "../harness/wait.ts";
 
-const RUN_UNTIL_STOPPED = new Set(["service", "queue_worker", "exactly_once"]);
+const RUN_UNTIL_STOPPED = new Set(["service", "queue_worker", "exactly_once", "streams"]);
 
 /**
  * Copies the examples into `folder`, outside this repository. They share one installation, which

@@ -172,6 +172,23 @@ test("the serdes need only the client, the formats and their libraries", async (
   }
 });
 
+test("streams need only the client, and a wrong type does not compile", async (house) => {
+  const folder = await temporaryFolder("streams");
+  try {
+    const packages = tarballs(house, [...CLIENT_PACKAGES, "streams"]);
+    await installProject(folder, packages, ["--omit=optional"]);
+    const program = await readFile(join(import.meta.dirname, "streams_program.ts"));
+    await writeFile(join(folder, "main.ts"), program);
+    assert.is(run(process.execPath, ["main.ts"], folder), "2\n");
+    const modules = join(root, "node_modules");
+    const flags = "--module nodenext --target es2024 --strict --noEmit --types node".split(" ");
+    const args = [...flags, "--typeRoots", join(modules, "@types"), "main.ts"];
+    run(process.execPath, [join(modules, "typescript", "bin", "tsc"), ...args], folder);
+  } finally {
+    await removeFolder(folder);
+  }
+});
+
 const TYPED = `
   import { startBroker, type TestBroker } from "@odradek/testing";
   const broker: TestBroker = await startBroker({ topics: [{ name: "a", partitions: 2 }] });

@@ -1,0 +1,141 @@
+// Groups the inputs of a topology into subtopologies. Inputs that share state are in the same one,
+// and partition N of a subtopology's inputs and stores is one task.
+
+import { type AnyTopic, Fault } from "@odradek/client";
+import { type InputHandler, OPERATOR, type Operator, type States } from "./state.ts";
+
+export interface TopologyOptions {
+  /** Topics that handlers send to. Listing them reports a missing one at the start. */
+  readonly outputs?: readonly AnyTopic[];
+  /**
+   * After this time without records or lag, a task's stream time advances with the wall clock, so
+   * that its last windows close. Default: only records advance it.
+   */
+  readonly idleMs?: number;
+  /** A timestamp this far ahead of the wall clock fails its record. Default: no limit. */
+  readonly maxFutureMs?: number;
+  /** Names of state that earlier versions had. Any other missing state is reported as renamed. */
+  readonly removed?: readonly string[];
+}
+
+/** What one call of `on`, `join` or `joinTables` adds to a topology. */
+export interface TopologyNode {
+  readonly handlers: readonly InputHandler[];
+  readonly operators: readonly Operator[];
+  /** Its handlers run before the tables of their topics are updated. */
+  readonly precedesTables?: boolean;
+}
+
+export interface RepartitionTopic extends AnyTopic {
+  readonly repartition: { readonly partitions: number | undefined };
+}
+
+export interface PlannedInput {
+  /** The name in the cluster, which for a repartition topic differs from `topic.name`. */
+  readonly name: string;
+  readonly topic: AnyTopic;
+  readonly isTable: boolean;
+  readonly handlers: readonly InputHandler[];
+}
+
+export interface PlannedSubtopology {
+  /** Tables are first, so that they win a tie of timestamps. */
+  readonly inputs: readonly PlannedInput[];
+  readonly operators: readonly Operator[];
+}
+
+export function isRepartition(topic: AnyTopic): topic is RepartitionTopic {
+  return "repartition" in topic;
+}
+
+/** The input whose serde converts stored keys. Co-partitioned inputs serialize keys alike. */
+export function keyInputOf({ inputs }: PlannedSubtopology): PlannedInput {
+  return inputs[0] as PlannedInput;
+}
+
+export function operatorsOf(states: States = {}): Operator[] {
+  return Object.values(states).map((state) => state[OPERATOR]);
+}
+
+export class ExecutionPlan {
+  readonly id: string;
+  readonly options: TopologyOptions;
+  readonly subtopologies: readonly PlannedSubtopology[];
+  readonly inputs: ReadonlyMap<string, PlannedInput>;
+  /** The names of the inputs that are not repartition topics. */
+  readonly externalInputs: readonly string[];
+  readonly operators: readonly Operator[];
+
+  /** Throws Fault "configuration" for an empty topology or conflicting declarations. */
+  constructor(id: string, nodes: readonly TopologyNode[], options: TopologyOptions) {
+    this.id = id;
+    this.options = options;
+    if (nodes.length === 0) throw this.#invalid("it has no input. Add one with on() or join()");
+    this.subtopologies = this.#connect(nodes).map((group) => this.#subtopologyOf(group));
+    const inputs = this.subtopologies.flatMap((one) => one.inputs);
+    this.inputs = new Map(inputs.map((input) => [input.name, input]));
+    this.externalInputs = inputs.flatMap(({ name, topic }) => (isRepartition(topic) ? [] : name));
+    this.operators = this.subtopologies.flatMap((one) => one.operators);
+    for (const [name, { length }] of Map.groupBy(this.operators, (one) => one.name)) {
+      if (length > 1) throw this.#invalid(`"${name}" is declared twice. Share or rename it`);
+    }
+  }
+
+  nameOf(topic: AnyTopic): string {
+    return isRepartition(topic) ? `${this.id}-${topic.name}-repartition` : topic.name;
+  }
+
+  changelogOf({ name }: Pick<Operator, "name">): string {
+    return `${this.id}-${name}-changelog`;
+  }
+
+  /** The connected components of the nodes, each in the order of declaration. */
+  #connect(nodes: readonly TopologyNode[]): TopologyNode[][] {
+    const linksOf = (group: readonly TopologyNode[]): Set<unknown> => {
+      const topics = handlersIn(group).map(({ topic }) => this.nameOf(topic));
+      return new Set([...topics, ...operatorsIn(group)]);
+    };
+    let groups: TopologyNode[][] = [];
+    for (const node of nodes) {
+      const links = linksOf([node]);
+      const linked = groups.filter((group) => !links.isDisjointFrom(linksOf(group)));
+      const merged = new Set([...linked.flat(), node]);
+      groups = groups.filter((group) => !linked.includes(group));
+      groups.push(nodes.filter((one) => merged.has(one)));
+    }
+    return groups;
+  }
+
+  #subtopologyOf(nodes: readonly TopologyNode[]): PlannedSubtopology {
+    const operators = operatorsIn(nodes);
+    const byTopic = Map.groupBy(handlersIn(nodes), ({ topic }) => this.nameOf(topic));
+    const inputs = [...byTopic].map(([name, handlers]): PlannedInput => {
+      const { topic } = handlers[0] as InputHandler;
+      if (handlers.some((one) => one.topic.key !== topic.key || one.topic.value !== topic.value)) {
+        throw this.#invalid(`topic "${topic.name}" has different serdes. Declare it only once`);
+      }
+      const isTable = operators.some(({ source }) => source && handlers.includes(source));
+      return { name, topic, isTable, handlers };
+    });
+    return { inputs: inputs.sort((a, b) => +b.isTable - +a.isTable), operators };
+  }
+
+  #invalid(why: string): Fault {
+    return new Fault("configuration", `Invalid topology "${this.id}": ${why}`);
+  }
+}
+
+/** Includes the operators that callbacks use. */
+function operatorsIn(nodes: readonly TopologyNode[]): Operator[] {
+  const all = new Set(nodes.flatMap((node) => node.operators));
+  for (const { uses } of all) for (const used of operatorsOf(uses)) all.add(used);
+  return [...all];
+}
+
+function handlersIn(nodes: readonly TopologyNode[]): InputHandler[] {
+  return [
+    ...nodes.flatMap((node) => (node.precedesTables ? node.handlers : [])),
+    ...operatorsIn(nodes).flatMap(({ source }) => source ?? []),
+    ...nodes.flatMap((node) => (node.precedesTables ? [] : node.handlers)),
+  ];
+}

@@ -1,0 +1,262 @@
+// Runs the handlers and callbacks of one record or due row, one after the other, and collects their
+// effects until the caller keeps or discards them.
+
+import {
+  type AnyTopic,
+  Fault,
+  type HandlerContext,
+  type ProducerRecord,
+  Rejected,
+} from "@odradek/client";
+import {
+  type AnyRecord,
+  isPromise,
+  isTopic,
+  type OutputSerializer,
+  type StagedOutput,
+  topicOf,
+} from "@odradek/client/internal";
+import type { Binary } from "../storage/row.ts";
+import type { StorePartition } from "../storage/store_partition.ts";
+import { isRepartition, keyInputOf, type PlannedSubtopology, type ExecutionPlan } from "./plan.ts";
+import {
+  type DropReason,
+  OPERATOR,
+  type Operator,
+  type KeyedState,
+  type StateCodec,
+  type States,
+  type OperatorStep,
+  type StreamContext,
+  type StreamHandler,
+} from "./state.ts";
+import { StateSerdes, valueContext } from "./state_serdes.ts";
+
+/** The last ms of the year 9999. Sums of a timestamp and durations remain safe integers. */
+export const TIMESTAMP_MAX = 253_402_300_799_999;
+
+export interface DroppedRecord {
+  readonly operator: Operator;
+  readonly reason: DropReason;
+  readonly isHandled: boolean;
+}
+
+/** What all steps of a task share. */
+export interface StepScope {
+  readonly plan: ExecutionPlan;
+  readonly stores: ReadonlyMap<Operator, StorePartition>;
+  readonly subtopology: PlannedSubtopology;
+  readonly serializer: OutputSerializer;
+  readonly clock: { now(): number };
+}
+
+export interface StepSubject {
+  readonly key: Binary | null;
+  readonly timestamp: number;
+  /** Called again if the step is repeated after a suspension. */
+  start(step: TaskStep): unknown;
+}
+
+export class TaskStep implements OperatorStep {
+  readonly key: Binary | null;
+  timestamp = 0;
+  readonly attempt: HandlerContext;
+  drops: DroppedRecord[] | undefined;
+  readonly #scope: StepScope;
+  readonly #subject: StepSubject;
+  readonly #serdes = new StateSerdes();
+  #outputs: (StagedOutput | Promise<StagedOutput>)[] = [];
+  #calls: (() => unknown)[] = [];
+  #phase: "running" | "returned" | "cancelled" = "running";
+
+  constructor(scope: StepScope, subject: StepSubject, attempt: HandlerContext) {
+    this.#scope = scope;
+    this.#subject = subject;
+    this.key = subject.key;
+    this.attempt = attempt;
+  }
+
+  /** Returns the output. The result is a promise only if the step has to wait. */
+  run(): StagedOutput[] | Promise<StagedOutput[]> {
+    this.timestamp = this.#subject.timestamp;
+    try {
+      const running = this.#continue(this.#subject.start(this), 0);
+      if (running === undefined) return this.#finish();
+      return running.then(
+        () => this.#finish(),
+        (error: unknown) => this.#repeatOrThrow(error),
+      );
+    } catch (error) {
+      return this.#repeatOrThrow(error);
+    }
+  }
+
+  /** Reverts the writes. A handler that is still running can no longer access state. */
+  cancel(): void {
+    this.#phase = "cancelled";
+    this.#undo();
+  }
+
+  enqueue(call: () => unknown): void {
+    this.#calls.push(call);
+  }
+
+  emit<Event extends { readonly timestamp: number }, S extends States>(
+    callback: StreamHandler<Event, S>,
+    event: Event,
+    states: S | undefined,
+  ): void {
+    this.enqueue(() => {
+      this.timestamp = event.timestamp;
+      return callback(event, this.contextOf(states));
+    });
+  }
+
+  contextOf<S extends States>(states: S | undefined): StreamContext<S> {
+    return new StepContext(this, states) as StreamContext<S>;
+  }
+
+  requireKey({ name }: Operator): Binary {
+    if (this.key !== null) return this.key;
+    throw new Rejected(`Cannot write to "${name}": the record has no key. Skip or repartition it`);
+  }
+
+  storeOf(operator: Operator): StorePartition {
+    this.#checkRunning();
+    return this.#scope.stores.get(operator) as StorePartition;
+  }
+
+  advance(operator: Operator, timestamp: number): StorePartition {
+    const { plan, clock } = this.#scope;
+    const { maxFutureMs } = plan.options;
+    checkTimestamp(timestamp);
+    if (maxFutureMs !== undefined && timestamp > clock.now() + maxFutureMs) {
+      const what = `Timestamp ${timestamp} is more than maxFutureMs (${maxFutureMs} ms) ahead`;
+      throw new Rejected(`${what}: check the clock of its producer`);
+    }
+    const store = this.storeOf(operator);
+    store.advance(timestamp);
+    return store;
+  }
+
+  encode<T>(codec: StateCodec<T>, value: T): Binary {
+    return this.#serdes.encode(codec.serde, value, valueContext(this.#scope.plan, codec));
+  }
+
+  decode<T>(codec: StateCodec<T>, stored: Binary): T {
+    return this.#serdes.decode(codec.serde, stored, valueContext(this.#scope.plan, codec));
+  }
+
+  decodeKey(): unknown {
+    const { name, topic } = keyInputOf(this.#scope.subtopology);
+    const context = { topic: name, isKey: true, headers: [] };
+    return this.#serdes.decode(topic.key, this.key as Binary, context);
+  }
+
+  drop(operator: Operator, reason: DropReason, isHandled = false): void {
+    (this.drops ??= []).push({ operator, reason, isHandled });
+  }
+
+  send(topic: AnyTopic, record: AnyRecord): void {
+    this.#checkRunning();
+    const output = isRepartition(topic)
+      ? this.#repartition(topic, record)
+      : this.#scope.serializer.serialize(topic, record, this.timestamp);
+    // `run` reports the rejection, unless the handler fails first.
+    if (isPromise(output)) output.catch(() => undefined);
+    this.#outputs.push(output);
+  }
+
+  /** Only the key may select the partition, even if the handler has copied a consumed record. */
+  #repartition(
+    topic: AnyTopic,
+    { partition: _, ...record }: AnyRecord,
+  ): StagedOutput | Promise<StagedOutput> {
+    const { plan, serializer } = this.#scope;
+    const name = plan.nameOf(topic);
+    if (!plan.inputs.has(name)) {
+      const what = `Cannot send to repartition "${topic.name}": the topology does not read it`;
+      throw new Rejected(`${what}. Pass it to on() or join()`);
+    }
+    return serializer.serialize(
+      { name, key: topic.key, value: topic.value },
+      record,
+      this.timestamp,
+    );
+  }
+
+  /** Awaits the result of a call if necessary, then makes the calls from `index` on. */
+  #continue(previous: unknown, index: number): Promise<void> | undefined {
+    for (let result = previous, next = index; ; next++) {
+      if (isPromise(result))
+        return Promise.resolve(result).then(() => this.#continue(undefined, next));
+      if (next === this.#calls.length) return undefined;
+      this.#checkRunning();
+      result = this.#calls[next]?.();
+    }
+  }
+
+  #finish(): StagedOutput[] | Promise<StagedOutput[]> {
+    // The handler may have caught the error that suspends it.
+    if (this.#serdes.suspension !== undefined) return this.#repeat();
+    this.#checkRunning();
+    this.#phase = "returned";
+    const outputs = this.#outputs;
+    return outputs.some(isPromise) ? Promise.all(outputs) : (outputs as StagedOutput[]);
+  }
+
+  #repeatOrThrow(error: unknown): Promise<StagedOutput[]> {
+    if (this.#serdes.suspension === undefined) throw error;
+    return this.#repeat();
+  }
+
+  async #repeat(): Promise<StagedOutput[]> {
+    await this.#serdes.suspension;
+    this.#serdes.suspension = undefined;
+    this.#checkRunning();
+    this.#undo();
+    return await this.run();
+  }
+
+  #undo(): void {
+    for (const store of this.#scope.stores.values()) store.undo();
+    this.#outputs = [];
+    this.#calls = [];
+    this.drops = undefined;
+  }
+
+  #checkRunning(): void {
+    if (this.#phase === "running") return;
+    const why =
+      this.#phase === "returned" ? "has already returned. Await all its work" : "was cancelled";
+    throw new Fault("configuration", `Cannot use state or send(): the handler ${why}`);
+  }
+}
+
+export function checkTimestamp(timestamp: number): void {
+  if (Number.isInteger(timestamp) && timestamp >= 0 && timestamp <= TIMESTAMP_MAX) return;
+  throw new Rejected(`Invalid timestamp ${timestamp}: expected whole ms since the Unix epoch`);
+}
+
+class StepContext implements StreamContext {
+  readonly state: Record<string, unknown> = {};
+  readonly #step: TaskStep;
+
+  constructor(step: TaskStep, states: States | undefined) {
+    this.#step = step;
+    for (const name in states) this.state[name] = (states[name] as KeyedState)[OPERATOR].bind(step);
+  }
+
+  get signal(): AbortSignal {
+    return this.#step.attempt.signal;
+  }
+
+  get failures(): number {
+    return this.#step.attempt.failures;
+  }
+
+  readonly send = (to: ProducerRecord | AnyTopic, record?: AnyRecord): void => {
+    if (isTopic(to)) this.#step.send(to, record as AnyRecord);
+    else this.#step.send(topicOf(to), to as AnyRecord);
+  };
+}

@@ -1,0 +1,116 @@
+// Carries task assignments in the classic group protocol. They are JSON in the user data of
+// consumer subscriptions and assignments, so Kafka's tools show the group's partitions and lag.
+
+import { createHash } from "node:crypto";
+import type { TopicPartition } from "@odradek/client";
+import {
+  decodeAssignmentUserData,
+  decodeSubscription,
+  type EmbeddedProtocol,
+  type EncodedAssignment,
+  encodeAssignment,
+  encodeSubscription,
+  type JoinedGroup,
+  type MemberSubscription,
+  type OfferedAssignor,
+} from "@odradek/client/internal";
+import { type AssignableTask, assignTasks, type Holdings, type TaskRoles } from "./assignor.ts";
+
+export interface TaskProtocolOptions {
+  readonly tasks: readonly (AssignableTask & { readonly inputs: readonly TopicPartition[] })[];
+  readonly standbys: number;
+  readonly endpoint: string | undefined;
+  readonly holdings: () => Holdings;
+}
+
+interface InstanceReport {
+  readonly endpoint: string | undefined;
+  readonly holdings: Holdings;
+}
+
+export interface InstanceAssignment {
+  readonly roles: TaskRoles;
+  /** The active tasks of the other instances. */
+  readonly others: readonly { readonly endpoint?: string | undefined; readonly tasks: string[] }[];
+}
+
+const NOTHING: InstanceAssignment = { roles: {}, others: [] };
+
+export class TaskProtocol implements EmbeddedProtocol {
+  readonly isCooperative = true;
+  assignment = NOTHING;
+  readonly #options: TaskProtocolOptions;
+  /** Instances that disagree about the tasks have different names, and cannot be in one group. */
+  readonly #name: string;
+
+  constructor(options: TaskProtocolOptions) {
+    const tasks = options.tasks.map(({ id, inputs }) => [
+      id,
+      inputs.map((one) => one.topic).sort(),
+    ]);
+    const hash = createHash("sha256").update(JSON.stringify(tasks.sort())).digest("hex");
+    this.#options = options;
+    this.#name = `odradek-streams-${hash.slice(0, 12)}`;
+  }
+
+  offers(subscription: MemberSubscription, generation: number): OfferedAssignor[] {
+    const { endpoint, holdings } = this.#options;
+    const userData = toJson({ endpoint, holdings: holdings() });
+    const metadata = encodeSubscription({ ...subscription, generation, userData });
+    return [{ name: this.#name, metadata }];
+  }
+
+  joined(): void {
+    // Everything that the leader needs is in the subscriptions.
+  }
+
+  assign(group: JoinedGroup): Promise<EncodedAssignment[]> {
+    const { tasks, standbys } = this.#options;
+    const members = group.members
+      .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
+      .map(({ memberId, metadata }) => ({
+        ...fromJson<InstanceReport>(decodeSubscription(metadata).userData),
+        memberId,
+      }));
+    const roles = assignTasks(
+      tasks,
+      members.map(({ holdings = {} }) => holdings),
+      standbys,
+    );
+    const all = members.map(({ endpoint }, i) => {
+      return { endpoint, tasks: this.#active(roles[i]).map(({ id }) => id) };
+    });
+    const encoded = members.map(({ memberId }, i) => {
+      const userData = toJson({ roles: roles[i] ?? {}, others: all.toSpliced(i, 1) });
+      const inputs = this.#active(roles[i]).flatMap((task) => task.inputs);
+      return { memberId, assignment: encodeAssignment(inputs, userData) };
+    });
+    return Promise.resolve(encoded);
+  }
+
+  assigned(bytes: Uint8Array): TopicPartition[] {
+    this.assignment = fromJson<InstanceAssignment>(decodeAssignmentUserData(bytes)) ?? NOTHING;
+    return this.#active(this.assignment.roles).flatMap(({ inputs }) => inputs);
+  }
+
+  /** Checked after each heartbeat. */
+  mustAssignAnew(): Promise<boolean> {
+    const warmups = Object.entries(this.assignment.roles).filter(([, role]) => role === "warmup");
+    const holdings = warmups.length === 0 ? undefined : this.#options.holdings();
+    return Promise.resolve(
+      holdings !== undefined && warmups.every(([id]) => holdings[id] === "warm"),
+    );
+  }
+
+  #active(roles: TaskRoles = {}): TaskProtocolOptions["tasks"] {
+    return this.#options.tasks.filter(({ id }) => roles[id] === "active");
+  }
+}
+
+function toJson(value: InstanceReport | InstanceAssignment): Uint8Array {
+  return Buffer.from(JSON.stringify(value));
+}
+
+function fromJson<T>(bytes: Uint8Array | null): T | undefined {
+  return bytes === null ? undefined : (JSON.parse(Buffer.from(bytes).toString()) as T);
+}

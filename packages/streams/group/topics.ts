@@ -1,0 +1,245 @@
+// Checks an application's topics before it joins its group, and creates the internal ones.
+
+import { sleep, type Uuid } from "@odradek/base";
+import {
+  BrokerRefused,
+  type Cluster,
+  Fault,
+  type NewTopic,
+  type TopicPartition,
+} from "@odradek/client";
+import { isRepartition, type PlannedSubtopology, type ExecutionPlan } from "../engine/plan.ts";
+import type { AssignableTask } from "./assignor.ts";
+import {
+  checkCommittedStores,
+  committedStores,
+  encodeCommitMetadata,
+  METADATA_BYTES_MAX,
+  resetRequired,
+} from "./commit_metadata.ts";
+
+export interface TaskSpec extends AssignableTask {
+  readonly definition: PlannedSubtopology;
+  readonly partition: number;
+  readonly inputs: readonly TopicPartition[];
+}
+
+export interface TopicFacts {
+  readonly topicId: Uuid;
+  readonly partitions: number;
+}
+
+export interface TopicLayout {
+  readonly tasks: readonly TaskSpec[];
+  /** The inputs and changelogs. */
+  readonly topics: ReadonlyMap<string, TopicFacts>;
+  /** The lowest `delete.retention.ms` of the changelogs. `verifyTopics` updates it. */
+  tombstoneRetentionMs: number;
+}
+
+export interface TopicContext {
+  readonly cluster: Cluster;
+  readonly plan: ExecutionPlan;
+  readonly signal: AbortSignal;
+}
+
+/** Only closed segments are compacted or deleted, so large ones would lengthen every restore. */
+const SEGMENT = { "segment.bytes": `${50 * 1024 * 1024}` };
+const CHANGELOG = { ...SEGMENT, "cleanup.policy": "compact" };
+const REPARTITION = {
+  ...SEGMENT,
+  "cleanup.policy": "delete",
+  "retention.ms": "-1",
+  "retention.bytes": "-1",
+  "message.timestamp.type": "CreateTime",
+};
+const DEFAULT_TOMBSTONE_RETENTION_MS = 86_400_000;
+/** A broker may learn of a new topic later than the client that has created it. */
+const LOOKUP_BACKOFFS_MS = [50, 200, 750, 2000];
+
+/** Throws Fault "configuration" with a remedy, BrokerRefused, and Fault "network". */
+export async function prepareTopics(
+  context: TopicContext,
+  replicationFactor?: number,
+): Promise<TopicLayout> {
+  const { cluster, plan } = context;
+  const outputs = (plan.options.outputs ?? []).filter((topic) => !isRepartition(topic));
+  await requireTopics(context, [...plan.externalInputs, ...outputs.map(({ name }) => name)]);
+  const stores = committedStores(await cluster.admin.listGroupOffsets(plan.id));
+  checkCommittedStores(plan, stores);
+  const changelogs = plan.operators.map((operator) => plan.changelogOf(operator));
+  const names = [...plan.inputs.keys(), ...changelogs];
+  const written = new Set(stores.flatMap((one) => (one.offset > 0 ? plan.changelogOf(one) : [])));
+  const expected = [...plan.externalInputs, ...changelogs.filter((name) => written.has(name))];
+  const found = await findTopics(context, names, expected);
+  const lost = expected.find((name) => !found.has(name));
+  if (lost !== undefined) throw resetRequired(plan, `Topic "${lost}" was deleted`);
+  const internal = plan.subtopologies.flatMap((one) => internalTopics(plan, one, found));
+  const missing = internal.filter(({ name }) => !found.has(name));
+  await createInternalTopics(
+    context,
+    missing.map((topic) => ({ ...topic, replicationFactor })),
+  );
+  const topics = await findTopics(context, names);
+  const invisible = names.find((name) => !topics.has(name));
+  if (invisible !== undefined) {
+    throw new BrokerRefused("UNKNOWN_TOPIC_OR_PARTITION", `Waiting for topic "${invisible}"`);
+  }
+  const tasks = plan.subtopologies.flatMap((one) => tasksOf(plan, one, topics));
+  return { tasks, topics, tombstoneRetentionMs: await checkChangelogs(context) };
+}
+
+/** Throws Fault "configuration" if a topic is missing. */
+export async function requireTopics(
+  context: TopicContext,
+  names: readonly string[],
+): Promise<Map<string, TopicFacts>> {
+  const found = await findTopics(context, names);
+  const missing = names.filter((name) => !found.has(name));
+  if (missing.length === 0) return found;
+  const what = `Application "${context.plan.id}" needs topics that do not exist`;
+  throw new Fault(
+    "configuration",
+    `${what}: ${missing.join(", ")}. Create them, or correct the names`,
+  );
+}
+
+/** Throws Fault "configuration" if a topic has changed, because keys would miss their state. */
+export async function verifyTopics(context: TopicContext, layout: TopicLayout): Promise<void> {
+  const { topics } = layout;
+  const found = await findTopics(context, [...topics.keys()]);
+  for (const [name, { topicId, partitions }] of topics) {
+    const now = found.get(name);
+    if (now?.topicId !== topicId) throw resetRequired(context.plan, `Topic "${name}" was deleted`);
+    if (now.partitions <= partitions) continue;
+    const what = `Topic "${name}" has grown from ${partitions} to ${now.partitions} partitions`;
+    const remedy = "Restart all instances: they report whether the state must be rebuilt";
+    throw new Fault("configuration", `${what}. ${remedy}`);
+  }
+  layout.tombstoneRetentionMs = await checkChangelogs(context);
+}
+
+/** Never creates a topic. Retries briefly while one of `expected` is missing. */
+async function findTopics(
+  { cluster, signal }: TopicContext,
+  names: readonly string[],
+  expected = names,
+): Promise<Map<string, TopicFacts>> {
+  const found = new Map<string, TopicFacts>();
+  for (let attempt = 0; names.length > 0; attempt++) {
+    for (const [name, outcome] of await cluster.admin.describeTopics(names)) {
+      if (!(outcome instanceof BrokerRefused)) {
+        found.set(name, { topicId: outcome.topicId, partitions: outcome.partitions.length });
+      } else if (outcome.error !== "UNKNOWN_TOPIC_OR_PARTITION") {
+        throw topicError("describe", name, outcome);
+      }
+    }
+    const backoffMs = LOOKUP_BACKOFFS_MS[attempt];
+    if (backoffMs === undefined || expected.every((name) => found.has(name))) break;
+    await sleep(cluster.clock, backoffMs, signal);
+  }
+  return found;
+}
+
+function internalTopics(
+  plan: ExecutionPlan,
+  subtopology: PlannedSubtopology,
+  found: TopicLayout["topics"],
+): NewTopic[] {
+  const { inputs, operators } = subtopology;
+  const internal = [
+    ...inputs.flatMap(({ name, topic }) =>
+      isRepartition(topic) ? { name, configs: REPARTITION } : [],
+    ),
+    ...operators.map((operator) => ({ name: plan.changelogOf(operator), configs: CHANGELOG })),
+  ];
+  const existing = internal.flatMap(({ name }) => found.get(name)?.partitions ?? []);
+  const largest = Math.max(
+    1,
+    ...plan.externalInputs.map((name) => found.get(name)?.partitions ?? 1),
+  );
+  const partitions = requiredPartitions(subtopology, found) ?? existing[0] ?? largest;
+  for (const { name } of internal) {
+    const count = found.get(name)?.partitions ?? partitions;
+    if (count === partitions) continue;
+    throw resetRequired(plan, `Topic "${name}" has ${count} partitions, but needs ${partitions}`);
+  }
+  return internal.map((topic) => ({ ...topic, partitions }));
+}
+
+/** Undefined if all inputs are repartition topics without a declared count. */
+function requiredPartitions(
+  { inputs }: PlannedSubtopology,
+  found: TopicLayout["topics"],
+): number | undefined {
+  const counts = inputs.flatMap(({ name, topic }) => {
+    const count = (isRepartition(topic) ? topic.repartition : found.get(name))?.partitions;
+    return count === undefined ? [] : { name, count };
+  });
+  if (new Set(counts.map(({ count }) => count)).size <= 1) return counts[0]?.count;
+  const list = counts.map(({ name, count }) => `"${name}" has ${count}`).join(", ");
+  const what = `Topics that are joined or share state need equal partition counts, but ${list}`;
+  throw new Fault("configuration", `${what}. Send the records of one through repartition()`);
+}
+
+function tasksOf(
+  plan: ExecutionPlan,
+  definition: PlannedSubtopology,
+  topics: TopicLayout["topics"],
+): TaskSpec[] {
+  const names = definition.inputs.map(({ name }) => name);
+  const [first = ""] = names.toSorted();
+  const longest = definition.operators.map(({ name, kind }) => ({ name, kind, offset: 2 ** 53 }));
+  if (encodeCommitMetadata(longest).length > METADATA_BYTES_MAX) {
+    const what = `The names of the state of "${first}" exceed ${METADATA_BYTES_MAX} bytes`;
+    throw new Fault("configuration", `${what}. Use fewer stores or shorter names`);
+  }
+  return Array.from({ length: topics.get(first)?.partitions ?? 0 }, (_, partition) => ({
+    id: `${first}-${partition}`,
+    subtopology: plan.subtopologies.indexOf(definition),
+    isStateful: definition.operators.length > 0,
+    definition,
+    partition,
+    inputs: names.map((topic) => ({ topic, partition })),
+  }));
+}
+
+async function createInternalTopics(
+  { cluster, signal }: TopicContext,
+  topics: readonly NewTopic[],
+): Promise<void> {
+  signal.throwIfAborted();
+  for (const [{ name }, outcome] of await cluster.admin.createTopics(topics)) {
+    const hasFailed = outcome instanceof BrokerRefused && outcome.error !== "TOPIC_ALREADY_EXISTS";
+    if (hasFailed) throw topicError("create", name, outcome);
+  }
+}
+
+/** Returns the lowest `delete.retention.ms`. */
+async function checkChangelogs({ cluster: { admin }, plan }: TopicContext): Promise<number> {
+  const names = plan.operators.map((operator) => plan.changelogOf(operator));
+  const resources = names.map((name) => ({ type: "topic", name }) as const);
+  let lowestMs = Number.POSITIVE_INFINITY;
+  for (const [{ name }, outcome] of await admin.describeConfigs(resources)) {
+    if (outcome instanceof BrokerRefused)
+      throw topicError("describe the configs of", name, outcome);
+    const configs = new Map(outcome.map((entry) => [entry.name, entry.value]));
+    const policy = configs.get("cleanup.policy") ?? "compact";
+    if (policy !== "compact") {
+      const what = `Changelog "${name}" has cleanup.policy=${policy}, which deletes state`;
+      throw new Fault("configuration", `${what}. Set it to compact`);
+    }
+    const retentionMs = configs.get("delete.retention.ms") ?? DEFAULT_TOMBSTONE_RETENTION_MS;
+    lowestMs = Math.min(lowestMs, Number(retentionMs));
+  }
+  return lowestMs;
+}
+
+function topicError(
+  action: string,
+  name: string,
+  { error, message }: BrokerRefused,
+): BrokerRefused {
+  const remedy = error.endsWith("AUTHORIZATION_FAILED") ? ". Add an ACL that allows it" : "";
+  return new BrokerRefused(error, `Cannot ${action} topic "${name}": ${message}${remedy}`);
+}

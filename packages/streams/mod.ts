@@ -1,0 +1,35 @@
+// The public interface of the package.
+
+export type { TopologyOptions } from "./engine/plan.ts";
+export type { KeyedState, States, StreamContext, StreamHandler } from "./engine/state.ts";
+export {
+  type Aggregate,
+  type AggregateHandle,
+  type AggregateOptions,
+  aggregate,
+  type WindowEvent,
+  type WindowValue,
+} from "./operators/aggregate.ts";
+export { type RepartitionOptions, repartition } from "./operators/repartition.ts";
+export {
+  type KeyedStore,
+  type StoreHandle,
+  type KeyedStoreOptions,
+  store,
+} from "./operators/store.ts";
+export type { JoinEvent, JoinedPair, JoinOptions, JoinType } from "./operators/stream_join.ts";
+export { type LocalTable, localTable, type TableHandle } from "./operators/table.ts";
+export type { TableJoinEvent, TableJoinOptions } from "./operators/table_join.ts";
+export {
+  type KeyedTimer,
+  type TimerEvent,
+  type TimerHandle,
+  type TimerOptions,
+  timer,
+} from "./operators/timer.ts";
+export { hopping, session, sliding, tumbling, type Windowing } from "./operators/windows.ts";
+export type { RestoreProgress, StreamsOptions } from "./runtime/options.ts";
+export type { QueryResult, StreamsHealth, StreamTaskStatus } from "./runtime/status.ts";
+export { type Streams, streams } from "./streams.ts";
+export { type TestDriver, type TestDriverOptions, testDriver } from "./test_driver.ts";
+export { type StreamTopology, topology } from "./topology.ts";

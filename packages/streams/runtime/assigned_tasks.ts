@@ -1,0 +1,186 @@
+// The tasks of an instance, and their transitions:
+//
+//   standby ──▶ restoring ──▶ running ──▶ standby    (revoked or lost)
+//                   ▲────────────┘                   (its transaction failed)
+//
+// Invariant: a task's stores are written either by its steps or by the changelog reader.
+
+import { keyOf } from "@odradek/base";
+import { type Coordinator, Fetcher, OutputSerializer } from "@odradek/client/internal";
+import type { Holding, Holdings, TaskRoles } from "../group/assignor.ts";
+import type { TaskSpec } from "../group/topics.ts";
+import { ActiveTask, resetOf } from "./active_task.ts";
+import { ChangelogReader } from "./changelog_reader.ts";
+import type { InputQueue } from "./input_queue.ts";
+import { LocalState } from "./local_state.ts";
+import type { InstanceContext } from "./options.ts";
+import { restoreTask } from "./restore.ts";
+import { type StepBudget, StepScheduler } from "./scheduler.ts";
+import { type StreamTaskStatus, totalLag } from "./status.ts";
+
+/** A standby with at most this changelog lag can take over, like `acceptable.recovery.lag`. */
+const WARM_LAG_MAX = 10_000;
+/** The resolution of wall-clock timers. */
+const TICK_MS = 100;
+
+export class AssignedTasks {
+  readonly state: LocalState;
+  readonly reader: ChangelogReader;
+  readonly scheduler: StepScheduler;
+  readonly fetcher: Fetcher;
+  readonly #context: InstanceContext & { readonly coordinator: Coordinator };
+  readonly #serializer: OutputSerializer;
+  readonly #restoring = new Map<TaskSpec, AbortController>();
+  readonly #inputs = new Map<string, InputQueue>();
+
+  constructor(
+    context: InstanceContext & { readonly coordinator: Coordinator },
+    budget: StepBudget,
+  ) {
+    const { cluster, settings, layout } = context;
+    this.#context = context;
+    this.#serializer = new OutputSerializer(cluster);
+    this.state = new LocalState(context);
+    this.reader = new ChangelogReader(context, this.state);
+    this.scheduler = new StepScheduler(context, budget);
+    this.fetcher = new Fetcher(cluster, settings.consumer, {
+      refreshesEnds: true,
+      resetOf: (topic) => resetOf(context, topic),
+      topicIdOf: (topic) => layout.topics.get(topic)?.topicId,
+    });
+  }
+
+  get active(): readonly ActiveTask[] {
+    return this.scheduler.tasks;
+  }
+
+  /** The tasks that are restoring or running. */
+  get owned(): TaskSpec[] {
+    return [...this.#restoring.keys(), ...this.active.map(({ spec }) => spec)];
+  }
+
+  get isRestoring(): boolean {
+    return this.#restoring.size > 0;
+  }
+
+  get areIdle(): boolean {
+    return !this.isRestoring && this.active.every((task) => task.isIdle);
+  }
+
+  get statuses(): StreamTaskStatus[] {
+    return [...this.state.byTask].map(([spec, stores]) => {
+      const { id } = spec;
+      const lags = this.find(spec)?.inputs.map(({ lag }) => lag);
+      if (lags !== undefined) return { id, state: "running", lag: totalLag(lags) };
+      const state = this.#restoring.has(spec) ? "restoring" : "standby";
+      return { id, state, lag: this.reader.lagOf(stores) };
+    });
+  }
+
+  get holdings(): Holdings {
+    const holdings: Record<string, Holding> = {};
+    for (const { id } of this.state.storedTasks) holdings[id] = "stored";
+    for (const { id, state, lag = Number.POSITIVE_INFINITY } of this.statuses) {
+      if (state === "standby") holdings[id] = lag <= WARM_LAG_MAX ? "warm" : "stored";
+      else holdings[id] = "active";
+    }
+    return holdings;
+  }
+
+  find(spec: TaskSpec): ActiveTask | undefined {
+    return this.active.find((task) => task.spec === spec);
+  }
+
+  /** Applies an assignment. Revoked tasks must have been demoted. */
+  assign(roles: TaskRoles): void {
+    const owned = new Set(this.owned);
+    for (const spec of this.#context.layout.tasks) {
+      if (owned.has(spec)) continue;
+      if (roles[spec.id] === "active") this.#promote(spec);
+      else if (roles[spec.id] === undefined) this.#release(spec);
+      else if (!this.state.byTask.has(spec)) this.#follow(spec);
+    }
+  }
+
+  /** Turns an owned task into a standby, and discards its uncommitted work. */
+  demote(spec: TaskSpec): void {
+    const task = this.find(spec);
+    this.#restoring.get(spec)?.abort();
+    this.#restoring.delete(spec);
+    if (task !== undefined) {
+      this.scheduler.halt(task);
+      this.scheduler.tasks = this.active.filter((other) => other !== task);
+      for (const input of task.inputs) this.#inputs.delete(keyOf(input));
+      task.close();
+    }
+    if (!this.#context.signal.aborted) this.#follow(spec);
+  }
+
+  /** Resumes tasks from their last commit, unless they are being given up. */
+  restart(tasks: readonly ActiveTask[]): void {
+    for (const { spec, phase } of tasks) {
+      if (phase !== "closed") this.demote(spec);
+      if (phase === "running" && !this.#context.signal.aborted) this.#promote(spec);
+    }
+  }
+
+  /** Passes fetched records to their tasks until the instance stops. */
+  async fetch(): Promise<void> {
+    const { cluster, plan, signal } = this.#context;
+    const hasWallTimers = plan.operators.some(({ clock }) => clock === "wall");
+    const tickMs = hasWallTimers ? TICK_MS : Number.POSITIVE_INFINITY;
+    while (!signal.aborted) {
+      for (let chunk = this.fetcher.take(); chunk !== undefined; chunk = this.fetcher.take()) {
+        this.#inputs.get(keyOf(chunk))?.accept(chunk);
+      }
+      for (const input of this.#inputs.values()) input.adoptPosition();
+      const waiting = this.fetcher.wait(signal, cluster.clock.monotonic() + tickMs);
+      this.scheduler.wake();
+      await waiting;
+    }
+  }
+
+  close(): void {
+    for (const spec of this.owned) this.demote(spec);
+    this.scheduler.dispatcher.close();
+    this.fetcher.close();
+    this.reader.fetcher.close();
+    this.state.close();
+  }
+
+  #follow(spec: TaskSpec): void {
+    for (const local of this.state.open(spec)) this.reader.follow(local);
+  }
+
+  #release(spec: TaskSpec): void {
+    for (const local of this.state.byTask.get(spec) ?? []) this.reader.unfollow(local);
+    this.state.release(spec);
+  }
+
+  #promote(spec: TaskSpec): void {
+    const restoring = new AbortController();
+    this.#restoring.set(spec, restoring);
+    this.#follow(spec);
+    this.#activate(spec, restoring.signal).catch((error: unknown) => {
+      if (!restoring.signal.aborted) this.#context.failed(error);
+    });
+  }
+
+  async #activate(spec: TaskSpec, signal: AbortSignal): Promise<void> {
+    const { reader, fetcher, scheduler } = this;
+    const context = { ...this.#context, spec, stores: this.state.open(spec) };
+    const offsets = await restoreTask({ ...context, reader, signal });
+    if (signal.aborted || context.signal.aborted) return;
+    const task = new ActiveTask({
+      ...context,
+      fetcher,
+      serializer: this.#serializer,
+      wake: scheduler.wake,
+    });
+    task.markCurrent();
+    task.start(offsets);
+    this.#restoring.delete(spec);
+    scheduler.tasks = [...this.active, task];
+    for (const input of task.inputs) this.#inputs.set(keyOf(input), input);
+  }
+}

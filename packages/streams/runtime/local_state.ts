@@ -1,0 +1,94 @@
+// The stores of all tasks that an instance runs or keeps as standbys, and their shared disk cache.
+
+import { join } from "node:path";
+import { keyOf, type TopicPartition } from "@odradek/base";
+import type { Operator } from "../engine/state.ts";
+import type { TaskSpec } from "../group/topics.ts";
+import { StateDatabase } from "../storage/sqlite.ts";
+import { StorePartition } from "../storage/store_partition.ts";
+import type { InstanceContext } from "./options.ts";
+
+/** A store partition, identified by its changelog partition. */
+export interface LocalStore extends TopicPartition {
+  readonly operator: Operator;
+  readonly store: StorePartition;
+}
+
+export class LocalState {
+  readonly byTask = new Map<TaskSpec, readonly LocalStore[]>();
+  readonly #context: InstanceContext;
+  readonly #database: StateDatabase | undefined;
+
+  constructor(context: InstanceContext) {
+    const { settings, plan, failed } = context;
+    this.#context = context;
+    if (settings.stateDirectory === undefined) return;
+    this.#database = new StateDatabase(join(settings.stateDirectory, `${plan.id}.sqlite`), failed);
+  }
+
+  get all(): LocalStore[] {
+    return [...this.byTask.values()].flat();
+  }
+
+  /** The tasks with state on disk, including those of an earlier process. */
+  get storedTasks(): TaskSpec[] {
+    const names = new Set(this.#database?.names);
+    return this.#context.layout.tasks.filter((task) =>
+      this.#changelogsOf(task).some((changelog) => names.has(keyOf(changelog))),
+    );
+  }
+
+  open(task: TaskSpec): readonly LocalStore[] {
+    const stores =
+      this.byTask.get(task) ??
+      this.#changelogsOf(task).map((changelog) => {
+        return { ...changelog, store: new StorePartition(this.#database?.open(keyOf(changelog))) };
+      });
+    this.byTask.set(task, stores);
+    return stores;
+  }
+
+  release(task: TaskSpec): void {
+    for (const { store } of this.byTask.get(task) ?? []) store.flush();
+    this.byTask.delete(task);
+  }
+
+  /** Empties the largest caches until the others fit in `cacheBytes`. */
+  limitCache(): void {
+    if (this.#database === undefined) return;
+    const stores = this.all.map(({ store }) => store).sort((a, b) => a.memoryBytes - b.memoryBytes);
+    let bytes = 0;
+    for (const store of stores) {
+      bytes += store.memoryBytes;
+      if (bytes > this.#context.settings.cacheBytes) store.evict();
+    }
+  }
+
+  flush(): void {
+    for (const { store } of this.all) store.flush();
+  }
+
+  /** Deletes the state on disk that no assigned task uses. */
+  deleteUnused(): void {
+    const used = new Set(this.all.map(keyOf));
+    for (const name of this.#database?.names ?? []) if (!used.has(name)) this.#database?.drop(name);
+  }
+
+  close(): void {
+    try {
+      this.flush();
+    } finally {
+      this.byTask.clear();
+      this.#database?.close();
+    }
+  }
+
+  #changelogsOf({ definition, partition }: TaskSpec): Omit<LocalStore, "store">[] {
+    const { plan } = this.#context;
+    return definition.operators.map((operator) => ({
+      operator,
+      topic: plan.changelogOf(operator),
+      partition,
+    }));
+  }
+}

@@ -1,0 +1,107 @@
+// The options of an instance, and the context that its components share.
+
+import type { Cluster, ProcessorOptions } from "@odradek/client";
+import {
+  checkOptions,
+  consumerSettings,
+  PROCESSOR_NAMES,
+  pickOptions,
+  type GroupConsumerSettings,
+  type ProcessorSettings,
+  processorSettings,
+  type RecordEvents,
+  type RunSettings,
+  wrongArgument,
+} from "@odradek/client/internal";
+import type { TopicContext, TopicLayout } from "../group/topics.ts";
+import { checkFields, FUNCTION, integerFrom, optional, STRING } from "../operators/arguments.ts";
+import type { StreamsMeter } from "./meter.ts";
+
+export interface RestoreProgress {
+  readonly task: string;
+  /** Changelog offsets read so far. It equals `total` only in the last call. */
+  readonly restored: number;
+  readonly total: number;
+}
+
+/** The instances assign tasks themselves. */
+const UNSUPPORTED = ["groupProtocol", "serverAssignor", "assignors", "onRebalance"] as const;
+
+export interface StreamsOptions extends Omit<ProcessorOptions, (typeof UNSUPPORTED)[number]> {
+  /** Keeps state in SQLite, in a directory that no other instance uses. Default: in memory. */
+  readonly stateDirectory?: string | undefined;
+  /** The approximate memory for cached rows, with `stateDirectory`. Default: 32 MiB. */
+  readonly cacheBytes?: number;
+  /** How many other instances keep a copy of each task's state. Default: 0. */
+  readonly standbys?: number;
+  /** The address of this instance, which the queries of other instances return. */
+  readonly endpoint?: string | undefined;
+  /** For new internal topics. Default: the brokers' `default.replication.factor`. */
+  readonly replicationFactor?: number | undefined;
+  /** Called at the start and end of a task's restore, and every second in between. */
+  readonly onRestore?: ((progress: RestoreProgress) => void) | undefined;
+  /** Maximum number of records, timers and expired rows per transaction. Default: 1,000,000. */
+  readonly maxRecords?: number;
+}
+
+type OwnOptions = Omit<StreamsOptions, keyof ProcessorOptions>;
+
+export interface StreamsSettings extends OwnOptions, ProcessorSettings {
+  readonly cacheBytes: number;
+  readonly standbys: number;
+  readonly consumer: GroupConsumerSettings;
+}
+
+export interface InstanceContext extends TopicContext {
+  readonly settings: StreamsSettings;
+  readonly run: RunSettings;
+  readonly layout: TopicLayout;
+  readonly events: RecordEvents;
+  readonly meter: StreamsMeter;
+  /** Aborts when the instance begins to stop. */
+  readonly signal: AbortSignal;
+  /** Stops the instance, whose `run` throws the error. */
+  readonly failed: (error: unknown) => void;
+}
+
+const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
+/** Higher than a processor's: a transaction writes a key once, however many records change it. */
+const DEFAULT_MAX_RECORDS = 1_000_000;
+
+/** Throws Fault "configuration" for an invalid option. */
+export function streamsSettings(
+  cluster: Cluster,
+  id: string,
+  options: StreamsOptions,
+): StreamsSettings {
+  const {
+    stateDirectory,
+    cacheBytes = DEFAULT_CACHE_BYTES,
+    standbys = 0,
+    endpoint,
+    replicationFactor,
+    onRestore,
+    maxRecords = DEFAULT_MAX_RECORDS,
+    ...others
+  } = options;
+  const own = { stateDirectory, cacheBytes, standbys, endpoint, replicationFactor, onRestore };
+  checkFields("streams()", own, {
+    stateDirectory: optional(STRING),
+    cacheBytes: integerFrom(0),
+    standbys: integerFrom(0),
+    endpoint: optional(STRING),
+    replicationFactor: optional(integerFrom(1)),
+    onRestore: optional(FUNCTION),
+  });
+  for (const name of UNSUPPORTED) {
+    const value = (others as ProcessorOptions)[name];
+    if (value !== undefined) throw wrongArgument(name, value, "none: streams() assigns its tasks");
+  }
+  const known = {
+    ...PROCESSOR_NAMES.known,
+    ...Object.fromEntries(Object.keys(own).map((name) => [name, true])),
+  };
+  checkOptions<ProcessorOptions>(options, { ...PROCESSOR_NAMES, of: "streams()", known }, cluster);
+  const processor = processorSettings(cluster, id, { ...pickOptions(others, known), maxRecords });
+  return { ...own, ...processor, consumer: consumerSettings(processor.consumer, cluster) };
+}

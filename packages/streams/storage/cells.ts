@@ -1,0 +1,134 @@
+// The rows of a store that are in memory, indexed by id and by due time.
+
+import { type Binary, compareDue, NEVER, type RowEntry, type RowId, type StateRow } from "./row.ts";
+
+/** The versions of one row. Undefined means that the row does not exist in that version. */
+export class RowCell implements RowId {
+  readonly key: Binary;
+  readonly time: number;
+  readonly sequence: number;
+  /** What handlers read, including the writes of the running step. Assigned by `Cells.set`. */
+  entry: RowEntry | undefined;
+  /** The result of the last completed step, if `isPending`. */
+  pending: RowEntry | undefined;
+  committed: RowEntry | undefined;
+  isPending = false;
+  /** The number of uncommitted writes that refer to the cell, and keep it in memory. */
+  pins = 0;
+  heapIndex = -1;
+
+  constructor({ key, time, sequence }: RowId) {
+    this.key = key;
+    this.time = time;
+    this.sequence = sequence;
+  }
+}
+
+/** The approximate memory of a cell, its entry and its index slots. */
+export const CELL_BYTES = 300;
+const NONE: readonly RowCell[] = [];
+
+export class Cells {
+  sizeBytes = 0;
+  readonly #byKey = new Map<Binary, RowCell[]>();
+  /** A binary min-heap of the cells that have a due time. */
+  readonly #heap: (RowCell & StateRow)[] = [];
+
+  get firstDue(): StateRow | undefined {
+    return this.#heap[0];
+  }
+
+  find({ key, time, sequence }: RowId): RowCell | undefined {
+    const cells = this.#byKey.get(key);
+    const cell = cells?.[lowerBound(cells, time, sequence)];
+    return cell?.time === time && cell.sequence === sequence ? cell : undefined;
+  }
+
+  /** Both times are inclusive. */
+  range(key: Binary, from: number, to: number): RowCell[] {
+    const cells = this.#byKey.get(key) ?? NONE;
+    return cells.slice(lowerBound(cells, from, 0), lowerBound(cells, to + 1, 0));
+  }
+
+  add(cell: RowCell): RowCell {
+    const cells = this.#byKey.get(cell.key);
+    if (cells === undefined) this.#byKey.set(cell.key, [cell]);
+    else cells.splice(lowerBound(cells, cell.time, cell.sequence), 0, cell);
+    this.sizeBytes += CELL_BYTES + cell.key.length;
+    return cell;
+  }
+
+  /** Removes a cell that has no entry. */
+  remove(cell: RowCell): void {
+    const cells = this.#byKey.get(cell.key) as RowCell[];
+    if (cells.length === 1) this.#byKey.delete(cell.key);
+    else if (cells[0] === cell) cells.shift();
+    else cells.splice(lowerBound(cells, cell.time, cell.sequence), 1);
+    this.sizeBytes -= CELL_BYTES + cell.key.length;
+  }
+
+  set(cell: RowCell, entry: RowEntry | undefined): void {
+    const before = cell.entry;
+    const due = entry?.due ?? NEVER;
+    cell.entry = entry;
+    this.sizeBytes += (entry?.value.length ?? 0) - (before?.value.length ?? 0);
+    if (due === (before?.due ?? NEVER)) return;
+    if (cell.heapIndex >= 0) {
+      const last = this.#heap.pop() as RowCell & StateRow;
+      if (last !== cell) this.#sift(last, cell.heapIndex);
+      cell.heapIndex = -1;
+    }
+    if (due !== NEVER) this.#sift(cell as RowCell & StateRow, this.#heap.length);
+  }
+
+  /** Moves the pinned cells to a new index. This one must not be used afterwards. */
+  onlyPinned(): Cells {
+    const kept = new Cells();
+    for (const cells of this.#byKey.values()) {
+      for (const cell of cells) {
+        if (cell.pins === 0) continue;
+        const { entry } = cell;
+        cell.entry = undefined;
+        cell.heapIndex = -1;
+        kept.set(kept.add(cell), entry);
+      }
+    }
+    return kept;
+  }
+
+  /** Moves a vacant slot of the heap up or down until the cell fits there. */
+  #sift(cell: RowCell & StateRow, vacant: number): void {
+    const heap = this.#heap;
+    cell.heapIndex = vacant;
+    for (let other = this.#misordered(cell); other !== undefined; other = this.#misordered(cell)) {
+      const index = cell.heapIndex;
+      cell.heapIndex = other.heapIndex;
+      other.heapIndex = index;
+      heap[index] = other;
+      heap[cell.heapIndex] = cell;
+    }
+    heap[cell.heapIndex] = cell;
+  }
+
+  /** The parent or child with which a cell must swap. */
+  #misordered(cell: RowCell & StateRow): (RowCell & StateRow) | undefined {
+    const index = cell.heapIndex;
+    const parent = index > 0 ? this.#heap[(index - 1) >> 1] : undefined;
+    if (parent !== undefined && compareDue(cell, parent) < 0) return parent;
+    const left = this.#heap[2 * index + 1];
+    const right = this.#heap[2 * index + 2];
+    const child = left && right && compareDue(right, left) < 0 ? right : left;
+    return child !== undefined && compareDue(child, cell) < 0 ? child : undefined;
+  }
+}
+
+function lowerBound(cells: readonly RowCell[], time: number, sequence: number): number {
+  let low = 0;
+  for (let high = cells.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    const cell = cells[middle] as RowCell;
+    if (cell.time < time || (cell.time === time && cell.sequence < sequence)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

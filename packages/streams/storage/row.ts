@@ -1,0 +1,97 @@
+// The one data model behind stores, tables, timers, windows and joins, and its changelog format:
+//
+//   key     KEY@TIME,SEQUENCE
+//   value   TIMESTAMP,DUE,FIRES:VALUE     DUE is empty for "never"; FIRES is 0 or 1
+
+import { type ConsumerRecord, type Content, Fault, type TypedRecord } from "@odradek/client";
+
+/** Bytes as a Latin-1 string, which is compact, immutable and usable as the key of a Map. */
+export type Binary = string;
+
+export const NEVER = Number.POSITIVE_INFINITY;
+
+/** The rows of a key are ordered by `time`, then `sequence`. Both are 0 if a key has one row. */
+export interface RowId {
+  readonly key: Binary;
+  readonly time: number;
+  readonly sequence: number;
+}
+
+export interface RowEntry {
+  readonly value: Binary;
+  readonly timestamp: number;
+  /** The time at which the row is deleted. */
+  readonly due: number;
+  /** Whether a callback is owed at that time. */
+  readonly fires: boolean;
+}
+
+export interface StateRow extends RowId {
+  readonly entry: RowEntry;
+}
+
+/** A write, or without an entry a deletion. */
+export interface RowChange extends RowId {
+  readonly entry: RowEntry | undefined;
+}
+
+export function onlyRowOf(key: Binary): RowId {
+  return { key, time: 0, sequence: 0 };
+}
+
+export function compareIds(a: RowId, b: RowId): number {
+  if (a.key !== b.key) return a.key < b.key ? -1 : 1;
+  return a.time - b.time || a.sequence - b.sequence;
+}
+
+export function compareDue(a: StateRow, b: StateRow): number {
+  return a.entry.due - b.entry.due || compareIds(a, b);
+}
+
+const NOT_ASCII = /[\u0080-\uffff]/;
+
+export function toBinary(content: string | Uint8Array): Binary {
+  if (typeof content !== "string") {
+    return Buffer.from(content.buffer, content.byteOffset, content.length).toString("latin1");
+  }
+  return NOT_ASCII.test(content) ? Buffer.from(content).toString("latin1") : content;
+}
+
+export function toBytes(binary: Binary): Uint8Array {
+  return Buffer.from(binary, "latin1");
+}
+
+function toContent(binary: Binary): Content {
+  return NOT_ASCII.test(binary) ? toBytes(binary) : binary;
+}
+
+export function encodeChange(change: RowChange, partition: number): TypedRecord {
+  const key = toContent(`${change.key}@${change.time},${change.sequence}`);
+  if (change.entry === undefined) return { partition, key, value: null };
+  const { timestamp, due, fires, value } = change.entry;
+  const head = `${timestamp},${due === NEVER ? "" : due},${+fires}`;
+  return { partition, key, value: toContent(`${head}:${value}`) };
+}
+
+const KEY_SUFFIX = /@(-?\d+),(\d+)$/;
+const VALUE_PREFIX = /^(-?\d+),(\d*),([01]):/;
+
+/** Throws Fault "corrupt" for a record in another format. */
+export function decodeChange(
+  record: Pick<ConsumerRecord, "topic" | "partition" | "offset" | "key" | "value">,
+): RowChange {
+  const id = KEY_SUFFIX.exec(toBinary(record.key ?? ""));
+  const head = record.value === null ? undefined : VALUE_PREFIX.exec(toBinary(record.value));
+  if (id === null || head === null) {
+    const what = `Cannot restore ${record.topic}-${record.partition} at offset ${record.offset}`;
+    const remedy = "Use another application id, or run streams-application-reset";
+    throw new Fault("corrupt", `${what}: @odradek/streams did not write this record. ${remedy}`);
+  }
+  const entry = head && {
+    value: head.input.slice(head[0].length),
+    timestamp: Number(head[1]),
+    due: head[2] === "" ? NEVER : Number(head[2]),
+    fires: head[3] === "1",
+  };
+  return { key: id.input.slice(0, id.index), time: Number(id[1]), sequence: Number(id[2]), entry };
+}

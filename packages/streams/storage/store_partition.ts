@@ -1,0 +1,238 @@
+// One partition of a store. A write passes through these stages:
+//
+//   write ─▶ keep ─▶ beginCommit ─▶ endCommit ─▶ flush
+//     └▶ undo  └──────────┴▶ rollBack
+//
+// Invariant: the disk and queries see only committed rows. With a disk, the cells are a cache that
+// takes precedence over it; without one, they are the whole store.
+
+import { CELL_BYTES, RowCell, Cells } from "./cells.ts";
+import {
+  type Binary,
+  compareDue,
+  NEVER,
+  type RowChange,
+  type RowEntry,
+  type RowId,
+  type StateRow,
+} from "./row.ts";
+import type { DiskPartition, StoreCheckpoint } from "./sqlite.ts";
+
+/** The row whose timestamp is the store's stream time. No other row has a negative time. */
+const STREAM_TIME: RowId = { key: "", time: -1, sequence: 0 };
+const DUE_PAGE_ROWS = 256;
+
+export class StorePartition {
+  /** Describes the committed rows. */
+  checkpoint: StoreCheckpoint;
+  readonly #disk: DiskPartition | undefined;
+  #cells = new Cells();
+  #streamTime: RowCell;
+  readonly #undoLog: { readonly cell: RowCell; readonly before: RowEntry | undefined }[] = [];
+  #pending: RowCell[] = [];
+  #inFlight: (RowChange & { readonly cell: RowCell })[] = [];
+  readonly #unflushed = new Set<RowCell>();
+  /** The disk's rows are cached in due order up to this one. */
+  #dueCursor: StateRow | "start" | "end" = "start";
+
+  constructor(disk?: DiskPartition) {
+    this.#disk = disk;
+    this.checkpoint = disk?.checkpoint ?? { topicId: "", offset: 0, currentAtMs: 0 };
+    this.#streamTime = this.#pinStreamTime();
+  }
+
+  get memoryBytes(): number {
+    return this.#cells.sizeBytes;
+  }
+
+  get isEmpty(): boolean {
+    this.evict();
+    return this.#disk?.isEmpty ?? (this.memoryBytes === CELL_BYTES && this.streamTime < 0);
+  }
+
+  /** The highest timestamp passed to `advance`, or -1. */
+  get streamTime(): number {
+    return this.#streamTime.entry?.timestamp ?? -1;
+  }
+
+  advance(timestamp: number): void {
+    if (timestamp <= this.streamTime) return;
+    this.#write(this.#streamTime, { value: "", timestamp, due: NEVER, fires: false });
+  }
+
+  get(id: RowId): RowEntry | undefined {
+    return (this.#disk === undefined ? this.#cells.find(id) : this.#load(id))?.entry;
+  }
+
+  /** A snapshot of a key's rows whose time is between `from` and `to`, inclusive. */
+  range(key: Binary, from: number, to: number): StateRow[] {
+    return rowsOf(this.#loadRange(key, Math.max(0, from), to), "entry");
+  }
+
+  committedRows(key: Binary): StateRow[] {
+    return rowsOf(this.#loadRange(key, 0, NEVER), "committed");
+  }
+
+  /** The first row in the order of due time and id, if it is due at `time`. */
+  firstDue(time: number): StateRow | undefined {
+    while (this.#disk !== undefined && this.#dueCursor !== "end") {
+      const after = this.#dueCursor === "start" ? undefined : this.#dueCursor;
+      const cached = this.#cells.firstDue;
+      if (after && (after.entry.due > time || (cached && compareDue(cached, after) <= 0))) break;
+      const page = this.#disk.dueAfter(after, DUE_PAGE_ROWS);
+      this.#cache(page);
+      this.#dueCursor = page[DUE_PAGE_ROWS - 1] ?? "end";
+    }
+    const first = this.#cells.firstDue;
+    if (first === undefined || first.entry.due > time) return undefined;
+    return { key: first.key, time: first.time, sequence: first.sequence, entry: first.entry };
+  }
+
+  /** Undefined deletes the row. */
+  write(id: RowId, entry: RowEntry | undefined): void {
+    if (entry !== undefined || this.get(id) !== undefined) this.#write(this.#load(id), entry);
+  }
+
+  /** Accepts the writes of a step. Returns by how many bytes the next transaction has grown. */
+  keep(): number {
+    let bytes = 0;
+    for (let last = this.#undoLog.pop(); last !== undefined; last = this.#undoLog.pop()) {
+      const { cell } = last;
+      bytes += (cell.entry?.value.length ?? 0) - (cell.pending?.value.length ?? 0);
+      cell.pending = cell.entry;
+      if (cell.isPending) {
+        cell.pins--;
+        continue;
+      }
+      cell.isPending = true;
+      this.#pending.push(cell);
+      bytes += CELL_BYTES + cell.key.length;
+    }
+    return bytes;
+  }
+
+  /** Reverts the writes of a step. */
+  undo(): void {
+    for (let last = this.#undoLog.pop(); last !== undefined; last = this.#undoLog.pop()) {
+      this.#cells.set(last.cell, last.before);
+      this.#unpin(last.cell);
+    }
+  }
+
+  /** Returns the last version of each row that completed steps have written. */
+  beginCommit(): readonly RowChange[] {
+    this.#inFlight = this.#pending.map((cell) => {
+      const { key, time, sequence, pending: entry } = cell;
+      cell.isPending = false;
+      cell.pending = undefined;
+      return { key, time, sequence, entry, cell };
+    });
+    this.#pending = [];
+    return this.#inFlight;
+  }
+
+  endCommit(): void {
+    for (const { cell, entry } of this.#inFlight) this.#commit(cell, entry);
+    this.#inFlight = [];
+  }
+
+  /** Reverts everything that is not known to be committed. */
+  rollBack(): void {
+    this.undo();
+    for (const { cell } of this.#inFlight.splice(0)) this.#revert(cell);
+    for (const cell of this.#pending.splice(0)) this.#revert(cell);
+  }
+
+  /** Applies a committed change from the changelog. */
+  restore(change: RowChange): void {
+    const cell = this.#cells.find(change) ?? this.#cells.add(new RowCell(change));
+    cell.pins++;
+    this.#cells.set(cell, change.entry);
+    this.#commit(cell, change.entry);
+  }
+
+  /** Deletes all rows. There must be no uncommitted writes. */
+  clear(checkpoint: StoreCheckpoint): void {
+    this.checkpoint = checkpoint;
+    this.#disk?.clear(checkpoint);
+    this.#unflushed.clear();
+    this.#cells = new Cells();
+    this.#streamTime = this.#pinStreamTime();
+  }
+
+  /** Writes the committed rows and their checkpoint to the disk, atomically. */
+  flush(): void {
+    const changes = Array.from(this.#unflushed, ({ key, time, sequence, committed: entry }) => {
+      return { key, time, sequence, entry };
+    });
+    this.#disk?.write(changes, this.checkpoint);
+    this.#unflushed.clear();
+  }
+
+  /** Frees the memory of all rows that the disk can provide. */
+  evict(): void {
+    if (this.#disk === undefined) return;
+    this.flush();
+    this.#cells = this.#cells.onlyPinned();
+    this.#dueCursor = "start";
+  }
+
+  #write(cell: RowCell, entry: RowEntry | undefined): void {
+    cell.pins++;
+    this.#undoLog.push({ cell, before: cell.entry });
+    this.#cells.set(cell, entry);
+  }
+
+  #commit(cell: RowCell, entry: RowEntry | undefined): void {
+    cell.committed = entry;
+    if (this.#disk !== undefined) this.#unflushed.add(cell);
+    this.#unpin(cell);
+  }
+
+  #revert(cell: RowCell): void {
+    cell.isPending = false;
+    cell.pending = undefined;
+    this.#cells.set(cell, cell.committed);
+    this.#unpin(cell);
+  }
+
+  #unpin(cell: RowCell): void {
+    // With a disk, an empty cell hides the deleted row until the next eviction.
+    const isUnused = --cell.pins === 0 && cell.entry === undefined;
+    if (isUnused && this.#disk === undefined) this.#cells.remove(cell);
+  }
+
+  #pinStreamTime(): RowCell {
+    const cell = this.#load(STREAM_TIME);
+    cell.pins++;
+    return cell;
+  }
+
+  #load(id: RowId): RowCell {
+    return this.#cells.find(id) ?? this.#add(id, this.#disk?.get(id));
+  }
+
+  #loadRange(key: Binary, from: number, to: number): RowCell[] {
+    if (this.#disk !== undefined) this.#cache(this.#disk.range(key, from, to));
+    return this.#cells.range(key, from, to);
+  }
+
+  #cache(rows: readonly StateRow[]): void {
+    for (const row of rows) if (this.#cells.find(row) === undefined) this.#add(row, row.entry);
+  }
+
+  #add(id: RowId, committed: RowEntry | undefined): RowCell {
+    const cell = this.#cells.add(new RowCell(id));
+    cell.committed = committed;
+    this.#cells.set(cell, committed);
+    return cell;
+  }
+}
+
+function rowsOf(cells: readonly RowCell[], version: "entry" | "committed"): StateRow[] {
+  const rows: StateRow[] = [];
+  for (const { key, time, sequence, [version]: entry } of cells) {
+    if (entry !== undefined) rows.push({ key, time, sequence, entry });
+  }
+  return rows;
+}

@@ -1,0 +1,163 @@
+// A store partition, its database and its changelog format.
+
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { seededRandom } from "@odradek/base";
+import type { Content } from "@odradek/client";
+import fc from "fast-check";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import {
+  compareDue,
+  compareIds,
+  decodeChange,
+  encodeChange,
+  NEVER,
+  onlyRowOf,
+  type StateRow,
+  toBinary,
+} from "./row.ts";
+import { StateDatabase } from "./sqlite.ts";
+import { StorePartition } from "./store_partition.ts";
+
+const test = suite("StorePartition");
+
+const KEYS = ["", "a", "a\0b", "\xff"];
+const ignore = (): void => undefined;
+
+/** Applies random operations to a store, and to four lists that stand for its stages. */
+function compareWithModel(store: StorePartition, seed: number): void {
+  const { below } = seededRandom(seed);
+  let [current, kept, committed]: [StateRow[], StateRow[], StateRow[]] = [[], [], []];
+  let inFlight: StateRow[] | undefined;
+  for (let i = 0; i < 1500; i++) {
+    const id = { key: KEYS[below(KEYS.length)] ?? "", time: below(4), sequence: below(2) };
+    const choice = below(20);
+    if (choice < 10) {
+      const entry = {
+        value: KEYS[below(KEYS.length)] ?? "",
+        timestamp: i,
+        due: below(20) || NEVER,
+        fires: i % 2 === 0,
+      };
+      store.write(id, choice < 7 ? entry : undefined);
+      current = current
+        .filter((row) => compareIds(row, id) !== 0)
+        .concat(choice < 7 ? { ...id, entry } : []);
+    } else if (choice < 13) {
+      store.keep();
+      kept = current;
+    } else if (choice < 14) {
+      store.undo();
+      current = kept;
+    } else if (choice < 17) {
+      if (inFlight === undefined) store.beginCommit();
+      else store.endCommit();
+      [committed, inFlight] = inFlight === undefined ? [committed, kept] : [inFlight, undefined];
+    } else if (choice < 18) {
+      store.rollBack();
+      [current, kept, inFlight] = [committed, committed, undefined];
+    } else store.evict();
+    const ofKey = (rows: StateRow[]): StateRow[] =>
+      rows.filter(({ key }) => key === id.key).sort(compareIds);
+    assert.equal(
+      store.firstDue(10),
+      current.filter(({ entry }) => entry.due <= 10).sort(compareDue)[0],
+    );
+    assert.equal(
+      store.range(id.key, 1, 2),
+      ofKey(current).filter(({ time }) => time % 3 > 0),
+    );
+    assert.equal(store.committedRows(id.key), ofKey(committed));
+  }
+}
+
+test("it behaves like its model, in memory and on SQLite", () => {
+  const database = new StateDatabase(":memory:", ignore);
+  compareWithModel(new StorePartition(), 1);
+  compareWithModel(new StorePartition(database.open("a")), 2);
+  database.close();
+});
+
+test("due rows come from the disk in order, a page at a time", () => {
+  const database = new StateDatabase(":memory:", ignore);
+  const store = new StorePartition(database.open("a"));
+  const rows = Array.from({ length: 700 }, (_, i) => ({
+    ...onlyRowOf(`${i}`),
+    entry: { value: "", timestamp: 0, due: i % 2, fires: true },
+  }));
+  for (const row of rows) store.restore(row);
+  const fullBytes = store.memoryBytes;
+  store.evict();
+  store.firstDue(1);
+  assert.ok(store.memoryBytes < fullBytes / 2);
+  for (const row of rows.sort(compareDue)) {
+    assert.equal(store.firstDue(1), row);
+    store.write(row, undefined);
+  }
+  assert.is(store.firstDue(1), undefined);
+  database.close();
+});
+
+test("a database keeps only committed rows, and reports a second user or damage", () => {
+  const folder = mkdtempSync(join(tmpdir(), "odradek-streams-"));
+  const open = (): StateDatabase => new StateDatabase(join(folder, "a.sqlite"), ignore);
+  try {
+    const first = open();
+    const store = new StorePartition(first.open("a"));
+    for (const time of [5, 9]) {
+      store.endCommit();
+      store.advance(time);
+      store.keep();
+      store.beginCommit();
+    }
+    store.checkpoint.offset = 7;
+    store.flush();
+    first.close();
+    const second = open();
+    assert.throws(open, /its own stateDirectory/);
+    const { streamTime, checkpoint } = new StorePartition(second.open("a"));
+    assert.equal([streamTime, checkpoint.offset], [5, 7]);
+    second.drop("a");
+    assert.equal(second.names, []);
+    second.close();
+    writeFileSync(join(folder, "a.sqlite"), "x".repeat(5000));
+    assert.throws(open, /delete it/);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test("a changelog record is read back unchanged, and a foreign one is rejected", () => {
+  const bytesOf = (content: Content = null) => (content === null ? null : Buffer.from(content));
+  const decode = ({ key, value }: { key?: Content; value: Content }) =>
+    decodeChange({ topic: "t", partition: 0, offset: 0, key: bytesOf(key), value: bytesOf(value) });
+  const binary = fc.oneof(fc.uint8Array().map(toBinary), fc.constantFrom("a@1,2", "1,,0:\n"));
+  const number = fc.maxSafeNat();
+  const due = fc.option(number, { nil: NEVER });
+  const entry = fc.record(
+    { value: binary, timestamp: number, due, fires: fc.boolean() },
+    { noNullPrototype: true },
+  );
+  const change = fc.record({
+    key: binary,
+    time: number,
+    sequence: number,
+    entry: fc.option(entry, { nil: undefined }),
+  });
+  fc.assert(
+    fc.property(change, (one) => assert.equal(decode(encodeChange(one, 0)), { ...one })),
+    { seed: 1 },
+  );
+  const stored = {
+    key: "k",
+    time: 1,
+    sequence: 2,
+    entry: { value: "v", timestamp: 3, due: 4, fires: true },
+  };
+  assert.equal(decode({ key: "k@1,2", value: "3,4,1:v" }), stored);
+  assert.throws(() => decode({ key: "k", value: "v" }), /did not write this record/);
+});
+
+test.run();
