@@ -16,6 +16,7 @@ const SEEDS = {
   client: 500,
   groups: 200,
   queues: 200,
+  streams: 200,
 };
 
 export const FAULT_TASKS: readonly Task[] = [
@@ -162,6 +163,23 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/report/main.ts",
     smoke: { coveredBy: "test/report/report_command_test.ts" },
     scheduled: [""],
+  },
+  {
+    name: "streams-kills",
+    purpose: "Kills and pauses brokers and instances of @odradek/streams, and compares the results",
+    module: "test/streams/kills.ts",
+    usage: "[--records N] [--rounds N] [--of kafka]",
+    smoke: { coveredBy: "test/simulation/streams/simulation_test.ts" },
+    scheduled: ["", "--of kafka"],
+  },
+  {
+    name: "streams-oracle",
+    purpose: "Compares the windows and joins of @odradek/streams with those of Kafka Streams",
+    module: "test/streams/oracle/main.ts",
+    usage: "[--cases N] [--from SEED] [--record FILE]",
+    needs: ["Kafka"],
+    smoke: { coveredBy: "test/streams/oracle/recorded_test.ts" },
+    scheduled: ["--from {seed}"],
   },
   {
     name: "client-proxy",

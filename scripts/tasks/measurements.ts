@@ -40,6 +40,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: [""], seconds: 2 },
   },
   {
+    name: "bench-streams",
+    purpose: "Compares the CPU time and memory of @odradek/streams with Kafka Streams",
+    module: "test/streams/bench/main.ts",
+    usage: "[--records N] [--keys N] [--only memory,disk,growth]",
+    needs: ["Kafka", "Linux"],
+    smoke: { runs: ["--only growth --records 100000"], seconds: 10 },
+  },
+  {
     name: "idle-cost",
     purpose: "Measures the memory of idle partitions, connections and groups",
     module: "test/measure/idle_cost.ts",

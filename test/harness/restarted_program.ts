@@ -48,6 +48,10 @@ export class RestartedProgram {
     this.#child.kill("SIGKILL");
   }
 
+  signal(signal: "SIGSTOP" | "SIGCONT"): void {
+    this.#child.kill(signal);
+  }
+
   /** Stops it permanently. */
   async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
     this.#isStopping = true;

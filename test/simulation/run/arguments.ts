@@ -36,13 +36,15 @@ SIMULATION
   --client     the model test of @odradek/client: random API calls on one or three nodes
   --groups     classic, consumer, mixed and streams groups on one or three nodes
   --queues     share groups on one or three nodes
+  --streams    three instances of @odradek/streams
 
 MODE
   --seed N     one seed: a line for each event; the same lines each time
   --seeds N    N seeds, shared over the cores: a line for each, a summary last
   --planted    every planted bug, until a seed catches it: a line for each; with --seeds N at most
                N seeds for each of them, else 20, of --raft 4000, of --ring 2000, of --controllers
-               40, of --cluster 100, of --tiered, --starts, --client, --groups and --queues 200
+               40, of --cluster and --streams 100, of --tiered, --starts, --client, --groups and
+               --queues 200
   --terms      of --cluster: clients on terms that promise less, until a seed shows what they cost,
                loss or doubles, as expected; with --seeds N in at most N seeds
   --bugs LIST  with --planted: only these, by their names

@@ -20,6 +20,7 @@ import {
 } from "../planted/mod.ts";
 import { QUEUE_BUGS } from "../queues/planted_bugs.ts";
 import { START_BUGS } from "../starts/planted_bugs.ts";
+import { STREAMS_BUGS } from "../streams/planted_bugs.ts";
 import type { Outcome, SeedOptions } from "./outcome.ts";
 
 export type Simulate = (seed: number, options?: SeedOptions) => Promise<Outcome>;
@@ -104,6 +105,11 @@ export const SIMULATIONS = {
     planted: QUEUE_BUGS,
     plantedSeeds: 200,
     hasReactors: true,
+  },
+  streams: {
+    load: async () => (await import("../streams/simulation.ts")).simulateStreams,
+    planted: STREAMS_BUGS,
+    plantedSeeds: 100,
   },
 } as const satisfies Readonly<Record<string, Simulation>>;
 

@@ -1,0 +1,113 @@
+// Three instances on three brokers. Each round kills or pauses one of each, under load. The
+// committed results must equal those of an undisturbed run over the same input.
+
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { connect } from "@odradek/client";
+import type { StreamsOptions } from "@odradek/streams";
+import { SETTINGS } from "../exactly_once/settings.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
+import { softwareOf } from "../harness/software.ts";
+import { Verdicts } from "../harness/verdicts.ts";
+import { pause, untilClear } from "../harness/wait.ts";
+import {
+  CLICKS,
+  ClickSource,
+  differenceOf,
+  isDrained,
+  readResults,
+} from "../simulation/streams/pipeline.ts";
+
+const { values: flags } = parseArgs({
+  options: {
+    records: { type: "string", default: "1000000" },
+    rounds: { type: "string", default: "6" },
+    of: { type: "string", default: "ours" },
+  },
+});
+const [records, rounds] = [Number(flags.records), Number(flags.rounds)];
+const SESSION_TIMEOUT_MS = 8000;
+/** Longer than a session and a transaction, so that a paused instance returns as a zombie. */
+const FAULT_MS = 12_000;
+const WRITES_PER_ROUND = 50;
+const WAIT_MS_MAX = 300_000;
+
+const config = [
+  ...SETTINGS,
+  "offsets.topic.num.partitions=3",
+  "transaction.state.log.num.partitions=3",
+];
+await using nodes = await startCluster({ software: softwareOf(flags.of), config });
+await using kafka = connect(nodes.addresses, { onWarning: () => undefined });
+await using cleanup = new AsyncDisposableStack();
+const producer = kafka.producer({ deliveryTimeoutMs: WAIT_MS_MAX });
+const source = new ClickSource(1, 2000);
+const programs: RestartedProgram[] = [];
+
+function start(id: string, options: StreamsOptions): RestartedProgram {
+  const json = JSON.stringify({ sessionTimeoutMs: SESSION_TIMEOUT_MS, standbys: 1, ...options });
+  const args = [join(import.meta.dirname, "kills_program.ts"), nodes.addresses, id, json];
+  const command = [process.execPath, ...process.execArgv, ...args];
+  const program = new RestartedProgram({ name: `instance ${programs.length + 1}`, command });
+  programs.push(program);
+  return cleanup.adopt(program, () => program.stop("SIGKILL"));
+}
+
+async function untilSettled(id: string): Promise<void> {
+  const obstacle = async (): Promise<string | undefined> => {
+    await pause(500);
+    const partitions = (await kafka.admin.listTopics()).flatMap((one) => one.partitions);
+    if (partitions.some(({ inSyncReplicas }) => inSyncReplicas.length < 3)) return "a replica lags";
+    return (await isDrained(kafka, id)) ? undefined : programs.map((one) => one.remarks).join("\n");
+  };
+  await untilClear(`the ${id} run catches up`, obstacle, WAIT_MS_MAX);
+}
+
+async function write(count: number): Promise<void> {
+  for (let left = count, size = Math.ceil(count / WRITES_PER_ROUND); left > 0; left -= size) {
+    await Promise.all([producer.sendAll(CLICKS, source.next(Math.min(size, left))), pause(100)]);
+  }
+}
+
+async function disturb(round: number): Promise<void> {
+  const program = programs[round % 3] as RestartedProgram;
+  const node = (round % 3) + 1;
+  const [killsInstance, killsNode] = [round % 2 === 0, round % 4 < 2];
+  await pause(1000 + Math.random() * 1000);
+  const [first, second] = [killsInstance, killsNode].map((kills) => (kills ? "kill" : "pause"));
+  console.log(`round ${round + 1}: ${first} ${program.name}, ${second} node ${node}`);
+  if (killsInstance) program.kill();
+  else program.signal("SIGSTOP");
+  if (killsNode) await nodes.kill(node);
+  else nodes.signal(node, "SIGSTOP");
+  await pause(FAULT_MS);
+  if (killsNode) await nodes.start(node);
+  else nodes.signal(node, "SIGCONT");
+  if (!killsInstance) await pause(FAULT_MS).then(() => program.signal("SIGCONT"));
+}
+
+await source.prepare(kafka, ["disturbed", "undisturbed"]);
+start("disturbed", { stateDirectory: join(nodes.folder, "state-1"), cacheBytes: 1e6 });
+start("disturbed", { stateDirectory: join(nodes.folder, "state-2"), instanceId: "static" });
+start("disturbed", {});
+for (let round = 0; round < rounds; round++) {
+  await untilSettled("disturbed");
+  await Promise.all([write(Math.ceil(records / rounds)), disturb(round)]);
+}
+await producer.sendAll(CLICKS, source.last());
+await untilSettled("disturbed");
+await Promise.all(programs.map((program) => program.stop()));
+start("undisturbed", {});
+await untilSettled("undisturbed");
+
+const actual = await readResults(kafka, "disturbed");
+const difference = differenceOf(actual, await readResults(kafka, "undisturbed"));
+const verdicts = new Verdicts();
+const seen = difference ?? `${actual.length} results of ${records} records on ${nodes.origin.name}`;
+verdicts.add("the results equal those of an undisturbed run", difference === undefined, seen);
+verdicts.none("no process fails", [
+  ...programs.flatMap((one) => one.failures),
+  ...nodes.unexpectedExits,
+]);
+process.exitCode = verdicts.end();
