@@ -4,6 +4,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { Fault } from "@odradek/base";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
 import { temporaryFolder } from "../harness/folders.ts";
 import { softwareOf } from "../harness/software.ts";
@@ -16,6 +17,11 @@ import { type Report, reportOn } from "./report.ts";
 import { type Attempt, Results } from "./results.ts";
 import { type Run, runBatch } from "./run.ts";
 
+process.once("uncaughtException", (error: NodeJS.ErrnoException) => {
+  const isUsage = error instanceof Fault || error.code?.startsWith("ERR_PARSE_ARGS");
+  console.error(isUsage ? `${error.message}\nUsage: test/kafka_suite/README.md` : error);
+  process.exit(1);
+});
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -45,7 +51,7 @@ const exceptions = EXCEPTIONS.filter(
 const jvms = new JvmPool(broker);
 
 function openResults(name: string): Results {
-  const path = join(folder, `${name}.jsonl`);
+  const path = join(folder, `${name}${reactors === 3 ? "" : `-reactors-${reactors}`}.jsonl`);
   if (isResumed || !existsSync(path)) return new Results(path);
   throw unusable(`${path} exists: add --resume, or choose another --dir`);
 }
@@ -60,6 +66,10 @@ function printAttempt({ name, tests }: Attempt, progress: string): void {
 async function runTests(patterns: readonly string[], bug?: SuiteBug): Promise<Report> {
   const results = openResults(bug?.name ?? broker);
   const batches = (await planBatches(patterns, jvms)).filter(isInShard);
+  if (batches.length === 0) throw unusable(`Shard ${values.shard} has no tests: use fewer shards`);
+  const names = batches.flatMap(namesOf);
+  const known = names.filter((name) => results.attemptsOf(name).length > 0).length;
+  if (isResumed) console.log(`Resuming: ${known} of ${names.length} methods have a result`);
   const queue = [...batches];
   const build = await buildNodes({
     reactors,
