@@ -77,6 +77,7 @@ export { type AnyRecord, topicOf } from "./producer/sending/outgoing_record.ts";
 export { SendBuffer } from "./producer/sending/send_buffer.ts";
 export type { WrittenBatch } from "./producer/sending/send_call.ts";
 export { BrokerRefused, ClusterClosed, mayRetry, throwIfRefused } from "./refused.ts";
+export { textParserOf } from "./serdes/built_in.ts";
 export { isPromise } from "./serdes/is_promise.ts";
 export { text } from "./serdes/serde.ts";
 export { isTopic, topic } from "./serdes/topic.ts";

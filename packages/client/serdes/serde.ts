@@ -2,7 +2,7 @@
 
 import type { RecordHeader } from "@odradek/protocol/records/record";
 import { wrongArgument } from "../settings.ts";
-import { builtInDecoder } from "./built_in.ts";
+import { builtInDecoder, textualDecoder } from "./built_in.ts";
 import type { Content } from "./content.ts";
 import { isPromise } from "./is_promise.ts";
 import { JsonCodec } from "./json_codec.ts";
@@ -40,12 +40,10 @@ export interface Serde<T, Input = T> {
   ready?(): Promise<void>;
 }
 
-const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
-
 /** UTF-8 strings. Invalid bytes are decoded as U+FFFD. */
 export const text: Serde<string> = {
   encode: (value) => value,
-  decode: builtInDecoder((bytes) => utf8.decode(bytes)),
+  decode: textualDecoder((value) => value),
 };
 
 /** Raw bytes, unchanged. */
@@ -70,7 +68,7 @@ export function json<T>(schema?: StandardSchema<T>): Serde<T> {
   if (schema === undefined) {
     return {
       encode: codec.stringify,
-      decode: builtInDecoder((value) => codec.parse(utf8.decode(value)) as T),
+      decode: textualDecoder((value) => codec.parse(value) as T),
     };
   }
   if (typeof schema?.["~standard"]?.validate !== "function") {
@@ -82,6 +80,6 @@ export function json<T>(schema?: StandardSchema<T>): Serde<T> {
       const read = checked(JSON.parse(content), schema);
       return isPromise(read) ? read.then(() => content) : content;
     },
-    decode: builtInDecoder((value) => checked(codec.parse(utf8.decode(value)), schema)),
+    decode: textualDecoder((value) => checked(codec.parse(value), schema)),
   };
 }

@@ -3,8 +3,8 @@
 
 import { Fault, reason } from "@odradek/base";
 import type { Content, Serde, SerdeContext } from "@odradek/client";
-import { isPromise } from "@odradek/client/internal";
-import { type Binary, toBinary, toBytes } from "../storage/row.ts";
+import { isPromise, textParserOf } from "@odradek/client/internal";
+import { type Binary, isAscii, toBinary, toBytes } from "../storage/row.ts";
 import type { ExecutionPlan } from "./plan.ts";
 import type { StateCodec } from "./state.ts";
 
@@ -29,7 +29,8 @@ export class StateSerdes {
   decode<T>(serde: Serde<T, never>, stored: Binary, context: SerdeContext): T {
     let value: T | Promise<T>;
     try {
-      value = serde.decode(toBytes(stored), context);
+      const parse = textParserOf(serde.decode);
+      value = parse && isAscii(stored) ? parse(stored) : serde.decode(toBytes(stored), context);
     } catch (error) {
       throw failure(context, error);
     }

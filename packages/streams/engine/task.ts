@@ -3,7 +3,7 @@
 
 import { type ConsumerRecord, type HandlerContext, text } from "@odradek/client";
 import type { StagedOutput } from "@odradek/client/internal";
-import { type Binary, NEVER, type StateRow, toBinary } from "../storage/row.ts";
+import { type Binary, isAscii, NEVER, type StateRow, toBinary } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import type { PlannedInput } from "./plan.ts";
 import type { InputHandler, Operator } from "./state.ts";
@@ -119,7 +119,5 @@ function storedKeyOf(
   decoded: unknown,
 ): Binary | null {
   if (key === null) return null;
-  // An ASCII key is its own binary form, which saves a conversion.
-  const string = topic.key === text ? (decoded as string) : undefined;
-  return string?.length === key.length && !string.includes("\ufffd") ? string : toBinary(key);
+  return topic.key === text && isAscii(decoded as string) ? (decoded as string) : toBinary(key);
 }

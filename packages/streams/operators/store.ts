@@ -50,10 +50,9 @@ export function store<V, K = string>(
         return isExpired ? undefined : step.decode(codec, entry.value);
       },
       set(value) {
-        const { timestamp } = step;
         const rows = step.storeOf(operator);
         const due = rows.streamTime + ttlMs;
-        const entry = { value: step.encode(codec, value), timestamp, due, fires: false };
+        const entry = { value: step.encode(codec, value), timestamp: 0, due, fires: false };
         rows.write(onlyRowOf(step.requireKey(operator)), entry);
       },
       delete() {

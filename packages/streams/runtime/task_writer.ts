@@ -104,7 +104,8 @@ export class TaskWriter {
     await Promise.all(
       changed.map(async (changelog) => {
         const { topic, partition } = changelog.local;
-        const records = changelog.changes.map((change) => encodeChange(change, partition));
+        // An iterator encodes each record when it is needed, so that it is short-lived garbage.
+        const records = changelog.changes.values().map((change) => encodeChange(change, partition));
         for (const { offset, count } of await transaction.sendAll(topicOf({ topic }), records)) {
           // The offset of a retried batch can be unknown. A lower checkpoint is safe.
           if (offset >= 0) changelog.endOffset = Math.max(changelog.endOffset, offset + count);

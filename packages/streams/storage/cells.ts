@@ -26,11 +26,14 @@ export class RowCell implements RowId {
 
 /** The approximate memory of a cell, its entry and its index slots. */
 export const CELL_BYTES = 300;
-const NONE: readonly RowCell[] = [];
 
 export class Cells {
   sizeBytes = 0;
-  readonly #byKey = new Map<Binary, RowCell[]>();
+  /** Most keys have one row, for which an array would add memory and two cache misses. */
+  readonly #byKey = new Map<Binary, RowCell | RowCell[]>();
+  /** A write usually follows a read of the same row. */
+  #lastKey: Binary | undefined;
+  #lastCells: RowCell | RowCell[] | undefined;
   /** A binary min-heap of the cells that have a due time. */
   readonly #heap: (RowCell & StateRow)[] = [];
 
@@ -39,31 +42,31 @@ export class Cells {
   }
 
   find({ key, time, sequence }: RowId): RowCell | undefined {
-    const cells = this.#byKey.get(key);
-    const cell = cells?.[lowerBound(cells, time, sequence)];
+    const cells = this.#get(key);
+    const cell = Array.isArray(cells) ? cells[lowerBound(cells, time, sequence)] : cells;
     return cell?.time === time && cell.sequence === sequence ? cell : undefined;
   }
 
   /** Both times are inclusive. */
   range(key: Binary, from: number, to: number): RowCell[] {
-    const cells = this.#byKey.get(key) ?? NONE;
+    const cells = asArray(this.#get(key));
     return cells.slice(lowerBound(cells, from, 0), lowerBound(cells, to + 1, 0));
   }
 
   add(cell: RowCell): RowCell {
-    const cells = this.#byKey.get(cell.key);
-    if (cells === undefined) this.#byKey.set(cell.key, [cell]);
-    else cells.splice(lowerBound(cells, cell.time, cell.sequence), 0, cell);
+    const cells = asArray(this.#get(cell.key));
+    cells.splice(lowerBound(cells, cell.time, cell.sequence), 0, cell);
+    this.#put(cell.key, cells);
     this.sizeBytes += CELL_BYTES + cell.key.length;
     return cell;
   }
 
   /** Removes a cell that has no entry. */
   remove(cell: RowCell): void {
-    const cells = this.#byKey.get(cell.key) as RowCell[];
-    if (cells.length === 1) this.#byKey.delete(cell.key);
-    else if (cells[0] === cell) cells.shift();
+    const cells = asArray(this.#get(cell.key));
+    if (cells[0] === cell) cells.shift();
     else cells.splice(lowerBound(cells, cell.time, cell.sequence), 1);
+    this.#put(cell.key, cells);
     this.sizeBytes -= CELL_BYTES + cell.key.length;
   }
 
@@ -85,7 +88,7 @@ export class Cells {
   onlyPinned(): Cells {
     const kept = new Cells();
     for (const cells of this.#byKey.values()) {
-      for (const cell of cells) {
+      for (const cell of asArray(cells)) {
         if (cell.pins === 0) continue;
         const { entry } = cell;
         cell.entry = undefined;
@@ -94,6 +97,19 @@ export class Cells {
       }
     }
     return kept;
+  }
+
+  #get(key: Binary): RowCell | RowCell[] | undefined {
+    if (key !== this.#lastKey) this.#lastCells = this.#byKey.get(key);
+    this.#lastKey = key;
+    return this.#lastCells;
+  }
+
+  #put(key: Binary, cells: RowCell[]): void {
+    this.#lastKey = key;
+    this.#lastCells = cells.length > 1 ? cells : cells[0];
+    if (this.#lastCells === undefined) this.#byKey.delete(key);
+    else this.#byKey.set(key, this.#lastCells);
   }
 
   /** Moves a vacant slot of the heap up or down until the cell fits there. */
@@ -120,6 +136,10 @@ export class Cells {
     const child = left && right && compareDue(right, left) < 0 ? right : left;
     return child !== undefined && compareDue(child, cell) < 0 ? child : undefined;
   }
+}
+
+function asArray(cells: RowCell | RowCell[] = []): RowCell[] {
+  return Array.isArray(cells) ? cells : [cells];
 }
 
 function lowerBound(cells: readonly RowCell[], time: number, sequence: number): number {

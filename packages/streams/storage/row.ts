@@ -50,11 +50,19 @@ export function compareDue(a: StateRow, b: StateRow): number {
 
 const NOT_ASCII = /[\u0080-\uffff]/;
 
+/** An ASCII string is its own binary form. */
+export function isAscii(string: string): boolean {
+  // Starting a regular expression costs as much as a short loop.
+  if (string.length > 16) return !NOT_ASCII.test(string);
+  for (let i = 0; i < string.length; i++) if (string.charCodeAt(i) > 0x7f) return false;
+  return true;
+}
+
 export function toBinary(content: string | Uint8Array): Binary {
   if (typeof content !== "string") {
     return Buffer.from(content.buffer, content.byteOffset, content.length).toString("latin1");
   }
-  return NOT_ASCII.test(content) ? Buffer.from(content).toString("latin1") : content;
+  return isAscii(content) ? content : Buffer.from(content).toString("latin1");
 }
 
 export function toBytes(binary: Binary): Uint8Array {
@@ -62,7 +70,7 @@ export function toBytes(binary: Binary): Uint8Array {
 }
 
 function toContent(binary: Binary): Content {
-  return NOT_ASCII.test(binary) ? toBytes(binary) : binary;
+  return isAscii(binary) ? binary : toBytes(binary);
 }
 
 export function encodeChange(change: RowChange, partition: number): TypedRecord {
