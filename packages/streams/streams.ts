@@ -146,10 +146,7 @@ export class Streams implements AsyncDisposable {
         throw error;
       });
       this.#startHealth = "joining";
-      return await prepareTopics(
-        { cluster, plan: this.#plan, signal },
-        this.#settings.replicationFactor,
-      );
+      return await prepareTopics({ cluster, plan: this.#plan, signal }, this.#settings);
     };
     this.#startHealth = "joining";
     return cluster.persist(attempt, { signal, timeoutMs: Number.POSITIVE_INFINITY });

@@ -42,6 +42,7 @@ test("a topology that does not fit the cluster is reported at the start", () =>
         topology("app").on(INPUT, { count: timer("count", { onFire: ignore }) }, ignore),
         /was a store/,
       ],
+      [topology("app").on(INPUT, { count: COUNT, table: localTable(INPUT) }, ignore), /new table/],
     ];
     for (const [topology, message] of cases)
       assert.match(`${await f.start({ topology }).ended}`, message);
@@ -109,6 +110,49 @@ test("a record whose handler, output or state fails leaves no trace", () =>
     f.start({ topology: failing, run: { deadLetters: "dead" } });
     assert.equal(await f.output(4), ["1", "12", "123", "1234"]);
     assert.equal(await f.output(4, "dead"), ["handler", "output", "route", "state"]);
+  }));
+
+test("a rejected output is found while another task stays busy", () =>
+  run(async (f) => {
+    const busy = topology("app").on(INPUT, {}, async ({ key, offset }, { send }) => {
+      if (key === D) await f.scenario.sleep(50);
+      else send(OUTPUT, { value: "", partition: offset === 5 ? 9 : 0 });
+    });
+    await f.write(A.repeat(20) + D.repeat(1000));
+    const { instance } = f.start({ topology: busy, run: { deadLetters: "dead", concurrency: 2 } });
+    assert.is((await f.output(19)).length, 19);
+    assert.ok(instance.tasks.some(({ lag = 0 }) => lag > 500));
+  }));
+
+test("idleMs waits for the tasks before a repartition, whose deletion is reported", () =>
+  run(async (f) => {
+    const outage = Promise.withResolvers<void>();
+    const again = repartition("again", { value: text });
+    const alarm = timer("alarm", { onFire: ({ key }, { send }) => send(OUTPUT, { value: key }) });
+    const timing = topology("app", { idleMs: 1000 })
+      .on(INPUT, {}, (record, { send }) =>
+        record.key === D ? outage.promise : send(again, record),
+      )
+      .on(again, { alarm }, ({ timestamp }, { state }) => state.alarm.set(timestamp + 1000));
+    await f.write([A, D]);
+    const first = f.start({ topology: timing, run: { concurrency: 2 } });
+    await f.scenario.sleep(7000);
+    assert.equal(await f.output(0), []);
+    outage.resolve();
+    assert.equal(await f.output(1), [A]);
+    await first.kafka.close();
+    await f.admin.deleteTopics(["app-again-repartition"]);
+    assert.match(`${await f.start({ topology: timing }).ended}`, 'repartition" was deleted');
+  }));
+
+test("an older version does not take over a task with newer state", () =>
+  run(async (f) => {
+    const older = await f.running({ topology: topology("app").on(INPUT, {}, ignore) });
+    const newer = await f.running();
+    await f.write([A, D]);
+    await f.output(1);
+    await newer.kafka.close();
+    assert.match(`${await older.ended}`, 'lacks: ["count"]');
   }));
 
 for (const time of ["wall", "event"] as const) {

@@ -4,7 +4,13 @@
 import { json, text, topic } from "@odradek/client";
 import { EndTxn } from "@odradek/protocol/messages/end_txn";
 import { Fetch } from "@odradek/protocol/messages/fetch";
-import { aggregate, type RestoreProgress, topology, tumbling } from "@odradek/streams";
+import {
+  aggregate,
+  type RestoreProgress,
+  type StreamTopology,
+  topology,
+  tumbling,
+} from "@odradek/streams";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { InstanceProcess } from "../simulation/streams/instance_process.ts";
@@ -13,14 +19,18 @@ import { A, CHANGELOG, COUNT, D, INPUT, metricOf, OUTPUT, StreamsFixture } from 
 const test = suite("streams/recovery");
 const { run } = StreamsFixture;
 
-const windows = aggregate("windows", {
-  window: tumbling({ sizeMs: 10, graceMs: 0 }),
-  value: json<number>(),
-  initial: () => 0,
-  add: (count) => count + 1,
-  onClose: ({ key, start, value }, { send }) => send(OUTPUT, { value: `${key}@${start}=${value}` }),
-});
-const WINDOWING = topology("app").on(INPUT, { windows }, (_, { state }) => state.windows.add());
+function windowing(graceMs: number, sizeMs = 10): StreamTopology {
+  const windows = aggregate("windows", {
+    window: tumbling({ sizeMs, graceMs }),
+    value: json<number>(),
+    initial: () => 0,
+    add: (count) => count + 1,
+    onClose: ({ key, start, value }, { send }) =>
+      send(OUTPUT, { value: `${key}@${start}=${value}` }),
+  });
+  return topology("app").on(INPUT, { windows }, (_, { state }) => state.windows.add());
+}
+
 const RIGHT = topic("right", { value: text });
 const JOINING = topology("app").join(
   "join",
@@ -152,7 +162,7 @@ for (const storage of ["memory", "disk"]) {
   test(`after a restart on ${storage}, closed windows stay closed, and open ones close`, () =>
     run(async (f) => {
       const options = {
-        topology: WINDOWING,
+        topology: windowing(0),
         stateDirectory: storage === "disk" ? f.stateDirectory : undefined,
       };
       await f.write([at(A, 1), at(A, 11)]);
@@ -165,9 +175,27 @@ for (const storage of ["memory", "disk"]) {
         [1, 1],
       );
       await using rows = await f.scenario.operator.table(topic("app-windows-changelog"));
-      assert.equal([...rows.keys()].sort(), ["@-1,0", "b@40,30"]);
+      assert.equal([...rows.keys()].sort(), ["@-1,0", "@-2,0", "b@40,30"]);
     }));
 }
+
+test("a raised grace reopens no window, and another size is rejected", () =>
+  run(async (f) => {
+    await f.write([at(A, 1), at(A, 11)]);
+    await f.prepare([], { topology: windowing(0) });
+    assert.match(`${await f.start({ topology: windowing(0, 20) }).ended}`, "was a window of 10 ms");
+    await f.write([at(A, 2), at(A, 99)]);
+    f.start({ topology: windowing(50) });
+    assert.equal(await f.output(2), ["a@0=1", "a@10=1"]);
+  }));
+
+test("a restore that takes longer than delete.retention.ms is not trusted", () =>
+  run(async (f) => {
+    await f.prepare([A, A, A], { maxRecords: 1, topicConfigs: { "delete.retention.ms": "1000" } });
+    const slow = f.start({ partitionBytesMax: 1 });
+    slow.faultOf = (key) => (key === Fetch.key ? 500 : 0);
+    assert.match(`${await slow.ended}`, "longer than its delete.retention.ms");
+  }));
 
 // KAFKA-14862; quix-streams#1117
 test("the tasks of a join share no stream time, and resume while one input is idle", () =>

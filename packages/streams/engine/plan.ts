@@ -14,7 +14,7 @@ export interface TopologyOptions {
   readonly idleMs?: number;
   /** A timestamp this far ahead of the wall clock fails its record. Default: no limit. */
   readonly maxFutureMs?: number;
-  /** Names of state that earlier versions had. Any other missing state is reported as renamed. */
+  /** The state and repartitions of other versions that this one abandons, by name. */
   readonly removed?: readonly string[];
 }
 
@@ -62,6 +62,7 @@ export class ExecutionPlan {
   readonly options: TopologyOptions;
   readonly subtopologies: readonly PlannedSubtopology[];
   readonly inputs: ReadonlyMap<string, PlannedInput>;
+  readonly repartitions: readonly PlannedInput[];
   /** The names of the inputs that are not repartition topics. */
   readonly externalInputs: readonly string[];
   readonly operators: readonly Operator[];
@@ -74,6 +75,7 @@ export class ExecutionPlan {
     this.subtopologies = this.#connect(nodes).map((group) => this.#subtopologyOf(group));
     const inputs = this.subtopologies.flatMap((one) => one.inputs);
     this.inputs = new Map(inputs.map((input) => [input.name, input]));
+    this.repartitions = inputs.filter(({ topic }) => isRepartition(topic));
     this.externalInputs = inputs.flatMap(({ name, topic }) => (isRepartition(topic) ? [] : name));
     this.operators = this.subtopologies.flatMap((one) => one.operators);
     for (const [name, { length }] of Map.groupBy(this.operators, (one) => one.name)) {

@@ -1,49 +1,95 @@
-// The metadata of committed input offsets says which state belongs to them. That reveals a renamed
-// store, a deleted changelog, and a former leader that lacks the end of one.
+// The metadata of committed input offsets says which state and topics belong to them. That reveals
+// a renamed store, a deleted topic, and a former leader that lacks the end of a changelog.
 
 import { type CommittedOffset, Fault } from "@odradek/client";
-import type { ExecutionPlan } from "../engine/plan.ts";
+import type { ExecutionPlan, PlannedSubtopology } from "../engine/plan.ts";
+import type { Operator } from "../engine/state.ts";
 
-export interface CommittedStore {
-  readonly name: string;
-  readonly kind: string;
-  /** The changelog is at least this long. */
-  readonly offset: number;
+export interface CommitMetadata {
+  /** The task's stores. Each changelog reaches at least to `offset`. */
+  readonly stores: readonly (readonly [name: string, kind: string, offset: number])[];
+  /** The task's input topics. */
+  readonly inputs: readonly string[];
+  /** The declared names of all repartitions, because any task may have written to them. */
+  readonly repartitions: readonly string[];
 }
 
 const PREFIX = "odradek-streams/1 ";
 /** The default of `offset.metadata.max.bytes`. */
 export const METADATA_BYTES_MAX = 4096;
 
-export function encodeCommitMetadata(stores: readonly CommittedStore[]): string {
-  return PREFIX + stores.map(({ name, kind, offset }) => `${name}:${kind}:${offset}`).join(",");
+export function encodeCommitMetadata(
+  plan: ExecutionPlan,
+  { operators, inputs }: PlannedSubtopology,
+  offsetOf: (operator: Operator) => number,
+): string {
+  const metadata: CommitMetadata = {
+    stores: operators.map((operator) => [operator.name, operator.kind, offsetOf(operator)]),
+    inputs: inputs.map(({ name }) => name),
+    repartitions: plan.repartitions.map(({ topic }) => topic.name),
+  };
+  return PREFIX + JSON.stringify(metadata);
 }
 
-/** Offsets that a tool or a consumer has committed name no stores. */
-export function committedStores(offsets: readonly CommittedOffset[]): CommittedStore[] {
-  return offsets
+/** Concatenates the lists. Offsets that a tool or a consumer has committed add nothing. */
+export function decodeCommitMetadata(offsets: readonly CommittedOffset[]): CommitMetadata {
+  const all = offsets
     .filter(({ metadata }) => metadata.startsWith(PREFIX))
-    .flatMap(({ metadata }) => [...metadata.matchAll(/([\w.-]+):([a-z ]+):(\d+)/g)])
-    .map(([, name = "", kind = "", offset]) => ({ name, kind, offset: Number(offset) }));
+    .map(({ metadata }): CommitMetadata => JSON.parse(metadata.slice(PREFIX.length)));
+  return {
+    stores: all.flatMap(({ stores }) => stores),
+    inputs: all.flatMap(({ inputs }) => inputs),
+    repartitions: all.flatMap(({ repartitions }) => repartitions),
+  };
+}
+
+/** The internal topics that must exist already. */
+export function committedTopics(
+  plan: ExecutionPlan,
+  offsets: readonly CommittedOffset[],
+): string[] {
+  const { stores, repartitions } = decodeCommitMetadata(offsets);
+  const written = new Set(stores.flatMap(([name, , offset]) => (offset > 0 ? name : [])));
+  return [
+    ...plan.operators.filter(({ name }) => written.has(name)).map((one) => plan.changelogOf(one)),
+    ...plan.repartitions
+      .filter(({ topic }) => repartitions.includes(topic.name))
+      .map(({ name }) => name),
+  ];
 }
 
 /** Throws Fault "configuration" if the topology would lose or misread committed state. */
-export function checkCommittedStores(plan: ExecutionPlan, stores: readonly CommittedStore[]): void {
-  const declared = new Map(plan.operators.map(({ name, kind }) => [name, kind]));
-  const used = stores.filter(({ offset }) => offset > 0);
-  const names = new Set(used.map(({ name }) => name));
-  const missing = [...names.difference(declared).difference(new Set(plan.options.removed))];
-  if (missing.length > 0) {
-    const list = JSON.stringify(missing);
-    const what = `Application "${plan.id}" has state that its topology does not declare: ${list}`;
+export function checkCommitMetadata(
+  plan: ExecutionPlan,
+  offsets: readonly CommittedOffset[],
+): void {
+  const { stores, repartitions } = decodeCommitMetadata(offsets);
+  const kinds = new Map(plan.operators.map(({ name, kind }) => [name, kind]));
+  const used = stores.filter(([, , offset]) => offset > 0);
+  const missing = new Set([
+    ...used.map(([name]) => name).filter((name) => !kinds.has(name)),
+    ...repartitions.filter((name) => !plan.repartitions.some(({ topic }) => topic.name === name)),
+  ]).difference(new Set(plan.options.removed));
+  if (missing.size > 0) {
+    const list = JSON.stringify([...missing]);
+    const what = `Another version of "${plan.id}" has state that this one lacks: ${list}`;
     const remedy = `To abandon it, pass { removed: ${list} } to topology()`;
     throw new Fault("configuration", `${what}. If it was renamed, restore its name. ${remedy}`);
   }
-  const changed = used.find(({ name, kind }) => (declared.get(name) ?? kind) !== kind);
-  if (changed === undefined) return;
-  const { name, kind } = changed;
-  const what = `State "${name}" was a ${kind}, and is now declared as a ${declared.get(name)}`;
-  throw new Fault("configuration", `${what}. Give it a new name`);
+  for (const [name, kind] of used) {
+    if ((kinds.get(name) ?? kind) === kind) continue;
+    const what = `State "${name}" was a ${kind}, and is now a ${kinds.get(name)}`;
+    const remedy = `Give it a new name, and pass { removed: ["${name}"] } to topology()`;
+    throw new Fault("configuration", `${what}. ${remedy}`);
+  }
+  for (const offset of offsets) checkTable(plan, offset);
+}
+
+function checkTable(plan: ExecutionPlan, committed: CommittedOffset): void {
+  const input = plan.inputs.get(committed.topic);
+  if (!input?.isTable || committed.offset === 0 || !committed.metadata.startsWith(PREFIX)) return;
+  if (decodeCommitMetadata([committed]).stores.some(([name]) => name === input.topic.name)) return;
+  throw resetRequired(plan, `The new table of "${input.name}" would lack the records read so far`);
 }
 
 /** An error after which the state no longer matches the inputs. */

@@ -11,8 +11,8 @@ import {
 import { isRepartition, type PlannedSubtopology, type ExecutionPlan } from "../engine/plan.ts";
 import type { AssignableTask } from "./assignor.ts";
 import {
-  checkCommittedStores,
-  committedStores,
+  checkCommitMetadata,
+  committedTopics,
   encodeCommitMetadata,
   METADATA_BYTES_MAX,
   resetRequired,
@@ -37,6 +37,13 @@ export interface TopicLayout {
   tombstoneRetentionMs: number;
 }
 
+export interface InternalTopicOptions {
+  /** For new internal topics. Default: the brokers' `default.replication.factor`. */
+  readonly replicationFactor?: number | undefined;
+  /** For new internal topics, such as `max.message.bytes`. Their cleanup policy is fixed. */
+  readonly topicConfigs?: NewTopic["configs"];
+}
+
 export interface TopicContext {
   readonly cluster: Cluster;
   readonly plan: ExecutionPlan;
@@ -45,9 +52,8 @@ export interface TopicContext {
 
 /** Only closed segments are compacted or deleted, so large ones would lengthen every restore. */
 const SEGMENT = { "segment.bytes": `${50 * 1024 * 1024}` };
-const CHANGELOG = { ...SEGMENT, "cleanup.policy": "compact" };
+const CHANGELOG = { "cleanup.policy": "compact" };
 const REPARTITION = {
-  ...SEGMENT,
   "cleanup.policy": "delete",
   "retention.ms": "-1",
   "retention.bytes": "-1",
@@ -60,17 +66,18 @@ const LOOKUP_BACKOFFS_MS = [50, 200, 750, 2000];
 /** Throws Fault "configuration" with a remedy, BrokerRefused, and Fault "network". */
 export async function prepareTopics(
   context: TopicContext,
-  replicationFactor?: number,
+  { replicationFactor, topicConfigs }: InternalTopicOptions,
 ): Promise<TopicLayout> {
   const { cluster, plan } = context;
   const outputs = (plan.options.outputs ?? []).filter((topic) => !isRepartition(topic));
   await requireTopics(context, [...plan.externalInputs, ...outputs.map(({ name }) => name)]);
-  const stores = committedStores(await cluster.admin.listGroupOffsets(plan.id));
-  checkCommittedStores(plan, stores);
+  const offsets = (await cluster.admin.listGroupOffsets(plan.id)).filter(({ topic }) =>
+    plan.inputs.has(topic),
+  );
+  checkCommitMetadata(plan, offsets);
   const changelogs = plan.operators.map((operator) => plan.changelogOf(operator));
   const names = [...plan.inputs.keys(), ...changelogs];
-  const written = new Set(stores.flatMap((one) => (one.offset > 0 ? plan.changelogOf(one) : [])));
-  const expected = [...plan.externalInputs, ...changelogs.filter((name) => written.has(name))];
+  const expected = [...plan.externalInputs, ...committedTopics(plan, offsets)];
   const found = await findTopics(context, names, expected);
   const lost = expected.find((name) => !found.has(name));
   if (lost !== undefined) throw resetRequired(plan, `Topic "${lost}" was deleted`);
@@ -78,7 +85,11 @@ export async function prepareTopics(
   const missing = internal.filter(({ name }) => !found.has(name));
   await createInternalTopics(
     context,
-    missing.map((topic) => ({ ...topic, replicationFactor })),
+    missing.map((topic) => ({
+      ...topic,
+      replicationFactor,
+      configs: { ...SEGMENT, ...topicConfigs, ...topic.configs },
+    })),
   );
   const topics = await findTopics(context, names);
   const invisible = names.find((name) => !topics.has(name));
@@ -189,8 +200,10 @@ function tasksOf(
 ): TaskSpec[] {
   const names = definition.inputs.map(({ name }) => name);
   const [first = ""] = names.toSorted();
-  const longest = definition.operators.map(({ name, kind }) => ({ name, kind, offset: 2 ** 53 }));
-  if (encodeCommitMetadata(longest).length > METADATA_BYTES_MAX) {
+  if (
+    encodeCommitMetadata(plan, definition, () => Number.MAX_SAFE_INTEGER).length >
+    METADATA_BYTES_MAX
+  ) {
     const what = `The names of the state of "${first}" exceed ${METADATA_BYTES_MAX} bytes`;
     throw new Fault("configuration", `${what}. Use fewer stores or shorter names`);
   }

@@ -12,7 +12,7 @@ import {
   type OperatorStep,
   type StreamHandler,
 } from "../engine/state.ts";
-import type { Binary, RowEntry, StateRow } from "../storage/row.ts";
+import { type Binary, NEVER, type RowEntry, type RowId, type StateRow } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import {
   type ArgumentRule,
@@ -71,6 +71,9 @@ export interface AggregateHandle<Input> {
 /** A query returns the key's open windows. */
 export type Aggregate<K, Input, V> = KeyedState<K, AggregateHandle<Input>, WindowValue<V>[]>;
 
+/** Its timestamp is the highest end of a closed window, which a raised grace must not reopen. */
+const LAST_CLOSED: RowId = { key: "", time: -2, sequence: 0 };
+
 const WINDOWS: ArgumentRule = {
   expected: "tumbling(), hopping(), sliding() or session()",
   accepts: (value) => typeof (value as Windowing | undefined)?.changes === "function",
@@ -109,7 +112,7 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
 
   constructor(name: string, options: AggregateOptions<K, Input, V, S>) {
     this.name = name;
-    this.kind = `${options.window.kind} window`;
+    this.kind = options.window.shape;
     this.uses = options.state;
     this.#options = options;
     this.#codec = { serde: options.value, origin: this };
@@ -124,6 +127,7 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
     const window = windowOf(row);
     const due = this.#options.window.retainedUntil?.(window, stored) ?? 0;
     if (due > stored.streamTime) stored.write(window, { ...row.entry, due, fires: false });
+    stored.markClosed(window);
     if (row.entry.fires) this.#emit(step, this.#options.onClose, window);
   }
 
@@ -143,7 +147,7 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
     for (const change of window.changes(timestamp, stored)) {
       const { start, end, base, merged } = change;
       const due = end + window.closesAfterMs;
-      if (due <= stored.streamTime) {
+      if (due <= stored.streamTime || (!base?.fires && stored.wasClosed(change))) {
         step.drop(this, "late", onLate !== undefined);
         if (onLate === undefined) continue;
         const key = step.decodeKey() as K;
@@ -200,6 +204,15 @@ class StoredWindows implements KeyWindows {
 
   get(start: number, end: number): RowEntry | undefined {
     return this.#store.get({ key: this.#key, time: end, sequence: start });
+  }
+
+  wasClosed({ end }: WindowBounds): boolean {
+    return end <= this.streamTime && end <= (this.#store.get(LAST_CLOSED)?.timestamp ?? -1);
+  }
+
+  markClosed(window: WindowBounds): void {
+    if (this.wasClosed(window)) return;
+    this.#store.write(LAST_CLOSED, { value: "", timestamp: window.end, due: NEVER, fires: false });
   }
 
   endingBetween(from: number, to: number): StoredWindow[] {

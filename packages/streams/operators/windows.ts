@@ -36,6 +36,8 @@ export interface WindowChange extends WindowBounds {
 /** The result of `tumbling`, `hopping`, `sliding` or `session`. Its methods are internal. */
 export interface Windowing<Kind extends string = "fixed" | "sliding" | "session"> {
   readonly kind: Kind;
+  /** The options that stored windows depend on. */
+  readonly shape: string;
   /** A window is closed once stream time is this far past its end. */
   readonly closesAfterMs: number;
   /** May include closed windows, for which the record is late. */
@@ -70,6 +72,7 @@ export function hopping(
   }
   return {
     kind: "fixed",
+    shape: `window of ${sizeMs} ms every ${advanceMs} ms`,
     closesAfterMs: graceMs,
     changes(timestamp, stored) {
       const changes: WindowChange[] = [];
@@ -88,6 +91,7 @@ export function sliding(options: GraceOption & { readonly sizeMs: number }): Win
   const { sizeMs, graceMs } = options;
   return {
     kind: "sliding",
+    shape: `sliding window of ${sizeMs} ms`,
     closesAfterMs: graceMs + 1,
     changes(timestamp, stored) {
       const end = timestamp + sizeMs;
@@ -133,6 +137,7 @@ export function session(options: GraceOption & { readonly gapMs: number }): Wind
   const { gapMs, graceMs } = options;
   return {
     kind: "session",
+    shape: `session with gaps of ${gapMs} ms`,
     closesAfterMs: gapMs + graceMs + 1,
     changes(timestamp, stored) {
       const merged = stored

@@ -105,6 +105,10 @@ export class ActiveTask {
     });
   }
 
+  get pendingSteps(): number {
+    return this.#effects.stepCount;
+  }
+
   get hasUncommitted(): boolean {
     if (this.phase === "closed" || this.inputs.some(({ offset }) => offset === undefined))
       return false;

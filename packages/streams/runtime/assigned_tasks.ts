@@ -10,12 +10,13 @@ import { type Coordinator, Fetcher, OutputSerializer } from "@odradek/client/int
 import type { Holding, Holdings, TaskRoles } from "../group/assignor.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { ActiveTask, resetOf } from "./active_task.ts";
+import type { TransactionBudget } from "./budget.ts";
 import { ChangelogReader } from "./changelog_reader.ts";
 import type { InputQueue } from "./input_queue.ts";
 import { LocalState } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import { restoreTask } from "./restore.ts";
-import { type StepBudget, StepScheduler } from "./scheduler.ts";
+import { StepScheduler } from "./scheduler.ts";
 import { type StreamTaskStatus, totalLag } from "./status.ts";
 
 /** A standby with at most this changelog lag can take over, like `acceptable.recovery.lag`. */
@@ -35,14 +36,19 @@ export class AssignedTasks {
 
   constructor(
     context: InstanceContext & { readonly coordinator: Coordinator },
-    budget: StepBudget,
+    budget: TransactionBudget,
   ) {
     const { cluster, settings, layout } = context;
     this.#context = context;
     this.#serializer = new OutputSerializer(cluster);
-    this.state = new LocalState(context);
-    this.reader = new ChangelogReader(context, this.state);
     this.scheduler = new StepScheduler(context, budget);
+    const failed = (error: unknown): void => {
+      // A handler may catch a disk error and continue without its state.
+      for (const task of this.active) this.scheduler.halt(task);
+      context.failed(error);
+    };
+    this.state = new LocalState({ ...context, failed });
+    this.reader = new ChangelogReader(context, this.state);
     this.fetcher = new Fetcher(cluster, settings.consumer, {
       refreshesEnds: true,
       resetOf: (topic) => resetOf(context, topic),
@@ -61,10 +67,6 @@ export class AssignedTasks {
 
   get isRestoring(): boolean {
     return this.#restoring.size > 0;
-  }
-
-  get areIdle(): boolean {
-    return !this.isRestoring && this.active.every((task) => task.isIdle);
   }
 
   get statuses(): StreamTaskStatus[] {

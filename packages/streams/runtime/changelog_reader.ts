@@ -1,7 +1,7 @@
 // Applies committed changelog records to the stores of restoring and standby tasks.
 
 import { keyOf } from "@odradek/base";
-import { BrokerRefused } from "@odradek/client";
+import { BrokerRefused, Fault } from "@odradek/client";
 import { type Chunk, Fetcher, LoopPacer } from "@odradek/client/internal";
 import { decodeChange } from "../storage/row.ts";
 import type { LocalState, LocalStore } from "./local_state.ts";
@@ -15,6 +15,8 @@ export class ChangelogReader {
   readonly #context: InstanceContext;
   readonly #state: LocalState;
   readonly #followed = new Map<string, LocalStore>();
+  /** The stores whose last attempt to catch up took too long. */
+  readonly #slow = new WeakSet<LocalStore>();
   readonly #pacer: LoopPacer;
 
   constructor(context: InstanceContext, state: LocalState) {
@@ -42,6 +44,22 @@ export class ChangelogReader {
   unfollow(local: LocalStore): void {
     this.#followed.delete(keyOf(local));
     this.fetcher.unassign(local);
+  }
+
+  /** Marks a store that has caught up as current. Returns false if it must be read again. */
+  confirm(local: LocalStore): boolean {
+    const { checkpoint } = local.store;
+    if (checkpoint.offset === 0 || !this.#mayLackDeletions(local)) {
+      checkpoint.currentAtMs = this.#context.cluster.clock.now();
+      this.#slow.delete(local);
+      return true;
+    }
+    const why = "reading it took longer than its delete.retention.ms";
+    if (this.#slow.has(local))
+      throw new Fault("configuration", `Cannot restore ${local.topic}: ${why}. Raise that config`);
+    this.#slow.add(local);
+    this.#restart(local, why);
+    return false;
   }
 
   lagOf(stores: readonly LocalStore[]): number | undefined {
@@ -94,9 +112,7 @@ export class ChangelogReader {
     for (const local of this.#followed.values()) {
       const { checkpoint } = local.store;
       checkpoint.offset = this.fetcher.positionOf(local) ?? checkpoint.offset;
-      if (isReachable && this.lagOf([local]) === 0 && !this.#mayLackDeletions(local)) {
-        checkpoint.currentAtMs = this.#context.cluster.clock.now();
-      }
+      if (isReachable && this.lagOf([local]) === 0) this.confirm(local);
     }
   }
 

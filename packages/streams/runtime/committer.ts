@@ -1,48 +1,19 @@
 // Commits completed steps, one transaction at a time, while the tasks continue.
 //
 // Later steps have read the state of a failed transaction, so it is not retried. Its tasks restart
-// from whatever is committed, which also settles an unknown outcome. If the brokers reject a
-// record, transactions are halved until the step that caused it is alone.
+// from whatever is committed, which also settles an unknown outcome.
 
 import { reason, sleep } from "@odradek/base";
 import { TransactionError } from "@odradek/client";
 import { backoffMs, commitFailureOf, within } from "@odradek/client/internal";
 import type { ActiveTask, TaskCommit } from "./active_task.ts";
 import type { InstanceContext } from "./options.ts";
-import type { StepBudget } from "./scheduler.ts";
+import type { TransactionBudget } from "./budget.ts";
 import type { AssignedTasks } from "./assigned_tasks.ts";
 import type { TaskWriter } from "./task_writer.ts";
 
-const TRANSACTION_BYTES_MAX = 8 * 1024 * 1024;
 /** Steps pause at this share of the transaction timeout: synchronous ones delay each request. */
 const OLD_TRANSACTION_SHARE = 0.1;
-
-export class TransactionBudget implements StepBudget {
-  stepCount = 0;
-  bytes = 0;
-  stepsMax: number;
-  isPaused = false;
-  /** Ends the wait for the next transaction. */
-  commitNow: () => void = () => undefined;
-
-  constructor(stepsMax: number) {
-    this.stepsMax = stepsMax;
-  }
-
-  get isFull(): boolean {
-    return this.stepCount >= this.stepsMax || this.bytes >= TRANSACTION_BYTES_MAX;
-  }
-
-  admits(runningCount: number): boolean {
-    return !this.isPaused && !this.isFull && this.stepCount + runningCount < this.stepsMax;
-  }
-
-  add(bytes: number): void {
-    this.stepCount++;
-    this.bytes += bytes;
-    if (this.isFull) this.commitNow();
-  }
-}
 
 export interface CommitterContext extends InstanceContext {
   readonly tasks: AssignedTasks;
@@ -55,7 +26,7 @@ export class TaskCommitter {
   lastError: unknown;
   readonly #context: CommitterContext;
   readonly #closing = new AbortController();
-  /** Called when the transaction that begins next has ended. */
+  /** Called when the round that begins next has ended. */
   #flushes: (() => void)[] = [];
   #inFlight: readonly TaskCommit[] = [];
   #failures = 0;
@@ -76,16 +47,13 @@ export class TaskCommitter {
     const { clock } = cluster;
     const { signal } = this.#closing;
     try {
-      for (let isReady = false; !signal.aborted; ) {
+      await this.#initialize();
+      while (!signal.aborted) {
         const dueMs = clock.monotonic() + Math.max(1, settings.commits.commitIntervalMs);
         const flushes = this.#flushes.splice(0);
-        isReady = await this.#commit(isReady).finally(() => {
+        await this.#commitRound().finally(() => {
           for (const done of flushes) done();
         });
-        if (!isReady) {
-          const { retryBackoff } = cluster.settings;
-          await sleep(clock, backoffMs(this.#failures || 1, retryBackoff, cluster.random), signal);
-        }
         tasks.scheduler.wake();
         if (budget.isFull || this.#flushes.length > 0 || signal.aborted) continue;
         const early = new Promise<void>((resolve) => (budget.commitNow = resolve));
@@ -118,50 +86,66 @@ export class TaskCommitter {
   }
 
   get #attemptingMs(): number {
-    const nowMs = this.#context.cluster.clock.monotonic();
-    return nowMs - (this.#attemptingSinceMs ?? nowMs);
+    const { cluster, budget } = this.#context;
+    const nowMs = cluster.clock.monotonic();
+    return nowMs - Math.min(this.#attemptingSinceMs ?? nowMs, budget.failingSinceMs);
   }
 
-  /** Returns false after a failure. A writer that is not ready gets even an empty transaction. */
-  async #commit(isReady: boolean): Promise<boolean> {
-    const { cluster, settings, tasks, budget, writer } = this.#context;
-    const commits = tasks.active
-      .filter((task) => task.hasUncommitted)
-      .map((task) => task.beginCommit());
-    const stepCount = commits.reduce((sum, commit) => sum + commit.stepCount, 0);
-    budget.stepCount = budget.bytes = 0;
-    if (commits.length === 0 && isReady) {
-      if (this.#failures === 0 || tasks.areIdle) this.#recovered();
-      return true;
+  /** Ends any open transaction of the transactional id, for which restores would wait. */
+  async #initialize(): Promise<void> {
+    const { clock, settings, random } = this.#context.cluster;
+    do {
+      if (this.#failures === 0) continue;
+      await sleep(
+        clock,
+        backoffMs(this.#failures, settings.retryBackoff, random),
+        this.#closing.signal,
+      );
+    } while (!(await this.#commit([])));
+  }
+
+  async #commitRound(): Promise<void> {
+    const { tasks, budget } = this.#context;
+    for (const group of budget.nextRound(tasks.active, tasks.owned)) {
+      // A task may have been closed during an earlier transaction.
+      const commits = group.filter((task) => task.hasUncommitted).map((task) => task.beginCommit());
+      if (commits.length > 0 && !(await this.#commit(commits))) await this.#initialize();
     }
-    this.#inFlight = commits;
-    this.#attemptingSinceMs ??= cluster.clock.monotonic();
+  }
+
+  /** Returns false after a failure from which processing can continue. */
+  async #commit(commits: readonly TaskCommit[]): Promise<boolean> {
+    const { cluster, settings, tasks, budget, writer } = this.#context;
+    const beganMs = (this.#attemptingSinceMs ??= cluster.clock.monotonic());
     const oldMs = settings.commits.transactionTimeoutMs * OLD_TRANSACTION_SHARE;
     const timer = cluster.clock.schedule(oldMs, () => (budget.isPaused = true));
+    this.#inFlight = commits;
     cluster.clock.soon(tasks.scheduler.wake);
     try {
       await writer.write(commits);
     } catch (error) {
       this.#closing.signal.throwIfAborted();
-      this.#failed(error, stepCount);
+      for (const commit of commits) budget.failed(commit, beganMs);
+      this.#failed(commits, error);
       return false;
     } finally {
       timer.cancel();
       budget.isPaused = false;
       this.#inFlight = [];
     }
+    this.#attemptingSinceMs = undefined;
     if (commits.length > 0) this.#committed(commits);
-    if (stepCount >= budget.stepsMax)
-      budget.stepsMax = Math.min(settings.commits.maxRecords, 2 * stepCount);
     return true;
   }
 
   #committed(commits: readonly TaskCommit[]): void {
-    const { cluster, plan, events, meter, run, tasks } = this.#context;
-    this.#recovered();
+    const { cluster, plan, events, meter, run, tasks, budget } = this.#context;
+    this.#failures = 0;
+    this.lastError = undefined;
     cluster.meter.transactionEnded(plan.id, "committed");
     for (const commit of commits) {
       commit.task.endCommit(commit);
+      budget.committed(commit);
       meter.count("processed_records_total", { group: plan.id }, commit.recordCount);
       for (const letter of commit.letters) {
         tasks.scheduler.forget(letter);
@@ -171,33 +155,25 @@ export class TaskCommitter {
     tasks.state.limitCache();
   }
 
-  #recovered(): void {
-    this.#failures = 0;
-    this.#attemptingSinceMs = undefined;
-    this.lastError = undefined;
-  }
-
-  /** Throws unless processing can continue. */
-  #failed(error: unknown, stepCount: number): void {
-    const { cluster, plan, events, settings, tasks, budget } = this.#context;
+  #failed(commits: readonly TaskCommit[], error: unknown): void {
+    const { cluster, plan, events, settings, tasks } = this.#context;
     const { commitTimeoutMs } = settings.commits;
     const failure = commitFailureOf(error);
+    const isRejected = failure === "too large" || failure === "invalid";
     this.lastError = error;
+    if (!isRejected) this.#failures++;
     cluster.meter.transactionEnded(plan.id, "failed");
-    tasks.restart(this.#inFlight.map(({ task }) => task));
+    tasks.restart(commits.map(({ task }) => task));
     if (failure === "fatal") throw error;
-    if (stepCount > 0) budget.stepsMax = Math.ceil(stepCount / 2);
-    const suspect = this.#inFlight.find(({ last }) => last !== undefined);
-    if ((failure === "too large" || failure === "invalid") && suspect?.last !== undefined) {
+    const only = commits.length === 1 ? commits[0] : undefined;
+    if (isRejected && only?.last !== undefined && only.stepCount === 1) {
       const cause = error instanceof TransactionError ? error.cause : error;
-      if (stepCount === 1) tasks.scheduler.reject(suspect.last, suspect.letters[0], cause);
-      return;
+      return tasks.scheduler.reject(only.last, only.letters[0], cause);
     }
     if (this.#attemptingMs >= commitTimeoutMs) {
       const what = `Cannot commit for "${plan.id}" within commitTimeoutMs (${commitTimeoutMs} ms)`;
       throw new TransactionError("fatal", `${what}: ${reason(error)}`, { cause: error });
     }
-    this.#failures++;
     events.warn("ODRADEK_COMMIT_FAILED", `Resuming from the last commit: ${reason(error)}`);
   }
 }

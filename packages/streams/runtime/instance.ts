@@ -16,8 +16,10 @@ import type { StateQuery } from "../engine/query.ts";
 import { TaskProtocol } from "../group/task_protocol.ts";
 import { type TaskSpec, verifyTopics } from "../group/topics.ts";
 import { toBytes } from "../storage/row.ts";
-import { TaskCommitter, TransactionBudget } from "./committer.ts";
-import { advanceIdleTasks, periodically, trimRepartitions } from "./maintenance.ts";
+import { TransactionBudget } from "./budget.ts";
+import { TaskCommitter } from "./committer.ts";
+import { IdleTime } from "./idle_time.ts";
+import { periodically, trimRepartitions } from "./maintenance.ts";
 import type { StreamsSample } from "./meter.ts";
 import type { InstanceContext } from "./options.ts";
 import type { QueryResult, StreamsHealth } from "./status.ts";
@@ -106,7 +108,7 @@ export class StreamsInstance {
     Promise.all([
       tasks.fetch(),
       tasks.reader.run(),
-      advanceIdleTasks(context, tasks),
+      new IdleTime(context, tasks).run(),
       trimRepartitions(context, tasks),
       periodically(context, VERIFY_INTERVAL_MS, () => verifyTopics(context, layout)),
       periodically(context, FLUSH_INTERVAL_MS, () => this.#maintainState()),

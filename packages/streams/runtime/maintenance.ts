@@ -2,14 +2,10 @@
 
 import { reason, sleep } from "@odradek/base";
 import { mayRetry } from "@odradek/client/internal";
-import type { ActiveTask } from "./active_task.ts";
 import type { InputQueue } from "./input_queue.ts";
 import type { InstanceContext } from "./options.ts";
-import { highWatermarks } from "./restore.ts";
 import type { AssignedTasks } from "./assigned_tasks.ts";
 
-const IDLE_CHECK_MS_MIN = 50;
-const IDLE_CHECK_MS_MAX = 1000;
 const TRIM_INTERVAL_MS = 30_000;
 
 /** Repeats an action until the instance stops. The next repetition retries a transient failure. */
@@ -47,49 +43,5 @@ export function trimRepartitions(context: InstanceContext, tasks: AssignedTasks)
           `Cannot delete the processed records of ${topic}: ${reason(outcome)}`,
         );
     }
-  });
-}
-
-/** Times are monotonic ms. */
-interface QuietPeriod {
-  readonly recordCount: number;
-  readonly sinceMs: number;
-  advancedToMs: number;
-}
-
-/** Implements `idleMs`. */
-export async function advanceIdleTasks(
-  context: InstanceContext,
-  tasks: AssignedTasks,
-): Promise<void> {
-  const { cluster, plan } = context;
-  const { idleMs } = plan.options;
-  if (idleMs === undefined) return;
-  const periods = new WeakMap<ActiveTask, QuietPeriod>();
-  const intervalMs = Math.min(Math.max(idleMs, IDLE_CHECK_MS_MIN), IDLE_CHECK_MS_MAX);
-  await periodically(context, intervalMs, async () => {
-    const nowMs = Math.floor(cluster.clock.monotonic());
-    const isQuiet = (task: ActiveTask): boolean => {
-      const { recordCount, phase } = task;
-      if (periods.get(task)?.recordCount !== recordCount) {
-        periods.set(task, { recordCount, sinceMs: nowMs, advancedToMs: nowMs });
-      }
-      const isDue = nowMs - (periods.get(task) as QuietPeriod).sinceMs >= idleMs;
-      return isDue && phase === "running" && task.isIdle && task.engine.awaitsStreamTime;
-    };
-    const quiet = tasks.active.filter(isQuiet);
-    if (quiet.length === 0) return;
-    // The fetcher's lag omits open transactions, and is outdated during an outage.
-    const ends = await highWatermarks(
-      context,
-      quiet.flatMap(({ inputs }) => inputs),
-    );
-    for (const task of quiet.filter(isQuiet)) {
-      if (task.inputs.some((input) => input.offset !== ends.get(input))) continue;
-      const period = periods.get(task) as QuietPeriod;
-      task.advanceIdle(nowMs - period.advancedToMs);
-      period.advancedToMs = nowMs;
-    }
-    tasks.scheduler.wake();
   });
 }

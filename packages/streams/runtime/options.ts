@@ -13,8 +13,15 @@ import {
   type RunSettings,
   wrongArgument,
 } from "@odradek/client/internal";
-import type { TopicContext, TopicLayout } from "../group/topics.ts";
-import { checkFields, FUNCTION, integerFrom, optional, STRING } from "../operators/arguments.ts";
+import type { InternalTopicOptions, TopicContext, TopicLayout } from "../group/topics.ts";
+import {
+  checkFields,
+  FUNCTION,
+  integerFrom,
+  OBJECT,
+  optional,
+  STRING,
+} from "../operators/arguments.ts";
 import type { StreamsMeter } from "./meter.ts";
 
 export interface RestoreProgress {
@@ -27,7 +34,9 @@ export interface RestoreProgress {
 /** The instances assign tasks themselves. */
 const UNSUPPORTED = ["groupProtocol", "serverAssignor", "assignors", "onRebalance"] as const;
 
-export interface StreamsOptions extends Omit<ProcessorOptions, (typeof UNSUPPORTED)[number]> {
+export interface StreamsOptions
+  extends Omit<ProcessorOptions, (typeof UNSUPPORTED)[number]>,
+    InternalTopicOptions {
   /** Keeps state in SQLite, in a directory that no other instance uses. Default: in memory. */
   readonly stateDirectory?: string | undefined;
   /** The approximate memory for cached rows, with `stateDirectory`. Default: 32 MiB. */
@@ -36,8 +45,6 @@ export interface StreamsOptions extends Omit<ProcessorOptions, (typeof UNSUPPORT
   readonly standbys?: number;
   /** The address of this instance, which the queries of other instances return. */
   readonly endpoint?: string | undefined;
-  /** For new internal topics. Default: the brokers' `default.replication.factor`. */
-  readonly replicationFactor?: number | undefined;
   /** Called at the start and end of a task's restore, and every second in between. */
   readonly onRestore?: ((progress: RestoreProgress) => void) | undefined;
   /** Maximum number of records, timers and expired rows per transaction. Default: 1,000,000. */
@@ -80,17 +87,27 @@ export function streamsSettings(
     standbys = 0,
     endpoint,
     replicationFactor,
+    topicConfigs,
     onRestore,
     maxRecords = DEFAULT_MAX_RECORDS,
     ...others
   } = options;
-  const own = { stateDirectory, cacheBytes, standbys, endpoint, replicationFactor, onRestore };
+  const own = {
+    stateDirectory,
+    cacheBytes,
+    standbys,
+    endpoint,
+    replicationFactor,
+    topicConfigs,
+    onRestore,
+  };
   checkFields("streams()", own, {
     stateDirectory: optional(STRING),
     cacheBytes: integerFrom(0),
     standbys: integerFrom(0),
     endpoint: optional(STRING),
     replicationFactor: optional(integerFrom(1)),
+    topicConfigs: optional(OBJECT),
     onRestore: optional(FUNCTION),
   });
   for (const name of UNSUPPORTED) {

@@ -6,7 +6,11 @@
 import { onAbort, unlessAborted } from "@odradek/base";
 import { BrokerRefused, type CommittedOffset, type TopicPartition, unwrap } from "@odradek/client";
 import { askOffsets, type Coordinator, fetchOffsets, OFFSET_TIMES } from "@odradek/client/internal";
-import { committedStores, resetRequired } from "../group/commit_metadata.ts";
+import {
+  checkCommitMetadata,
+  decodeCommitMetadata,
+  resetRequired,
+} from "../group/commit_metadata.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import type { ChangelogReader } from "./changelog_reader.ts";
 import type { LocalStore } from "./local_state.ts";
@@ -23,17 +27,22 @@ const PROGRESS_INTERVAL_MS = 1000;
 
 /** Returns the committed offsets. The reader must be following the stores. */
 export async function restoreTask(context: RestoreContext): Promise<CommittedOffset[]> {
-  const { coordinator, spec, stores, plan, settings, signal } = context;
+  const { coordinator, spec, stores, plan, signal } = context;
   const offsets = await coordinator.persist(
     () => fetchOffsets(coordinator, spec.inputs, { requireStable: true }),
     { signal, timeoutMs: Number.POSITIVE_INFINITY },
   );
+  // The former owner may run a newer version.
+  checkCommitMetadata(plan, offsets);
   if (stores.length === 0) return offsets;
   await readTo(await changelogEnds(context, offsets), context);
   signal.throwIfAborted();
-  const startsOver = offsets.length === 0 && settings.consumer.reset === "earliest";
-  if (startsOver && stores.some(({ store }) => !store.isEmpty)) {
-    const what = `Task ${spec.id} has state but no committed offsets, which may have expired`;
+  const { inputs } = decodeCommitMetadata(offsets);
+  const lost = spec.inputs
+    .filter(({ topic }) => offsets.length === 0 || inputs.includes(topic))
+    .find(({ topic }) => !offsets.some((offset) => offset.topic === topic));
+  if (lost !== undefined && stores.some(({ store }) => !store.isEmpty)) {
+    const what = `Task ${spec.id} has state, but its offset of "${lost.topic}" expired or was lost`;
     throw resetRequired(plan, `${what}. To keep the state, set the offsets of group "${plan.id}"`);
   }
   return offsets;
@@ -57,13 +66,13 @@ function changelogEnds(
   offsets: readonly CommittedOffset[],
 ): Promise<Map<LocalStore, number>> {
   const { cluster, stores, plan, signal } = context;
-  const committed = committedStores(offsets);
+  const committed = decodeCommitMetadata(offsets).stores;
   let deadlineMs: number | undefined;
   const attempt = async (): Promise<Map<LocalStore, number>> => {
     const ends = await highWatermarks(context, stores);
     for (const [{ operator, topic, partition, store }, end] of ends) {
-      const own = committed.filter(({ name }) => name === operator.name);
-      const known = Math.max(store.checkpoint.offset, ...own.map(({ offset }) => offset));
+      const own = committed.filter(([name]) => name === operator.name);
+      const known = Math.max(store.checkpoint.offset, ...own.map(([, , offset]) => offset));
       if (end >= known) continue;
       const what = `${topic}-${partition} ends at offset ${end}, but had state up to ${known}`;
       deadlineMs ??= cluster.clock.monotonic() + cluster.settings.callTimeoutMs;
@@ -89,6 +98,7 @@ async function readTo(
     for (const [{ store }, end] of ends) remaining += Math.max(0, end - store.checkpoint.offset);
     total = Math.max(total, remaining);
     if (remaining === 0) {
+      if (!ends.keys().every((local) => reader.confirm(local))) return;
       reader.listeners.delete(check);
       for (const local of ends.keys()) reader.unfollow(local);
       resolve();

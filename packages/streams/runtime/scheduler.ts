@@ -15,17 +15,11 @@ import {
   tracedHandler,
 } from "@odradek/client/internal";
 import type { ActiveTask, TaskWork } from "./active_task.ts";
+import type { TransactionBudget } from "./budget.ts";
 import { InputQueue } from "./input_queue.ts";
 import type { InstanceContext } from "./options.ts";
 
 type Attempt = RecordTask<TaskWork>;
-
-/** The capacity of the next transaction. */
-export interface StepBudget {
-  /** Whether a step may start while this many others are running. */
-  admits(runningCount: number): boolean;
-  add(bytes: number): void;
-}
 
 const TICK_RECORDS_MAX = 32;
 
@@ -33,7 +27,7 @@ export class StepScheduler implements TaskSource<Attempt> {
   readonly dispatcher: Dispatcher<Attempt>;
   tasks: readonly ActiveTask[] = [];
   readonly #context: InstanceContext;
-  readonly #budget: StepBudget;
+  readonly #budget: TransactionBudget;
   /** Attempts whose backoff is over. */
   #retries: Attempt[] = [];
   /** Steps whose output the brokers have rejected, by `idOf`. They repeat as these dead letters. */
@@ -43,7 +37,7 @@ export class StepScheduler implements TaskSource<Attempt> {
   #turn = 0;
   #turnMs = 0;
 
-  constructor(context: InstanceContext, budget: StepBudget) {
+  constructor(context: InstanceContext, budget: TransactionBudget) {
     const { cluster, plan, run, settings } = context;
     const process = tracedHandler(
       cluster,
@@ -181,7 +175,7 @@ export class StepScheduler implements TaskSource<Attempt> {
   }
 
   #next(nowMs: number): Attempt | undefined {
-    if (!this.#budget.admits(this.#running.size)) return undefined;
+    if (this.#budget.isPaused || this.#budget.isFull) return undefined;
     if (this.#retries.length > 0) return this.#retries.shift();
     const work = this.#nextWork(nowMs);
     if (work === undefined) return undefined;
@@ -200,7 +194,8 @@ export class StepScheduler implements TaskSource<Attempt> {
     }
     for (let left = tasks.length; left > 0; left--, this.#turn++) {
       this.#turn %= tasks.length;
-      const work = tasks[this.#turn]?.next();
+      const task = tasks[this.#turn] as ActiveTask;
+      const work = this.#budget.admits(task) ? task.next() : undefined;
       if (work !== undefined) return work;
     }
     return undefined;

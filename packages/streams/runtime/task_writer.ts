@@ -17,6 +17,7 @@ import {
   sendOutputs,
   topicOf,
 } from "@odradek/client/internal";
+import type { ExecutionPlan } from "../engine/plan.ts";
 import { encodeCommitMetadata } from "../group/commit_metadata.ts";
 import { requireTopics } from "../group/topics.ts";
 import { encodeChange } from "../storage/row.ts";
@@ -112,7 +113,8 @@ export class TaskWriter {
         }
       }),
     );
-    if (commits.length > 0) transaction.commit(this.#readerOf(commits), commits.flatMap(offsetsOf));
+    const offsets = commits.flatMap((commit) => offsetsOf(plan, commit));
+    if (commits.length > 0) transaction.commit(this.#readerOf(commits), offsets);
   }
 
   /** The group member as one transaction sees it. */
@@ -153,10 +155,8 @@ const PASSIVE_READER = {
   goBack: () => undefined,
 };
 
-function offsetsOf({ changelogs, offsets }: TaskCommit): GroupOffset[] {
-  const stores = changelogs.map(({ local: { operator }, endOffset }) => {
-    return { name: operator.name, kind: operator.kind, offset: endOffset };
-  });
-  const metadata = encodeCommitMetadata(stores);
+function offsetsOf(plan: ExecutionPlan, { task, changelogs, offsets }: TaskCommit): GroupOffset[] {
+  const ends = new Map(changelogs.map(({ local, endOffset }) => [local.operator, endOffset]));
+  const metadata = encodeCommitMetadata(plan, task.spec.definition, (one) => ends.get(one) ?? 0);
   return offsets.map((offset) => ({ ...offset, metadata }));
 }

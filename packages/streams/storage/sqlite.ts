@@ -41,6 +41,8 @@ export class StateDatabase {
   readonly #path: string;
   readonly #failed: (error: Fault) => void;
   readonly #sql: DatabaseSync;
+  /** After an error, rows and checkpoints in memory may no longer match the file. */
+  #error: Fault | undefined;
 
   /** `failed` gets every error, because a handler that reads state might catch it. */
   constructor(path: string, failed: (error: Fault) => void) {
@@ -108,6 +110,7 @@ export class StateDatabase {
   }
 
   use<T>(work: (sql: DatabaseSync) => T): T {
+    if (this.#error !== undefined) throw this.#error;
     try {
       return work(this.#sql);
     } catch (cause) {
@@ -117,6 +120,7 @@ export class StateDatabase {
       const error = new Fault("disk", `Cannot use ${this.#path}: ${reason(cause)}. ${remedy}`, {
         cause,
       });
+      this.#error = error;
       this.#failed(error);
       throw error;
     }

@@ -18,7 +18,7 @@ import {
 } from "./row.ts";
 import type { DiskPartition, StoreCheckpoint } from "./sqlite.ts";
 
-/** The row whose timestamp is the store's stream time. No other row has a negative time. */
+/** The row whose timestamp is the store's stream time. Rows of keys have no negative time. */
 const STREAM_TIME: RowId = { key: "", time: -1, sequence: 0 };
 const DUE_PAGE_ROWS = 256;
 
@@ -153,8 +153,8 @@ export class StorePartition {
 
   /** Deletes all rows. There must be no uncommitted writes. */
   clear(checkpoint: StoreCheckpoint): void {
-    this.checkpoint = checkpoint;
     this.#disk?.clear(checkpoint);
+    this.checkpoint = checkpoint;
     this.#unflushed.clear();
     this.#cells = new Cells();
     this.#streamTime = this.#pinStreamTime();
