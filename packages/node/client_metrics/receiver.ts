@@ -7,14 +7,22 @@ import type { ClientMetricsOptions, ClientMetricsStore } from "./store.ts";
 
 export function metricsReceiver(
   owner: { clientMetrics: ClientMetricsStore | undefined },
-  options: ClientMetricsOptions,
+  options: Omit<ClientMetricsOptions, "cpuMs">,
 ): ReceiveMetrics {
   const inTurn = atMost(1);
   return (push) =>
     inTurn(async () => {
-      owner.clientMetrics ??= new (await import("./store.ts")).ClientMetricsStore(options);
+      owner.clientMetrics ??= new (await import("./store.ts")).ClientMetricsStore({
+        ...options,
+        cpuMs,
+      });
       // One push per turn of the event loop, which also sends the broker's heartbeats.
       await setImmediate();
       return owner.clientMetrics.receive(push);
     });
+}
+
+function cpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
 }

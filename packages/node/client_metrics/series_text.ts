@@ -1,6 +1,7 @@
 // The series of one push as lines for Prometheus, which is also how they are stored. The name of a
 // metric is the value of a label, so a client cannot define a family, or conflict with another's.
 
+import { hash } from "node:crypto";
 import type { MetricsPush } from "@odradek/broker/telemetry/receiver";
 import type { PushedMetric } from "@odradek/protocol/messages/odradek/client_metrics_report";
 import { labelText } from "../metrics/family.ts";
@@ -26,7 +27,8 @@ export class SeriesWriter implements SeriesSink {
   droppedCount = 0;
   readonly #prefixes: readonly string[];
   readonly #sender: string;
-  readonly #lines = { gauge: [] as string[], counter: [] as string[] };
+  readonly #lines = { gauge: new LineBuffer(), counter: new LineBuffer() };
+  /** Digests of the labels. Whole strings would survive collections and grow the heap. */
   readonly #seen = new Set<string>();
   #freeBytes: number;
   #decodedCount = 0;
@@ -53,14 +55,16 @@ export class SeriesWriter implements SeriesSink {
     const type = isCounter ? "counter" : "gauge";
     const line = `${FAMILY_NAMES[type]}{${labels},${this.#sender}} ${value}\n`;
     const bytes = Buffer.byteLength(line);
-    if (bytes > this.#freeBytes) this.isFull = true;
-    if (!isWanted || this.#seen.has(labels) || bytes > this.#freeBytes) {
+    const digest = hash("sha256", labels, "base64");
+    // Dropped lines count too, which limits the work for a push.
+    this.#freeBytes -= bytes;
+    if (this.#freeBytes < 0) this.isFull = true;
+    if (!isWanted || this.#seen.has(digest) || this.#freeBytes < 0) {
       this.drop();
       return;
     }
-    this.#freeBytes -= bytes;
-    this.#seen.add(labels);
-    this.#lines[type].push(line);
+    this.#seen.add(digest);
+    this.#lines[type].append(line, bytes);
   }
 
   drop(): void {
@@ -68,15 +72,24 @@ export class SeriesWriter implements SeriesSink {
   }
 
   finish(): SeriesLines {
-    return { gauge: bytesOf(this.#lines.gauge), counter: bytesOf(this.#lines.counter) };
+    return { gauge: this.#lines.gauge.finish(), counter: this.#lines.counter.finish() };
   }
 }
 
-function bytesOf(lines: readonly string[]): Uint8Array<ArrayBuffer> {
-  const bytes = Buffer.alloc(lines.reduce((sum, line) => sum + Buffer.byteLength(line), 0));
-  let at = 0;
-  for (const line of lines) at += bytes.write(line, at);
-  return bytes;
+/** Grows with `transfer`, which frees the previous memory at once. */
+class LineBuffer {
+  #bytes = Buffer.from(new ArrayBuffer(0));
+  #length = 0;
+
+  append(line: string, byteLength: number): void {
+    const end = this.#length + byteLength;
+    if (end > this.#bytes.length) this.#bytes = Buffer.from(this.#bytes.buffer.transfer(2 * end));
+    this.#length += this.#bytes.write(line, this.#length);
+  }
+
+  finish(): Uint8Array<ArrayBuffer> {
+    return new Uint8Array(this.#bytes.buffer.transfer(this.#length));
+  }
 }
 
 /** Sorted and without empty values, since Prometheus identifies a series that way. */

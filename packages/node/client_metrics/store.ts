@@ -7,6 +7,7 @@ import { type LineWriter, RareLines } from "@odradek/network/bounds/rare_lines";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { PushingClient } from "@odradek/protocol/messages/odradek/client_metrics_report";
 import { counter, type Family, gauge } from "../metrics/family.ts";
+import { CpuBudget } from "./cpu_budget.ts";
 import { decodeMetrics } from "./otlp.ts";
 import { FAMILY_NAMES, parseSeries, type SeriesLines, SeriesWriter } from "./series_text.ts";
 
@@ -14,6 +15,8 @@ export interface ClientMetricsOptions {
   readonly bytesMax: number;
   readonly clock: Clock;
   readonly logger: LineWriter;
+  /** The CPU time that this thread has used. */
+  readonly cpuMs: () => number;
 }
 
 interface StoredPush extends Pick<PushingClient, "seriesCount" | "droppedCount"> {
@@ -34,19 +37,31 @@ const EXPIRY_CHECK_MS = 5000;
 export class ClientMetricsStore {
   readonly #options: ClientMetricsOptions;
   readonly #log: RareLines;
+  readonly #budget: CpuBudget;
   /** By instance id and principal, so that a client cannot overwrite those of other users. */
   readonly #pushes = new Map<string, StoredPush>();
   readonly #bytesBySource = new Map<string, number>();
   #bytes = 0;
   #droppedCount = 0;
+  #scrapeCount = 0;
   #expiry: Timer | undefined;
 
   constructor(options: ClientMetricsOptions) {
     this.#options = options;
     this.#log = new RareLines(options.clock, options.logger);
+    this.#budget = new CpuBudget(options.clock, options.cpuMs);
   }
 
   receive(push: MetricsPush): ErrorName {
+    const result = this.#budget.run(sourceOf(push.sender), () => this.#store(push));
+    // This frees the bytes now, instead of at a garbage collection.
+    push.payload.transfer(0);
+    if (result !== undefined) return result;
+    this.#warn("cpu", push.sender, "are throttled: pushes use too much CPU; raise interval.ms");
+    return "THROTTLING_QUOTA_EXCEEDED";
+  }
+
+  #store(push: MetricsPush): ErrorName {
     const { sender, isTerminating, payload } = push;
     const { bytesMax, clock } = this.#options;
     const key = `${sender.instanceId} ${sender.principal}`;
@@ -60,9 +75,6 @@ export class ClientMetricsStore {
     } catch (error) {
       this.#warn("invalid", sender, `are not valid OTLP: ${reason(error)}`);
       return "INVALID_RECORD";
-    } finally {
-      // This frees the bytes now, instead of at a garbage collection.
-      payload.transfer(0);
     }
     this.#countDropped(sender, writer);
     if (freeBytes < 0) return "NONE";
@@ -75,14 +87,16 @@ export class ClientMetricsStore {
     return "NONE";
   }
 
-  /** The page for Prometheus. Stored lines never change, so they are not copied. */
-  text(): Uint8Array[] {
-    return (["gauge", "counter"] as const).flatMap((type) => {
+  /** The page for Prometheus. Its parts are not copies, and are valid until `release`. */
+  scrape(): { readonly text: Uint8Array[]; readonly release: () => void } {
+    this.#scrapeCount++;
+    const text = (["gauge", "counter"] as const).flatMap((type) => {
       const name = FAMILY_NAMES[type];
       const head = `# HELP ${name} A ${type} that a client has pushed.\n# TYPE ${name} ${type}\n`;
       const parts = [...this.#pushes.values()].map(({ lines }) => lines[type]);
       return parts.some(({ length }) => length > 0) ? [Buffer.from(head), ...parts] : [];
     });
+    return { text, release: () => void this.#scrapeCount-- };
   }
 
   /** One instance with its values, or for an empty id, all instances without them. */
@@ -133,7 +147,11 @@ export class ClientMetricsStore {
   #remove(key: string): void {
     const stored = this.#pushes.get(key);
     this.#pushes.delete(key);
-    if (stored !== undefined) this.#charge(stored, -1);
+    if (stored === undefined) return;
+    this.#charge(stored, -1);
+    // V8 would let tens of megabytes of replaced lines accumulate before it collects them.
+    if (this.#scrapeCount === 0)
+      for (const { buffer } of Object.values(stored.lines)) buffer.transfer(0);
   }
 
   #charge({ sender, lines }: StoredPush, sign: 1 | -1): void {

@@ -20,6 +20,8 @@ export interface HttpAnswer {
   readonly contentType: string;
   /** The body: a text, or parts of one in UTF-8. */
   readonly text: string | readonly Uint8Array[];
+  /** Called when the socket no longer refers to the parts. */
+  readonly release?: () => void;
 }
 
 /** Functions that answer, by path. */
@@ -107,7 +109,9 @@ async function answer(
   response: ServerResponse,
   site: Site,
 ): Promise<void> {
-  const { status, contentType, text } = await pageOf(request, site);
+  const { status, contentType, text, release } = await pageOf(request, site);
+  if (response.closed) return release?.();
+  if (release !== undefined) response.once("close", release);
   const parts = typeof text === "string" ? [Buffer.from(text)] : text;
   const hasBody = Number(request.headers["content-length"] ?? 0) > 0 ||
     request.headers["transfer-encoding"] !== undefined;

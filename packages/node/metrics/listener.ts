@@ -104,7 +104,7 @@ function pagesOf(metrics: Told, who: Answering): Pages {
     "/client_metrics": () => ({
       status: 200,
       contentType: "text/plain; version=0.0.4; charset=utf-8",
-      text: metrics.clientMetrics?.text() ?? "",
+      ...(metrics.clientMetrics?.scrape() ?? { text: "" }),
     }),
     "/livez": () => healthAnswer(metrics.liveness, who),
     "/readyz": () => healthAnswer(metrics.readiness, who),

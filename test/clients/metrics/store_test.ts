@@ -13,12 +13,16 @@ const SENDER = { instanceId: "i", clientId: "c", principal: "User:a", host: "h",
 const OWN = 'principal="User:a",client_id="c",client_instance_id="i"';
 const ONE = [{ name: "a", value: 1 }];
 
-function storeOf(bytesMax = 32 << 20) {
+function storeOf(bytesMax = 32 << 20, cpuMs = () => 0) {
   const [clock, warnings] = [new SimulatedClock(), [] as string[]];
   const warn = (_: object, line: string): void => void warnings.push(line);
   const logger = { warn, info: warn, debug: warn };
-  const store = new ClientMetricsStore({ bytesMax, clock, logger });
-  const text = (): string => Buffer.concat(store.text()).toString();
+  const store = new ClientMetricsStore({ bytesMax, clock, logger, cpuMs });
+  const text = (): string => {
+    const page = store.scrape();
+    page.release();
+    return Buffer.concat(page.text).toString();
+  };
   const lines = (): string[] =>
     text()
       .split("\n")
@@ -68,6 +72,27 @@ test("duplicate, long and unsubscribed series are dropped, counted and logged", 
   assert.equal(lines(), [`odradek_client_metric{name="a",x="1",y="2",${OWN}} 1`]);
   assert.is(store.families().at(-1)?.samples[0]?.value, 3);
   assert.match(warnings.join(), /client "c" at h are incomplete: 3 series/);
+});
+
+test("replaced lines are freed at once, unless a scrape is sending them", () => {
+  const { store } = storeOf();
+  store.receive(pushOf(ONE));
+  const sending = store.scrape();
+  store.receive(pushOf(ONE));
+  assert.match(Buffer.concat(sending.text).toString(), `{name="a",${OWN}} 1`);
+  const sent = store.scrape();
+  for (const page of [sending, sent]) page.release();
+  store.receive(pushOf(ONE));
+  assert.is(sent.text[1]?.length, 0);
+});
+
+test("expensive pushes throttle their own source first, until the next second", async () => {
+  let usedMs = 0;
+  const { store, clock } = storeOf(undefined, () => (usedMs += 100));
+  const isAccepted = (host: string): boolean => store.receive(pushOf(ONE, { host })) === "NONE";
+  assert.equal([..."aabcd"].map(isAccepted), [true, false, true, true, false]);
+  await clock.runUntil(1000);
+  assert.ok(isAccepted("a"));
 });
 
 test("an instance has at most 2,000 series", () => {
