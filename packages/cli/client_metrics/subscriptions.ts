@@ -1,7 +1,7 @@
 // The actions of kafka-client-metrics, with its output.
 
 import { randomUuid } from "@odradek/base";
-import { type Cluster, unwrap } from "@odradek/client";
+import { BrokerRefused, type Cluster, unwrap } from "@odradek/client";
 import { readSubscription } from "@odradek/metadata/metrics_subscription";
 import { CLIENT_METRICS_CONFIGS } from "@odradek/metadata/configs/catalogue";
 import { Failure } from "../failure.ts";
@@ -36,8 +36,22 @@ export const alterSubscription: SubscriptionAction = async (cluster, flags, term
   if (set.size + unset.length === 0) {
     throw new Failure("--alter needs at least one of --metrics, --interval and --match");
   }
-  const { problem } = readSubscription(set);
+  if (
+    set
+      .get("match")
+      ?.split(",")
+      .some((selector) => !selector.includes("="))
+  ) {
+    throw new Failure("Invalid --match: expected key=regex,…; a regex cannot contain a comma");
+  }
+  const { problem, prefixes } = readSubscription(set);
   if (problem !== undefined) throw new Failure(`Invalid --match: ${problem}`);
+  for (const glob of prefixes.filter((prefix) => prefix !== "*" && prefix.includes("*"))) {
+    terminal.remark(`${glob} matches no metric: --metrics takes prefixes, or * alone`, "warning");
+  }
+  if (metrics === undefined && (await isMissing(cluster, name))) {
+    terminal.remark("The subscription requests nothing until you set --metrics", "warning");
+  }
   const change = { type, name, set: Object.fromEntries(set), unset };
   unwrap((await cluster.admin.alterConfigs([change])).get(change));
   const text = `Altered client metrics config for ${name}.`;
@@ -49,7 +63,7 @@ export const deleteSubscription: SubscriptionAction = async (cluster, { name, js
     throw new Failure("A client metrics resource name must be specified with --delete.");
   }
   const change = { type, name, unset: Object.keys(CLIENT_METRICS_CONFIGS) };
-  if (!(await namesOf(cluster)).includes(name)) terminal.remark(missing(name), "warning");
+  if (await isMissing(cluster, name)) terminal.remark(missing(name), "warning");
   unwrap((await cluster.admin.alterConfigs([change])).get(change));
   const text = `Deleted client metrics config for ${name}.`;
   terminal.print(json ? JSON.stringify({ deleted: name }) : text);
@@ -79,6 +93,16 @@ export const describeSubscriptions: SubscriptionAction = async (cluster, flags, 
 
 async function namesOf({ admin }: Cluster): Promise<string[]> {
   return (await admin.listConfigResources([type])).map(({ name }) => name).sort();
+}
+
+/** Only for warnings, so it is false without DescribeConfigs. */
+async function isMissing(cluster: Cluster, name: string): Promise<boolean> {
+  try {
+    return !(await namesOf(cluster)).includes(name);
+  } catch (error) {
+    if (error instanceof BrokerRefused) return false;
+    throw error;
+  }
 }
 
 function missing(name: string): string {

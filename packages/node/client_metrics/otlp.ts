@@ -31,12 +31,21 @@ const STRING_BYTES_MAX = 256;
 const ATTRIBUTES_MAX = 16;
 const CUMULATIVE = 2;
 const { Varint, Bit64, LengthDelimited } = WireType;
-const EMPTY: Uint8Array = new Uint8Array(0);
-const utf8 = new TextDecoder();
+
+type PayloadReader = BinaryReader & { readonly payload: Buffer };
+
+/** A message or string within the payload. All share one reader, which is expensive to create. */
+interface Span {
+  readonly reader: PayloadReader;
+  readonly start: number;
+  readonly length: number;
+}
 
 /** Throws if the bytes are not Protobuf. */
-export function decodeMetrics(payload: Uint8Array, sink: SeriesSink): void {
-  forEachPart(payload, 1, (resource) => {
+export function decodeMetrics(bytes: ArrayBuffer, sink: SeriesSink): void {
+  const payload = Buffer.from(bytes);
+  const reader = Object.assign(new BinaryReader(payload), { payload });
+  forEachPart({ reader, start: 0, length: payload.length }, 1, (resource) => {
     const shared = attributesOf(partOf(resource, 1), 1);
     forEachPart(resource, 2, (scope) =>
       forEachPart(scope, 2, (metric) => decodeMetric(metric, shared, sink)),
@@ -44,7 +53,7 @@ export function decodeMetrics(payload: Uint8Array, sink: SeriesSink): void {
   });
 }
 
-function decodeMetric(metric: Uint8Array, shared: Attribute[] | undefined, sink: SeriesSink): void {
+function decodeMetric(metric: Span, shared: Attribute[] | undefined, sink: SeriesSink): void {
   const sum = partOf(metric, 7);
   const points = sum.length > 0 ? sum : partOf(metric, 5);
   const name = sink.isFull ? undefined : stringOf(partOf(metric, 1));
@@ -70,7 +79,7 @@ function decodeMetric(metric: Uint8Array, shared: Attribute[] | undefined, sink:
 }
 
 /** Undefined if they exceed a limit. */
-function attributesOf(message: Uint8Array, field: number): Attribute[] | undefined {
+function attributesOf(message: Span, field: number): Attribute[] | undefined {
   let all: Attribute[] | undefined = [];
   forEachPart(message, field, (pair) => {
     if (all === undefined) return;
@@ -81,10 +90,10 @@ function attributesOf(message: Uint8Array, field: number): Attribute[] | undefin
   return all;
 }
 
-function scalarOf(anyValue: Uint8Array): string | undefined {
+function scalarOf(anyValue: Span): string | undefined {
   let text: string | undefined = "";
   forEachField(anyValue, (reader, field, type) => {
-    if (type === LengthDelimited && field === 1) text = stringOf(reader.bytes());
+    if (type === LengthDelimited && field === 1) text = stringOf(nextSpan(anyValue));
     if (type === Varint && field === 2) text = `${reader.bool()}`;
     if (type === Varint && field === 3) text = `${reader.int64()}`;
     if (type === Bit64 && field === 4) text = `${reader.double()}`;
@@ -92,34 +101,50 @@ function scalarOf(anyValue: Uint8Array): string | undefined {
   return text;
 }
 
-function stringOf(bytes: Uint8Array): string | undefined {
-  return bytes.length > STRING_BYTES_MAX ? undefined : utf8.decode(bytes);
+function stringOf({ reader, start, length }: Span): string | undefined {
+  if (length > STRING_BYTES_MAX) return undefined;
+  return reader.payload.toString("utf8", start, start + length);
 }
 
 /** The last value of a length-delimited field; empty if there is none. */
-function partOf(message: Uint8Array, field: number): Uint8Array {
-  let last = EMPTY;
+function partOf(message: Span, field: number): Span {
+  let last = { reader: message.reader, start: 0, length: 0 };
   forEachPart(message, field, (part) => (last = part));
   return last;
 }
 
-function forEachPart(message: Uint8Array, wanted: number, visit: (part: Uint8Array) => void): void {
-  forEachField(message, (reader, field, type) => {
-    if (field === wanted && type === LengthDelimited) visit(reader.bytes());
+function forEachPart(message: Span, wanted: number, visit: (part: Span) => void): void {
+  forEachField(message, (_, field, type) => {
+    if (field === wanted && type === LengthDelimited) visit(nextSpan(message));
   });
 }
 
 /** Skips each field that `visit` does not read. */
 function forEachField(
-  message: Uint8Array,
+  message: Span,
   visit: (reader: BinaryReader, field: number, type: WireType) => void,
 ): void {
-  if (message.length === 0) return;
-  const reader = new BinaryReader(message);
-  while (reader.pos < reader.len) {
+  const { reader } = message;
+  const [outer, end] = [reader.pos, message.start + message.length];
+  reader.pos = message.start;
+  while (reader.pos < end) {
     const [field, type] = reader.tag();
     const start = reader.pos;
     visit(reader, field, type);
-    if (reader.pos === start) reader.skip(type, field);
+    if (reader.pos !== start) continue;
+    if (type === LengthDelimited) nextSpan(message);
+    else reader.skip(type, field);
   }
+  if (reader.pos > end) throw new RangeError("a field exceeds its message");
+  reader.pos = outer;
+}
+
+function nextSpan(message: Span): Span {
+  const { reader } = message;
+  const end = message.start + message.length;
+  const length = reader.uint32();
+  const start = reader.pos;
+  if (start + length > end) throw new RangeError("a field exceeds its message");
+  reader.pos += length;
+  return { reader, start, length };
 }

@@ -22,14 +22,20 @@ const RESERVED_LABELS = new Set([...OWN_LABELS, "job", "instance", "le", "quanti
 const MEMBER_ID = /^(group_)?member_id$/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
 
+/**
+ * Digests of the series of the current push, to detect duplicates. A Set would survive minor
+ * collections, and grow the heap with each push.
+ */
+const digests = new Float64Array(SERIES_MAX);
+
+/** Only one can be in use at a time. */
 export class SeriesWriter implements SeriesSink {
   isFull: boolean;
+  count = 0;
   droppedCount = 0;
   readonly #prefixes: readonly string[];
   readonly #sender: string;
   readonly #lines = { gauge: new LineBuffer(), counter: new LineBuffer() };
-  /** Digests of the labels. Whole strings would survive collections and grow the heap. */
-  readonly #seen = new Set<string>();
   #freeBytes: number;
   #decodedCount = 0;
 
@@ -44,10 +50,6 @@ export class SeriesWriter implements SeriesSink {
     ].join();
   }
 
-  get count(): number {
-    return this.#seen.size;
-  }
-
   add({ name, isCounter, attributes, value }: OtlpSeries): void {
     this.isFull = ++this.#decodedCount >= SERIES_MAX;
     const isWanted = this.#prefixes.some((prefix) => prefix === "*" || name.startsWith(prefix));
@@ -55,15 +57,16 @@ export class SeriesWriter implements SeriesSink {
     const type = isCounter ? "counter" : "gauge";
     const line = `${FAMILY_NAMES[type]}{${labels},${this.#sender}} ${value}\n`;
     const bytes = Buffer.byteLength(line);
-    const digest = hash("sha256", labels, "base64");
+    const digest = Number.parseInt(hash("sha256", labels).slice(0, 13), 16);
+    const isDuplicate = digests.subarray(0, this.count).includes(digest);
     // Dropped lines count too, which limits the work for a push.
     this.#freeBytes -= bytes;
     if (this.#freeBytes < 0) this.isFull = true;
-    if (!isWanted || this.#seen.has(digest) || this.#freeBytes < 0) {
+    if (!isWanted || isDuplicate || this.#freeBytes < 0) {
       this.drop();
       return;
     }
-    this.#seen.add(digest);
+    digests[this.count++] = digest;
     this.#lines[type].append(line, bytes);
   }
 

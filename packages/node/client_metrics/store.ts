@@ -27,7 +27,7 @@ interface StoredPush extends Pick<PushingClient, "seriesCount" | "droppedCount">
   readonly isTerminating: boolean;
 }
 
-const SOURCE_SHARE = 1 / 8;
+const SOURCE_SHARE = 1 / 16;
 /** The charge for an instance's own objects and strings. It limits the number of instances. */
 const INSTANCE_BYTES = 2048;
 /** As in Kafka. The last push of a client that has closed stays for the minimum. */
@@ -71,7 +71,7 @@ export class ClientMetricsStore {
     const freeBytes = Math.min(ofSource, bytesMax - this.#bytes) - INSTANCE_BYTES;
     const writer = new SeriesWriter(push, freeBytes);
     try {
-      decodeMetrics(new Uint8Array(payload), writer);
+      decodeMetrics(payload, writer);
     } catch (error) {
       this.#warn("invalid", sender, `are not valid OTLP: ${reason(error)}`);
       return "INVALID_RECORD";

@@ -87,7 +87,11 @@ async function checkClient(name: string): Promise<void> {
   }
   const input = await until(`producer and consumer metrics of ${name}`, async () => {
     const text = await nodes.scrape();
-    return /producer\.\S*latency/.test(text) && /consumer\.\S*fetch\.latency/.test(text) && text;
+    return (
+      /producer\.\S*latency/.test(text) &&
+      /consumer\.\S*(fetch|request)\.latency/.test(text) &&
+      text
+    );
   });
   await runCommand("promtool", ["check", "metrics"], { input });
   const { instances } = await readClientMetrics(cluster);

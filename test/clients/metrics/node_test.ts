@@ -101,6 +101,12 @@ test("invalid and early pushes get Kafka's errors", async () => {
   }
 });
 
+test("the command explains likely mistakes", async () => {
+  assert.match(await command("--alter --name glob --metrics a.*"), "a.* matches no metric");
+  assert.match(await command("--alter --name none --interval 1000"), "until you set --metrics");
+  assert.match(await command("--alter --name x --match client_id=a{1,3}"), "contain a comma");
+});
+
 test("a limit of 0 removes the APIs", async () => {
   await using broker = await startBroker({ config: { "odradek.client.metrics.max.bytes": "0" } });
   await using cluster = connect(broker.address);

@@ -102,15 +102,15 @@ test("an instance has at most 2,000 series", () => {
   assert.equal([seriesCount, droppedCount], [2000, 100]);
 });
 
-test("one source gets an eighth of the limit, and all together the limit", () => {
-  const { store, text } = storeOf(80_000);
+test("one source gets a sixteenth of the limit, and all together the limit", () => {
+  const { store, text } = storeOf(160_000);
   for (let i = 0; i < 20; i++) store.receive(pushOf(many(50), { instanceId: `${i}` }));
   assert.ok(text().length <= 10_000 && store.clients("").length === 2);
   store.receive(pushOf(many(50), { host: "other" }));
   assert.is(store.clients("i")[0]?.seriesCount, 50);
   for (let i = 20; i < 60; i++)
     store.receive(pushOf(many(50), { instanceId: `${i}`, host: `${i}` }));
-  assert.ok(text().length > 40_000 && text().length <= 80_000);
+  assert.ok(text().length > 80_000 && text().length <= 160_000);
 });
 
 test("values expire after three intervals, or a minute after the terminating push", async () => {

@@ -86,7 +86,7 @@ export const OWN = table({
       "checks. The file is reloaded every minute."),
   "odradek.client.metrics.max.bytes": int(33_554_432, { min: 0 },
     "Memory for the metrics that clients push to this broker. One principal at one address can " +
-      "use an eighth. 0 disables the client metrics APIs."),
+      "use a sixteenth. 0 disables the client metrics APIs."),
   "odradek.console.listener": string(null,
     { validity: form("host:port, :port, or nothing", /^$|^(\[.+\]|[^:]*):\d{1,5}$/) },
     "Address, as host:port, at which this broker serves the web console. If it is unset, a node " +
