@@ -50,12 +50,19 @@ export interface Gss {
   defaultRealm(): Promise<string>;
   /** Throws unless the keytab has a key of the principal. It does not contact the KDC. */
   checkKeytab(credentials: KeytabCredentials): Promise<void>;
-  /** Verifies the first token of a client. */
+  /** Verifies the first token of a client. Fault "process": this node can verify none now. */
   accept(credentials: KeytabCredentials, token: Uint8Array): Promise<AcceptedContext>;
-  /** Contacts the KDC unless it has a valid ticket for the target. */
-  initiate(credentials: GssCredentials, target: GssTarget): Promise<InitiatedContext>;
-  /** Discards the tickets that were obtained with a keytab. */
-  discardTickets(credentials: KeytabCredentials): Promise<void>;
+  /**
+   * Contacts the KDC unless it has a valid ticket for the target. Tickets from a keytab are then
+   * renewed in the background, and `warn` reports failures of that.
+   */
+  initiate(
+    credentials: GssCredentials,
+    target: GssTarget,
+    warn: (message: string) => void,
+  ): Promise<InitiatedContext>;
+  /** Makes the next `initiate` try to obtain a new ticket. */
+  ticketRejected(credentials: KeytabCredentials, target: GssTarget): void;
 }
 
 /** Loads the implementation. Throws Fault "configuration" if the library is missing. */

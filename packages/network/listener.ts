@@ -71,7 +71,7 @@ export interface ListenerShare {
 }
 
 const CHECK_MS = 1000;
-const LOGGED_LENGTH_MAX = 200;
+const LOGGED_LENGTH_MAX = 500;
 /** The number of connections that resume at once when there is memory again. */
 const TOGETHER = 8;
 /** Time between two searches for idle and stalled connections. */

@@ -58,10 +58,6 @@ async function loginOf(
   }
   useKerberosConfig(kerberosConfigPath(terminal.environment));
   const { gssapiLogin } = await import("@odradek/network/security/sasl/client/gssapi");
-  const shown = new Set<string>();
-  const warn = (message: string): void => {
-    if (!shown.has(message)) terminal.remark(message, "warning");
-    shown.add(message);
-  };
+  const warn = (message: string): void => terminal.remark(message, "warning");
   return { login: gssapiLogin(identity, { ...ports, warn }) };
 }

@@ -20,6 +20,7 @@ import {
   UnsupportedByNode,
   WrongNode,
 } from "@odradek/network";
+import { CredentialsUnavailable } from "@odradek/network/outgoing/peer_refused";
 import { KRAFT_VERSION } from "@odradek/metadata";
 import { BeginQuorumEpoch } from "@odradek/protocol/messages/begin_quorum_epoch";
 import { EndQuorumEpoch } from "@odradek/protocol/messages/end_quorum_epoch";
@@ -257,8 +258,7 @@ export class ReplicaLinks {
     } catch (error) {
       if (error instanceof Refusal) this.#switchAddress(to, address);
       if (!(error instanceof Fault)) throw error;
-      const needsBackoff = error instanceof WrongNode || isRefusedByPeer(error);
-      if (needsBackoff) this.#refusals.refused(address, error);
+      if (needsBackoff(error)) this.#refusals.refused(address, error);
       this.#failures.set(to, error.message);
       this.#switchAddress(to, address);
       const isLate = clock.monotonic() - beganMs >= timeoutMs;
@@ -330,7 +330,12 @@ export class ReplicaLinks {
 
 /** After these errors the node may still be running, and be a healthy leader for the others. */
 function isRejection(error: unknown): boolean {
-  return error instanceof UnsupportedByNode || error instanceof WrongNode || isRefusedByPeer(error);
+  return error instanceof UnsupportedByNode || needsBackoff(error);
+}
+
+function needsBackoff(error: unknown): boolean {
+  if (error instanceof WrongNode || error instanceof CredentialsUnavailable) return true;
+  return isRefusedByPeer(error);
 }
 
 function bare(response: RaftResponse): RemoteAnswer {

@@ -40,7 +40,7 @@ export const IGNORED: readonly string[] = [
   "ssl.provider",
   "ssl.engine.factory.class",
   "ssl.*manager.algorithm",
-  // Kerberos tickets are obtained on demand.
+  // Kerberos tickets are renewed without kinit, at half of their lifetime.
   "sasl.kerberos.kinit.cmd",
   "sasl.kerberos.min.time.before.relogin",
   "sasl.kerberos.ticket.renew.*",

@@ -19,7 +19,12 @@ import { PeerIdentity } from "./identity/peer_identity.ts";
 import { logIn } from "./login.ts";
 import { NodePeer, type ReportUnsupported } from "./node_peer.ts";
 import { commonVersion, type NodeVersions } from "./node_versions.ts";
-import { CertificateRefused, isRefusedByPeer, PeerRefused } from "./peer_refused.ts";
+import {
+  CertificateRefused,
+  CredentialsUnavailable,
+  isRefusedByPeer,
+  PeerRefused,
+} from "./peer_refused.ts";
 
 /** How nodes of one kind are reached: the brokers of a cluster, or its controllers. */
 export interface NodeRoute {
@@ -161,6 +166,7 @@ function noSasl({ mechanism }: SaslLogin): PeerRefused {
 
 /** The error for a failed `dial`. It includes the cause if the peer rejected this node. */
 export function cannotReach(address: Address, cause: unknown): Fault {
-  const why = isRefusedByPeer(cause) ? `: ${cause.message}` : "";
+  const why =
+    isRefusedByPeer(cause) || cause instanceof CredentialsUnavailable ? `: ${cause.message}` : "";
   return new Fault("network", `Cannot reach ${addressText(address)}${why}`, { cause });
 }

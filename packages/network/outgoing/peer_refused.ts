@@ -23,6 +23,13 @@ export class CertificateRefused extends Fault {
   }
 }
 
+/** A node was reached, but the issuer of this process's credentials was not. A retry may work. */
+export class CredentialsUnavailable extends Fault {
+  constructor(message: string) {
+    super("network", message);
+  }
+}
+
 /** Whether a node was reached but rejected this process, by SASL or by TLS. */
 export function isRefusedByPeer(error: unknown): error is Fault {
   return error instanceof PeerRefused || (error instanceof Fault && error.kind === "configuration");

@@ -19,4 +19,6 @@ export async function checkKeytabs(node: NodeConfig): Promise<void> {
     await gss.defaultRealm();
     if ("keytab" in credentials) await gss.checkKeytab(credentials);
   }
+  if (ofListeners.length === 0) return;
+  (await import("@odradek/log/native/gss/environment")).checkReplayCache();
 }

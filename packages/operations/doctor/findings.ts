@@ -48,8 +48,9 @@ const BOOTSTRAP: Readonly<Record<DeadEnd, string>> = {
     "check whether the node is hung or overloaded: see its log, its CPU usage, and odradek " +
     "health --live on its machine",
   "no broker":
-    "check that this is a broker listener without TLS; in a container, listeners must bind to " +
-    "0.0.0.0, not localhost, to be reachable through a published port",
+    "check that this is a broker listener without TLS or SASL, which need --command-config; " +
+    "in a container, listeners must bind to 0.0.0.0, not localhost, to be reachable through a " +
+    "published port",
 };
 
 export function controllerFinding(trouble: string | undefined): Finding {

@@ -1,9 +1,9 @@
 // Runs an MIT Kerberos KDC on loopback, with a realm in a temporary folder and no DNS lookups.
 
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { type NodeProcess, startCommand } from "../../harness/processes.ts";
 import { runCommand } from "../../harness/run_command.ts";
@@ -17,7 +17,7 @@ export const HAS_KDC: boolean = (process.env["PATH"] ?? "")
 /** On 127.0.0.1, `freePort` holds the UDP port as its lock. */
 const KDC_HOST = "127.0.0.2";
 
-/** Sets KRB5_CONFIG for this process and its children, until the KDC is disposed of. */
+/** Sets KRB5_CONFIG for this process and its children. */
 export async function startKdc(): Promise<TestKdc> {
   const kdc = new TestKdc(await temporaryFolder("kdc"), await freePort());
   await kdc.configure();
@@ -30,22 +30,18 @@ export class TestKdc implements AsyncDisposable {
   readonly folder: string;
   readonly configFile: string;
   readonly #port: number;
-  readonly #savedVariables = new Map<string, string | undefined>();
   #process: NodeProcess | undefined;
 
   constructor(folder: string, port: number) {
     this.folder = folder;
     this.configFile = join(folder, "krb5.conf");
     this.#port = port;
-    for (const [name, value] of Object.entries({
+    Object.assign(process.env, {
       KRB5_CONFIG: this.configFile,
       KRB5_KDC_PROFILE: "/dev/null",
       KRB5RCACHEDIR: folder,
       KRB5CCNAME: join(folder, "tickets"),
-    })) {
-      this.#savedVariables.set(name, process.env[name]);
-      process.env[name] = value;
-    }
+    });
   }
 
   /** A ticket is accepted for `skewSeconds` after its expiry. */
@@ -131,10 +127,7 @@ export class TestKdc implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
-    for (const [name, value] of this.#savedVariables) {
-      if (value === undefined) delete process.env[name];
-      else process.env[name] = value;
-    }
-    await removeFolder(this.folder);
+    // Tickets are renewed in the background, and without krb5.conf the library would query DNS.
+    process.once("exit", () => rmSync(this.folder, { recursive: true, force: true }));
   }
 }

@@ -75,7 +75,7 @@ async function threeNodes(kdc: TestKdc): Promise<void> {
   const written: string[] = [];
   const write = async (): Promise<void> => {
     const count = written.push(`${written.length}`);
-    await kcat(`-P -p ${count % 3} -X acks=all -X message.timeout.ms=60000`, written.at(-1));
+    await kcat(`-P -p ${count % 3} -X acks=all -X message.timeout.ms=60000`, `${count - 1}`);
   };
   await write();
   const before = kdc.ticketsOf(SERVICE);

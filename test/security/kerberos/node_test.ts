@@ -2,8 +2,10 @@
 // Runs in test:full.
 // Runs in its own process.
 
+import { rename, writeFile } from "node:fs/promises";
 import { systemClock } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";
+import { checkReplayCache } from "@odradek/log/native/gss/environment";
 import { GssLibrary } from "@odradek/log/native/gss/library";
 import { systemGss } from "@odradek/log/native/gss/system";
 import { Peer, tcpTransport } from "@odradek/network";
@@ -34,7 +36,11 @@ async function as(principal: string, line: string, ...properties: string[]): Pro
 
 async function tokenOf(principal: string, host = "localhost"): Promise<Uint8Array> {
   const credentials = { principal: `${principal}@${REALM}`, keytab: kdc.keytabOf(principal) };
-  const context = await (await systemGss()).initiate(credentials, { service: "kafka", host });
+  const context = await (await systemGss()).initiate(
+    credentials,
+    { service: "kafka", host },
+    () => undefined,
+  );
   context.close();
   return context.token;
 }
@@ -137,6 +143,15 @@ test("without the KDC, cached tickets work and new clients get the cause", async
   await kdc.start();
 });
 
+test("while the node's keytab is unusable, it warns, and clients can retry", async () => {
+  const [keytab, token] = [kdc.keytabOf(SERVICE), await tokenOf("admin")];
+  await rename(keytab, `${keytab}.away`);
+  const result = await send(token);
+  await rename(`${keytab}.away`, keytab);
+  assert.equal([result, await send(token)], ["closed", "accepted"]);
+  await until(() => /"warn".*GSSAPI is unavailable.*No such file/.test(nodes.outputOf(1)));
+});
+
 test("an HTTP service admits no user of a Kerberos-only listener, and says why", async () => {
   const response = await fetch(`http://${registry}/subjects`);
   assert.is(response.status, 401);
@@ -144,14 +159,31 @@ test("an HTTP service admits no user of a Kerberos-only listener, and says why",
 });
 
 test("an expired ticket and clock skew are rejected by name", async () => {
-  await kdc.add("brief", 2);
+  await kdc.add("brief", 4);
   // An old token looks like one from a client whose clock is behind.
   const [expiring, aging] = [await eventually(() => tokenOf("brief")), await tokenOf("late")];
   const madeMs = Date.now();
   await kdc.configure(1);
-  await until("the end of the ticket", () => Date.now() > madeMs + 4000);
+  await until("the end of the ticket", () => Date.now() > madeMs + 6000);
   assert.match(await send(expiring), "Ticket expired");
   assert.match(await send(aging), "Clock skew too great");
+});
+
+test("an unusable replay cache is reported", () => {
+  process.env["KRB5RCACHEDIR"] = `${kdc.folder}/absent`;
+  assert.throws(checkReplayCache, /absent": set KRB5RCACHEDIR/);
+  process.env["KRB5RCACHEDIR"] = kdc.folder;
+});
+
+test("a node starts despite a dynamic config with a wrong keytab", async () => {
+  await kdc.configure();
+  const file = `${kdc.folder}/dynamic.properties`;
+  await writeFile(file, `listener.name.plaintext.gssapi.sasl.jaas.config=${kdc.jaasOf("typo")}`);
+  const alter = `configs --alter --broker 1 --add-config-file ${file}`;
+  await eventually(async () => assert.match(await as("admin", alter), "Completed"));
+  await nodes.stop(1);
+  await nodes.start(1);
+  await until(() => /typo\.keytab.*dynamic SASL configs/.test(nodes.outputOf(1)));
 });
 
 all.run();

@@ -23,6 +23,8 @@ const abandoned = new FinalizationRegistry<Handles>(free);
 export class NativeContext implements AcceptedContext, InitiatedContext {
   token: Uint8Array = EMPTY;
   principal = "";
+  /** What is left of an initiator's ticket. */
+  lifetimeSeconds = 0;
   readonly #handles: Handles;
 
   constructor(library: GssLibrary) {
@@ -95,12 +97,15 @@ export class NativeContext implements AcceptedContext, InitiatedContext {
     if (abandoned.unregister(this)) free(this.#handles);
   }
 
-  #step(token: Uint8Array, output: unknown): Promise<boolean> {
+  async #step(token: Uint8Array, output: unknown): Promise<boolean> {
     const { library, context, credentials, peer } = this.#handles;
     const flags = FLAG.mutual | FLAG.sequence | FLAG.integrity;
     const mechanism = library.constant("gss_mech_krb5");
     const inputs = [credentials[0], context, peer[0], mechanism, flags, 0, null, inputOf(token)];
-    return library.call("init_sec_context", ...inputs, null, output, null, null);
+    const left: [number] = [0];
+    const isComplete = await library.call("init_sec_context", ...inputs, null, output, null, left);
+    [this.lifetimeSeconds] = left;
+    return isComplete;
   }
 
   async #importName({ text, type }: GssName, name: GssHandle): Promise<void> {

@@ -3,6 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import type { GssCredentials, KeytabCredentials } from "@odradek/base/gss";
+import { configPath } from "./environment.ts";
 import { GssError } from "./library.ts";
 
 /** Codes are offsets from this one. Those below 128 are defined in RFC 4120, section 7.5.9. */
@@ -12,21 +13,18 @@ const CODES = {
   unknownServer: [7],
   wrongKey: [24, 31, 41, 44, 45, 210],
   expired: [32],
-  skew: [33, 37, 148],
+  skew: [37, 148],
+  early: [21, 22, 33],
   replay: [34],
   otherServer: [35, 144],
   unknownRealm: [154, 220, 224],
   noKdc: [29, 156],
-  noKey: [181],
 };
+const SYNCHRONIZE = "synchronize the clocks of clients, nodes and the KDC";
 const ERRNO_MAX = 255;
 
 type Cause = keyof typeof CODES | "errno" | "other";
 type Remedies = Partial<Record<Cause, string>>;
-
-export function configPath(): string {
-  return process.env["KRB5_CONFIG"] ?? "/etc/krb5.conf";
-}
 
 export function keytabFault(error: unknown, { principal, keytab }: KeytabCredentials): unknown {
   return explained(error, `Cannot use the keytab "${keytab}" for ${principal}`, {
@@ -36,13 +34,16 @@ export function keytabFault(error: unknown, { principal, keytab }: KeytabCredent
 }
 
 export function acceptorFault(error: unknown, { principal, keytab }: KeytabCredentials): unknown {
+  if (error instanceof GssError && causeOf(error) === "errno") {
+    const what = `Cannot write the Kerberos replay cache: ${error.message}`;
+    return new Fault("process", `${what}; check /var/tmp, or set KRB5RCACHEDIR`);
+  }
   return explained(error, "Cannot accept the Kerberos ticket", {
     wrongKey:
       `the keytab "${keytab}" lacks the key of the ticket. Compare klist -k with ` +
-      `kvno ${principal}, and keep old keys until their tickets expire`,
+      `kvno ${principal}: add new keys, and keep old ones until their tickets expire`,
     otherServer: `it is not for ${principal}. Check the client's host name and service name`,
     expired: "the client must obtain a new one",
-    errno: "the replay cache needs a writable /var/tmp, or another directory in KRB5RCACHEDIR",
   });
 }
 
@@ -64,13 +65,14 @@ export function initiatorFault(error: unknown, own: GssCredentials, target: stri
 export function explained(error: unknown, what: string, remedies: Remedies = {}): unknown {
   if (!(error instanceof GssError)) return error;
   const all: Remedies = {
-    skew: "synchronize the clocks of clients, nodes and the KDC",
+    skew: SYNCHRONIZE,
+    early: SYNCHRONIZE,
     unknownRealm: `check default_realm and [realms] in ${configPath()}`,
     ...remedies,
   };
   const cause = causeOf(error);
   const remedy = all[cause] ?? all.other;
-  const kind = cause === "noKdc" || cause === "replay" ? "network" : "configuration";
+  const kind = ["noKdc", "replay", "early"].includes(cause) ? "network" : "configuration";
   const message = `${what}: ${error.message}${remedy === undefined ? "" : `; ${remedy}`}`;
   return new Fault(kind, message, { cause: error });
 }

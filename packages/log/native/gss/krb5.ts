@@ -2,7 +2,7 @@
 
 import { Fault } from "@odradek/base";
 import koffi from "koffi";
-import { configPath } from "./explain.ts";
+import { configPath } from "./environment.ts";
 import type { GssHandle, GssLibrary } from "./library.ts";
 
 /** Empty if none is configured. */

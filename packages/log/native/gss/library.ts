@@ -34,7 +34,7 @@ const GSS_PARAMETERS = {
   import_name: [INPUT, POINTER, HANDLE],
   init_sec_context: [
     ...[POINTER, HANDLE, POINTER, POINTER, "uint32", "uint32", POINTER, INPUT],
-    ...[POINTER, OUTPUT, POINTER, POINTER],
+    ...[POINTER, OUTPUT, POINTER, NUMBER],
   ],
   release_buffer: [OUTPUT],
   release_cred: [HANDLE],

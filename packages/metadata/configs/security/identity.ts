@@ -165,7 +165,9 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
     timeoutMs: value("sasl.login.read.timeout.ms") ?? TOKEN_TIMEOUT_MS,
   };
   const grant = retriever?.endsWith(".JwtBearerJwtRetriever") ? "jwt-bearer" : "client_credentials";
-  if (grant === "jwt-bearer" || hasClientAssertion(keys)) {
+  const secret = value("sasl.oauthbearer.client.credentials.client.secret");
+  const hasSecret = secret !== null || entry.options.has("clientSecret");
+  if (grant === "jwt-bearer" || hasClientAssertion(keys, hasSecret)) {
     const clientId =
       value("sasl.oauthbearer.client.credentials.client.id") ?? entry.options.get("clientId");
     return { kind: "assertion", ...endpoint, grant, clientId, assertion: readAssertion(keys) };

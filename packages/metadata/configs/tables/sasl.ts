@@ -122,7 +122,7 @@ export const SASL = table({
   "sasl.oauthbearer.sub.claim.name": string("sub", { importance: "low" },
     "The claim of a token that holds its subject."),
 
-  // Kerberos. Tickets are obtained when a connection needs them, so nothing schedules renewals.
+  // Kerberos. Tickets are always renewed at half of their lifetime.
   "sasl.kerberos.service.name": string(null, { scope: "per-broker", applies: "never" },
     "First component of the Kerberos principals of the other nodes, usually kafka."),
   "sasl.kerberos.kinit.cmd": string("/usr/bin/kinit", { scope: "per-broker", noEffect: true },

@@ -8,7 +8,6 @@
 //   wrap(chosen layer, authorization id) →
 
 import { Fault } from "@odradek/base";
-import type { LoadGss } from "@odradek/base/gss";
 
 /** The bit for "no security layer". Kafka uses no other: TLS protects the connection. */
 export const NO_LAYER = 1;
@@ -16,5 +15,5 @@ export const NO_LAYER = 1;
 export const LAYER_MESSAGE: Uint8Array = Uint8Array.of(NO_LAYER, 0, 0, 0);
 
 /** The default for ports without the OS's library. */
-export const noGss: LoadGss = () =>
+export const noGss = (): Promise<never> =>
   Promise.reject(new Fault("configuration", "An embedded broker does not support GSSAPI"));

@@ -2,7 +2,7 @@
 
 import { type Clock, Fault, type Random } from "@odradek/base";
 import type { GssCredentials, InitiatedContext, LoadGss } from "@odradek/base/gss";
-import { PeerRefused } from "../../../outgoing/peer_refused.ts";
+import { CredentialsUnavailable, PeerRefused } from "../../../outgoing/peer_refused.ts";
 import { LAYER_MESSAGE, NO_LAYER, noGss } from "../gssapi.ts";
 import { NO_TOKEN } from "../mechanism.ts";
 import type { ClientExchange, SaslLogin } from "./exchange.ts";
@@ -18,32 +18,24 @@ export interface GssapiPorts {
   readonly gss?: LoadGss | undefined;
   readonly clock: Clock;
   readonly random: Random;
-  /** Reports an unreachable KDC, which callers would take for an unreachable node. */
+  /** Reports a failed renewal in the background. */
   readonly warn: (message: string) => void;
 }
 
 const TICKET_TIMEOUT_MS = 10_000;
-/** Limits the load on the KDC from connections that a node keeps rejecting. */
-const DISCARD_INTERVAL_MS = 5000;
 
 export function gssapiLogin(settings: GssapiSettings, ports: GssapiPorts): SaslLogin {
   const { mechanism, service, credentials } = settings;
   const { gss = noGss, clock, random, warn } = ports;
-  let discardedMs = Number.NEGATIVE_INFINITY;
-  // After a key rotation, a node rejects cached tickets that have not expired.
-  const refused = async (refusal: PeerRefused): Promise<PeerRefused> => {
-    if ("keytab" in credentials && clock.monotonic() - discardedMs >= DISCARD_INTERVAL_MS) {
-      discardedMs = clock.monotonic();
-      await (await gss()).discardTickets(credentials);
-    }
-    return refusal;
-  };
   const begin: SaslLogin["begin"] = ({ host }): ClientExchange => {
     const tokens = tokensOf(async () =>
-      inTime((await gss()).initiate(credentials, { service, host }), clock),
+      inTime((await gss()).initiate(credentials, { service, host }, warn), clock),
     );
     return {
-      refused,
+      async refused(refusal) {
+        if ("keytab" in credentials) (await gss()).ticketRejected(credentials, { service, host });
+        return refusal;
+      },
       async step(challenge) {
         try {
           return (await tokens.next(challenge)).value;
@@ -52,8 +44,7 @@ export function gssapiLogin(settings: GssapiSettings, ports: GssapiPorts): SaslL
           if (error.kind === "configuration") {
             throw new PeerRefused("SASL_AUTHENTICATION_FAILED", error.message);
           }
-          warn(error.message);
-          throw error;
+          throw new CredentialsUnavailable(error.message);
         }
       },
     };

@@ -1,7 +1,7 @@
 // GSSAPI at the server. As in Kafka, the authorization id is ignored, and a session does not end
 // with its ticket unless `connections.max.reauth.ms` makes the client authenticate again.
 
-import { Fault } from "@odradek/base";
+import { Fault, reason } from "@odradek/base";
 import type { AcceptedContext, Gss, KeytabCredentials, LoadGss } from "@odradek/base/gss";
 import { LAYER_MESSAGE, NO_LAYER, noGss } from "../gssapi.ts";
 import { type ExchangeStep, NO_TOKEN, type ServerExchange } from "../mechanism.ts";
@@ -14,28 +14,51 @@ export interface GssapiOptions extends KeytabCredentials {
 /** The limit of Active Directory, whose tickets list the user's groups. */
 const TOKEN_BYTES_MAX = 65_535;
 
-/** Throws Fault "configuration" if the library or the key is missing. */
+interface AcceptorPorts {
+  readonly gss?: LoadGss | undefined;
+  /** Reports a fault of this node, which keeps all clients from authenticating. */
+  readonly warn: (message: string) => void;
+}
+
+interface Acceptor extends Pick<AcceptorPorts, "warn"> {
+  readonly options: GssapiOptions;
+  load(): Promise<{ readonly gss: Gss; readonly realm: string }>;
+}
+
+/**
+ * The node has checked its static config before. A keytab that is unusable here comes from a
+ * dynamic config or has changed since, and must not keep the other mechanisms from starting.
+ */
 export async function gssapiExchanges(
   options: GssapiOptions,
-  load: LoadGss = noGss,
+  { gss: loadGss, warn }: AcceptorPorts,
 ): Promise<() => ServerExchange> {
-  const gss = await load();
-  const realm = await gss.defaultRealm();
-  await gss.checkKeytab(options);
-  return () => new GssapiExchange(gss, options, realm);
+  if (loadGss === undefined) return await noGss();
+  let realm = "";
+  const load: Acceptor["load"] = async () => {
+    try {
+      const gss = await loadGss();
+      realm ||= await gss.defaultRealm();
+      return { gss, realm };
+    } catch (error) {
+      throw new Fault("process", reason(error));
+    }
+  };
+  await load()
+    .then(({ gss }) => gss.checkKeytab(options))
+    .catch((error: unknown) =>
+      warn(`${reason(error)}. Also check the node's dynamic SASL configs`),
+    );
+  return () => new GssapiExchange({ options, load, warn });
 }
 
 class GssapiExchange implements ServerExchange {
-  readonly #gss: Gss;
-  readonly #options: GssapiOptions;
-  readonly #defaultRealm: string;
+  readonly #acceptor: Acceptor;
   #context: AcceptedContext | undefined;
   #hasOffered = false;
 
-  constructor(gss: Gss, options: GssapiOptions, defaultRealm: string) {
-    this.#gss = gss;
-    this.#options = options;
-    this.#defaultRealm = defaultRealm;
+  constructor(acceptor: Acceptor) {
+    this.#acceptor = acceptor;
   }
 
   get user(): string | undefined {
@@ -48,6 +71,7 @@ class GssapiExchange implements ServerExchange {
     } catch (error) {
       this.#context?.close();
       if (!(error instanceof Fault)) throw error;
+      if (error.kind === "process") this.#acceptor.warn(error.message);
       // Clients retry after a closed connection, but give up after an error response.
       if (error.kind !== "configuration") return { kind: "malformed", text: error.message };
       // The message has paths of this node, so the client gets only the library's text.
@@ -61,8 +85,10 @@ class GssapiExchange implements ServerExchange {
     if (token.length > TOKEN_BYTES_MAX) {
       throw new Fault("configuration", `The token exceeds ${TOKEN_BYTES_MAX} bytes`);
     }
+    const { options, load } = this.#acceptor;
+    const { gss, realm } = await load();
     if (this.#context === undefined) {
-      this.#context = await this.#gss.accept(this.#options, token);
+      this.#context = await gss.accept(options, token);
       if (this.#context.token.length > 0) return { kind: "challenge", token: this.#context.token };
     }
     if (!this.#hasOffered) {
@@ -74,7 +100,7 @@ class GssapiExchange implements ServerExchange {
     if (choice.length < LAYER_MESSAGE.length || choice[0] !== NO_LAYER) {
       throw new Fault("configuration", "SASL security layers are not supported; use SASL_SSL");
     }
-    const user = this.#options.userOf(this.#context.principal, this.#defaultRealm);
+    const user = options.userOf(this.#context.principal, realm);
     return { kind: "done", token: NO_TOKEN, user };
   }
 }

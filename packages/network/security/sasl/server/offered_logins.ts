@@ -56,12 +56,14 @@ async function beginning(
 ): Promise<() => ServerExchange> {
   const { scramUsers, clock, random, logger } = options;
   if (isScramMechanism(name)) return () => new ScramExchange(name, scramUsers, random);
+  const lines = new RareLines(clock, logger);
   if (kerberos !== undefined) {
     const { gssapiExchanges } = await import("./gssapi_exchange.ts");
-    return await gssapiExchanges(kerberos, options.gss);
+    const warn = (why: string): void =>
+      lines.write("keytab", { level: "warn", fields: {}, text: `GSSAPI is unavailable. ${why}` });
+    return await gssapiExchanges(kerberos, { gss: options.gss, warn });
   }
   if (tokens === undefined) return () => plainExchange(passwords);
-  const lines = new RareLines(clock, logger);
   const refused = (why: string): void =>
     lines.write("token", { level: "info", fields: {}, text: `A token was rejected: ${why}` });
   const bearer = { check: await tokenCheck(tokens, options), clock, refused };
