@@ -58,7 +58,6 @@ export {
 } from "./groups/running/dead_letters.ts";
 export { type RunSettings, runSettings } from "./groups/running/run_options.ts";
 export { within } from "./groups/running/within.ts";
-export { checkOptions } from "./options/check_options.ts";
 export { sizeOf } from "./processor/backlog.ts";
 export { commitFailureOf } from "./processor/commit_errors.ts";
 export {

@@ -13,7 +13,6 @@ import type { ExecutionPlan } from "./engine/plan.ts";
 import { prepareQuery } from "./engine/query.ts";
 import type { KeyedState } from "./engine/state.ts";
 import { prepareTopics, type TopicLayout } from "./group/topics.ts";
-import { checkArgument, OBJECT } from "./operators/arguments.ts";
 import { StreamsInstance } from "./runtime/instance.ts";
 import { StreamsMeter } from "./runtime/meter.ts";
 import { type StreamsOptions, type StreamsSettings, streamsSettings } from "./runtime/options.ts";
@@ -33,7 +32,6 @@ export function streams(
     const expected = "the result of connect(), from the same version of @odradek/client";
     throw new Fault("configuration", `Invalid cluster: expected ${expected}`);
   }
-  checkArgument("streams() options", options, OBJECT);
   const plan = StreamTopology.plan(topology);
   const instance = new Streams(cluster, plan, streamsSettings(cluster, plan.id, options));
   cluster[ADOPT](instance);

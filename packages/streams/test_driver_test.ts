@@ -140,6 +140,20 @@ test("state is synchronous although its serdes wait, or use headers", async () =
   assert.is(await driver.query(log, "a"), "Kř\nKř\n");
 });
 
+test("a promise or a missing result is never stored", async () => {
+  const window = session({ gapMs: 5, graceMs: 0 });
+  for (const name of ["initial", "add", "merge"]) {
+    for (const wrong of [() => Promise.resolve(1), () => undefined]) {
+      const sums = aggregate("sums", { ...COUNTING, window, merge: Math.max, [name]: wrong });
+      const { send } = drive(
+        topology("app").on(input, { sums }, (_, { state }) => state.sums.add()),
+      );
+      await send("a", 0);
+      assert.match(`${await send("a", 1)}`, `Invalid result of ${name}()`);
+    }
+  }
+});
+
 test("state cannot be used after its handler has returned", async () => {
   let leaked: StoreHandle<string> | undefined;
   await drive(topology("app").on(input, { last }, (_, { state }) => (leaked = state.last))).send(

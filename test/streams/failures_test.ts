@@ -23,6 +23,7 @@ test("a topology that does not fit the cluster is reported at the start", () =>
   run(async (f) => {
     await f.prepare([A]);
     await f.admin.createTopics([{ name: "three", partitions: 3 }]);
+    assert.throws(() => f.start({ stateDir: "x" } as never), /expected stateDirectory/);
     const renamed = store("total", { value: text });
     const cases: [StreamTopology, RegExp][] = [
       [
@@ -57,6 +58,15 @@ test("a topology that does not fit the cluster is reported at the start", () =>
 
 const CHANGES: Record<string, [(f: StreamsFixture) => Promise<unknown>, RegExp]> = {
   "a deleted changelog": [(f) => f.admin.deleteTopics([CHANGELOG]), /deleted.*application-reset/],
+  "a recreated changelog": [
+    async ({ admin }) => {
+      await admin.deleteTopics([CHANGELOG]);
+      await admin.createTopics([
+        { name: CHANGELOG, partitions: 2, configs: { "cleanup.policy": "compact" } },
+      ]);
+    },
+    /application-reset/,
+  ],
   "a recreated input": [
     (f) => f.admin.deleteTopics([INPUT.name]).then(() => f.scenario.create(INPUT.name)),
     /application-reset/,

@@ -22,7 +22,7 @@ import {
 const { values: flags } = parseArgs({
   options: {
     records: { type: "string", default: "1000000" },
-    rounds: { type: "string", default: "6" },
+    rounds: { type: "string", default: "4" },
     of: { type: "string", default: "ours" },
   },
 });

@@ -98,6 +98,6 @@ export function resetRequired(plan: ExecutionPlan, what: string): Fault {
   const command = `streams-application-reset --application-id ${plan.id} --input-topics ${inputs}`;
   return new Fault(
     "configuration",
-    `${what}. To rebuild the state, stop all instances and run ${command}`,
+    `${what}. To rebuild the state, stop all instances and run odradek ${command}`,
   );
 }

@@ -121,6 +121,9 @@ export async function verifyTopics(context: TopicContext, layout: TopicLayout): 
   const found = await findTopics(context, [...topics.keys()]);
   for (const [name, { topicId, partitions }] of topics) {
     const now = found.get(name);
+    if (now === undefined && context.plan.externalInputs.includes(name)) {
+      throw resetRequired(context.plan, `Input topic "${name}" was deleted: create it again`);
+    }
     if (now?.topicId !== topicId) throw resetRequired(context.plan, `Topic "${name}" was deleted`);
     if (now.partitions <= partitions) continue;
     const what = `Topic "${name}" has grown from ${partitions} to ${now.partitions} partitions`;

@@ -23,6 +23,7 @@ import {
   optional,
   SERDE,
   STATES,
+  storable,
 } from "./arguments.ts";
 import type { KeyWindows, StoredWindow, WindowBounds, WindowChange, Windowing } from "./windows.ts";
 
@@ -155,7 +156,8 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
         continue;
       }
       const before = this.#valueBefore(step, change);
-      const value = step.encode(this.#codec, change.excludesRecord ? before : add(before, input));
+      const after = change.excludesRecord ? before : add(before, input);
+      const value = step.encode(this.#codec, storable(after, "result of add()"));
       const latest = merged === undefined ? Math.max(timestamp, base?.timestamp ?? 0) : end;
       const entry = { value, timestamp: latest, due, fires: true };
       // Like Kafka Streams, this updates a session of a single instant in place.
@@ -173,8 +175,14 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
   #valueBefore(step: OperatorStep, { base, merged = [] }: WindowChange): V {
     if (base !== undefined) return step.decode(this.#codec, base.value);
     const { initial, merge } = this.#options;
-    const values = merged.map(({ entry }) => step.decode(this.#codec, entry.value));
-    return merge === undefined ? initial() : values.reduce((a, b) => merge(a, b), initial());
+    let value = storable(initial(), "result of initial()");
+    for (const { entry } of merged) {
+      value = storable(
+        merge?.(value, step.decode(this.#codec, entry.value)) as V,
+        "result of merge()",
+      );
+    }
+    return value;
   }
 
   #emit(

@@ -2,7 +2,7 @@
 // "configuration". An unknown option is an error, because ignoring one would change results.
 
 import { Fault, type Serde } from "@odradek/client";
-import { isTopic, wrongArgument } from "@odradek/client/internal";
+import { isPromise, isTopic, wrongArgument } from "@odradek/client/internal";
 import { OPERATOR, type KeyedState } from "../engine/state.ts";
 import { TIMESTAMP_MAX } from "../engine/step.ts";
 
@@ -91,4 +91,13 @@ export function checkFields<Options extends object>(
   for (const [name, own] of Object.entries<ArgumentRule>(rules)) {
     checkArgument(`${call} option ${name}`, Reflect.get(options, name), own);
   }
+}
+
+/** Returns a value for a store. JSON would turn a promise into `{}` without an error. */
+export function storable<T>(value: T, origin: string): T {
+  if (value !== undefined && !isPromise(value)) return value;
+  // The error below replaces any rejection.
+  Promise.resolve(value).catch(() => undefined);
+  const found = value === undefined ? "undefined" : "a promise. Await it in the handler";
+  throw new Fault("configuration", `Invalid ${origin}: expected a value, found ${found}`);
 }

@@ -3,7 +3,15 @@
 import type { Serde } from "@odradek/client";
 import { OPERATOR, type KeyedState, type StateCodec } from "../engine/state.ts";
 import { NEVER, onlyRowOf } from "../storage/row.ts";
-import { checkArgument, checkFields, integerFrom, NAME, optional, SERDE } from "./arguments.ts";
+import {
+  checkArgument,
+  checkFields,
+  integerFrom,
+  NAME,
+  optional,
+  SERDE,
+  storable,
+} from "./arguments.ts";
 
 export interface KeyedStoreOptions<K, V> {
   /** The key serde of the topics whose handlers use the store. Default: `text`. */
@@ -50,6 +58,7 @@ export function store<V, K = string>(
         return isExpired ? undefined : step.decode(codec, entry.value);
       },
       set(value) {
+        storable(value, "argument of set()");
         const rows = step.storeOf(operator);
         const due = rows.streamTime + ttlMs;
         const entry = { value: step.encode(codec, value), timestamp: 0, due, fires: false };

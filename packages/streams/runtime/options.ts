@@ -2,7 +2,6 @@
 
 import type { Cluster, ProcessorOptions } from "@odradek/client";
 import {
-  checkOptions,
   consumerSettings,
   PROCESSOR_NAMES,
   pickOptions,
@@ -11,10 +10,10 @@ import {
   processorSettings,
   type RecordEvents,
   type RunSettings,
-  wrongArgument,
 } from "@odradek/client/internal";
 import type { InternalTopicOptions, TopicContext, TopicLayout } from "../group/topics.ts";
 import {
+  type ArgumentRule,
   checkFields,
   FUNCTION,
   integerFrom,
@@ -75,50 +74,39 @@ const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
 /** Higher than a processor's: a transaction writes a key once, however many records change it. */
 const DEFAULT_MAX_RECORDS = 1_000_000;
 
+const OWN_RULES: Record<keyof OwnOptions, ArgumentRule> = {
+  stateDirectory: optional(STRING),
+  cacheBytes: optional(integerFrom(0)),
+  standbys: optional(integerFrom(0)),
+  endpoint: optional(STRING),
+  replicationFactor: optional(integerFrom(1)),
+  topicConfigs: optional(OBJECT),
+  onRestore: optional(FUNCTION),
+};
+
+/** The client validates the values of these options. */
+const PROCESSOR_RULES = Object.fromEntries(
+  Object.keys(PROCESSOR_NAMES.known)
+    .filter((name) => !UNSUPPORTED.some((other) => other === name))
+    .map((name) => [name, { expected: "", accepts: () => true }]),
+);
+
 /** Throws Fault "configuration" for an invalid option. */
 export function streamsSettings(
   cluster: Cluster,
   id: string,
   options: StreamsOptions,
 ): StreamsSettings {
+  checkFields<OwnOptions>("streams()", options, { ...OWN_RULES, ...PROCESSOR_RULES });
   const {
-    stateDirectory,
     cacheBytes = DEFAULT_CACHE_BYTES,
     standbys = 0,
-    endpoint,
-    replicationFactor,
-    topicConfigs,
-    onRestore,
     maxRecords = DEFAULT_MAX_RECORDS,
-    ...others
   } = options;
-  const own = {
-    stateDirectory,
-    cacheBytes,
-    standbys,
-    endpoint,
-    replicationFactor,
-    topicConfigs,
-    onRestore,
-  };
-  checkFields("streams()", own, {
-    stateDirectory: optional(STRING),
-    cacheBytes: integerFrom(0),
-    standbys: integerFrom(0),
-    endpoint: optional(STRING),
-    replicationFactor: optional(integerFrom(1)),
-    topicConfigs: optional(OBJECT),
-    onRestore: optional(FUNCTION),
+  const processor = processorSettings(cluster, id, {
+    ...pickOptions(options, PROCESSOR_NAMES.known),
+    maxRecords,
   });
-  for (const name of UNSUPPORTED) {
-    const value = (others as ProcessorOptions)[name];
-    if (value !== undefined) throw wrongArgument(name, value, "none: streams() assigns its tasks");
-  }
-  const known = {
-    ...PROCESSOR_NAMES.known,
-    ...Object.fromEntries(Object.keys(own).map((name) => [name, true])),
-  };
-  checkOptions<ProcessorOptions>(options, { ...PROCESSOR_NAMES, of: "streams()", known }, cluster);
-  const processor = processorSettings(cluster, id, { ...pickOptions(others, known), maxRecords });
-  return { ...own, ...processor, consumer: consumerSettings(processor.consumer, cluster) };
+  const consumer = consumerSettings(processor.consumer, cluster);
+  return { ...pickOptions(options, OWN_RULES), ...processor, consumer, cacheBytes, standbys };
 }

@@ -23,6 +23,8 @@ export interface RestoreContext extends InstanceContext {
   readonly reader: ChangelogReader;
 }
 
+/** Longer than a deposed leader usually remains in the metadata. */
+const SHORT_CHANGELOG_MS_MAX = 30_000;
 const PROGRESS_INTERVAL_MS = 1000;
 
 /** Returns the committed offsets. The reader must be following the stores. */
@@ -42,8 +44,9 @@ export async function restoreTask(context: RestoreContext): Promise<CommittedOff
     .filter(({ topic }) => offsets.length === 0 || inputs.includes(topic))
     .find(({ topic }) => !offsets.some((offset) => offset.topic === topic));
   if (lost !== undefined && stores.some(({ store }) => !store.isEmpty)) {
-    const what = `Task ${spec.id} has state, but its offset of "${lost.topic}" expired or was lost`;
-    throw resetRequired(plan, `${what}. To keep the state, set the offsets of group "${plan.id}"`);
+    const what = `Task ${spec.id} has state but no offset of "${lost.topic}"`;
+    const why = "it has expired, or the topic or group was deleted";
+    throw resetRequired(plan, `${what}: ${why}. To keep the state, set the group's offsets`);
   }
   return offsets;
 }
@@ -75,9 +78,10 @@ function changelogEnds(
       const known = Math.max(store.checkpoint.offset, ...own.map(([, , offset]) => offset));
       if (end >= known) continue;
       const what = `${topic}-${partition} ends at offset ${end}, but had state up to ${known}`;
-      deadlineMs ??= cluster.clock.monotonic() + cluster.settings.callTimeoutMs;
+      deadlineMs ??= cluster.clock.monotonic() + SHORT_CHANGELOG_MS_MAX;
       if (cluster.clock.monotonic() > deadlineMs) throw resetRequired(plan, what);
-      throw new BrokerRefused("NOT_LEADER_OR_FOLLOWER", what);
+      const why = "its leader is outdated, or it was recreated and the application needs a reset";
+      throw new BrokerRefused("NOT_LEADER_OR_FOLLOWER", `${what}: ${why}`);
     }
     return ends;
   };
