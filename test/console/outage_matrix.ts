@@ -161,7 +161,14 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
   "returns data without a verdict": [
     ...["overview.history", "overview.search", "configs.list", "records.browse", "records.tail"],
     ...["records.get", "records.export", "transactions.list", "schemas.list", "schemas.describe"],
-    ...["acls.list", "users.list", "quotas.list", "topics.retention"],
+    ...[
+      "acls.list",
+      "users.list",
+      "quotas.list",
+      "clients.instances",
+      "clients.metrics",
+      "topics.retention",
+    ],
   ],
   "sends the change that the user names, and reports the response": [
     ...["topics.create", "topics.addPartitions", "quotas.set"],

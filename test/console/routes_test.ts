@@ -89,6 +89,8 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "tasks.start": [{ id: "unknown" }, 409],
   "tasks.dismiss": [{ id: "unknown" }, 200],
   "clients.list": [{}, 403],
+  "clients.instances": [{}, 403],
+  "clients.metrics": [{ instanceId: "AAAAAAAAQACAAAAAAAAAAQ" }, 403],
   "transactions.list": [{}, 200],
   "transactions.abort": [{ transactionalId }, 403],
   "schemas.list": [{}, 200],

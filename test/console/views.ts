@@ -17,6 +17,7 @@ export const VIEWS: Readonly<Record<string, string>> = {
   "broker": "/brokers/2",
   "broker-configuration": "/brokers/2/configuration",
   "clients": "/clients",
+  "client-metrics": "/clients/metrics",
   "transactions": "/transactions",
   "schemas": "/schemas",
   "schema": "/schemas?subject=refunds-value",

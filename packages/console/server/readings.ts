@@ -18,6 +18,7 @@ import { ReachabilityProbe } from "@odradek/operations/snapshot/reachability";
 import { ifResponding, readSnapshot } from "@odradek/operations/snapshot/read";
 import type { ClusterSnapshot } from "@odradek/operations/snapshot/snapshot";
 import type { Unknown } from "@odradek/operations/snapshot/unknown";
+import { type ClientMetrics, readClientMetrics } from "@odradek/operations/traffic/client_metrics";
 import { type HistoryPoint, readHistory } from "@odradek/operations/traffic/history";
 import { type ClusterTraffic, TrafficMeter } from "@odradek/operations/traffic/measure";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
@@ -62,6 +63,7 @@ export class ClusterReadings implements Disposable {
   readonly groups: CachedReading<ReachableGroups>;
   readonly lags: CachedReading<ReadonlyMap<string, GroupWithTrend>>;
   readonly traffic: CachedReading<ClusterTraffic>;
+  readonly clientInstances: CachedReading<ClientMetrics>;
   readonly backups: CachedReading<BackupStatus | undefined>;
   readonly mirrors: CachedReading<readonly LinkHealth[]>;
   readonly history: CachedReading<readonly HistoryPoint[]>;
@@ -109,6 +111,7 @@ export class ClusterReadings implements Disposable {
     this.groups = every(STATE_MS, () => listReachableGroups(cluster));
     this.lags = every(STATE_MS, () => this.#readLags());
     this.traffic = every(2000, () => this.#measureTraffic());
+    this.clientInstances = every(2000, () => readClientMetrics(cluster));
     this.history = every(
       5000,
       requiring("DescribeConfigs", () => readHistory(cluster)),

@@ -6,6 +6,8 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { pushMetrics } from "../../harness/client_metrics.ts";
+import { textOf } from "../../harness/commands.ts";
 import { eventually } from "../../harness/wait.ts";
 import { type ConsoleUser, startConsoleUser } from "./console_user.ts";
 
@@ -208,6 +210,29 @@ test("an edited record keeps its schema version", async () => {
     offset: 1,
   });
   assert.equal([key, value?.text, value?.note], [null, '{"id":2}', "Avro, schema 1"]);
+});
+
+test("pushed client metrics are listed and searched, and their names stay text", async () => {
+  const { page, node } = user;
+  const markup = '<b id="injected">';
+  await user.visit("/clients/metrics");
+  await user.sees("odradek client-metrics --alter --name all");
+  const subscription = ["--alter", "--name", "all", "--metrics", "*"];
+  await textOf("client-metrics", ...subscription, "--bootstrap-server", node.address);
+  const metrics = [
+    { name: "org.apache.kafka.producer.record.queue.time.avg", value: 1.23456 },
+    { name: "org.apache.kafka.producer.record.send.total", value: 48_200, isCounter: true },
+    { name: markup, value: 7, labels: { topic: markup } },
+  ];
+  await pushMetrics(node.address, { clientId: `checkout ${markup}`, metrics });
+  await user.sees(`checkout ${markup}`);
+  await user.check("client-instances");
+  await page.getByRole("link", { name: "checkout" }).click();
+  await user.sees("1.235", "48,200", `topic=${markup}`);
+  await user.check("client-metrics");
+  assert.is(await page.locator("#injected").count(), 0);
+  await user.fill({ "Search metrics": "queue" });
+  await page.getByText("48,200").waitFor({ state: "detached" });
 });
 
 test.run();

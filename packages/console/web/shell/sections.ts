@@ -8,6 +8,7 @@ import { a, div, h } from "../lib/dom.ts";
 import { AccessPage } from "../pages/access.ts";
 import { BrokerPage } from "../pages/broker.ts";
 import { BrokersPage } from "../pages/brokers.ts";
+import { InstancePage } from "../pages/client_metrics.ts";
 import { ClientsPage } from "../pages/clients.ts";
 import { GroupPage } from "../pages/group.ts";
 import { GroupsPage } from "../pages/groups.ts";
@@ -45,8 +46,11 @@ export function pageAt({ pathname, searchParams }: URL): VNode {
       return groupId === null ? h(GroupsPage, { key }) : h(GroupPage, { key, groupId });
     case "brokers":
       return name === "" ? h(BrokersPage, { key }) : h(BrokerPage, { key, id: Number(name), tab });
-    case "clients":
-      return h(ClientsPage, { key });
+    case "clients": {
+      const instanceId = searchParams.get("id");
+      if (instanceId === null) return h(ClientsPage, { key: first, tab: name });
+      return h(InstancePage, { key, instanceId, principal: searchParams.get("user") ?? undefined });
+    }
     case "transactions":
       return h(TransactionsPage, { key });
     case "schemas":
