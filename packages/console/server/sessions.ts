@@ -5,6 +5,7 @@ import type { Timer } from "@odradek/base";
 import type { Cluster, SaslCredentials } from "@odradek/client";
 import { type AppContext, HttpError, type HttpRequest, type UserSecret } from "@odradek/http";
 import type { Principal } from "@odradek/network";
+import { actorOf } from "@odradek/network/audit/event";
 import { cookieHeader, cookieIn } from "./cookies.ts";
 import type { OidcGrant } from "./oidc/grant.ts";
 import { SessionPlans } from "./plans.ts";
@@ -68,6 +69,19 @@ export class ConsoleSession implements TaskOwner {
   /** A task has the client's default timeouts, since no page waits for its requests. */
   connect(): Cluster {
     return this.#context.connect(this.identity.credentials, { clientId: CLIENT_SETTINGS.clientId });
+  }
+
+  auditFailure({ command }: TaskStatus): void {
+    this.#context.logger.audit?.record({
+      kind: "change",
+      api: "console task",
+      ...actorOf(this.identity),
+      // A task can fail after some of its requests have succeeded.
+      outcome: "unknown",
+      error: "failed",
+      details: { change: command },
+      resources: [],
+    });
   }
 
   close(): void {

@@ -25,6 +25,8 @@ export interface TaskOwner {
   readonly user: string;
   /** Creates a client of that user. */
   connect(): Cluster;
+  /** Audits a task that has failed after its start was audited as a success. */
+  auditFailure(status: TaskStatus): void;
 }
 
 interface RunningTask {
@@ -64,7 +66,9 @@ export class ConsoleTasks {
     const status: TaskStatus = { id, user, title, command, state: "running", ...initial };
     const running = { status, controller: new AbortController() };
     this.#tasks.set(id, running);
-    void this.#run(task, running, owner.connect());
+    void this.#run(task, running, owner.connect()).then(() => {
+      if (status.state === "failed") owner.auditFailure(status);
+    });
     return status;
   }
 

@@ -8,6 +8,7 @@ import type { ChangeAssessment, ChangeFindings, ProposedChange } from "./change.
 import { assessCredentials } from "./credentials.ts";
 import { readBrokerResets, readTransitions } from "./effective_configs.ts";
 import { assessDeletions, assessExpiry } from "./expiry.ts";
+import { assessFirstAcls } from "./first_acls.ts";
 import { ineffectiveAcls } from "./ineffective_acls.ts";
 import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
 import { assessProtection } from "./protected_topics.ts";
@@ -46,10 +47,11 @@ export async function assessChange(
       findings,
     );
     await assessUntiering(cluster, transitions, findings);
+    await assessWrites(cluster, writeRecord, findings);
     if (isPreview) {
       await assessDeletions(cluster, deleteTopic, findings);
       await assessRecordDeletions(cluster, deleteRecords, findings);
-      await assessWrites(cluster, writeRecord, findings);
+      await assessFirstAcls(cluster, change.createAcl ?? [], findings);
       await assessProtection(cluster, { kind: "delete", topics: deleteTopic }, findings);
       await assessProtection(
         cluster,
@@ -62,16 +64,23 @@ export async function assessChange(
   return { clusterId, missingPermissions, ...findings };
 }
 
-/** The assessment as the checks of a plan. An obstacle is something that the brokers reject. */
+/**
+ * The assessment as the checks of a plan. An obstacle is something that the brokers reject. `risks`
+ * omit the counts that change on a busy cluster, so those of two previews can be compared.
+ */
 export async function previewChange(
   cluster: Cluster,
   change: ProposedChange,
-): Promise<Record<"warnings" | "obstacles", string[]>> {
+): Promise<Record<"warnings" | "obstacles" | "risks", string[]>> {
   const assessment = await assessChange(cluster, change, { isPreview: true });
   const { consequences, unknown, missingPermissions } = assessment;
   const compacted = await compactionObstacles(cluster, topicsOf(change.deleteRecords));
   return {
     warnings: [...consequences, ...unknown].map(({ message }) => message),
+    risks: [
+      ...consequences.flatMap((one) => one.risks ?? []),
+      ...unknown.map((one) => one.message),
+    ],
     obstacles: [...missingPermissions, ...compacted],
   };
 }

@@ -40,6 +40,8 @@ export interface Consequence {
   readonly needsOverride: boolean;
   /** One or more sentences, without the final period. */
   readonly message: string;
+  /** One sentence for each affected group, if the message summarizes several. */
+  readonly risks?: readonly string[];
 }
 
 /** The value that a config has after its override is removed. */

@@ -53,7 +53,7 @@ export async function hasGuards(cluster: Cluster): Promise<boolean> {
 }
 
 /** Undefined if the node does not know the key, and null if it withholds the value. */
-async function principalsAt(
+export async function principalsAt(
   cluster: Cluster,
   target: "any" | { readonly node: number },
 ): Promise<BrokerPrincipals | null | undefined> {

@@ -7,7 +7,7 @@ import { unlistedGroups } from "../groups/listing.ts";
 import { offsetsAt } from "../records/browse.ts";
 import { readAccess } from "../snapshot/access.ts";
 import { counted, placeName } from "../texts.ts";
-import type { ChangeFindings, ManualWrite } from "./change.ts";
+import type { ChangeFindings, Consequence, ManualWrite } from "./change.ts";
 import { recordsText } from "./expiry.ts";
 import { missingPermissions } from "./permissions.ts";
 import { ifAvailable, unlessRejected } from "./reads.ts";
@@ -40,8 +40,12 @@ export async function compactionObstacles(
   return obstacles;
 }
 
-function warn({ consequences }: ChangeFindings, message: string): void {
-  consequences.push({ kind: "data-loss", needsOverride: false, message });
+function warn(
+  { consequences }: ChangeFindings,
+  message: string,
+  more: Partial<Consequence> = {},
+): void {
+  consequences.push({ kind: "data-loss", needsOverride: false, message, ...more });
 }
 
 export async function assessWrites(
@@ -54,7 +58,7 @@ export async function assessWrites(
     if (policy?.includes("compact") === false) continue;
     const lead = policy ? `Topic ${topic} is compacted, so` : `If topic ${topic} is compacted,`;
     const effect = kind === "tombstone" ? "tombstone deletes" : "record replaces";
-    warn(findings, `${lead} this ${effect} the latest value of its key`);
+    warn(findings, `${lead} this ${effect} the latest value of its key`, { needsOverride: true });
   }
 }
 
@@ -109,7 +113,8 @@ async function assessUnconsumed(
   });
   if (behind.length > 0) {
     const names = counted("group", behind.map(({ groupId }) => groupId).sort());
-    warn(findings, `Some of these records are not yet consumed by ${names}`);
+    const risks = behind.map(({ groupId }) => `Group ${groupId} has not consumed these records`);
+    warn(findings, `Some of these records are not yet consumed by ${names}`, { risks });
   }
   const seesAll = (await readAccess(cluster))("Describe") && groups.every((one) => one.progress);
   if (seesAll) return;

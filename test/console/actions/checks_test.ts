@@ -28,7 +28,7 @@ async function failure(name: string, input: object, client = secured.api): Promi
 }
 
 test.before(async () => {
-  secured = await startSecuredNode(cleanup);
+  secured = await startSecuredNode(cleanup, ["allow.everyone.if.no.acl.found=true"]);
   await secured.createTopic("events", RECORDS);
   await secured.createTopic("state", RECORDS, "compact");
 });
@@ -69,6 +69,9 @@ test("delete-records --dry-run has the warnings of the console, and deletes noth
   assert.match(warnings.join(), /about 3 records .+ 2 groups \(new, slow\)$/);
   const plan = await api.call("records.planDeletion", { topic: "events", before: "end" });
   assert.equal(plan.warnings, warnings);
+  await cluster.admin.alterGroupOffsets("slow", at(3));
+  await cluster.admin.alterGroupOffsets("done", at(0));
+  assert.match(await failure("tasks.start", { id: plan.planId }), /^409 .+ Group done has not/);
 });
 
 test("a previewed deletion does not apply to a new topic of the same name", async () => {
@@ -90,14 +93,23 @@ test("a topic policy appears in the preview, and fails the task", async () => {
     assert.match((await plan()).warnings.join(), "protects the records"),
   );
   assert.is((await api.execute(await plan()))?.state, "failed");
+  await secured.isAudited("console task");
   assert.is((await api.call("topics.retention", { topic: "ledger" })).offsets, 3);
 });
 
 test("a limited user can neither copy unreadable records nor delete or grant", async () => {
   const { api } = secured;
   const preset = { principal: "User:guest", writeTopics: ["events"] };
-  await api.execute(await api.call("acls.planPreset", preset));
+  const first = await api.call("acls.planPreset", preset);
+  assert.match(first.warnings.join(), "first ACLs of 1 resource (topic events)");
+  await api.execute(first);
+  const resource = { resourceType: "cluster", resourceName: "kafka-cluster" } as const;
+  await secured.cluster.admin.createAcls([
+    { ...resource, principal: "User:admin", permission: "allow", operation: "all" },
+  ]);
   const guest = await ConsoleClient.signedIn(api.url, "guest", PASSWORDS.guest);
+  await eventually(async () => assert.match(await failure("acls.list", {}, guest), /^403/));
+  assert.equal((await api.call("acls.planPreset", preset)).warnings, []);
   const topic = "events";
   await eventually(() =>
     guest.call("records.produce", { topic, key: "k", value: null, headers: [] }),
@@ -109,6 +121,30 @@ test("a limited user can neither copy unreadable records nor delete or grant", a
   assert.match(deletion.warnings.join(), "Other groups may still need");
   assert.is((await guest.call("acls.planPreset", preset)).planId, null);
   assert.is((await guest.call("topics.retention", { topic })).retentionMs, null);
+});
+
+test("a copy needs the same original, a lossless edit, and consent to replace a value", async () => {
+  const { api, createTopic } = secured;
+  const topic = "latin";
+  const headers = [{ key: "__value_schema_id", value: "id" }];
+  await createTopic(topic, [{ partition: 0, key: "k", value: Uint8Array.of(0xe9), headers }]);
+  const source = { topic, partition: 0, offset: 0 };
+  const { digest } = await api.call("records.get", { ...source, topic: "state" });
+  for (const [input, message] of [
+    [{ source: { ...source, digest } }, /^409 Another record/],
+    [{ value: "\ufffd!" }, /^422 The value is not UTF-8/],
+    [{ topic: "state", value: null }, /^409 .+ tombstone deletes/],
+    [{ topic: "_schemas" }, /^422 .+ internal/],
+  ] as const) {
+    assert.match(await failure("records.republish", { topic, source, ...input }), message);
+  }
+  const sent = await api.call("records.republish", {
+    topic,
+    source,
+    value: "6Q==",
+    valueFormat: "base64",
+  });
+  assert.is((await api.call("records.get", sent)).headers[0]?.key, "__value_schema_id");
 });
 
 test("an edit keeps a Protobuf message type and a JSON Schema id", async () => {

@@ -28,7 +28,10 @@ export interface SecuredNode {
   isAudited(text: string): Promise<unknown>;
 }
 
-export async function startSecuredNode(cleanup: AsyncDisposableStack): Promise<SecuredNode> {
+export async function startSecuredNode(
+  cleanup: AsyncDisposableStack,
+  settings: readonly string[] = [],
+): Promise<SecuredNode> {
   const port = await freePorts(3);
   const dataDir = cleanup.adopt(await temporaryFolder("console-actions"), removeFolder);
   const overrides = [
@@ -36,6 +39,7 @@ export async function startSecuredNode(cleanup: AsyncDisposableStack): Promise<S
     `odradek.schema.registry.listener=127.0.0.1:${port + 2}`,
     "offsets.topic.num.partitions=1",
     "odradek.cluster.name=shop",
+    ...settings,
   ];
   const node = await startProcess({ port, dataDir, overrides });
   cleanup.defer(() => node.kill());

@@ -86,7 +86,7 @@ test("a user returns to a deep link, has the principal's ACLs, and signs out", a
 
   await page.getByRole("button", { name: "Sign out" }).click();
   await page.getByRole("button", { name: "Leave" }).waitFor();
-  assert.equal(sso.provider.events, ["authorization_code", "revoked"]);
+  await until("the grant is revoked", () => sso.provider.events.includes("revoked"));
   await page.getByRole("button", { name: "Leave" }).click();
   await page.waitForURL(`${sso.origin}/kafka/`);
   await page.context().addCookies(cookies);

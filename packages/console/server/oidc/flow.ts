@@ -40,7 +40,7 @@ export class OidcFlow {
   constructor(context: AppContext, settings: OidcSettings, publicUrl: string) {
     this.#context = context;
     this.#publicUrl = publicUrl;
-    this.#provider = new OidcProvider(settings, publicUrl);
+    this.#provider = new OidcProvider(settings, publicUrl, context.clock);
     this.#lines = new RareLines(context.clock, context.logger);
   }
 

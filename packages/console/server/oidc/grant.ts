@@ -21,6 +21,8 @@ export interface GrantContext {
 }
 
 const RETRY_MS = 5000;
+/** A token that expires sooner may not last for a request, so its refresh is awaited. */
+const MARGIN_MS = 10_000;
 
 export class OidcGrant {
   readonly principal: Principal;
@@ -29,7 +31,7 @@ export class OidcGrant {
   #refreshToken: string | undefined;
   #refreshAtMs: number;
   #refreshing: Promise<void> | undefined;
-  #lastRefresh: "succeeded" | "unavailable" | "rejected" = "succeeded";
+  #isRejected = false;
 
   constructor(tokens: VerifiedTokens, context: GrantContext) {
     this.principal = tokens.principal;
@@ -39,57 +41,60 @@ export class OidcGrant {
     this.#refreshAtMs = this.#halfwayMs();
   }
 
-  /** Throws HttpError 401 if the token has expired, or the provider has rejected a refresh. */
+  /** Never returns an expired token. Throws HttpError 401, or 503 if a refresh may yet succeed. */
   async token(): Promise<string> {
-    const isDue = this.#context.clock.now() >= this.#refreshAtMs || this.#isExpired();
-    if (isDue && this.#refreshToken !== undefined) {
+    const { clock } = this.#context;
+    if (clock.now() >= this.#refreshAtMs && this.#refreshToken !== undefined) {
       // One at a time: a provider that rotates refresh tokens treats a second use as theft.
       this.#refreshing ??= this.#refresh(this.#refreshToken).finally(() => {
         this.#refreshing = undefined;
       });
-      // During an outage of the provider, retries must not delay requests that have a valid token.
-      if (this.#lastRefresh === "succeeded" || this.#isExpired()) await this.#refreshing;
+      if (clock.now() > this.#tokens.expiresAtMs - MARGIN_MS) await this.#refreshing;
     }
-    if (this.#lastRefresh !== "rejected" && !this.#isExpired()) return this.#tokens.bearer;
-    throw new HttpError(401, "Your single sign-on session has ended: sign in again");
+    if (!this.#isRejected && clock.now() < this.#tokens.expiresAtMs) return this.#tokens.bearer;
+    throw this.#refreshToken === undefined
+      ? new HttpError(401, "Your single sign-on session has ended: sign in again")
+      : new HttpError(503, "Your token has expired and cannot be refreshed: wait, or sign out");
   }
 
   /** Returns the provider's sign-out page. Running tasks keep the token until it expires. */
-  async signOut(): Promise<string | undefined> {
+  signOut(): Promise<string | undefined> {
     const { provider, warn } = this.#context;
-    await this.#refreshing;
-    const refreshToken = this.#refreshToken;
-    this.#refreshToken = undefined;
     const report = (error: unknown): undefined => {
       warn(`Cannot sign out ${this.principal.name} at the provider. ${reason(error)}`);
     };
-    if (refreshToken !== undefined) await provider.revoke(refreshToken).catch(report);
-    return await provider.signOutUrl(this.#tokens.idToken).catch(report);
+    // A provider that hangs must not keep the user's data on the screen.
+    void this.#revoke().catch(report);
+    return provider.signOutUrl(this.#tokens.idToken).catch(report);
+  }
+
+  async #revoke(): Promise<void> {
+    while (this.#refreshing !== undefined) await this.#refreshing;
+    const refreshToken = this.#refreshToken;
+    this.#refreshToken = undefined;
+    if (refreshToken !== undefined) await this.#context.provider.revoke(refreshToken);
   }
 
   async #refresh(refreshToken: string): Promise<void> {
     const { provider, verify, warn, clock } = this.#context;
     try {
-      const issued = await provider.refresh(refreshToken);
-      this.#refreshToken = issued.refreshToken ?? refreshToken;
+      const issued = await provider.refresh(refreshToken).catch((error: unknown) => {
+        this.#isRejected = error instanceof HttpError && error.status === 401;
+        throw error;
+      });
+      this.#refreshToken = issued && (issued.refreshToken ?? refreshToken);
+      if (issued === undefined) throw new Error("The provider does not renew ID tokens");
+      // A failure here is retried: the listener may not have loaded a new signing key yet.
       const tokens = await verify({ ...issued, idToken: issued.idToken ?? this.#tokens.idToken });
-      if (tokens.principal.name !== this.principal.name) {
-        throw new HttpError(401, "The new token has another principal");
-      }
+      this.#isRejected = tokens.principal.name !== this.principal.name;
+      if (this.#isRejected) throw new Error("The new token has another principal");
       this.#tokens = tokens;
-      this.#lastRefresh = "succeeded";
       this.#refreshAtMs = this.#halfwayMs();
     } catch (error) {
-      const isRejected = error instanceof HttpError && error.status === 401;
-      if (isRejected) this.#refreshToken = undefined;
-      this.#lastRefresh = isRejected ? "rejected" : "unavailable";
+      if (this.#isRejected) this.#refreshToken = undefined;
       this.#refreshAtMs = clock.now() + RETRY_MS;
       warn(`Cannot refresh the token of ${this.principal.name}. ${reason(error)}`);
     }
-  }
-
-  #isExpired(): boolean {
-    return this.#context.clock.now() >= this.#tokens.expiresAtMs;
   }
 
   #halfwayMs(): number {

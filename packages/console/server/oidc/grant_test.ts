@@ -1,5 +1,6 @@
 // When the tokens of a sign-in are refreshed, and when its session ends.
 
+import { setImmediate } from "node:timers/promises";
 import { HttpError } from "@odradek/http";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -33,9 +34,12 @@ function fixture() {
     verify: async () => tokens(),
     warn: () => undefined,
   });
-  const at = (nowMs: number): Promise<string | number> => {
+  const at = async (nowMs: number): Promise<string | number> => {
     state.nowMs = nowMs;
-    return grant.token().catch((error: HttpError) => error.status);
+    const result = await grant.token().catch((error: HttpError) => error.status);
+    // A refresh in the background completes here.
+    await setImmediate();
+    return result;
   };
   return { state, grant, at };
 }
@@ -43,25 +47,28 @@ function fixture() {
 test("concurrent callers share one refresh, and the next uses the rotated token", async () => {
   const { state, at } = fixture();
   assert.is(await at(49_000), "bearer 0");
-  assert.equal(await Promise.all([at(50_000), at(50_000)]), ["bearer 50000", "bearer 50000"]);
+  assert.equal(await Promise.all([at(50_000), at(50_000)]), ["bearer 0", "bearer 0"]);
+  assert.is(await at(51_000), "bearer 50000");
   assert.is(await at(900_000), "bearer 900000");
   assert.equal(state.calls, ["refresh token 0", "refresh token 50000"]);
 });
 
-test("in an outage of the provider, the token lasts until it expires", async () => {
+test("in an outage of the provider, an expired token is not used, and the session recovers", async () => {
   const { state, at } = fixture();
   state.failure = 503;
   assert.equal(
     [await at(60_000), await at(61_000), state.calls.length],
     ["bearer 0", "bearer 0", 1],
   );
-  assert.is(await at(100_000), 401);
+  assert.is(await at(100_000), 503);
+  state.failure = 0;
+  assert.equal([await at(101_000), await at(105_000)], [503, "bearer 105000"]);
 });
 
 test("a rejected refresh ends the session at once, and is not repeated", async () => {
   const { state, at } = fixture();
   state.failure = 401;
-  assert.equal([await at(60_000), await at(90_000), state.calls.length], [401, 401, 1]);
+  assert.equal([await at(60_000), await at(90_000), state.calls.length], ["bearer 0", 401, 1]);
 });
 
 test("a sign-out during a refresh revokes the new refresh token", async () => {

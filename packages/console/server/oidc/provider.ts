@@ -1,7 +1,8 @@
 // The requests to an OpenID Connect provider. openid-client validates the responses: the state, and
-// the signature, issuer, audience, nonce and expiry of the ID token.
+// the issuer, audience, nonce and expiry of the ID token. TLS authenticates that token (OpenID
+// Connect Core, 3.1.3.7), and the listener checks the signature of the one that grants access.
 
-import { reason } from "@odradek/base";
+import { type Clock, reason } from "@odradek/base";
 import { HttpError } from "@odradek/http";
 import type { OidcSettings } from "@odradek/metadata/configs/node/http/console";
 import { boundedText } from "@odradek/network/security/sasl/tokens/bounded_text";
@@ -18,15 +19,20 @@ export interface IssuedTokens {
 export type AttemptProofs = Readonly<Record<"state" | "nonce" | "verifier", string>>;
 
 const TIMEOUT_SECONDS = 8;
+const DISCOVERY_MAX_AGE_MS = 10 * 60_000;
 const MESSAGE_LENGTH_MAX = 400;
 
 /** Requests fail with HttpError 401 if they are rejected or invalid, and 503 in an outage. */
 export class OidcProvider {
   readonly #settings: OidcSettings;
   readonly #publicUrl: string;
+  readonly #clock: Clock;
   #discovery: Promise<oidc.Configuration> | undefined;
+  /** Monotonic. */
+  #discoveredAtMs = 0;
 
-  constructor(settings: OidcSettings, publicUrl: string) {
+  constructor(settings: OidcSettings, publicUrl: string, clock: Clock) {
+    this.#clock = clock;
     this.#settings = settings;
     this.#publicUrl = publicUrl;
   }
@@ -55,10 +61,17 @@ export class OidcProvider {
     );
   }
 
-  refresh(refreshToken: string): Promise<IssuedTokens> {
-    return this.#request(async (config) =>
-      this.#tokensIn(await oidc.refreshTokenGrant(config, refreshToken, this.#resource())),
-    );
+  /** Undefined: the provider does not renew the ID token. Only an OAuth error has status 401. */
+  refresh(refreshToken: string): Promise<IssuedTokens | undefined> {
+    return this.#request(async (config) => {
+      try {
+        const response = await oidc.refreshTokenGrant(config, refreshToken, this.#resource());
+        return response[this.#settings.token] ? this.#tokensIn(response) : undefined;
+      } catch (cause) {
+        if (cause instanceof oidc.ResponseBodyError) throw cause;
+        throw new ProviderOutage("invalid response", { cause });
+      }
+    });
   }
 
   /** Does nothing if the provider has no revocation endpoint. */
@@ -96,8 +109,19 @@ export class OidcProvider {
     return { bearer, refreshToken: response.refresh_token, idToken: response.id_token };
   }
 
+  /** If a repeated discovery fails, the previous result stays in use. */
+  #configuration(): Promise<oidc.Configuration> {
+    const [previous, nowMs] = [this.#discovery, this.#clock.monotonic()];
+    if (previous && nowMs - this.#discoveredAtMs < DISCOVERY_MAX_AGE_MS) return previous;
+    this.#discoveredAtMs = nowMs;
+    this.#discovery = discover(this.#settings).catch(
+      (error: unknown) => previous ?? Promise.reject(error),
+    );
+    return this.#discovery;
+  }
+
   async #request<T>(send: (config: oidc.Configuration) => Promise<T>): Promise<T> {
-    const config = await (this.#discovery ??= discover(this.#settings)).catch((error: unknown) => {
+    const config = await this.#configuration().catch((error: unknown) => {
       this.#discovery = undefined;
       const what = `Cannot read the OpenID configuration of ${this.#settings.issuerUrl}`;
       const remedy = "Check the provider and odradek.console.oidc.issuer.url";
@@ -120,7 +144,7 @@ function discover({
   const insecure = issuer.protocol === "http:" ? [oidc.allowInsecureRequests] : [];
   const authentication = clientSecret === undefined ? oidc.None() : withSecret(clientSecret);
   return oidc.discovery(issuer, clientId, undefined, authentication, {
-    execute: [...insecure, oidc.enableNonRepudiationChecks],
+    execute: insecure,
     timeout: TIMEOUT_SECONDS,
     [oidc.customFetch]: boundedFetch,
   });

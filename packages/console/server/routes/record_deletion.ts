@@ -96,21 +96,24 @@ const planDeletion = route({
     const rows = await cutsOf(cluster, view, input);
     const cuts = rows.map(({ partition, offset }) => ({ topic, partition, offset }));
     const check = async () => {
-      const { warnings, obstacles } = await previewChange(cluster, { deleteRecords: cuts });
+      const { warnings, obstacles, risks } = await previewChange(cluster, { deleteRecords: cuts });
       if ((await describe(cluster, topic)).topicId !== view.topicId) {
         obstacles.push(`Topic ${topic} was deleted and created again`);
       }
-      return { warnings, obstacles };
+      return { warnings, obstacles, risks };
     };
+    const previewed = await check();
     const task: PreparedTask = {
       title: `Delete records of ${topic}`,
       command: commandOf(context.options, topic, cuts),
-      // The offsets are fixed, while the counts in the warnings fall as consumers proceed.
-      replan: async () => ({ ...(await check()), warnings: [] }),
+      async replan() {
+        const { obstacles, risks } = await check();
+        return { obstacles, warnings: [...new Set(risks).difference(new Set(previewed.risks))] };
+      },
       run: (running) => execute(running.cluster, cuts),
     };
     const step = `Raise the log start offset of ${counted("partition", cuts.map(placeName))}`;
-    const plan = { steps: cuts.length === 0 ? [] : [step], ...(await check()) };
+    const plan = { steps: cuts.length === 0 ? [] : [step], ...previewed };
     return { ...previewOf(plan, task, context), rows: rows.slice(0, ROWS_MAX), total: rows.length };
   },
 });

@@ -1,6 +1,7 @@
 // Browses, tails and exports records. The browser holds the position, so the node keeps
 // nothing between two calls, however busy the topic or slow the tab.
 
+import { createHash } from "node:crypto";
 import type { ConsumerRecord } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import {
@@ -240,11 +241,26 @@ export async function readRecord<T>(
   throw new HttpError(404, `Partition ${partition} has no record at offset ${offset}`);
 }
 
+/** Identifies a record's content. Its offset does not, if the topic is created again. */
+export function digestOf({ timestamp, key, value }: ConsumerRecord): string {
+  const hash = createHash("sha256").update(`${timestamp} ${key?.length} ${value?.length} `);
+  return hash
+    .update(key ?? "")
+    .update(value ?? "")
+    .digest("base64url");
+}
+
 const getRecord = route({
   input: object({ ...RECORD_ADDRESS, ...FORMATS }),
   concurrencyMax: 8,
   needs: needsRead,
-  run: (input, context) => readRecord(input, context, selection(input, context, Infinity).select),
+  run(input, context) {
+    const { select } = selection(input, context, Infinity);
+    return readRecord(input, context, async (record, state) => {
+      const view = await select(record, state);
+      return view && { ...view, digest: digestOf(record) };
+    });
+  },
 });
 
 export const RECORD_ROUTES = {

@@ -93,11 +93,13 @@ const planCompatibility = route({
   async run({ subject, level }, context) {
     const { schemas } = context.session;
     const scope = subject ?? "all subjects without their own level";
+    // The level may so far be inherited.
+    const pin = subject ? [`Keep ${subject} at ${level}, also if the default changes`] : [];
     const replan = async () => {
       const before = await schemas.use((registry) => registry.compatibility(subject));
       const topic = subject && topicOfSubject(subject);
       return {
-        steps: before === level ? [] : [`Change ${scope} from ${before} to ${level}`],
+        steps: before === level ? pin : [`Change ${scope} from ${before} to ${level}`],
         warnings: assessCompatibility(before, level),
         obstacles: await permissionObstacles(context.cluster, [
           { operation: "AlterConfigs", topic },

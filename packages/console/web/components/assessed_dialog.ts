@@ -29,7 +29,7 @@ interface AssessedFormOptions {
   /** A change that does not depend on the fields is assessed when the dialog opens. */
   readonly change: Change | ((values: FormValues) => Change);
   /** Returns the message to show afterwards. */
-  submit(values: FormValues, isConfirmed: boolean): Promise<string>;
+  submit(values: FormValues, isConfirmed: boolean, signal: AbortSignal): Promise<string>;
 }
 
 /** `key` identifies the change, so that a confirmation does not carry over to an edited form. */
@@ -74,7 +74,7 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
     } else if (hasConfirmation !== true && !values.isChecked("isConfirmed")) {
       throw new Error('Select "Proceed anyway" to make this change');
     }
-    toast.set(await options.submit(values, hasWarned));
+    toast.set(await options.submit(values, hasWarned, controller.signal));
     if (!controller.signal.aborted) closeDialog();
     refreshAll();
   });

@@ -6,7 +6,7 @@ import { action, badge, facts, muted, nameLink } from "../../components/basics.t
 import { codeBlock, highlighted } from "../../components/code.ts";
 import { Modal } from "../../components/dialog.ts";
 import { loaded, notice } from "../../components/states.ts";
-import { type InputOf, useQuery } from "../../lib/api.ts";
+import { type InputOf, type OutputOf, useQuery } from "../../lib/api.ts";
 import { dd, div, dl, dt, h, h3, p } from "../../lib/dom.ts";
 import { bytes, count, localIso } from "../../lib/format.ts";
 import { indentJson, isJson } from "../../lib/json.ts";
@@ -103,7 +103,7 @@ type DrawerProps = InputOf<"records.get"> & { readonly isReadOnly: boolean };
 export function RecordDrawer({ isReadOnly, ...input }: DrawerProps): VNode {
   const { topic } = input;
   const query = useQuery("records.get", input, Infinity);
-  const republish = (record: RecordView) => (): void => {
+  const republish = (record: OutputOf<"records.get">) => (): void => {
     closeDrawer();
     republishRecord(topic, record);
   };

@@ -12,7 +12,7 @@ import {
   selectField,
   textField,
 } from "../../components/fields.ts";
-import { call, type InputOf, useQuery } from "../../lib/api.ts";
+import { call, type InputOf, type OutputOf, useQuery } from "../../lib/api.ts";
 import { div, h } from "../../lib/dom.ts";
 import { sentence } from "../../lib/format.ts";
 import { indentJson } from "../../lib/json.ts";
@@ -37,6 +37,17 @@ function formatOf(content: ContentView | null): string {
 /** A text area changes every line break to a line feed. */
 function normalized(text: string): string {
   return text.replace(/\r\n?/g, "\n");
+}
+
+function lineBreaksOf(content: ContentView | null): Set<string> {
+  return new Set(content?.text.match(/\r\n?|\n/g));
+}
+
+/** What an edit changes besides the edited characters. */
+function sideEffectOf(content: ContentView | null): { readonly hint?: string } {
+  if (lineBreaksOf(content).size > 1) return { hint: "An edit makes all line breaks the same." };
+  const isProtobuf = content?.note?.startsWith("Protobuf");
+  return isProtobuf ? { hint: "An edit drops fields that the record's schema does not have." } : {};
 }
 
 function editableText(content: ContentView | null): string {
@@ -130,7 +141,9 @@ function editsOf(values: FormValues, record: RecordView): Pick<Copy, "headers" |
   const edited = (part: Part) => {
     const content = contentOf(values, part);
     const hasSameFormat = values.text(`${part}Format`) === formatOf(record[part]);
-    return hasSameFormat && (content ?? "") === editableText(record[part]) ? undefined : content;
+    if (hasSameFormat && (content ?? "") === editableText(record[part])) return undefined;
+    const [lineBreak = "\n"] = lineBreaksOf(record[part]);
+    return content?.replaceAll("\n", lineBreak) ?? null;
   };
   const [before, after] = [record.headers.map(headerLine), values.lines("headers")];
   const headers =
@@ -157,8 +170,13 @@ function CopyFields({ source, record }: { source: string; record: RecordView }):
     areaField("key", "Key", {
       rows: record.key?.encoding === "json" ? 3 : 1,
       value: editableText(record.key),
+      ...sideEffectOf(record.key),
     }),
-    areaField("value", "Value", { rows: 7, value: editableText(record.value) }),
+    areaField("value", "Value", {
+      rows: 7,
+      value: editableText(record.value),
+      ...sideEffectOf(record.value),
+    }),
     fieldRow(
       h(FormatField, { topic, part: "key", original: record.key }),
       h(FormatField, { topic, part: "value", original: record.value }),
@@ -171,8 +189,13 @@ function CopyFields({ source, record }: { source: string; record: RecordView }):
   );
 }
 
-export function republishRecord(topic: string, record: RecordView): void {
-  const source = { topic, partition: record.partition, offset: record.offset };
+export function republishRecord(topic: string, record: OutputOf<"records.get">): void {
+  const source = {
+    topic,
+    partition: record.partition,
+    offset: record.offset,
+    digest: record.digest,
+  };
   const caution = record.state === "committed" ? "" : " Its transaction has not been committed.";
   showAssessedForm({
     title: "Edit and republish",
@@ -181,9 +204,9 @@ export function republishRecord(topic: string, record: RecordView): void {
     fields: h(CopyFields, { source: topic, record }),
     submitText: "Republish",
     change: (values) => writeOf(values, values.text("topic").trim(), "copy"),
-    async submit(values, isConfirmed) {
+    async submit(values, isConfirmed, signal) {
       const copy = { ...targetOf(values, values.text("topic").trim()), ...editsOf(values, record) };
-      const sent = await call("records.republish", { ...copy, source, isConfirmed });
+      const sent = await call("records.republish", { ...copy, source, isConfirmed }, signal);
       reloadRecords();
       return `Republished to ${sent.topic}-${sent.partition} at offset ${sent.offset}`;
     },
