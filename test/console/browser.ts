@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import type axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import * as assert from "uvu/assert";
 import { PASSWORDS } from "./secured.ts";
 
 /** The headless shell takes the least CPU time. */
@@ -99,4 +100,16 @@ export async function violationsOf(page: Page, selector = "html"): Promise<strin
   return violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .map(({ id, nodes }) => `${page.url()}: ${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`);
+}
+
+/** Runs axe-core on the dialog or page. If SCREENSHOTS names a folder, saves both themes there. */
+export async function checkView(page: Page, name: string): Promise<void> {
+  const folder = process.env["SCREENSHOTS"];
+  await settled(page);
+  const scope = (await page.locator("dialog").count()) > 0 ? "dialog" : "main";
+  for (const colorScheme of folder ? (["dark", "light"] as const) : (["light"] as const)) {
+    await page.emulateMedia({ colorScheme });
+    if (folder) await page.screenshot({ path: join(folder, `${name}-${colorScheme}.png`) });
+    assert.equal(await violationsOf(page, scope), []);
+  }
 }

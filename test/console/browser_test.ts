@@ -237,7 +237,7 @@ test("a topic is created, configured, grown, written, exported and deleted", asy
   await execute();
   await sees("2 replicas each");
 
-  await submit("Delete", { "Type the name of the topic to confirm": "scratch" });
+  await submit("Delete topic", { "Type the name of the topic to confirm": "scratch" });
   await row("orders.dead").waitFor();
   await row("scratch").waitFor({ state: "detached" });
 });

@@ -39,6 +39,8 @@ export function auditEventOf(
       ? { outcome: "success" }
       : { outcome: mayHaveChanged ? "unknown" : "failure", error: String(status) }),
     details,
-    resources: [...new Map(named.map((one) => [`${one.type} ${one.name}`, one])).values()],
+    resources: route.changed?.(input, context) ?? [
+      ...new Map(named.map((one) => [`${one.type} ${one.name}`, one])).values(),
+    ],
   };
 }

@@ -19,4 +19,6 @@ export interface ConsoleOptions {
   readonly clusterName?: string | undefined;
   /** The flags with which the commands that the page shows connect to the cluster. */
   readonly connectionFlags: readonly string[];
+  /** The same for this node's schema registry. */
+  readonly registryFlags?: readonly string[];
 }

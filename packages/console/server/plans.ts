@@ -4,12 +4,15 @@
 import { randomUuid } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { HttpError } from "@odradek/http";
+import type { AuditResource } from "@odradek/network/audit/event";
 import type { OperationContext, OperationPlan } from "@odradek/operations/operation";
 
 export interface PreparedTask {
   readonly title: string;
   /** The equivalent command line, which also resumes the task. */
   readonly command: string;
+  /** What the task changes, for the audit log. */
+  readonly resources?: readonly AuditResource[];
   /** Plans again before the start, if `run` does not check what may have changed. */
   readonly replan?: () => Promise<Pick<OperationPlan, "warnings" | "obstacles">>;
   run(context: OperationContext): Promise<unknown>;

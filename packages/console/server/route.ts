@@ -2,6 +2,7 @@
 // call against its handler.
 
 import type { Cluster } from "@odradek/client";
+import type { AuditResource } from "@odradek/network/audit/event";
 import type { InputParser } from "./input.ts";
 import type { ConsoleOptions } from "./options.ts";
 import type { ClusterReadings } from "./readings.ts";
@@ -36,6 +37,8 @@ export interface ApiRoute<Input, Output> {
   readonly change?: (input: Input, context: RouteContext) => string;
   /** Marks a route that exports records, and describes the export for the audit log. */
   exported?(input: Input, output: NoInfer<Output> | undefined): Record<string, unknown>;
+  /** The audited resources of a successful call, if they are not those of `needs`. */
+  changed?(input: Input, context: RouteContext): readonly AuditResource[] | undefined;
   /** Limits the calls in flight over all sessions, if one call needs much memory. */
   readonly concurrencyMax?: number;
   run(input: Input, context: RouteContext): Promise<Output>;

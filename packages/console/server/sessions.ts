@@ -71,7 +71,7 @@ export class ConsoleSession implements TaskOwner {
     return this.#context.connect(this.identity.credentials, { clientId: CLIENT_SETTINGS.clientId });
   }
 
-  auditFailure({ command }: TaskStatus): void {
+  auditFailure({ command, resources }: TaskStatus): void {
     this.#context.logger.audit?.record({
       kind: "change",
       api: "console task",
@@ -80,7 +80,7 @@ export class ConsoleSession implements TaskOwner {
       outcome: "unknown",
       error: "failed",
       details: { change: command },
-      resources: [],
+      resources,
     });
   }
 

@@ -4,6 +4,7 @@
 import { Fault, reason } from "@odradek/base";
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import { HttpError } from "@odradek/http";
+import type { AuditResource } from "@odradek/network/audit/event";
 import type { OperationContext, OperationProgress } from "@odradek/operations/operation";
 import type { PreparedTask } from "./plans.ts";
 
@@ -12,6 +13,7 @@ export interface TaskStatus {
   readonly user: string;
   readonly title: string;
   readonly command: string;
+  readonly resources: readonly AuditResource[];
   state: "running" | "done" | "failed" | "stopped";
   /** The last step or the error. */
   message: string;
@@ -61,8 +63,8 @@ export class ConsoleTasks {
     }
     const finished = this.#tasks.values().find(({ status }) => status.state !== "running");
     if (finished && this.#tasks.size >= TASKS_KEPT) this.#tasks.delete(finished.status.id);
-    const { title, command } = task;
-    const initial = { message: "Starting", warnings: [], progress: null };
+    const { title, command, resources = [] } = task;
+    const initial = { resources, message: "Starting", warnings: [], progress: null };
     const status: TaskStatus = { id, user, title, command, state: "running", ...initial };
     const running = { status, controller: new AbortController() };
     this.#tasks.set(id, running);

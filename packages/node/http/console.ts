@@ -9,6 +9,7 @@ import {
   isWildcard,
   type NodeConfig,
   readConsoleListener,
+  readHttpListener,
 } from "@odradek/metadata/configs/mod";
 import { yieldToOthers } from "../report/inspection/priority.ts";
 
@@ -34,6 +35,7 @@ export function openConsole(context: AppContext, node: NodeConfig): HttpApp {
     oidc,
     clusterName: config.value("odradek.cluster.name") || undefined,
     connectionFlags: connectionFlagsOf(node),
+    registryFlags: registryFlagsOf(node),
   });
 }
 
@@ -54,4 +56,14 @@ export function connectionFlagsOf(node: NodeConfig): string[] {
   const server = addressText({ host: isWildcard(host) ? "localhost" : host, port });
   const security = protocol === "PLAINTEXT" ? [] : ["--command-config", "client.properties"];
   return ["--bootstrap-server", server, ...security];
+}
+
+function registryFlagsOf(node: NodeConfig): string[] {
+  const listener = readHttpListener(node, "odradek.schema.registry");
+  if (listener === undefined) return [];
+  const { address, security, isSecure } = listener;
+  const advertised = node.advertised.find(({ name }) => name === security.name);
+  const host = [address.host, advertised?.host ?? ""].find((one) => !isWildcard(one));
+  const server = addressText({ host: host ?? "localhost", port: address.port });
+  return ["--schema-registry", `${isSecure ? "https" : "http"}://${server}`];
 }

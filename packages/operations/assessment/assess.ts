@@ -47,7 +47,7 @@ export async function assessChange(
       findings,
     );
     await assessUntiering(cluster, transitions, findings);
-    await assessWrites(cluster, writeRecord, findings);
+    if (missingPermissions.length === 0) await assessWrites(cluster, writeRecord, findings);
     if (isPreview) {
       await assessDeletions(cluster, deleteTopic, findings);
       await assessRecordDeletions(cluster, deleteRecords, findings);

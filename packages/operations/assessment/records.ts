@@ -35,7 +35,10 @@ export async function compactionObstacles(
   const obstacles: string[] = [];
   for (const topic of topics) {
     if ((await readTopicConfigs(cluster, topic))?.get("cleanup.policy") !== "compact") continue;
-    obstacles.push(`Topic ${topic} is only compacted: add delete to its cleanup.policy first`);
+    obstacles.push(
+      `Topic ${topic} is only compacted. Delete keys with tombstones, or set retention.ms and ` +
+        "retention.bytes to -1, so that no other key expires, and add delete to cleanup.policy",
+    );
   }
   return obstacles;
 }

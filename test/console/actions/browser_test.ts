@@ -183,7 +183,7 @@ test("a schema is registered, and an incompatible version needs another level", 
   await user.visit("/schemas");
   await user.open("Register schema", { Subject: "refunds-value", Schema: avro() });
   await user.execute("register-schema");
-  const record = { topic: "refunds", key: null, value: '{"id":1}', headers: [] };
+  const record = { topic: "refunds", partition: 0, key: null, value: '{"id":1}', headers: [] };
   await user.api.call("records.produce", { ...record, valueSubject: "refunds-value" });
   await user.page.getByRole("link", { name: "refunds-value" }).click();
   await user.open("New version", { Schema: breaking });
@@ -196,7 +196,9 @@ test("a schema is registered, and an incompatible version needs another level", 
   await user.open("New version", { Schema: breaking });
   await user.execute();
   await user.sees("2 versions");
-  await user.isAudited("schemas compatibility --subject refunds-value --set FORWARD");
+  await user.isAudited(
+    "schemas compatibility --subject refunds-value --set FORWARD --schema-registry",
+  );
   await user.isAudited("schemas register --subject refunds-value");
 });
 
@@ -210,6 +212,18 @@ test("an edited record keeps its schema version", async () => {
     offset: 1,
   });
   assert.equal([key, value?.text, value?.note], [null, '{"id":2}', "Avro, schema 1"]);
+});
+
+test("a copy keeps its line breaks, and warns of broken JSON and a missing schema", async () => {
+  await user.createTopic("notes", [{ partition: 0, value: '{\r\n"a":1}' }]);
+  await user.visit("/topics/notes?record=0-0");
+  await user.open("Edit and republish", { Topic: "refunds", Value: '{\n"a":1,2}' });
+  await user.click("Republish");
+  await user.sees("the edited one is not", "expect the schema of refunds-value");
+  await user.fill({ Topic: "notes", Value: '{\n"a":2}' }, "dialog");
+  await user.submit();
+  const copy = await user.api.call("records.get", { topic: "notes", partition: 0, offset: 1 });
+  assert.is(copy.value?.text, '{\r\n"a":2}');
 });
 
 test("pushed client metrics are listed and searched, and their names stay text", async () => {

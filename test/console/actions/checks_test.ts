@@ -93,7 +93,8 @@ test("a topic policy appears in the preview, and fails the task", async () => {
     assert.match((await plan()).warnings.join(), "protects the records"),
   );
   assert.is((await api.execute(await plan()))?.state, "failed");
-  await secured.isAudited("console task");
+  await secured.isAudited('"api":"console task"');
+  await secured.isAudited('{"type":"Topic","name":"ledger"}');
   assert.is((await api.call("topics.retention", { topic: "ledger" })).offsets, 3);
 });
 
@@ -123,7 +124,7 @@ test("a limited user can neither copy unreadable records nor delete or grant", a
   assert.is((await guest.call("topics.retention", { topic })).retentionMs, null);
 });
 
-test("a copy needs the same original, a lossless edit, and consent to replace a value", async () => {
+test("a copy needs the same original, a lossless edit, and a confirmation", async () => {
   const { api, createTopic } = secured;
   const topic = "latin";
   const headers = [{ key: "__value_schema_id", value: "id" }];

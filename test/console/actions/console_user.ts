@@ -1,9 +1,8 @@
 // The super user of a secured node, at the console in Chromium.
 
-import { join } from "node:path";
 import type { Page } from "playwright-core";
 import * as assert from "uvu/assert";
-import { launchBrowser, openTab, settled, submitSignIn, violationsOf } from "../browser.ts";
+import { checkView, launchBrowser, openTab, settled, submitSignIn } from "../browser.ts";
 import { PASSWORDS } from "../secured.ts";
 import { startSecuredNode } from "./secured_node.ts";
 
@@ -47,17 +46,8 @@ class PageActions {
     await this.fill(fields, "dialog");
   }
 
-  /** Runs axe-core on the current view. */
-  async check(name: string): Promise<void> {
-    const { page } = this;
-    const folder = process.env["SCREENSHOTS"];
-    await settled(page);
-    const scope = (await page.locator("dialog").count()) > 0 ? "dialog" : "main";
-    for (const colorScheme of folder ? (["dark", "light"] as const) : (["light"] as const)) {
-      await page.emulateMedia({ colorScheme });
-      if (folder) await page.screenshot({ path: join(folder, `${name}-${colorScheme}.png`) });
-      assert.equal(await violationsOf(page, scope), []);
-    }
+  check(name: string): Promise<void> {
+    return checkView(this.page, name);
   }
 
   /** Submits the open dialog, after checking it if it has a name. */

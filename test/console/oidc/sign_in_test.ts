@@ -6,7 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { until } from "../../harness/wait.ts";
-import { launchBrowser, openTab, violationsOf } from "../browser.ts";
+import { checkView, launchBrowser, openTab } from "../browser.ts";
 import { type SsoDeployment, startSsoDeployment } from "./deployment.ts";
 import { CLIENT, NORMAL } from "./provider.ts";
 
@@ -44,6 +44,7 @@ async function openProvider(replaced: Record<string, string> = {}): Promise<void
 
 async function isRejected(message: RegExp): Promise<void> {
   assert.match(await page.locator(".sign-in").getByRole("alert").innerText(), message);
+  assert.not.match(page.url(), "code=");
   assert.is((await post("topics.list")).status(), 401);
 }
 
@@ -94,7 +95,7 @@ test("a user returns to a deep link, has the principal's ACLs, and signs out", a
   await page.getByRole("button", { name: "Continue with single sign-on" }).click();
   await logInAtProvider("");
   await isRejected(/access_denied/);
-  assert.equal(await violationsOf(page), []);
+  await checkView(page, "sign-in");
 });
 
 test("a refreshed session outlives its first token, until the principal changes", async () => {

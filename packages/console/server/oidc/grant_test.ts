@@ -53,7 +53,7 @@ test("concurrent callers share one refresh, and the next uses the rotated token"
   assert.equal(state.calls, ["refresh token 0", "refresh token 50000"]);
 });
 
-test("in an outage of the provider, an expired token is not used, and the session recovers", async () => {
+test("in an outage, an expired token is not used, and the session recovers", async () => {
   const { state, at } = fixture();
   state.failure = 503;
   assert.equal(

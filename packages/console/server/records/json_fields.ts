@@ -13,7 +13,7 @@ export type FieldReader = (path: string) => string | undefined;
 export function fieldReader(json: string | undefined): FieldReader {
   let parsed: { readonly root: unknown } | undefined;
   return (path) => {
-    parsed ??= { root: parse(json ?? "") };
+    parsed ??= { root: parse(json?.trimStart() ?? "") };
     const dotted = path.replace(/\[(\d+)\]/g, ".$1").replace(/^\$?\./, "");
     const found = fieldAt(parsed.root, dotted === "" ? [] : dotted.split("."));
     return typeof found === "string" ? found : JSON.stringify(found);

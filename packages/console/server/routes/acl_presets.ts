@@ -43,6 +43,7 @@ const planPreset = route({
     const replan = () => previewChange(context.cluster, { createAcl: acls });
     const task: PreparedTask = {
       title: `Grant access to ${principal}`,
+      resources: [{ type: "User", name: principal.replace(/^User:/, "") }],
       command: commands.join(" &&\n"),
       replan,
       async run({ cluster }) {

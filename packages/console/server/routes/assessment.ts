@@ -20,6 +20,7 @@ import {
   text,
 } from "../input.ts";
 import { route } from "../route.ts";
+import { rejectStateTopic, topicNamed } from "./topics.ts";
 
 export const ACL_INPUT = {
   principal: name,
@@ -114,7 +115,13 @@ export async function checkChange(
 
 const assess = route({
   input: CHANGE,
-  async run(change, { cluster }) {
+  needs: ({ writeRecord }) => (writeRecord ? [["Write", "topic", writeRecord.topic]] : []),
+  async run(change, context) {
+    const { cluster } = context;
+    if (change.writeRecord !== undefined) {
+      rejectStateTopic(change.writeRecord.topic);
+      await topicNamed(context, change.writeRecord.topic);
+    }
     const assessment = await assessChange(cluster, proposed(change), { isPreview: true });
     const { consequences, unknown, ...rest } = assessment;
     return { ...rest, warnings: [...consequences, ...unknown].map(({ message }) => message) };

@@ -87,7 +87,8 @@ const planReset = route({
     const words = [tool, "--reset-offsets", "--group", groupId, ...scopeFlags, ...targetFlags];
     const command = commandLine(context.options, [...words, "--execute"]);
     const title = `Reset offsets of ${groupId}`;
-    const preview = previewOf(plan, { title, command, run }, context);
+    const resources = [{ type: "Group", name: groupId }];
+    const preview = previewOf(plan, { title, command, resources, run }, context);
     return { ...preview, resets: resets.slice(0, ROWS_MAX), total: resets.length };
   },
 });

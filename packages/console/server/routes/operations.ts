@@ -212,6 +212,8 @@ export const OPERATION_ROUTES = {
     input: TASK,
     change: ({ id }, { session, tasks }) =>
       tasks.of(session.user).find((one) => one.id === id)?.command ?? "start a plan",
+    changed: ({ id }, { session, tasks }) =>
+      tasks.of(session.user).find((one) => one.id === id)?.resources,
     run: async ({ id }, { session, tasks }) =>
       tasks.start(id, await session.plans.take(id), session),
   }),

@@ -105,6 +105,7 @@ const planDeletion = route({
     const previewed = await check();
     const task: PreparedTask = {
       title: `Delete records of ${topic}`,
+      resources: [{ type: "Topic", name: topic }],
       command: commandOf(context.options, topic, cuts),
       async replan() {
         const { obstacles, risks } = await check();

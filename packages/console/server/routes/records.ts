@@ -238,7 +238,8 @@ export async function readRecord<T>(
     budget: PAGE.budget,
   });
   if (items[0] !== undefined) return items[0];
-  throw new HttpError(404, `Partition ${partition} has no record at offset ${offset}`);
+  const what = `Partition ${topic}-${partition} has no record at offset ${offset}`;
+  throw new HttpError(404, `${what}: it may have been deleted or compacted`);
 }
 
 /** Identifies a record's content. Its offset does not, if the topic is created again. */

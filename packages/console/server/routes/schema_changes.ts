@@ -10,8 +10,6 @@ import { previewOf } from "./operations.ts";
 import { nullIfStatus, topicOfSubject } from "./schemas.ts";
 
 const FILES = { AVRO: "schema.avsc", PROTOBUF: "schema.proto", JSON: "schema.json" };
-/** `odradek schemas` connects to the registry instead of a broker. */
-const NO_BROKER = { connectionFlags: [] };
 const REASONS_MAX = 10;
 
 const VERSION = object({
@@ -24,6 +22,10 @@ const VERSION = object({
     100,
   ),
 });
+
+function registryCommand({ options }: RouteContext, words: readonly string[]): string {
+  return commandLine({ connectionFlags: options.registryFlags ?? [] }, words);
+}
 
 function checkVersion({ subject, ...schema }: ParsedBy<typeof VERSION>, context: RouteContext) {
   return context.session.schemas.use(async (registry, { indentSchema }) => {
@@ -65,7 +67,8 @@ const planVersion = route({
     }
     const task: PreparedTask = {
       title: `Register a schema for ${subject}`,
-      command: commandLine(NO_BROKER, words),
+      resources: [{ type: "Subject", name: subject }],
+      command: registryCommand(context, words),
       replan: () => checkVersion(input, context),
       run: () => context.session.schemas.use((registry) => registry.register(subject, schema)),
     };
@@ -109,7 +112,8 @@ const planCompatibility = route({
     const flags = [...(subject ? ["--subject", subject] : []), "--set", level];
     const task: PreparedTask = {
       title: `Set the compatibility of ${scope}`,
-      command: commandLine(NO_BROKER, ["schemas", "compatibility", ...flags]),
+      resources: subject ? [{ type: "Subject", name: subject }] : [],
+      command: registryCommand(context, ["schemas", "compatibility", ...flags]),
       replan,
       run: () => schemas.use((registry) => registry.setCompatibility(level, subject)),
     };

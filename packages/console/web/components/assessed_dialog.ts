@@ -28,6 +28,8 @@ interface AssessedFormOptions {
   readonly hasConfirmation?: boolean;
   /** A change that does not depend on the fields is assessed when the dialog opens. */
   readonly change: Change | ((values: FormValues) => Change);
+  /** Warnings about the entered content, which the assessment does not receive. */
+  cautions?(values: FormValues): Promise<string[]>;
   /** Returns the message to show afterwards. */
   submit(values: FormValues, isConfirmed: boolean, signal: AbortSignal): Promise<string>;
 }
@@ -51,9 +53,10 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
   const [controller] = useState(() => new AbortController());
   const [shown, setShown] = useState<Shown>();
   const [isLoading, setLoading] = useState(typeof change !== "function");
-  const assess = async (proposed: Change): Promise<Shown> => {
+  const assess = async (proposed: Change, cautions: readonly string[] = []): Promise<Shown> => {
     const assessment = await call("changes.plan", proposed, controller.signal);
-    return { ...assessment, key: JSON.stringify(proposed) };
+    const warnings = [...assessment.warnings, ...cautions];
+    return { ...assessment, warnings, key: JSON.stringify([proposed, cautions]) };
   };
   useLayoutEffect(() => {
     // If this fails, submitting assesses the change again and shows the error.
@@ -66,9 +69,11 @@ function AssessedDialog(options: AssessedFormOptions): VNode {
   }, []);
   const { isBusy, error, onSubmit, clearError } = useSubmit(async (values) => {
     const proposed = typeof change === "function" ? change(values) : change;
-    const hasWarned = shown?.key === JSON.stringify(proposed) && shown.warnings.length > 0;
+    const cautions = (await options.cautions?.(values)) ?? [];
+    const hasWarned =
+      shown?.key === JSON.stringify([proposed, cautions]) && shown.warnings.length > 0;
     if (!hasWarned) {
-      const latest = await assess(proposed);
+      const latest = await assess(proposed, cautions);
       setShown(latest.warnings.length > 0 ? latest : undefined);
       if (latest.warnings.length > 0) return;
     } else if (hasConfirmation !== true && !values.isChecked("isConfirmed")) {

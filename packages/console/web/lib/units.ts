@@ -34,13 +34,19 @@ export function withoutUnit(key: string, text: string): string {
   const quantity = quantityOf(key);
   if (quantity === undefined) return text;
   if (/^\s*-?\d+\s*$/.test(text)) return text.trim();
+  const terms = text.split(/(?<=[a-z])\s*(?=\d)/i);
+  return `${terms.reduce((sum, term) => sum + termValue(key, quantity, term), 0n)}`;
+}
+
+/** One number with its unit; `1 d 12 h` has two. */
+function termValue(key: string, quantity: Quantity, text: string): bigint {
   const [, whole = "", fraction = "", unit = ""] =
     /^(\d+)(?:\.(\d+))?\s*([a-z]+)$/i.exec(text.trim()) ?? [];
   const factor = UNITS[quantity].find(([, pattern]) => pattern.test(unit))?.[2];
   if (factor === undefined) {
     throw new Error(`Invalid ${key} "${text}": expected a number with ${EXAMPLES[quantity]}`);
   }
-  return `${(BigInt(whole + fraction) * factor) / 10n ** BigInt(fraction.length)}`;
+  return (BigInt(whole + fraction) * factor) / 10n ** BigInt(fraction.length);
 }
 
 /** The value in the largest unit that represents it exactly. */

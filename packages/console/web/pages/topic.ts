@@ -58,7 +58,7 @@ export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab
   const { data } = query;
   const retention = useQuery("topics.retention", { topic }, 5000);
   const actions = data?.isReadOnly === false && [
-    action("Delete", () => deleteTopic(topic), { kind: "danger" }),
+    action("Delete topic", () => deleteTopic(topic), { kind: "danger" }),
     action("Delete records", () => deleteRecords(topic)),
     action("Produce", () => produceRecord(topic, data.partitions), {
       kind: "primary",

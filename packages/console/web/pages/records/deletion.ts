@@ -8,6 +8,7 @@ import { dataTable, numberColumn, type TableColumn } from "../../components/tabl
 import { call, type OutputOf } from "../../lib/api.ts";
 import { div, p } from "../../lib/dom.ts";
 import { count } from "../../lib/format.ts";
+import { integerParam } from "../../lib/router.ts";
 import { reloadRecords } from "./loading.ts";
 
 type Plan = OutputOf<"records.planDeletion">;
@@ -24,10 +25,10 @@ const COLUMNS: readonly TableColumn<Plan["rows"][number]>[] = [
   numberColumn("Kept", "kept"),
 ];
 
-function fields(values: FormValues | undefined): VNode {
+function fields(values: FormValues | undefined, partition: number | undefined): VNode {
   const before = values?.text("before");
   return fieldRow(
-    numberField("partition", "Partition", { min: 0, placeholder: "All" }),
+    numberField("partition", "Partition", { min: 0, placeholder: "All", value: partition }),
     selectField("before", "Delete", RANGES),
     before === "time" &&
       textField("time", "Local time", { type: "datetime-local", required: true }),
@@ -44,10 +45,11 @@ function details({ rows, total }: Plan): ComponentChild {
 }
 
 export function deleteRecords(topic: string): void {
+  const selected = integerParam(new URL(location.href), "partition");
   showPlan({
     title: `Delete records of ${topic}`,
-    description: "The topic stays, and so do records that arrive after this preview.",
-    fields,
+    description: "Filters do not apply. Records that arrive after this preview are kept.",
+    fields: (values: FormValues | undefined) => fields(values, selected),
     details,
     confirmation: "Delete these records permanently",
     executeText: "Delete records",

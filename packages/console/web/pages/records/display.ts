@@ -11,7 +11,7 @@ import { selectOptions, textField } from "../../components/fields.ts";
 import { loading } from "../../components/states.ts";
 import { activeSession, type InputOf, useQuery } from "../../lib/api.ts";
 import { div, h, input, label, select } from "../../lib/dom.ts";
-import { leafPaths } from "../../lib/json.ts";
+import { leafPaths, looksLikeJson } from "../../lib/json.ts";
 import { choiceParam, setParams } from "../../lib/router.ts";
 
 export type RecordDisplay = Pick<
@@ -86,7 +86,10 @@ function SampledPaths(props: RecordDisplay & InputOf<"records.get">): VNode {
 }
 
 function chooseColumns(display: RecordDisplay, records: readonly RecordView[]): void {
-  const sample = records.find(({ value }) => /^\s*[{[]/.test(value?.text ?? ""));
+  // The largest value probably has the most fields.
+  const [sample] = records
+    .filter(({ value }) => looksLikeJson(value?.text ?? ""))
+    .sort((a, b) => (b.value?.sizeBytes ?? 0) - (a.value?.sizeBytes ?? 0));
   showForm({
     title: "Columns",
     description: "Show fields of a JSON, Avro or Protobuf value instead of the whole value.",

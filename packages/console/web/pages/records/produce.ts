@@ -15,7 +15,7 @@ import {
 import { call, type InputOf, type OutputOf, useQuery } from "../../lib/api.ts";
 import { div, h } from "../../lib/dom.ts";
 import { sentence } from "../../lib/format.ts";
-import { indentJson } from "../../lib/json.ts";
+import { indentJson, isJson } from "../../lib/json.ts";
 import { FORMAT_NAMES } from "./display.ts";
 import { reloadRecords } from "./loading.ts";
 
@@ -153,6 +153,31 @@ function editsOf(values: FormValues, record: RecordView): Pick<Copy, "headers" |
   return { key: edited("key"), value: edited("value"), headers };
 }
 
+async function cautionsOf(
+  values: FormValues,
+  source: string,
+  record: RecordView,
+): Promise<string[]> {
+  const topic = values.text("topic").trim();
+  const cautions: string[] = [];
+  for (const part of ["key", "value"] as const) {
+    const format = values.text(`${part}Format`);
+    if (format === "text" && isJson(record[part]?.text ?? "") && !isJson(values.text(part))) {
+      cautions.push(`The original ${part} is valid JSON, and the edited one is not`);
+    }
+    const isAsBefore = topic === source && format === formatOf(record[part]);
+    if (isAsBefore || ["schema", "original", "null"].includes(format)) continue;
+    const subject = `${topic}-${part}`;
+    const { rows } = await call("schemas.list", { search: subject });
+    if (rows.some((row) => row.subject === subject)) {
+      cautions.push(
+        `Consumers may expect the schema of ${subject}, which this format does not use`,
+      );
+    }
+  }
+  return cautions;
+}
+
 function CopyFields({ source, record }: { source: string; record: RecordView }): VNode {
   const [topic, setTopic] = useState(source);
   const onChange = ({ target }: Event): void => {
@@ -203,6 +228,7 @@ export function republishRecord(topic: string, record: OutputOf<"records.get">):
     description: `Appends a copy of this record. Unedited parts keep their exact bytes.${caution}`,
     fields: h(CopyFields, { source: topic, record }),
     submitText: "Republish",
+    cautions: (values) => cautionsOf(values, topic, record),
     change: (values) => writeOf(values, values.text("topic").trim(), "copy"),
     async submit(values, isConfirmed, signal) {
       const copy = { ...targetOf(values, values.text("topic").trim()), ...editsOf(values, record) };

@@ -105,7 +105,10 @@ const VALUE_COLUMN: TableColumn<RecordView> = {
 
 function fieldColumn(path: string, i: number, all: readonly string[]): TableColumn<RecordView> {
   const cell = (row: RecordView): VNode => {
-    const content = span("clipped mono", row.fields?.[i] ?? muted(row.value ? "–" : "null"));
+    // A record without any of the fields shows its value, so that it does not look empty.
+    const isOther = i === all.length - 1 && row.fields?.every((one) => one === null);
+    const other = row.value === null ? badge("Tombstone") : preview(row.value);
+    const content = span("clipped mono", row.fields?.[i] ?? muted(isOther ? other : "–"));
     return i === 0 ? withBadges(row, content) : content;
   };
   return { title: path, class: i === all.length - 1 ? "fill" : "", cell };
