@@ -99,8 +99,9 @@ test("a read-only console rejects every change before it reaches a broker", asyn
   const served = await serveApp(app, { host: "127.0.0.1", port: 0 }, { logger });
   try {
     const client = new ConsoleClient(`http://127.0.0.1:${served.address.port}`);
-    const isRead =
-      /\.(list|describe|plan\w*|partitions|replicas|offsets|browse|tail|get|export)$|^overview/;
+    const verbs = "list|describe|plan\\w*|browse|tail|get|export";
+    const views = "partitions|replicas|offsets|retention|instances|metrics";
+    const isRead = new RegExp(`\\.(${verbs}|${views})$|^overview`);
     for (const [name, route] of Object.entries(ROUTES)) {
       assert.is(route.change === undefined, isRead.test(name), `${name} is marked correctly`);
       if (route.change) assert.match((await client.post(name, {})).body.toString(), "is read-only");
