@@ -1,6 +1,7 @@
 // Moves between log directories on simulated brokers under load.
 // Runs in test:full.
 
+import { nodeId } from "@odradek/base";
 import {
   executeRebalance,
   readCancelPlan,
@@ -114,7 +115,7 @@ test("a cordon and its removal are in effect when AlterConfigs responds", async 
   const cordonedAfter = async (change: object) => {
     await admin.alterConfigs([{ type: "broker", name: "1", ...change }]);
     const image = nodes.machine(CONTROLLER).program?.controller.image;
-    return image?.brokers.get(1)?.cordonedDirectories?.length;
+    return image?.brokers.get(nodeId(1))?.cordonedDirectories?.length;
   };
   assert.is(await nodes.run(cordonedAfter({ set: { [key]: "*" } })), 2);
   assert.is(await nodes.run(cordonedAfter({ set: { [key]: "/b" } })), 1);
