@@ -10,7 +10,7 @@ export type PushSender = Pick<
 
 export interface MetricsPush {
   readonly sender: PushSender;
-  /** The subscribed prefixes of names; `*` stands for all. */
+  /** The subscribed prefixes of names. */
   readonly prefixes: readonly string[];
   readonly isTerminating: boolean;
   /** OTLP `MetricsData`. The receiver takes ownership. */

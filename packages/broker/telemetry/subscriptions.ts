@@ -12,11 +12,13 @@ import { crc32c } from "@odradek/protocol/wire/crc32c";
 
 export interface RequestedMetrics {
   readonly id: number;
-  /** Empty: none. `*`: all. */
+  /** The prefixes of the requested names. */
   readonly prefixes: readonly string[];
   readonly intervalMs: number;
 }
 
+/** Kafka sends `*`, but franz-go takes it literally and needs the empty prefix of KIP-714. */
+const ALL_METRICS = ["*", ""];
 const KEY_PREFIX = configKey(CONFIG_RESOURCE.clientMetrics, "");
 
 export class MetricsSubscriptions {
@@ -34,7 +36,7 @@ export class MetricsSubscriptions {
     const all = this.#byConfigs.get(configs) ?? this.#read(configs);
     const matching = all.filter(({ matches }) => matches(client));
     const names = new Set(matching.flatMap((one) => one.prefixes));
-    const prefixes = names.has("*") ? ["*"] : [...names].sort();
+    const prefixes = names.has("*") ? ALL_METRICS : [...names].sort();
     const intervalMs = Math.min(INTERVAL_MS_DEFAULT, ...matching.map((one) => one.intervalMs));
     const bytes = Buffer.from(`${client.client_instance_id} ${intervalMs} ${prefixes}`);
     return { id: crc32c(bytes) | 0, prefixes, intervalMs };

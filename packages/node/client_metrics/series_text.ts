@@ -52,7 +52,7 @@ export class SeriesWriter implements SeriesSink {
 
   add({ name, isCounter, attributes, value }: OtlpSeries): void {
     this.isFull = ++this.#decodedCount >= SERIES_MAX;
-    const isWanted = this.#prefixes.some((prefix) => prefix === "*" || name.startsWith(prefix));
+    const isWanted = this.#prefixes.some((prefix) => name.startsWith(prefix));
     const labels = [labelText("name", name), ...labelsOf(attributes)].join();
     const type = isCounter ? "counter" : "gauge";
     const line = `${FAMILY_NAMES[type]}{${labels},${this.#sender}} ${value}\n`;

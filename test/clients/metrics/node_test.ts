@@ -107,6 +107,11 @@ test("the command explains likely mistakes", async () => {
   assert.match(await command("--alter --name x --match client_id=a{1,3}"), "contain a comma");
 });
 
+test("all metrics are requested in both forms that clients know", async () => {
+  await command("--alter --name all --metrics *");
+  await eventually(async () => assert.match(await requestedOf("any"), /^\*, every /));
+});
+
 test("a limit of 0 removes the APIs", async () => {
   await using broker = await startBroker({ config: { "odradek.client.metrics.max.bytes": "0" } });
   await using cluster = connect(broker.address);

@@ -33,7 +33,7 @@ function storeOf(bytesMax = 32 << 20, cpuMs = () => 0) {
 function pushOf(metrics: TestMetric[] | Uint8Array, sender: Partial<PushSender> = {}): MetricsPush {
   const payload = new Uint8Array(Array.isArray(metrics) ? encodeMetrics(metrics) : metrics).buffer;
   const full = { ...SENDER, intervalMs: 30_000, ...sender };
-  return { sender: full, prefixes: ["*"], isTerminating: false, payload };
+  return { sender: full, prefixes: [""], isTerminating: false, payload };
 }
 
 function many(length: number): TestMetric[] {
