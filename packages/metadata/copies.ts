@@ -33,3 +33,23 @@ export function isMirror(configs: ReadonlyMap<string, string> | undefined): bool
 export function readOnlyMessage(topic: string): string {
   return `Topic ${topic} is a read-only mirror: first run odradek mirror promote or failover`;
 }
+
+export interface EpochOffset {
+  readonly offset: number;
+  /** -1 if unknown. */
+  readonly leaderEpoch: number;
+}
+
+export interface LogExtent {
+  readonly startOffset: number;
+  readonly endOffset: number;
+}
+
+/**
+ * A group's offset outside the copied log would make a consumer apply `auto.offset.reset`. A moved
+ * offset loses its leader epoch, which a consumer would take for a truncation.
+ */
+export function clampOffset<Offset extends EpochOffset>(committed: Offset, log: LogExtent): Offset {
+  const offset = Math.max(log.startOffset, Math.min(log.endOffset, committed.offset));
+  return offset === committed.offset ? committed : { ...committed, offset, leaderEpoch: -1 };
+}

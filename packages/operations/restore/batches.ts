@@ -1,15 +1,8 @@
 // Turns a partition's backed-up batches into the appends of its copy. The result depends only on
 // the backup, so a restore can resume at the log end offset of any replica.
 
-import {
-  type Batch,
-  BATCH_HEADER_BYTES,
-  NO_PRODUCER_ID,
-  NO_SEQUENCE,
-  NO_TIMESTAMP,
-  readBatches,
-  writeHeader,
-} from "@odradek/protocol/records/batch";
+import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import { fillerBatches, GAP_MAX } from "@odradek/protocol/records/writing/fillers";
 import type { BackedUpPartition } from "@odradek/protocol/schemas/backup";
 
 export interface CopyAppend {
@@ -30,8 +23,6 @@ export interface AppendOptions
 }
 
 export const RETIRED_PRODUCER_IDS = 2 ** 52;
-/** A copy begins at offset 0, and a gap must fit into the 31-bit offsets of a segment. */
-const GAP_MAX = 2 ** 30;
 
 export async function* appendsOf(
   chunks: AsyncIterable<Uint8Array>,
@@ -69,26 +60,8 @@ function retireProducer(batch: Batch): void {
   batch.updateCrc();
 }
 
-/** Empty batches, like those that compaction leaves, which move the log end offset to `to`. */
 function* fillers(from: number, to: number, leaderEpoch: number): Generator<CopyAppend> {
-  for (let endOffset = from; endOffset < to; ) {
-    endOffset = Math.min(to, endOffset + GAP_MAX);
-    const records = new Uint8Array(BATCH_HEADER_BYTES);
-    writeHeader(records, { ...EMPTY_BATCH, baseOffset: endOffset - 1, leaderEpoch });
-    yield { records, endOffset };
+  for (const { bytes, nextOffset } of fillerBatches(from, to, leaderEpoch)) {
+    yield { records: bytes, endOffset: nextOffset };
   }
 }
-
-const EMPTY_BATCH = {
-  codec: 0,
-  timestampType: "CreateTime",
-  isTransactional: false,
-  isControl: false,
-  baseTimestamp: NO_TIMESTAMP,
-  maxTimestamp: NO_TIMESTAMP,
-  producerId: NO_PRODUCER_ID,
-  producerEpoch: -1,
-  baseSequence: NO_SEQUENCE,
-  lastOffsetDelta: 0,
-  recordCount: 0,
-} as const;

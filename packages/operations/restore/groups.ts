@@ -4,7 +4,8 @@
 import { keyOf, type Uuid } from "@odradek/base";
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
-import { clampOffset, clampRanges } from "../groups/copied_offsets.ts";
+import { clampOffset } from "@odradek/metadata/copies";
+import { clampRanges } from "../groups/copied_offsets.ts";
 import { commitGroupOffsets, readPositions } from "../groups/kinds.ts";
 import { listReachableGroups } from "../groups/listing.ts";
 import { type OperationContext, OperationFailed } from "../operation.ts";

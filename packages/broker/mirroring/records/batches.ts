@@ -2,16 +2,8 @@
 // and recognizes a batch again after compaction. Pure.
 
 import { readMarker } from "@odradek/log/producers/markers";
-import {
-  Batch,
-  BATCH_HEADER_BYTES,
-  MAGIC,
-  NO_PRODUCER_ID,
-  NO_SEQUENCE,
-  NO_TIMESTAMP,
-  readBatches,
-  writeHeader,
-} from "@odradek/protocol/records/batch";
+import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
+import { fillerBatches, GAP_MAX } from "@odradek/protocol/records/writing/fillers";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Halt } from "../context.ts";
 
@@ -38,8 +30,6 @@ export interface BatchFingerprint {
   readonly isCleaned: boolean;
 }
 
-/** Recovery takes a gap between segments for a lost write, so a gap must fit into one. */
-const GAP_MAX = 2 ** 30;
 /** It limits the fillers, each pair of which needs a segment. */
 const OFFSET_MAX = 2 ** 43;
 
@@ -84,33 +74,10 @@ function checkBatch(batch: Batch, next: number, firstEpoch: number): void {
   readMarker(batch);
 }
 
-/** Empty batches, like those that compaction leaves, which move the log end offset to `to`. */
+/** As `fillerBatches`, for an offset that a source has chosen. Throws Halt. */
 export function fillers(from: number, to: number, leaderEpoch: number): Batch[] {
   if (to > OFFSET_MAX) throw new Halt(`The source skips to offset ${to}; the limit is 2^43`);
-  return Array.from({ length: Math.ceil((to - from) / GAP_MAX) }, (_, i) => {
-    const bytes = new Uint8Array(BATCH_HEADER_BYTES);
-    const baseOffset = Math.min(to, from + (i + 1) * GAP_MAX) - 1;
-    writeHeader(bytes, { ...FILLER, baseOffset, leaderEpoch });
-    return new Batch(bytes);
-  });
-}
-
-const FILLER = {
-  codec: 0,
-  timestampType: "CreateTime",
-  isTransactional: false,
-  isControl: false,
-  baseTimestamp: NO_TIMESTAMP,
-  maxTimestamp: NO_TIMESTAMP,
-  producerId: NO_PRODUCER_ID,
-  producerEpoch: -1,
-  baseSequence: NO_SEQUENCE,
-  lastOffsetDelta: 0,
-  recordCount: 0,
-} as const;
-
-export function isFiller(batch: Batch): boolean {
-  return batch.maxTimestamp === NO_TIMESTAMP && batch.recordCount === 0;
+  return [...fillerBatches(from, to, leaderEpoch)];
 }
 
 /** Whether compaction has removed records from these batches, or between them. */

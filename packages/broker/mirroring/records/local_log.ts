@@ -2,18 +2,15 @@
 // source's log, so the log end offset is the only progress state, also across elections.
 
 import { copyBytes } from "@odradek/base/mapped_memory";
-import { pin } from "@odradek/network/incoming/spare_buffers";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import { isFiller } from "@odradek/protocol/records/writing/fillers";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "../../partitions/partition.ts";
 import { accepted } from "../../partitions/refused.ts";
-import { checkUploads } from "../../partitions/serving/copy_appends.ts";
+import { checkUploads, writeCopied } from "../../partitions/serving/copy_appends.ts";
 import { PartitionAccess } from "../../partitions/serving/partition_access.ts";
-import { claimSpace, fullVolumeFault, isFull } from "../../partitions/writing/free_space.ts";
-import { isAppendSlow, whenStaged } from "../../partitions/writing/staging.ts";
-import { appendAll } from "../../replication/fetched.ts";
+import { fullVolumeFault, isFull } from "../../partitions/writing/free_space.ts";
 import type { MirrorContext } from "../context.ts";
-import { isFiller } from "./batches.ts";
 
 /** The log of a partition during one leader epoch. Its methods throw Refusal. */
 export class LocalLog {
@@ -90,16 +87,9 @@ export class LocalLog {
   }
 
   async #write(batches: readonly Batch[], endOffset: number): Promise<void> {
-    const { log, directory } = this.partition;
+    const { log } = this.partition;
     if (!this.isMirroring || log.endOffset !== endOffset) return;
-    const sizeBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    if (!claimSpace(directory, sizeBytes)) throw fullVolumeFault(directory);
-    if (log.mustRoll(batches)) return await appendAll(log, batches, () => this.isMirroring);
-    if (!isAppendSlow(log, sizeBytes)) return log.append(batches);
-    // A write to a hung disk outlasts its failure, so the buffer is reused only after a success.
-    const release = pin((batches.at(-1) as Batch).bytes);
-    await whenStaged(log, batches, () => this.isMirroring && log.append(batches));
-    release?.();
+    await writeCopied(this.partition, batches, () => this.isMirroring);
   }
 
   /** Raises the log start offset, once the high watermark has reached the new one. */

@@ -8,6 +8,7 @@ import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import type { MirrorPartitionStatus } from "@odradek/protocol/messages/odradek/mirrors";
 import type { Batch } from "@odradek/protocol/records/batch";
+import { isFiller } from "@odradek/protocol/records/writing/fillers";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "../../partitions/partition.ts";
 import { failureText, Halt, type MirrorContext, updateMirror } from "../context.ts";
@@ -18,7 +19,6 @@ import {
   type BatchFingerprint,
   fillers,
   hasGaps,
-  isFiller,
   mirroredBatches,
   fingerprintOf,
 } from "./batches.ts";

@@ -3,6 +3,7 @@
 
 import { keyOf } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
+import { clampOffset } from "@odradek/metadata/copies";
 import { isSameTopic, type MirrorLink, mirrorOf } from "@odradek/metadata/mirroring/state";
 import type {
   MirrorPartitionStatus,
@@ -156,15 +157,11 @@ export class GroupSync {
   }
 }
 
-/**
- * An offset outside the log would make a consumer apply `auto.offset.reset`, and an epoch that the
- * log lacks would look like a truncation.
- */
+/** An epoch that the log lacks would look like a truncation. */
 function clamped(committed: SourceOffset, log: MirrorPartitionStatus): LocalOffset {
-  const offset = Math.max(log.startOffset, Math.min(log.highWatermark, committed.offset));
-  const isKnown = offset === committed.offset && committed.leaderEpoch <= log.lastEpoch;
-  const leaderEpoch = isKnown ? committed.leaderEpoch : -1;
-  return { ...committed, topicId: log.topicId, offset, leaderEpoch };
+  const { topicId, startOffset, highWatermark: endOffset, lastEpoch } = log;
+  const leaderEpoch = committed.leaderEpoch <= lastEpoch ? committed.leaderEpoch : -1;
+  return clampOffset({ ...committed, topicId, leaderEpoch }, { startOffset, endOffset });
 }
 
 function groupProblems(

@@ -70,18 +70,27 @@ function checkCopying(partition: Partition, leaderEpoch: number): void {
 }
 
 async function append(partition: Partition, call: CopyCall, leaderEpoch: number): Promise<void> {
-  const { log, directory } = partition;
+  const { log } = partition;
   const { records } = call;
   checkCopying(partition, leaderEpoch);
   if (records.length === 0 || call.offset !== log.endOffset) return;
   checkUploads(partition);
   const batches = checkedBatches(call, leaderEpoch);
-  if (!claimSpace(directory, records.length)) throw fullVolumeFault(directory);
-  const isLed = (): boolean => partition.isLeaderIn(leaderEpoch);
+  await writeCopied(partition, batches, () => partition.isLeaderIn(leaderEpoch));
+}
+
+/** Appends checked batches unchanged, while `isLed` holds. The caller holds the write queue. */
+export async function writeCopied(
+  { log, directory }: Partition,
+  batches: readonly Batch[],
+  isLed: () => boolean,
+): Promise<void> {
+  const sizeBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  if (!claimSpace(directory, sizeBytes)) throw fullVolumeFault(directory);
   if (log.mustRoll(batches)) return await appendAll(log, batches, isLed);
-  if (!isAppendSlow(log, records.length)) return log.append(batches);
+  if (!isAppendSlow(log, sizeBytes)) return log.append(batches);
   // A write to a hung disk outlasts its failure, so the buffer is reused only after a success.
-  const release = pin(records);
+  const release = pin((batches.at(-1) as Batch).bytes);
   await whenStaged(log, batches, () => isLed() && log.append(batches));
   release?.();
 }
