@@ -16,6 +16,11 @@ export function copySourceOf(configs: ReadonlyMap<string, string> | undefined): 
   return configs?.get(COPY_SOURCE_KEY);
 }
 
+/** Whether a batch's leader epoch, or -1 for none, is that of a source and not a local one. */
+export function isCopiedEpoch(batchEpoch: number, leaderEpoch: number): boolean {
+  return leaderEpoch - batchEpoch > COPY_EPOCH_GAP / 2;
+}
+
 export function producerIdRange(producerId: number): number {
   return Math.floor(producerId / PRODUCER_ID_RANGE);
 }

@@ -3,6 +3,7 @@
 
 import { type Lease, type NodeId, nodeId } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd, LogSlice, PartitionLog } from "@odradek/log";
+import { isCopiedEpoch } from "@odradek/metadata/copies";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { RemotePartition } from "@odradek/tiered/contract";
 import type { Throttle } from "../replication/throttle.ts";
@@ -89,7 +90,7 @@ export function fetchFrom(
   if (terms.rack) partition.checkNear();
   if (terms.replicaId < 0 && !partition.isLeader) partition.readAsFollower();
   if (wish.fetchOffset < log.logStartOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
-  const diverging = divergence(partition, wish);
+  const diverging = divergence(partition, wish) ?? untrustedTail(partition, wish, terms);
   if (diverging !== undefined) return { ...withoutRecords(partition), diverging };
   if (wish.fetchOffset > log.endOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
   if (terms.replicaId >= 0) acknowledge(partition, wish, terms);
@@ -174,6 +175,19 @@ function divergence({ log }: Partition, wish: FetchWish): EpochEnd | undefined {
   if (end.epoch < 0) throw new Refusal("OFFSET_OUT_OF_RANGE");
   const isSame = end.epoch === wish.lastFetchedEpoch && end.endOffset >= wish.fetchOffset;
   return isSame ? undefined : end;
+}
+
+/** Returns where a follower's copied batches may differ: see `replica/copied_tails.ts`. */
+function untrustedTail(
+  partition: Partition,
+  wish: FetchWish,
+  { replicaId }: FetchTerms,
+): EpochEnd | undefined {
+  const { lastFetchedEpoch: epoch, logStartOffset = 0 } = wish;
+  if (replicaId < 0 || !isCopiedEpoch(epoch, partition.leaderEpoch)) return undefined;
+  const trustedEnd = partition.trustedEndOf(nodeId(replicaId), wish.highWatermark);
+  const endOffset = Math.max(logStartOffset, trustedEnd);
+  return wish.fetchOffset > endOffset ? { epoch, endOffset } : undefined;
 }
 
 /** Returns how far the client may read: consumers what is committed, followers everything. */

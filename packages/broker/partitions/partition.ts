@@ -19,6 +19,7 @@ import {
 import { isFull } from "./writing/free_space.ts";
 import type { LogDirectory } from "./log_directories.ts";
 import * as checks from "./replica/checks.ts";
+import { hasIsrFetched, trustedEndOf } from "./replica/copied_tails.ts";
 import {
   type ChangeOutcome,
   type FollowerReport,
@@ -146,6 +147,16 @@ export class Partition {
   get isHighWatermarkKnown(): boolean {
     const { highWatermark, leadership } = this.#core;
     return highWatermark >= (leadership?.startOffset ?? 0);
+  }
+
+  /** Whether every in-sync follower has fetched in this leader epoch. */
+  get hasIsrFetched(): boolean {
+    return hasIsrFetched(this.#core);
+  }
+
+  /** The offset below which a follower, with this high watermark, has the same copied batches. */
+  trustedEndOf(id: NodeId, highWatermark: number | undefined): number {
+    return trustedEndOf(this.#core, id, highWatermark);
   }
 
   /** Consumers that read only committed transactions may read what is below it. */

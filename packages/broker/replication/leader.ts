@@ -3,6 +3,7 @@
 
 import { type Address, type Clock, Fault, int64Of, type NodeId, safeInteger } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { isCopiedEpoch } from "@odradek/metadata/copies";
 import { dial, type Peer, type NodeRoute } from "@odradek/network";
 import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
 import { errorName } from "@odradek/protocol/errors";
@@ -177,17 +178,21 @@ export class LeaderLink {
 function wishOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes: number): Wish {
   const { topicId, log } = partition;
   const fetchOffset = log.endOffset;
+  // An empty log cannot differ from the leader's.
+  const isEmpty = fetchOffset <= log.logStartOffset;
+  const lastFetchedEpoch = isEmpty ? -1 : log.epochs.epochAt(fetchOffset - 1);
+  // The leader reconciles copied batches by the high watermark.
+  const sendsWatermark = partition.hasReaders || isCopiedEpoch(lastFetchedEpoch, leaderEpoch);
   const wish = {
     partition: partition.partition,
     currentLeaderEpoch: leaderEpoch,
     fetchOffset: int64Of(fetchOffset),
-    // An empty log cannot differ from the leader's.
-    lastFetchedEpoch: fetchOffset > log.logStartOffset ? log.epochs.epochAt(fetchOffset - 1) : -1,
+    lastFetchedEpoch,
     logStartOffset: int64Of(reportedStartOffset(log)),
     partitionMaxBytes,
     // Without consumers here, the high watermark can wait for the next records. Answers for it
     // alone would double the number of fetches.
-    highWatermark: partition.hasReaders ? int64Of(partition.highWatermark) : NOT_TOLD,
+    highWatermark: sendsWatermark ? int64Of(partition.highWatermark) : NOT_TOLD,
   };
   return { topicId, partition: wish };
 }

@@ -178,7 +178,7 @@ function checkFeatures(
 /** A broker that does not know incomplete copies would serve their partial logs. */
 function checkCopies(next: ClusterImage, { brokerId, features }: BrokerRegistrationRequest): void {
   const level = features.find(({ name }) => name === EXTENSIONS_FEATURE)?.maxSupportedVersion ?? 0;
-  if (level < MIRROR_LEVEL) checkMirrors(next, brokerId);
+  if (level < MIRROR_LEVEL) checkMirrors(next, `Broker ${brokerId}`);
   if (level >= COPY_LEVEL) return;
   for (const { name } of next.topics.values()) {
     if (copySourceOf(storedTopicConfigs(next, name)) === undefined) continue;
@@ -190,13 +190,13 @@ function checkCopies(next: ClusterImage, { brokerId, features }: BrokerRegistrat
   }
 }
 
-/** A broker that does not know mirrors would accept writes to them. */
-function checkMirrors(next: ClusterImage, brokerId: number): void {
+/** A node that does not know mirrors would accept writes to them, or remove their mark. */
+export function checkMirrors(next: ClusterImage, node: string): void {
   for (const { name } of next.topics.values()) {
     if (!isMirror(storedTopicConfigs(next, name))) continue;
     throw new Refusal(
       "INVALID_REGISTRATION",
-      `Broker ${brokerId} cannot register while topic ${name} is a mirror, because it runs Kafka ` +
+      `${node} cannot register while topic ${name} is a mirror, because it runs Kafka ` +
         "or an older release: upgrade it, or run odradek mirror promote or failover",
     );
   }

@@ -166,7 +166,7 @@ function collisions(partitions: Partitions): string[] {
   return [
     `This cluster may also have issued ${counted("producer id", ids.map(String))} of ` +
       `${named(shared)}. Before a producer that used this cluster before the link writes there, ` +
-      "restart it, with a new transactional.id if it has one: it could lose records",
+      "restart it, with a new transactional.id if it has one: its writes could be rejected",
   ];
 }
 

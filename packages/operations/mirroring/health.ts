@@ -9,7 +9,7 @@ import {
   type MirrorState,
 } from "@odradek/protocol/messages/odradek/mirrors";
 import { counted, durationText, placeName } from "../texts.ts";
-import { describeLinks, readConfiguredLinks } from "./requests.ts";
+import { readLinks } from "./requests.ts";
 
 export interface LinkHealth {
   readonly name: string;
@@ -30,9 +30,9 @@ export interface TopicSummary {
 /** The alert MirrorLagging has the same limit. */
 const LAG_MS_MAX = 60_000;
 
-/** Empty for a cluster without `odradek.mirror.links`, whose brokers then load no module for it. */
+/** Empty for a cluster that does not implement mirroring. */
 export async function readLinkHealth(cluster: Cluster): Promise<LinkHealth[]> {
-  return (await readConfiguredLinks(cluster)) ? (await describeLinks(cluster)).map(linkHealth) : [];
+  return (await readLinks(cluster))?.map(linkHealth) ?? [];
 }
 
 export function linkHealth(link: LinkStatus): LinkHealth {

@@ -25,30 +25,31 @@ type Alteration = Partial<RequestDraft<typeof AlterMirror>> & {
 const LINKS_KEY = "odradek.mirror.links";
 
 /**
- * The value of `odradek.mirror.links` on a broker; undefined if it does not implement mirroring. It
- * uses only Kafka's APIs, because a broker closes the connection after an unknown request.
+ * Undefined if the cluster does not implement mirroring. One of Kafka's APIs finds that out first,
+ * because a broker closes the connection after an unknown request.
  */
-export function readConfiguredLinks(cluster: Cluster): Promise<string | undefined> {
+export function readLinks(cluster: Cluster): Promise<readonly LinkStatus[] | undefined> {
   return cluster.persist(async () => {
     const reads = (await liveBrokers(cluster)).map(async (node) => {
       const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: String(node) };
       const resources = [{ ...resource, configurationKeys: [LINKS_KEY] }];
       const [result] = (await cluster.ask({ node }, DescribeConfigs, { resources })).results;
       throwIfRefused(result?.errorCode ?? 0, result?.errorMessage);
-      return result?.configs.find(({ name }) => name === LINKS_KEY)?.value ?? undefined;
+      const value = result?.configs.find(({ name }) => name === LINKS_KEY)?.value;
+      return typeof value === "string" ? { node } : undefined;
     });
-    return await Promise.any(reads).catch(({ errors }: AggregateError) =>
+    const target = await Promise.any(reads).catch(({ errors }: AggregateError) =>
       Promise.reject(errors[0]),
     );
+    return target && (await attempt({ cluster, target }, DescribeMirrors, {})).links;
   });
 }
 
 /** Needs Describe and DescribeConfigs on the cluster. */
 export async function describeLinks(cluster: Cluster): Promise<readonly LinkStatus[]> {
-  if ((await readConfiguredLinks(cluster)) === undefined) {
-    throw new OperationFailed("The cluster cannot mirror: it runs Kafka or an older release");
-  }
-  return (await cluster.persist(() => attempt({ cluster }, DescribeMirrors, {}))).links;
+  const links = await readLinks(cluster);
+  if (links !== undefined) return links;
+  throw new OperationFailed("The cluster cannot mirror: it runs Kafka or an older release");
 }
 
 export async function describeLink(

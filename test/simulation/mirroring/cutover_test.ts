@@ -6,9 +6,9 @@ import { textBatch } from "@odradek/log/testing/batches";
 import { producerIdRange } from "@odradek/metadata/copies";
 import { commitGroupOffsets, readPositions } from "@odradek/operations/groups/kinds";
 import { planFailover, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
+import { readLinkHealth } from "@odradek/operations/mirroring/health";
 import { planLink } from "@odradek/operations/mirroring/links";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
-import { Produce } from "@odradek/protocol/messages/produce";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "./scenario.ts";
@@ -170,18 +170,26 @@ scenario("new producers of a chain never share an id with mirrored ones", {}, as
   await c.createTopic("local");
   await c.produce("x", "local");
   const producerId = ((await batchesOf(c.leader("local")))[0]?.producerId ?? 0) + 1;
-  const { bytes: records } = textBatch(["c"], { producerId, producerEpoch: 0, baseSequence: 0 });
-  const data = {
-    name: TOPIC,
-    topicId: b.leader().topicId,
-    partitionData: [{ index: 0, records }],
-  };
-  await b.client.ask({ node: 1 }, Produce, { acks: -1, timeoutMs: 1000, topicData: [data] });
+  await b.produceBatch(textBatch(["c"], { producerId, producerEpoch: 0, baseSequence: 0 }));
   await assertIdentical(b, c);
   await c.failOver();
   assert.is(await c.produce("d"), 3);
   const ranges = (await batchesOf(c.leader())).map((one) => producerIdRange(one.producerId));
   assert.is(new Set(ranges).size, 4);
+});
+
+scenario("a producer from before the link loses no record to a mirrored id", {}, async (a, b) => {
+  await b.createTopic("local");
+  const producer = b.client.producer();
+  await producer.send({ topic: "local", value: "x" });
+  await a.produce("a");
+  await b.mirror(a);
+  await b.catchUp(a);
+  assert.match((await b.promote()).join(), /may also have issued 1 producer id/);
+  const [copied] = await batchesOf(b.leader());
+  assert.ok(copied);
+  assert.is(await b.produceBatch(copied), 0, "A retry from the source must stay a duplicate");
+  assert.is((await producer.send({ ...PARTITION, value: "b" })).offset, 1);
 });
 
 const settings = {
@@ -255,6 +263,7 @@ scenario("a broker that has lost its source's settings is not healthy", {}, asyn
   b.settings["odradek.mirror.links"] = "";
   await b.restart();
   await b.reports(/does not copy.*has no source for link a/);
+  assert.is((await readLinkHealth(b.client))[0]?.state, "failing");
   await b.failOver();
   assert.is(await b.produce("a"), 0);
 });

@@ -8,6 +8,13 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
     file: "packages/controller/decide/copies/producer_ids.ts",
     text: "image.nextProducerId >= next",
     instead: "true",
+    more: [
+      {
+        file: "packages/broker/partitions/writing/append.ts",
+        text: "checkSameProducer(core, stored, repeated);",
+        instead: "",
+      },
+    ],
     caughtBy: ["new_records"],
   },
   {

@@ -9,6 +9,8 @@ import { createBackup } from "@odradek/operations/backup/backups";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
+import { Batch } from "@odradek/protocol/records/batch";
+import { buildMessages } from "@odradek/protocol/testing/messages";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { backUp, restore } from "../cluster/outages/backups.ts";
@@ -194,6 +196,41 @@ for (const [name, rewritten] of Object.entries({ shorter: "", "as long": "xy", l
     assert.is.not(b.leader().topicId, topicId);
   });
 }
+
+/** The leader appends a batch that no follower gets, and returns after `meanwhile`. */
+async function withUncommitted(b: Site, batch: Batch, meanwhile: () => Promise<unknown>) {
+  const { log, leaderId } = b.leader();
+  log.append([batch]);
+  b.nodes.machines[leaderId - 1]?.crash("kill");
+  await b.restart(leaderId, meanwhile);
+  await b.inSync();
+}
+
+scenario("a replica discards a batch that the source has replaced", REPLICATED, async (a, b) => {
+  await a.produce("a");
+  await b.mirror(a);
+  await b.catchUp(a);
+  await withUncommitted(b, batchAt(1), async () => {
+    await a.produce("b");
+    await b.eventually(() => assert.is(b.leader().highWatermark, 2));
+  });
+  await assertIdentical(a, b);
+});
+
+scenario("replicas with messages without epochs agree after a failover", REPLICATED, async (a, b) => {
+  const message = (baseOffset: number) =>
+    new Batch(buildMessages([{ timestamp: a.world.clock.now() }], { magic: 1, baseOffset }));
+  a.leader().log.append([message(0)]);
+  await a.restart();
+  await b.mirror(a);
+  await assertIdentical(a, b);
+  await withUncommitted(b, message(1), async () => {
+    await b.eventually(() => b.leader());
+    await b.failOver();
+    assert.is(await b.produce("b"), 1);
+  });
+  for (const replica of b.replicas()) assert.is(await bytesOf(replica), await bytesOf(b.leader()));
+});
 
 scenario("a deleted topic, a recreated one and another cluster halt it", {}, async (a, b) => {
   await a.produce("ab");

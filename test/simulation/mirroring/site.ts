@@ -13,6 +13,7 @@ import { planLink, planResync } from "@odradek/operations/mirroring/links";
 import { alterLink, describeLink } from "@odradek/operations/mirroring/requests";
 import type { OperationContext } from "@odradek/operations/operation";
 import type { LinkSettings, MirrorAction } from "@odradek/protocol/messages/odradek/mirrors";
+import { Produce } from "@odradek/protocol/messages/produce";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { LocalStorage } from "@odradek/tiered/local_storage";
 import { SimulatedBucket } from "@odradek/tiered/testing/simulated_bucket";
@@ -138,6 +139,14 @@ export class Site {
       ({ offset } = await producer.send({ topic, partition: 0, key: value, value }));
     }
     return offset;
+  }
+
+  /** Returns the base offset, or -1 after an error. */
+  async produceBatch({ bytes: records }: Batch): Promise<number> {
+    const { topicId, leaderId: node } = this.leader();
+    const topicData = [{ name: TOPIC, topicId, partitionData: [{ index: 0, records }] }];
+    const response = await this.client.ask({ node }, Produce, { acks: -1, timeoutMs: 1000, topicData });
+    return Number(response.responses[0]?.partitionResponses[0]?.baseOffset);
   }
 
   async mirror(source: Site, given: Partial<LinkSettings> = {}): Promise<void> {

@@ -87,7 +87,7 @@ export class MirrorLeader {
 
   /** Followers may be one append behind. With more, they would drop out of the ISR. */
   get isReplicated(): boolean {
-    return this.partition.highWatermark >= this.#previousEnd;
+    return this.partition.highWatermark >= this.#previousEnd && this.partition.hasIsrFetched;
   }
 
   get fetchOffset(): number {
