@@ -10,6 +10,7 @@ import * as assert from "uvu/assert";
 import { Halt } from "../context.ts";
 import { compareBatches, mirroredBatches, fingerprintOf } from "./batches.ts";
 import { compareRecords } from "./comparison.ts";
+import { FetchSizes } from "./fetch_sizes.ts";
 import { Lag } from "./lag.ts";
 
 const test = suite("mirrored batches");
@@ -103,6 +104,19 @@ test("Lag is never understated, although it keeps few samples", () => {
     const completeAtMs = lag.completeAtMs(offset) ?? NaN;
     assert.ok(completeAtMs <= offset && completeAtMs > offset - 100, `${completeAtMs}`);
   }
+});
+
+test("FetchSizes fit the network's speed, and share one budget", () => {
+  const settledMib = (count: number, mibPerSecond: number): number => {
+    const [sizes, fetchers] = [new FetchSizes(), Array.from({ length: count }, () => ({}))];
+    for (const fetcher of Array.from({ length: 5 }, () => fetchers).flat()) {
+      const bytes = sizes.maxBytes(fetcher);
+      sizes.received(fetcher, bytes, (1000 * bytes) / 2 ** 20 / mibPerSecond);
+    }
+    return fetchers.map((one) => sizes.maxBytes(one) / 2 ** 20).reduce((sum, mib) => sum + mib);
+  };
+  assert.equal([0.1, 2, 1000].map((speed) => settledMib(1, speed)), [1, 4, 32]);
+  assert.is(settledMib(16, 1000), 64);
 });
 
 test.run();

@@ -1,5 +1,5 @@
-// Fetches from one broker of a source, for the mirrored partitions that it leads there. It holds
-// one response at a time, so its memory does not depend on the lag.
+// Fetches from one broker of a source, for some of the mirrored partitions that it leads there. It
+// holds one response at a time, so its memory does not depend on the lag.
 
 import type { MirrorLink } from "@odradek/metadata/mirroring/state";
 import type { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
@@ -8,8 +8,9 @@ import { atMost } from "../../partitions/opening/at_most.ts";
 import { waitFor } from "../../partitions/waiters.ts";
 import { delay, type MirrorContext } from "../context.ts";
 import type { SourceConnection } from "../source/connection.ts";
-import { fetchFrom, type SourcePosition } from "../source/partitions.ts";
+import { fetchFrom, type SourcePartition, type SourcePosition } from "../source/partitions.ts";
 import type { SourceCluster } from "../source/source_cluster.ts";
+import type { FetchSizes } from "./fetch_sizes.ts";
 import type { MirrorLeader } from "./mirror_leader.ts";
 import type { LinkRateLimit } from "./rate_limit.ts";
 
@@ -17,7 +18,7 @@ export interface SourceFetcherOptions {
   readonly cluster: SourceCluster;
   readonly brokerId: number;
   readonly spares: SpareBuffers;
-  readonly leaders: () => Iterable<MirrorLeader>;
+  readonly sizes: FetchSizes;
   readonly failed: (leader: MirrorLeader, error: unknown) => void;
   readonly rate: LinkRateLimit;
 }
@@ -26,7 +27,8 @@ interface Position extends SourcePosition {
   readonly leader: MirrorLeader;
 }
 
-const RESPONSE_BYTES = 16 * 1024 * 1024;
+/** A full response has records of at least this many partitions, if that many lag. */
+const PARTITIONS_PER_RESPONSE = 4;
 const WAIT_MS = 500;
 /** How long partitions with slow followers and the other partitions may delay each other. */
 const SHORT_WAIT_MS = 50;
@@ -37,6 +39,8 @@ export class SourceFetcher {
   readonly #context: MirrorContext;
   readonly #options: SourceFetcherOptions;
   #connection: SourceConnection | undefined;
+  /** A partition leaves this fetcher when its `source` changes. */
+  readonly #sources = new Map<MirrorLeader, SourcePartition>();
   /** When each partition last got records, so that the others come first in a full response. */
   readonly #servedMs = new WeakMap<MirrorLeader, number>();
 
@@ -45,25 +49,43 @@ export class SourceFetcher {
     this.#options = options;
   }
 
+  get size(): number {
+    return this.#sources.size;
+  }
+
+  add(leader: MirrorLeader, source: SourcePartition): void {
+    leader.source = source;
+    this.#sources.set(leader, source);
+  }
+
   /** Resolves when no partition is left, the link is paused, or the connection fails. */
   async run(): Promise<void> {
     const { cluster, brokerId, spares, failed } = this.#options;
     try {
       this.#connection = await cluster.connect(brokerId, spares);
       for (let { link } = cluster; link?.isPaused === false; { link } = cluster) {
-        const leaders = this.#assigned().filter(({ isActive }) => isActive);
+        const leaders = this.#assigned();
         if (leaders.length === 0 || this.#context.signal.aborted) break;
         await this.#round(link, leaders);
       }
     } catch (error) {
       for (const leader of this.#assigned()) failed(leader, error);
     }
+  }
+
+  /** The next connection must verify the partitions again. */
+  close(): void {
     this.#connection?.peer.destroy();
+    this.#options.sizes.release(this);
+    for (const leader of this.#assigned()) leader.source = undefined;
   }
 
   #assigned(): MirrorLeader[] {
-    const { leaders, brokerId } = this.#options;
-    return [...leaders()].filter(({ source }) => source?.leaderId === brokerId);
+    for (const [leader, source] of this.#sources) {
+      if (!leader.isActive) leader.source = undefined;
+      if (leader.source !== source) this.#sources.delete(leader);
+    }
+    return [...this.#sources.keys()];
   }
 
   async #round(link: MirrorLink, leaders: readonly MirrorLeader[]): Promise<void> {
@@ -100,7 +122,7 @@ export class SourceFetcher {
 
   #positionOf(leader: MirrorLeader): Position | undefined {
     const { source, isFetching, isReplicated, fetchOffset: offset } = leader;
-    if (source?.leaderId !== this.#options.brokerId || isFetching) return undefined;
+    if (!source || source !== this.#sources.get(leader) || isFetching) return undefined;
     try {
       leader.local.checkWritable();
       return isReplicated ? { leader, source, offset } : undefined;
@@ -115,11 +137,14 @@ export class SourceFetcher {
     positions: readonly Position[],
     maxWaitMs: number,
   ): Promise<number> {
-    const { cluster, failed } = this.#options;
+    const [{ cluster, failed, sizes }, { clock }] = [this.#options, this.#context];
     const connection = this.#connection as SourceConnection;
-    const maxBytes = Math.min(RESPONSE_BYTES, link.settings.bytesPerSecond || Infinity);
-    const sentMs = this.#context.clock.monotonic();
-    const fetched = await fetchFrom(connection, positions, { maxBytes, maxWaitMs });
+    const maxBytes = Math.min(sizes.maxBytes(this), link.settings.bytesPerSecond || Infinity);
+    const lagging = positions.filter(({ leader }) => leader.hasBacklog).length;
+    const partitionMaxBytes = Math.ceil(maxBytes / Math.min(lagging || 1, PARTITIONS_PER_RESPONSE));
+    const sentMs = clock.monotonic();
+    const fetched = await fetchFrom(connection, positions, { maxBytes, partitionMaxBytes, maxWaitMs });
+    const durationMs = clock.monotonic() - sentMs;
     const round = { cluster, link, sentMs, isByName: fetched.isByName };
     let totalBytes = 0;
     const tasks = positions.map(({ leader, source }, i) => async () => {
@@ -139,6 +164,7 @@ export class SourceFetcher {
     });
     await atMost(CONCURRENT_PARTITIONS, tasks);
     connection.peer.letGo();
+    sizes.received(this, totalBytes, durationMs);
     return totalBytes;
   }
 }

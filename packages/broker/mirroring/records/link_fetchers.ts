@@ -1,5 +1,5 @@
 // Copies the records of one link on one reactor: finds the mirrored partitions that it leads, looks
-// up their leaders at the source, runs a fetcher for each of those, and stores halts.
+// up their leaders at the source, runs fetchers for each of those, and stores halts.
 
 import { isSameTopic, type MirrorLink, mirrorOf } from "@odradek/metadata/mirroring/state";
 import { RareLines } from "@odradek/network";
@@ -11,6 +11,7 @@ import { delay, failureText, Halt, type MirrorContext, updateMirror } from "../c
 import type { LinkReport } from "../service.ts";
 import { findPartition } from "../source/partitions.ts";
 import type { SourceCluster, SourceMetadata } from "../source/source_cluster.ts";
+import { FetchSizes } from "./fetch_sizes.ts";
 import { SourceFetcher } from "./fetcher.ts";
 import { MirrorLeader } from "./mirror_leader.ts";
 import { LinkRateLimit } from "./rate_limit.ts";
@@ -18,6 +19,10 @@ import { LinkRateLimit } from "./rate_limit.ts";
 const ROUTING_INTERVAL_MS = 200;
 /** A deposed leader of the source returns no error, so all leaders are looked up this often. */
 const METADATA_AGE_MS_MAX = 5000;
+/** A broker handles one request of a connection at a time, so only several can overlap. */
+const FETCHERS_PER_BROKER = 4;
+/** A throttled link gets a fetcher for each multiple of this rate. */
+const FETCHER_BYTES_PER_SECOND = 1024 * 1024;
 
 export class LinkFetchers {
   readonly #context: MirrorContext;
@@ -26,8 +31,9 @@ export class LinkFetchers {
   readonly #rate: LinkRateLimit;
   readonly #lines: RareLines;
   readonly #leaders = new Map<Partition, MirrorLeader>();
-  /** The source's brokers that have a fetcher. */
-  readonly #fetching = new Set<number>();
+  /** By the id of the source's broker. */
+  readonly #fetchers = new Map<number, Set<SourceFetcher>>();
+  readonly #sizes = new FetchSizes();
   #refreshAtMs = 0;
   #errors = 0;
 
@@ -123,28 +129,33 @@ export class LinkFetchers {
       const source = findPartition(topic, leader.partition);
       if (source.leaderEpoch <= (leader.source?.leaderEpoch ?? -Infinity)) return;
       checkEpoch(leader, source.leaderEpoch);
-      leader.source = source;
-      if (!this.#fetching.has(source.leaderId)) void this.#fetchFrom(source.leaderId);
+      this.#fetcherFor(source.leaderId).add(leader, source);
     } catch (error) {
       this.#failed(leader, error);
     }
   }
 
-  async #fetchFrom(brokerId: number): Promise<void> {
-    this.#fetching.add(brokerId);
-    await new SourceFetcher(this.#context, {
+  /** A new fetcher, or else the one with the fewest partitions. */
+  #fetcherFor(brokerId: number): SourceFetcher {
+    const running = this.#fetchers.get(brokerId) ?? new Set();
+    const rate = this.#cluster.link?.settings.bytesPerSecond || Infinity;
+    if (running.size >= Math.min(FETCHERS_PER_BROKER, rate / FETCHER_BYTES_PER_SECOND)) {
+      return [...running].reduce((least, one) => (one.size < least.size ? one : least));
+    }
+    const fetcher = new SourceFetcher(this.#context, {
       brokerId,
       cluster: this.#cluster,
       spares: this.#spares,
-      leaders: () => this.#leaders.values(),
+      sizes: this.#sizes,
       failed: (leader, error) => this.#failed(leader, error),
       rate: this.#rate,
-    }).run();
-    this.#fetching.delete(brokerId);
-    // The next connection must verify its partitions again.
-    for (const leader of this.#leaders.values()) {
-      if (leader.source?.leaderId === brokerId) leader.source = undefined;
-    }
+    });
+    this.#fetchers.set(brokerId, running.add(fetcher));
+    void fetcher.run().then(() => {
+      running.delete(fetcher);
+      fetcher.close();
+    });
+    return fetcher;
   }
 
   #failed(leader: MirrorLeader, error: unknown): void {

@@ -94,6 +94,10 @@ export class MirrorLeader {
     return Math.max(this.partition.log.endOffset, this.#firstOffset);
   }
 
+  get hasBacklog(): boolean {
+    return this.fetchOffset < this.#lag.sourceEnd;
+  }
+
   get isLoaded(): boolean {
     return this.#knownEnd === this.partition.log.endOffset;
   }

@@ -33,6 +33,12 @@ export interface SourceFetch {
   readonly isThrottled: boolean;
 }
 
+interface SourceFetchLimits {
+  readonly maxBytes: number;
+  readonly partitionMaxBytes?: number;
+  readonly maxWaitMs: number;
+}
+
 export const LATEST = -1n;
 export const EARLIEST = -2n;
 const CONSUMER = -1;
@@ -54,7 +60,7 @@ export function findPartition(
 export async function fetchFrom(
   connection: SourceConnection,
   positions: readonly SourcePosition[],
-  { maxBytes, maxWaitMs }: { readonly maxBytes: number; readonly maxWaitMs: number },
+  { maxBytes, partitionMaxBytes = maxBytes, maxWaitMs }: SourceFetchLimits,
 ): Promise<SourceFetch> {
   const hasIds = positions.every(({ source }) => source.topicId !== ZERO_UUID);
   const version = Math.min(connection.versionOf(Fetch), hasIds ? Infinity : LAST_VERSION_BY_NAME);
@@ -67,7 +73,7 @@ export async function fetchFrom(
       partition: source.partition,
       currentLeaderEpoch: source.leaderEpoch,
       fetchOffset: BigInt(offset),
-      partitionMaxBytes: Math.ceil(maxBytes / Math.min(positions.length, 4)),
+      partitionMaxBytes,
     })),
   }));
   const request = { topics, maxBytes, maxWaitMs, minBytes: 1, forgottenTopicsData: [] };
