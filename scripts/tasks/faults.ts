@@ -147,6 +147,16 @@ export const FAULT_TASKS: readonly Task[] = [
     scheduled: ["", "--of kafka"],
   },
   {
+    name: "mirror-migration",
+    purpose: "Mirrors three brokers under load and kills, then moves clients and Kafka Streams",
+    module: "test/mirroring/migration/main.ts",
+    usage: "[--of ours|kafka|zookeeper] [--kills N] [--without-peers]",
+    details: "`zookeeper` is Kafka 2.8.2. --without-peers uses only Odradek's client.",
+    needs: ["Kafka", "Python", "Go"],
+    smoke: { runs: ["--kills 0 --without-peers"], seconds: 35 },
+    scheduled: ["", "--of kafka", "--of zookeeper"],
+  },
+  {
     name: "backup-drill",
     purpose: "Backs up a cluster under load and a release's data to MinIO, and restores them",
     module: "test/backup/main.ts",

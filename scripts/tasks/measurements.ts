@@ -225,6 +225,15 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--only size"], seconds: 10 },
   },
   {
+    name: "bench-mirror",
+    purpose: "Measures a mirror beside MirrorMaker 2: CPU time, catch-up, distance and memory",
+    module: "test/mirroring/bench/main.ts",
+    usage: "[--mb N] [--rounds N] [--without-peers]",
+    details: "It needs an idle machine and 18 GB of disk. --without-peers runs only Odradek.",
+    needs: ["Kafka", "Linux"],
+    smoke: { runs: ["--mb 8 --rounds 1 --without-peers"], seconds: 12 },
+  },
+  {
     name: "bench-backup",
     purpose: "Measures backup and restore beside rclone: speed, memory, increments and latency",
     module: "test/backup/bench.ts",

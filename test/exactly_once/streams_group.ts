@@ -69,8 +69,8 @@ export class StreamsApplication implements AsyncDisposable {
     return app;
   }
 
-  start(instance: number): void {
-    const { addresses, protocol } = this.#options;
+  start(instance: number, addresses: string = this.#options.addresses): void {
+    const { protocol } = this.#options;
     const java = ["java", ...QUICK_JAVA, "-cp", this.#classes, "WordCounts"];
     const args = [addresses, this.#stateDir(instance), protocol, `127.0.0.1:${instance}`];
     const command = [...java, ...args];

@@ -9,6 +9,7 @@ import { formatCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { kafkaClasses, kafkaVersion, startJava } from "../harness/java/kafka.ts";
+import { startZooKeeper } from "../harness/java/zookeeper.ts";
 import { freePorts } from "../harness/ports.ts";
 import { KAFKA, kafkaWith } from "../harness/software.ts";
 import { untilClear } from "../harness/wait.ts";
@@ -246,26 +247,16 @@ async function unreleasedFeature({ folder, classes, version }: Context): Promise
 }
 
 async function zooKeeper({ folder, classes }: Context): Promise<void> {
-  const port = await freePorts(2);
-  const write = async (name: string, lines: readonly string[]): Promise<string> => {
-    await writeFile(join(folder, name), lines.join("\n"));
-    return join(folder, name);
-  };
-  const zooFile = await write("zoo.cfg", [
-    `dataDir=${folder}/zookeeper`,
-    `clientPort=${port + 1}`,
-    "clientPortAddress=127.0.0.1",
-    "admin.enableServer=false",
-  ]);
-  const kafkaFile = await write("server.properties", [
-    `zookeeper.connect=127.0.0.1:${port + 1}`,
+  await using processes = new AsyncDisposableStack();
+  const zoo = await startZooKeeper(classes, folder);
+  processes.defer(zoo.kill);
+  const [port, kafkaFile] = [await freePorts(1), join(folder, "server.properties")];
+  const config = [
+    `zookeeper.connect=${zoo.address}`,
     `listeners=PLAINTEXT://127.0.0.1:${port}`,
     `log.dirs=${folder}/data`,
-  ]);
-  await using processes = new AsyncDisposableStack();
-  const main = "org.apache.zookeeper.server.ZooKeeperServerMain";
-  const zoo = await startJava(classes, [main, zooFile], { port, readyLine: /binding to port/ });
-  processes.defer(zoo.kill);
+  ];
+  await writeFile(kafkaFile, config.join("\n"));
   const ready = { port, readyLine: KAFKA.readyLine };
   processes.defer((await startJava(classes, ["kafka.Kafka", kafkaFile], ready)).kill);
   const args = ["--bootstrap-server", `127.0.0.1:${port}`];

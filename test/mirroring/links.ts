@@ -9,13 +9,18 @@ import { pemFile, USERS } from "../harness/security.ts";
 
 /** The password of the user `mirror`, which the node reads through a config provider. */
 export const PASSWORD = "planted-source-password";
+export const MIRROR_CLUSTER_ID = "cluster.id=bWlycm9yLWNsdXN0ZXItaQ";
 export const LINKS = ["scram512", "scram256", "plain", "oauth", "mtls"] as const;
+
+export function plaintextLinkConfig(link: string, addresses: string): string[] {
+  return [`odradek.mirror.links=${link}`, `odradek.mirror.${link}.bootstrap.servers=${addresses}`];
+}
 
 export async function linkConfig(source: TestCluster): Promise<string[]> {
   const file = join(source.folder, "secrets.properties");
   await writeFile(file, `password=${PASSWORD}\n`);
   const sasl = (mechanism: string, module: string, options: string) => [
-    `bootstrap.servers=${source.addressOf(1, "SASL_SSL")}`,
+    `bootstrap.servers=${source.brokers.map((id) => source.addressOf(id, "SASL_SSL"))}`,
     "security.protocol=SASL_SSL",
     `sasl.mechanism=${mechanism}`,
     `sasl.jaas.config=org.apache.kafka.common.security.${module}LoginModule required ${options};`,

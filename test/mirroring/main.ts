@@ -12,7 +12,7 @@ import { freePorts } from "../harness/ports.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { softwareOf } from "../harness/software.ts";
 import { eventually } from "../harness/wait.ts";
-import { grantReading, LINKS, linkConfig, PASSWORD } from "./links.ts";
+import { grantReading, LINKS, linkConfig, MIRROR_CLUSTER_ID, PASSWORD } from "./links.ts";
 
 const { values: flags } = parseArgs({
   options: { of: { type: "string" }, kills: { type: "string", default: "2" } },
@@ -32,7 +32,7 @@ await using mirror = await startCluster({
   config: [
     ...SMALL,
     ...(await linkConfig(source)),
-    "cluster.id=bWlycm9yLWNsdXN0ZXItaQ",
+    MIRROR_CLUSTER_ID,
     `odradek.metrics.listener=${metricsAddress}`,
     "odradek.console.listener=127.0.0.1:0",
   ],

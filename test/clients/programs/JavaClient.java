@@ -63,8 +63,12 @@ public class JavaClient {
     properties.put("group.id", group);
     properties.put("auto.offset.reset", "earliest");
     properties.put("auto.commit.interval.ms", "500");
-    properties.put("heartbeat.interval.ms", "500");
-    properties.put("session.timeout.ms", "10000");
+    if ("consumer".equals(System.getenv("GROUP_PROTOCOL"))) {
+      properties.put("group.protocol", "consumer");
+    } else {
+      properties.put("heartbeat.interval.ms", "500");
+      properties.put("session.timeout.ms", "10000");
+    }
     try (var consumer =
         new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of(topic));

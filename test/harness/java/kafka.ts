@@ -55,7 +55,7 @@ export function releaseClasses(version: string): Promise<string> {
   return mavenClasses([
     `org.apache.kafka:kafka_2.13:${version}`,
     `org.apache.kafka:kafka-tools:${version}`,
-    version.startsWith("3.")
+    Number.parseInt(version, 10) < 4
       ? "org.slf4j:slf4j-reload4j:1.7.36"
       : "org.apache.logging.log4j:log4j-slf4j-impl:2.25.1",
   ]);

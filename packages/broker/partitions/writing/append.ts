@@ -2,8 +2,6 @@
 // configured, and compared with what its producer has sent before. A coordinator's is stored as it
 // is. `partition.ts` calls these functions.
 
-import type { KeptBatch } from "@odradek/log";
-import { isCopiedEpoch } from "@odradek/metadata/copies";
 import { retain } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -105,19 +103,7 @@ async function appendLarge(core: PartitionCore, batch: Batch): Promise<InLog> {
 function appendOnce(core: PartitionCore, batch: Batch, stored: Batch): Storing {
   const repeated = batch.producerId >= 0 ? core.log.producers.check(batch) : undefined;
   if (repeated === undefined) return store(core, stored, "any");
-  checkSameProducer(core, stored, repeated);
   return { result: synced(core, appendedBefore(repeated, core.log)) };
-}
-
-/**
- * A producer that started before a log was copied here can have the id of one at the source. Unlike
- * a retry, its batch has another timestamp. The error makes it continue in a new producer epoch.
- */
-function checkSameProducer(core: PartitionCore, batch: Batch, repeated: KeptBatch): void {
-  if (batch.maxTimestamp === repeated.timestamp) return;
-  if (!isCopiedEpoch(core.log.epochs.epochAt(repeated.lastOffset), core.leaderEpoch)) return;
-  const cause = `A producer of another cluster wrote to this partition with id ${batch.producerId}`;
-  throw new Refusal("OUT_OF_ORDER_SEQUENCE_NUMBER", `${cause}: restart this producer`);
 }
 
 /** As `Partition.appendOwn`. */
