@@ -27,7 +27,8 @@ export function lazyMirrors(parts: () => MirrorParts): LazyMirrors {
     start,
     stop: () => stopping.abort(),
     report: async () => (await start()).report(),
-    describe: async () => (hasMirrored(parts().metadata.image) ? (await start()).describe() : { links: [] }),
+    describe: async () =>
+      hasMirrored(parts().metadata.image) ? (await start()).describe() : { links: [] },
     check: async (call) => (await start()).check(call),
     flush: async (call) => (await start()).flush(call),
     verify: async (partition, call) => (await start()).verify(partition, call),

@@ -21,6 +21,7 @@ const UNKNOWN = {
   state: "unknown",
   startOffset: -1,
   highWatermark: -1,
+  sourceStartOffset: -1,
   sourceEndOffset: -1,
   lagMs: -1,
   lastEpoch: -1,

@@ -21,7 +21,9 @@ export async function rewriteLostMarkers(
   { storage, clock, logger }: TieringContext,
   { partition, leadership, endOffset, signal }: LostMarkersOptions,
 ): Promise<void> {
-  const { log } = partition;
+  const { log, config } = partition;
+  // A copy gets the original marker again, and its source has other records at this offset.
+  if (config.isMirror || config.isCopying) return;
   const unmarked = () =>
     log.producers.withOpenTransaction().filter((one) => one.transactionFirstOffset < endOffset);
   if (unmarked().length === 0) return;

@@ -13,20 +13,34 @@ interface Measured extends Omit<LinkReport, "partitions"> {
   >[];
 }
 
-export function mirrorMetrics(threads: Pick<Threads, "reactors">): {
+export function mirrorMetrics(
+  threads: Pick<Threads, "reactors">,
+  nowMs = (): number => performance.now(),
+): {
   families(): Promise<Family[]>;
 } {
   // A busy reactor keeps its last report: a lag that dropped to zero would reset an alert.
-  const reports: (readonly LinkReport[])[] = [];
+  const latest: { readonly reports: readonly LinkReport[]; readonly atMs: number }[] = [];
   return {
     async families() {
       const updates = threads.reactors.map(async (reactor, i) => {
-        reports[i] = (await briefly(reactor.mirrorReports())) ?? reports[i] ?? [];
+        const reports = await briefly(reactor.mirrorReports());
+        if (reports !== undefined) latest[i] = { reports, atMs: nowMs() };
       });
       await Promise.all(updates);
-      return mirrorFamilies(reports.flat());
+      return mirrorFamilies(
+        latest.flatMap(({ reports, atMs }) => reports.map((one) => aged(one, nowMs() - atMs))),
+      );
     },
   };
+}
+
+function aged(report: Measured, ageMs: number): Measured {
+  const partitions = report.partitions.map((one) => ({
+    ...one,
+    lagMs: Math.round(one.lagMs + ageMs),
+  }));
+  return { ...report, partitions };
 }
 
 export function mirrorFamilies(reports: readonly Measured[]): Family[] {

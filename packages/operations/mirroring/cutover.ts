@@ -146,6 +146,13 @@ async function planCutover(
     ({ topic }) => !topic || (topics?.includes(topic) ?? true),
   );
   const warnings = [...collisions(partitions), ...problems.map(({ message }) => message)];
+  const shorter = partitions.filter(
+    (one) => one.sourceStartOffset >= 0 && one.sourceStartOffset < one.startOffset,
+  );
+  if (shorter.length > 0)
+    warnings.push(
+      `The source still has records of ${named(shorter)} that retention has deleted here`,
+    );
   if (status.settings.copiesAcls) warnings.push(ACL_WARNING);
   const { clusterId } = context.cluster.view;
   return {

@@ -9,7 +9,9 @@ import { CONFIG_RESOURCE } from "@odradek/metadata/image";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import {
   AlterMirror,
+  CheckMirror,
   DescribeMirrors,
+  FlushMirror,
   type LinkStatus,
   type MirrorAction,
   type MirrorProblem,
@@ -23,6 +25,9 @@ type Alteration = Partial<RequestDraft<typeof AlterMirror>> & {
 };
 
 const LINKS_KEY = "odradek.mirror.links";
+/** These APIs read every group of the source. */
+const SLOW_APIS: readonly AnyApi[] = [CheckMirror, FlushMirror];
+const SLOW_TIMEOUT_MS = 300_000;
 
 /**
  * Undefined if the cluster does not implement mirroring. One of Kafka's APIs finds that out first,
@@ -104,7 +109,11 @@ async function attempt<A extends AnyApi>(
   api: A,
   request: RequestDraft<A>,
 ): Promise<Response<A>> {
-  const response = await (await cluster.link(target)).ask(api, request, { isUnlisted: true });
+  const options = {
+    isUnlisted: true,
+    ...(SLOW_APIS.includes(api) && { timeoutMs: SLOW_TIMEOUT_MS }),
+  };
+  const response = await (await cluster.link(target)).ask(api, request, options);
   const { errorCode = 0, errorMessage } = response as Partial<Response<typeof AlterMirror>>;
   throwIfRefused(errorCode, errorMessage);
   return response;

@@ -2,6 +2,7 @@
 // Runs in test:full, for about 10 s.
 
 import { topic, unwrap } from "@odradek/client";
+import { readMarker } from "@odradek/log/producers/markers";
 import { textBatch } from "@odradek/log/testing/batches";
 import { producerIdRange } from "@odradek/metadata/copies";
 import { commitGroupOffsets, readPositions } from "@odradek/operations/groups/kinds";
@@ -9,6 +10,7 @@ import { planFailover, planPromotion, promote } from "@odradek/operations/mirror
 import { readLinkHealth } from "@odradek/operations/mirroring/health";
 import { planLink } from "@odradek/operations/mirroring/links";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
+import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "./scenario.ts";
@@ -266,6 +268,124 @@ scenario("a broker that has lost its source's settings is not healthy", {}, asyn
   assert.is((await readLinkHealth(b.client))[0]?.state, "failing");
   await b.failOver();
   assert.is(await b.produce("a"), 0);
+});
+
+scenario("promote does not let a group skip what retention has deleted here", {}, async (a, b) => {
+  await a.produce("abc");
+  await commit(a, 1);
+  await b.mirror(a, { topicConfigs: [{ name: "retention.ms", value: "1000" }] });
+  await hasOffset(b, 3);
+  await assertFails(b.promote(), /readers.*has not read records/);
+  await commit(a, 3);
+  assert.match((await b.promote()).join(), /source still has records of 1 partition/);
+  await a.createTopic("forgotten");
+  await b.reports(/new topic forgotten/);
+});
+
+const EXPIRING = { "offsets.retention.minutes": 1, "offsets.retention.check.interval.ms": 5000 };
+scenario(
+  "copied offsets do not expire while the source is down",
+  { b: { settings: EXPIRING } },
+  async (a, b) => {
+    await a.produce("ab");
+    await commit(a, 1);
+    await b.mirror(a);
+    await hasOffset(b, 1);
+    const copied = await readPositions(b.admin, READERS);
+    await a.restart(1, async () => {
+      await b.pass(80_000);
+      assert.equal(await readPositions(b.admin, READERS), copied);
+    });
+  },
+);
+
+scenario("a rewind is copied once the group has no members here", {}, async (a, b) => {
+  await a.produce("ab");
+  await commit(a, 2);
+  await b.mirror(a);
+  await hasOffset(b, 2);
+  const consumer = b.client.consumer("readers");
+  const running = consumer.run(topic(TOPIC), () => undefined);
+  await b.pass(5000);
+  await commit(a, 1);
+  await assertFails(b.promote(), /has members here/);
+  await Promise.all([consumer.close(), running]);
+  await hasOffset(b, 1);
+});
+
+scenario(
+  "a local transaction with the same producer id commits no copied one",
+  {},
+  async (a, b) => {
+    await b.createTopic("local");
+    await b.client
+      .producer({ transactionalId: "l" })
+      .transaction(({ send }) => send({ topic: "local", value: "x" }));
+    await beginTransaction(a);
+    await b.mirror(a);
+    await b.catchUp(a);
+    await b.failOver();
+    await b.eventually(() => assert.is(b.leader().lastStableOffset, 2));
+    assert.equal(
+      (await batchesOf(b.leader())).map((one) => readMarker(one)?.isCommit),
+      [undefined, false],
+    );
+  },
+);
+
+scenario("a link that may no longer list groups is not healthy", SECURED, async (a, b) => {
+  await Promise.all([commit(a, 0), commit(a, 0, WORKERS)]);
+  await b.mirror(a);
+  await hasOffset(b, 0);
+  const onCluster = {
+    ...ACL,
+    principal,
+    resourceType: "cluster",
+    resourceName: "kafka-cluster",
+  } as const;
+  const hide = (resourceName: string) =>
+    a.admin.createAcls([{ ...onCluster, resourceType: "group", resourceName, permission: "deny" }]);
+  await a.admin.createAcls([
+    { ...onCluster, operation: "all" },
+    { ...onCluster, permission: "deny" },
+  ]);
+  await hide("readers");
+  await b.reports(/needs Describe on group readers/);
+  await hide("workers");
+  await b.restart();
+  await b.reports(/lists no group/);
+  await assertFails(b.promote(), /lists no group/);
+});
+
+scenario("no ACL change at the source exposes a mirror", SECURED, async (a, b) => {
+  const allow = { ...ACL, principal, resourceName: TOPIC, operation: "all" } as const;
+  const has = (principals: string) =>
+    b.eventually(async () => {
+      assert.is(
+        (await b.admin.describeAcls())
+          .map((one) => one.principal)
+          .sort()
+          .join(),
+        principals,
+      );
+    });
+  await a.admin.createAcls([
+    allow,
+    { ...allow, principal: "User:x", permission: "deny" },
+    { ...allow, principal: "User:y" },
+  ]);
+  await b.mirror(a, { copiesAcls: true });
+  await b.catchUp(a);
+  a.edit(DescribeAcls, (response) => {
+    const invalid = response.resources.map((one) => ({ ...one, resourceName: "" }));
+    return { ...response, resources: [...response.resources, ...invalid] };
+  });
+  await a.admin.deleteAcls([{ principal: "User:y" }]);
+  await b.reports(/Cannot copy ACLs/);
+  await has(`${principal},User:x`);
+  await a.admin.deleteTopics([TOPIC]);
+  await a.admin.deleteAcls([{ resourceType: "topic" }]);
+  await has("User:x");
 });
 
 test.run();

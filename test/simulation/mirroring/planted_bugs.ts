@@ -10,9 +10,9 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
     instead: "true",
     more: [
       {
-        file: "packages/broker/partitions/writing/append.ts",
-        text: "checkSameProducer(core, stored, repeated);",
-        instead: "",
+        file: "packages/broker/partitions/writing/appended.ts",
+        text: "maxTimestamp !== timestamp",
+        instead: "false",
       },
     ],
     caughtBy: ["new_records"],

@@ -9,7 +9,7 @@ import { createBackup } from "@odradek/operations/backup/backups";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
-import { Batch } from "@odradek/protocol/records/batch";
+import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildMessages } from "@odradek/protocol/testing/messages";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -217,20 +217,27 @@ scenario("a replica discards a batch that the source has replaced", REPLICATED, 
   await assertIdentical(a, b);
 });
 
-scenario("replicas with messages without epochs agree after a failover", REPLICATED, async (a, b) => {
-  const message = (baseOffset: number) =>
-    new Batch(buildMessages([{ timestamp: a.world.clock.now() }], { magic: 1, baseOffset }));
-  a.leader().log.append([message(0)]);
-  await a.restart();
-  await b.mirror(a);
-  await assertIdentical(a, b);
-  await withUncommitted(b, message(1), async () => {
-    await b.eventually(() => b.leader());
-    await b.failOver();
-    assert.is(await b.produce("b"), 1);
-  });
-  for (const replica of b.replicas()) assert.is(await bytesOf(replica), await bytesOf(b.leader()));
-});
+scenario(
+  "replicas with messages without epochs agree after a failover",
+  REPLICATED,
+  async (a, b) => {
+    const message = (baseOffset: number) =>
+      readBatches(
+        buildMessages([{ timestamp: a.world.clock.now() }], { magic: 1, baseOffset }),
+      ).next().value as Batch;
+    a.leader().log.append([message(0)]);
+    await a.restart();
+    await b.mirror(a);
+    await assertIdentical(a, b);
+    await withUncommitted(b, message(1), async () => {
+      await b.eventually(() => b.leader());
+      await b.failOver();
+      assert.is(await b.produce("b"), 1);
+    });
+    for (const replica of b.replicas())
+      assert.is(await bytesOf(replica), await bytesOf(b.leader()));
+  },
+);
 
 scenario("a deleted topic, a recreated one and another cluster halt it", {}, async (a, b) => {
   await a.produce("ab");
@@ -364,5 +371,64 @@ scenario("a tiered topic is mirrored, tiered again and backed up", STORES, async
   await b.promote();
   assert.is(await b.produce("!"), 26);
 });
+
+const TIERING = { topicConfigs: Object.entries(TIERED).map(([name, value]) => ({ name, value })) };
+const MIRROR_STORE = { b: { settings: WITH_STORE } };
+
+scenario("a rebuild from the store writes no marker", MIRROR_STORE, async (a, b) => {
+  await b.mirror(a, TIERING);
+  await b.catchUp(a);
+  await a.client.producer({ transactionalId: "t" }).transaction(async ({ send }) => {
+    for (const value of "abcdefghij") await send({ ...PARTITION, value });
+  });
+  await b.eventually(() => assert.ok(b.leader().log.localStartOffset > 4));
+  await b.alter("pause");
+  const [{ log }, machine] = [b.leader(), b.nodes.machines[0]];
+  assert.ok(log.localStartOffset < 10);
+  machine?.crash("kill");
+  await b.restart(1, () => {
+    const files = backUp(diskOf(b), log.directory);
+    restore(
+      diskOf(b),
+      log.directory,
+      files.filter(({ path }) => path.endsWith(".metadata")),
+    );
+  });
+  await b.eventually(() => assert.ok(b.leader().log.endOffset <= 10));
+  await b.alter("resume");
+  await b.catchUp(a);
+  assert.is((await verifyLink(b.context, "a"))[0]?.equalRecords, 11);
+});
+
+scenario(
+  "a rejected config blocks no other, and deletes no records",
+  MIRROR_STORE,
+  async (a, b) => {
+    await b.mirror(a, TIERING);
+    await b.catchUp(a);
+    await a.configure({ "cleanup.policy": "compact", "delete.retention.ms": "7" });
+    await b.reports(/cannot be compacted/);
+    await b.eventually(() => {
+      const { retentionMs, deleteRetentionMs } = b.leader().config;
+      assert.equal([retentionMs, deleteRetentionMs], [-1, 7]);
+    });
+  },
+);
+
+scenario(
+  "verify finds a diverging tail that compaction hides",
+  { configs: COMPACTED },
+  async (a, b) => {
+    await a.produce("a");
+    await b.mirror(a);
+    await b.catchUp(a);
+    await b.failOver();
+    await b.configure(COMPACTED);
+    await Promise.all([a.produce("x"), b.produce("bbbbbbcd")]);
+    await b.eventually(() => assert.ok((b.leader().log.compactedTo ?? 0) > 4));
+    await a.mirror(b);
+    assert.is((await verifyLink(a.context, "b", [TOPIC]))[0]?.difference?.offset, 1);
+  },
+);
 
 test.run();

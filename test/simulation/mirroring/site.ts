@@ -7,6 +7,7 @@ import type { Partition } from "@odradek/broker/partitions/partition";
 import { loadTiering } from "@odradek/broker/reactors/data_plane";
 import { Cluster, unwrap } from "@odradek/client";
 import { loadMirrorDecisions } from "@odradek/controller/requests/mirrors";
+import type { Endpoint } from "@odradek/network";
 import { failOver, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
 import { linkHealth } from "@odradek/operations/mirroring/health";
 import { planLink, planResync } from "@odradek/operations/mirroring/links";
@@ -15,6 +16,7 @@ import type { OperationContext } from "@odradek/operations/operation";
 import type { LinkSettings, MirrorAction } from "@odradek/protocol/messages/odradek/mirrors";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import type { AnyApi, Response } from "@odradek/protocol/schema/mod";
 import { LocalStorage } from "@odradek/tiered/local_storage";
 import { SimulatedBucket } from "@odradek/tiered/testing/simulated_bucket";
 import * as assert from "uvu/assert";
@@ -43,6 +45,15 @@ export class Site {
   /** Read at each start of a node. */
   readonly settings: Record<string, unknown>;
   #link = "";
+  readonly #edits = new Map<AnyApi, (response: never) => unknown>();
+  readonly #interpose = (endpoint: Endpoint): Endpoint => ({
+    ...endpoint,
+    handle: (request, context) => {
+      const [response, edit] = [endpoint.handle(request, context), this.#edits.get(endpoint.api)];
+      if (edit === undefined || !context.clientId?.startsWith("odradek-mirror")) return response;
+      return Promise.resolve(response as never).then(edit);
+    },
+  });
 
   constructor(world: World, name: (typeof NAMES)[number], options: SiteOptions = {}) {
     const { brokers = 1 } = options;
@@ -50,7 +61,10 @@ export class Site {
     this.name = name;
     this.settings = { ...defaultSettings(name, brokers), ...options.settings };
     const tiered = this.settings["remote.log.storage.system.enable"] ? this.#storage() : undefined;
-    const hooks = { propertiesOf: () => this.settings, hooksOf: () => ({ tiered }) };
+    const hooks = {
+      propertiesOf: () => this.settings,
+      hooksOf: () => ({ tiered, interpose: this.#interpose }),
+    };
     this.nodes = new NodeSet(world, { brokers, hostPrefix: name, ...hooks });
     this.client = this.connect();
     this.context = { cluster: this.client, signal: new AbortController().signal, report() {} };
@@ -63,6 +77,14 @@ export class Site {
     const store = { clusterId: String(this.settings["cluster.id"]), tuning };
     return ({ files, clock }, logger) =>
       new LocalStorage({ ...store, objects: bucket.connect(), files, clock, logger }).client;
+  }
+
+  /** Changes the responses that links get, to imitate another source. */
+  edit<A extends AnyApi>(
+    api: A,
+    edit: (response: Response<A>) => Response<A> | Promise<Response<A>>,
+  ): void {
+    this.#edits.set(api, edit);
   }
 
   connect(): Cluster {
@@ -131,6 +153,10 @@ export class Site {
     (await this.admin.createTopics([{ name, partitions, configs }])).forEach(unwrap);
   }
 
+  async configure(set: Record<string, string>): Promise<void> {
+    (await this.admin.alterConfigs([{ type: "topic", name: TOPIC, set }])).forEach(unwrap);
+  }
+
   /** A new idempotent producer writes one batch for each value. Returns the last offset. */
   async produce(values: Iterable<string>, topic = TOPIC): Promise<number> {
     await using producer = this.client.producer();
@@ -145,7 +171,11 @@ export class Site {
   async produceBatch({ bytes: records }: Batch): Promise<number> {
     const { topicId, leaderId: node } = this.leader();
     const topicData = [{ name: TOPIC, topicId, partitionData: [{ index: 0, records }] }];
-    const response = await this.client.ask({ node }, Produce, { acks: -1, timeoutMs: 1000, topicData });
+    const response = await this.client.ask({ node }, Produce, {
+      acks: -1,
+      timeoutMs: 1000,
+      topicData,
+    });
     return Number(response.responses[0]?.partitionResponses[0]?.baseOffset);
   }
 
@@ -216,6 +246,7 @@ function defaultSettings(name: string, brokers: number): Properties {
     "broker.heartbeat.interval.ms": 500,
     "replica.lag.time.max.ms": 5000,
     "log.initial.task.delay.ms": 500,
+    "log.retention.check.interval.ms": 5000,
     "log.cleaner.backoff.ms": 500,
     "odradek.reactors": 1,
   };

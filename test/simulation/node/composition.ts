@@ -9,7 +9,7 @@ import type { Controller, MetadataFollower } from "@odradek/controller/controlle
 import type { MetadataReplica } from "@odradek/controller/metadata_replica";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { type NodeConfig, readNodeConfig } from "@odradek/metadata/configs/mod";
-import { type Logger, ThreadCounters } from "@odradek/network";
+import { type Endpoint, type Logger, ThreadCounters } from "@odradek/network";
 import { type Deliver, socketPair } from "@odradek/network/testing/memory_sockets";
 import { composeNode } from "@odradek/node/compose";
 import type { FirstMetadata } from "@odradek/node/formatting/format";
@@ -40,6 +40,8 @@ export interface NodeOptions {
   /** Told of the metadata as well. */
   readonly follower?: MetadataFollower;
   readonly onRelease?: OnRelease;
+  /** Wraps the endpoints of its broker. */
+  readonly interpose?: (endpoint: Endpoint) => Endpoint;
   /** Starts the storage service of a process. Absent: the node has no tiered storage. */
   readonly tiered?: ((process: Process, logger: Logger) => TieredStorage) | undefined;
   /** Called before the start. On a slow disk a broker can lead before its start has resolved. */
@@ -80,7 +82,7 @@ const ALWAYS: GatheringTerms = { batchesMin: 0, batchesBetween: 0 };
 
 export async function startNode(process: Process, options: NodeOptions): Promise<SimulatedNode> {
   const { logger, fatal, first, follower, isWithoutPartitions = false } = options;
-  const { properties } = options;
+  const { properties, interpose } = options;
   const { node } = readNodeConfig({ properties, environment: {}, overrides: [] });
   const { files, clock, random, transport } = process;
   const ports = { files, clock, random, transport };
@@ -120,7 +122,7 @@ export async function startNode(process: Process, options: NodeOptions): Promise
           if (isWithoutPartitions) return new EmptyReactor(own);
           const thread = new SimulatedThread(`reactor-${own.index}`, process);
           simulated.push(thread);
-          return new ThreadedReactor({ ...own, gathering }, thread, options.onRelease);
+          return new ThreadedReactor({ ...own, gathering, interpose }, thread, options.onRelease);
         },
       }),
   });

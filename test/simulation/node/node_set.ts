@@ -20,7 +20,9 @@ export interface NodeSetOptions {
   readonly hostPrefix?: string | undefined;
   /** Overrides the configuration of a node; called at each start. */
   readonly propertiesOf: (id: number) => Properties;
-  readonly hooksOf?: (id: number) => Pick<NodeOptions, "follower" | "onRelease" | "tiered">;
+  readonly hooksOf?: (
+    id: number,
+  ) => Pick<NodeOptions, "follower" | "onRelease" | "tiered" | "interpose">;
   /** Replaces log levels of the transcript's logger. */
   readonly logger?: Partial<Logger>;
 }

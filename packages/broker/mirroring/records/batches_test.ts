@@ -115,7 +115,10 @@ test("FetchSizes fit the network's speed, and share one budget", () => {
     }
     return fetchers.map((one) => sizes.maxBytes(one) / 2 ** 20).reduce((sum, mib) => sum + mib);
   };
-  assert.equal([0.1, 2, 1000].map((speed) => settledMib(1, speed)), [1, 4, 32]);
+  assert.equal(
+    [0.1, 2, 1000].map((speed) => settledMib(1, speed)),
+    [1, 4, 32],
+  );
   assert.is(settledMib(16, 1000), 64);
 });
 

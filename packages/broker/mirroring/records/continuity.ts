@@ -41,7 +41,8 @@ export async function checkContinuity(comparison: ContinuityCheck): Promise<void
   if (epochs.latest < (last === undefined ? 1 : 0)) return;
   const epochEnd = await endOfEpoch(connection, source, epochs.latest);
   if (epochEnd < 0 || epochEnd >= endOffset) return;
-  // A filler over deleted records extends the mirror's last epoch.
+  // A filler over compacted or deleted records extends the mirror's last epoch.
+  if (last === undefined && partition.config.cleanup.compact) return;
   if (last === undefined && (await listOffset(connection, source, EARLIEST)) >= endOffset) return;
   throw truncated(epochEnd, endOffset);
 }

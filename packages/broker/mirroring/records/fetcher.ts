@@ -143,9 +143,14 @@ export class SourceFetcher {
     const lagging = positions.filter(({ leader }) => leader.hasBacklog).length;
     const partitionMaxBytes = Math.ceil(maxBytes / Math.min(lagging || 1, PARTITIONS_PER_RESPONSE));
     const sentMs = clock.monotonic();
-    const fetched = await fetchFrom(connection, positions, { maxBytes, partitionMaxBytes, maxWaitMs });
+    const fetched = await fetchFrom(connection, positions, {
+      maxBytes,
+      partitionMaxBytes,
+      maxWaitMs,
+    });
     const durationMs = clock.monotonic() - sentMs;
     const round = { cluster, link, sentMs, isByName: fetched.isByName };
+    const isEmpty = fetched.partitions.every((one) => !one?.records?.length);
     let totalBytes = 0;
     const tasks = positions.map(({ leader, source }, i) => async () => {
       const isCurrent = leader.isActive && leader.source === source && !cluster.link?.isPaused;
@@ -153,7 +158,8 @@ export class SourceFetcher {
       if (!isCurrent || (response === undefined && fetched.isThrottled)) return;
       try {
         if (response === undefined) throw new Malformed("The source's response omits it");
-        const bytes = await leader.receive(response, { ...round, source });
+        const hasSpace = !fetched.isThrottled && (i === 0 || isEmpty);
+        const bytes = await leader.receive(response, { ...round, source, hasSpace });
         // A request lists a topic at its first partition, so an idle one must not stay in front.
         const isServed = bytes > 0 || leader.fetchOffset >= response.highWatermark;
         if (isServed) this.#servedMs.set(leader, sentMs);

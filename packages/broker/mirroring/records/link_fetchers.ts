@@ -1,6 +1,7 @@
 // Copies the records of one link on one reactor: finds the mirrored partitions that it leads, looks
 // up their leaders at the source, runs fetchers for each of those, and stores halts.
 
+import { ZERO_UUID } from "@odradek/base";
 import { isSameTopic, type MirrorLink, mirrorOf } from "@odradek/metadata/mirroring/state";
 import { RareLines } from "@odradek/network";
 import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
@@ -196,9 +197,12 @@ function checkTopic({ mirror }: MirrorLeader, topic?: SourceMetadata["topics"][n
 }
 
 /** A deposed leader lacks committed records, which would look like a truncation. */
-function checkEpoch({ partition }: MirrorLeader, sourceEpoch: number): void {
+function checkEpoch({ partition, mirror }: MirrorLeader, sourceEpoch: number): void {
   const { latest } = partition.log.epochs;
   if (sourceEpoch < 0 || sourceEpoch >= latest) return;
   const epochs = `The source's leader epoch ${sourceEpoch} is below the mirrored epoch ${latest}`;
+  if (mirror.sourceTopicId === ZERO_UUID) {
+    throw new Halt(`${epochs}: it has probably recreated the topic`, { isPermanent: false });
+  }
   throw new Refusal("FENCED_LEADER_EPOCH", `${epochs}: its metadata is stale, or was reset`);
 }

@@ -31,11 +31,14 @@ export interface FetchRound {
   readonly link: MirrorLink;
   readonly source: SourcePartition;
   readonly isByName: boolean;
+  /** Whether no size limit or quota can have kept a batch out of the response. */
+  readonly hasSpace: boolean;
   /** Monotonic. */
   readonly sentMs: number;
 }
 
 const BACKOFF_MS = { first: 100, max: 2000 };
+const GAP_CONFIRMATION_MS = 10_000;
 const SHARED_IDS_MAX = 10;
 const WAITING = "Waiting for a response of the source";
 const NO_RECORDS = new Uint8Array(0);
@@ -71,6 +74,11 @@ export class MirrorLeader {
   #previousEnd = 0;
   /** The log end offset at which the last response suggested a lost transaction marker. */
   #suspectEnd = -1;
+  #sourceStart = -1;
+  /** Since when the source returns no bytes at an offset below its high watermark. */
+  #gap:
+    | { readonly source: SourcePartition; readonly sourceEnd: number; readonly sinceMs: number }
+    | undefined;
 
   constructor(context: MirrorContext, partition: Partition, mirror: Mirror) {
     this.#context = context;
@@ -134,11 +142,14 @@ export class MirrorLeader {
     }
     this.#verified = source;
     const batches = this.#batchesOf(records, sourceEnd);
+    if (records.length > 0 || batches.length > 0) this.#gap = undefined;
+    else batches.push(...this.#trailingGap(sourceEnd, round));
     if (batches.length > 0) await this.#append(batches, link);
     this.#checkMarkers(fetched);
     if (this.#knownEnd >= sourceEnd) this.#isFirstCopy = false;
     const startMax = this.#followsStart(link) ? Infinity : this.#firstOffset;
-    this.local.advanceStart(Math.min(startMax, safeInteger(fetched.logStartOffset)));
+    this.#sourceStart = safeInteger(fetched.logStartOffset);
+    this.local.advanceStart(Math.min(startMax, this.#sourceStart));
     this.#lag.add({ sentMs, sourceEnd });
     this.#lag.completeAtMs(this.partition.highWatermark);
     [this.#problem, this.halt, this.#backoffMs] = [null, undefined, BACKOFF_MS.first];
@@ -175,6 +186,7 @@ export class MirrorLeader {
       problem: haltReason ?? (isPaused ? null : problem),
       startOffset: log.logStartOffset,
       highWatermark,
+      sourceStartOffset: this.#sourceStart,
       sourceEndOffset: this.#lag.sourceEnd,
       lagMs: Math.ceil(this.#lagMs()),
       lastEpoch: log.epochs.epochAt(highWatermark - 1),
@@ -234,6 +246,19 @@ export class MirrorLeader {
     }
     const [firstOffset, { firstEpoch }] = [this.#firstOffset, this.mirror];
     return mirroredBatches(records, { endOffset, lastEpoch, firstOffset, firstEpoch, sourceEnd });
+  }
+
+  /** Before Kafka 4.0, compaction can remove the last batches of a log (KAFKA-17076). */
+  #trailingGap(sourceEnd: number, { source, link, hasSpace, sentMs }: FetchRound): Batch[] {
+    const { config, log } = this.partition;
+    if (!hasSpace || sourceEnd <= this.fetchOffset || !config.cleanup.compact) return [];
+    if (link.settings.topicConfigs.some(({ name }) => name === "cleanup.policy")) return [];
+    const gap = this.#gap?.source === source ? this.#gap : { source, sourceEnd, sinceMs: sentMs };
+    const isConfirmed = sentMs - gap.sinceMs >= GAP_CONFIRMATION_MS;
+    this.#gap = isConfirmed ? undefined : gap;
+    return isConfirmed
+      ? fillers(this.#knownEnd, gap.sourceEnd, Math.max(0, log.epochs.latest))
+      : [];
   }
 
   async #append(batches: readonly Batch[], link: MirrorLink): Promise<void> {

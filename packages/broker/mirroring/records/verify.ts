@@ -63,7 +63,8 @@ export async function verifySlice(
   if (from >= commonEnd) return { ...none, difference: "the leader epochs differ" };
   const { records } = await fetchOne(connection, { source, offset: from }, SLICE_BYTES);
   const theirs = records === null ? [] : [...readBatches(records)];
-  const theirEnd = theirs.at(-1)?.nextOffset ?? from;
+  // Compaction can remove the last batches of a log.
+  const theirEnd = theirs.at(-1)?.nextOffset ?? (config.cleanup.compact ? sourceEnd : from);
   if (theirEnd <= from) {
     throw new Refusal("OFFSET_NOT_AVAILABLE", `The source returned no batch at offset ${from}`);
   }

@@ -3,6 +3,7 @@
 import { sleep } from "@odradek/base";
 import type { Dialed } from "@odradek/network/outgoing/dial";
 import { commonVersion } from "@odradek/network/outgoing/node_versions";
+import { ACL_OPERATIONS } from "@odradek/protocol/acls";
 import { errorName } from "@odradek/protocol/errors";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import { DescribeClientQuotas } from "@odradek/protocol/messages/describe_client_quotas";
@@ -79,4 +80,9 @@ export function checked<Part extends { readonly errorCode: number }>(
   if (part?.errorCode === 0) return part;
   const error = errorName(part?.errorCode ?? -1);
   throw new Refusal(error, `The source rejected ${api.name} with ${error}`);
+}
+
+/** Negative authorized operations mean that the source does not report permissions. */
+export function lacks(authorized: number, operation: keyof typeof ACL_OPERATIONS): boolean {
+  return authorized >= 0 && (authorized & (1 << ACL_OPERATIONS[operation])) === 0;
 }

@@ -8,10 +8,11 @@ import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_s
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import type { LinkSettings, MirrorProblem } from "@odradek/protocol/messages/odradek/mirrors";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
+import { Refusal } from "@odradek/protocol/refusal";
 import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
 import { atMost } from "../../partitions/opening/at_most.ts";
 import { problem, problemsOf } from "../context.ts";
-import { checked, type SourceConnection } from "./connection.ts";
+import { checked, lacks, type SourceConnection } from "./connection.ts";
 import type { SourceCluster, SourceMetadata } from "./source_cluster.ts";
 
 export interface SourceGroup {
@@ -43,9 +44,11 @@ export async function scanGroups(
   { metadata, settings, visit }: GroupScan,
 ): Promise<MirrorProblem[]> {
   const isSelected = groupFilter(settings);
+  let listedCount = 0;
   const scanBroker = async (nodeId: number): Promise<MirrorProblem[]> => {
     const coordinator = await cluster.broker(nodeId);
     const { groups } = await coordinator.send(ListGroups, { statesFilter: [], typesFilter: [] });
+    listedCount += groups.length;
     const problems: MirrorProblem[] = [];
     const tasks = groups.map(({ groupId, groupState, groupType }) => async () => {
       if (!isSelected(groupId)) return;
@@ -65,7 +68,24 @@ export async function scanGroups(
   if (offsetsTopic?.partitions.some(({ leaderId }) => leaderId < 0)) {
     problems.push(problem("Cannot list all groups: some coordinators of the source are offline"));
   }
+  if (listedCount === 0 && settings.groupPattern !== "") {
+    const { clusterAuthorizedOperations } = await cluster.metadata([], { withPermissions: true });
+    const remedy = "its principal needs Describe on the cluster, or the link --groups ''";
+    if (lacks(clusterAuthorizedOperations, "Describe"))
+      problems.push(problem(`The source lists no group: ${remedy}`));
+  }
   return problems;
+}
+
+/** ListGroups silently omits such a group. Any broker authorizes OffsetFetch before all else. */
+export async function isGroupDenied(cluster: SourceCluster, groupId: string): Promise<boolean> {
+  try {
+    await cluster.onAny((one) => one.send(OffsetFetch, { groupId, topics: [] }));
+    return false;
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    return error.error === "GROUP_AUTHORIZATION_FAILED";
+  }
 }
 
 export async function readOffsets(

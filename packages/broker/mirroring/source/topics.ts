@@ -16,6 +16,7 @@ import type {
 } from "@odradek/protocol/messages/odradek/mirrors";
 import type { Response } from "@odradek/protocol/schema/mod";
 import { problem, warning } from "../context.ts";
+import type { SourceConnection } from "./connection.ts";
 import type { SourceCluster, SourceMetadata } from "./source_cluster.ts";
 
 export interface SourceTopics {
@@ -23,6 +24,8 @@ export interface SourceTopics {
   readonly problems: MirrorProblem[];
   /** Configs that a topic sets at the source, but that its mirror does not get. */
   readonly skippedConfigs: MirrorProblem[];
+  /** Topics whose high watermark may hide acknowledged records. */
+  readonly stalled: MirrorProblem[];
 }
 
 type Described = Response<typeof DescribeConfigs>["results"][number];
@@ -30,14 +33,17 @@ type Described = Response<typeof DescribeConfigs>["results"][number];
 const TOPICS_PER_REQUEST = 200;
 const SET_FOR_TOPIC = 1;
 
-/** A topic without readable configs is left out: this cluster's retention could delete its data. */
+/**
+ * A topic without readable configs is left out: this cluster's retention could delete its data.
+ * The defaults of all `brokers` count; without any, those of an arbitrary one.
+ */
 export async function readTopics(
   cluster: SourceCluster,
-  selected: SourceMetadata["topics"],
+  { topics: selected, brokers }: Pick<SourceMetadata, "topics" | "brokers">,
   settings: LinkSettings,
 ): Promise<SourceTopics> {
-  const result: SourceTopics = { topics: [], problems: [], skippedConfigs: [] };
-  const described = await describeConfigs(cluster, selected);
+  const result: SourceTopics = { topics: [], problems: [], skippedConfigs: [], stalled: [] };
+  const described = await describeConfigs(cluster, selected, brokers);
   for (const { topicId, partitions, ...topic } of selected) {
     const name = topic.name ?? "";
     const { configs = [], errorCode = -1 } = described.get(name) ?? {};
@@ -53,6 +59,13 @@ export async function readTopics(
     if (skipped.length > 0) {
       const keys = skipped.map((one) => one.name).join(", ");
       result.skippedConfigs.push(warning(`Configs of ${name} that are not copied: ${keys}`, name));
+    }
+    const minIsr = Number(configs.find((one) => one.name === "min.insync.replicas")?.value);
+    if (partitions.some((one) => one.isrNodes.length < Math.min(minIsr, one.replicaNodes.length))) {
+      const cause = `Topic ${name} is below min.insync.replicas at the source`;
+      result.stalled.push(
+        problem(`${cause}, so its latest records may be unreadable: restore its replicas`, name),
+      );
     }
     result.topics.push({
       name,
@@ -75,6 +88,7 @@ function isCopied<Config extends Described["configs"][number]>(
 async function describeConfigs(
   cluster: SourceCluster,
   topics: SourceMetadata["topics"],
+  brokers: SourceMetadata["brokers"],
 ): Promise<Map<string, Described>> {
   const described = new Map<string, Described>();
   for (let first = 0; first < topics.length; first += TOPICS_PER_REQUEST) {
@@ -83,25 +97,46 @@ async function describeConfigs(
       resourceName: name ?? "",
       configurationKeys: null,
     }));
-    const { results } = await cluster.onAny((one) => one.send(DescribeConfigs, { resources }));
-    for (const result of results) described.set(result.resourceName, result);
+    const send = (connection: SourceConnection) => connection.send(DescribeConfigs, { resources });
+    const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+    const settled = await Promise.allSettled(ids.map((id) => cluster.broker(id).then(send)));
+    const responses = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    if (responses.length === 0) responses.push(await cluster.onAny(send));
+    for (const result of responses.flatMap(({ results }) => results)) {
+      const known = described.get(result.resourceName);
+      described.set(
+        result.resourceName,
+        known?.errorCode === 0 ? withLongerRetention(known, result) : result,
+      );
+    }
   }
   return described;
 }
 
+function withLongerRetention(first: Described, second: Described): Described {
+  const limit = (value: string | null): number => (Number(value) < 0 ? Infinity : Number(value));
+  const configs = first.configs.map((own) => {
+    const other =
+      own.name.includes("retention.") && second.configs.find(({ name }) => name === own.name);
+    return other && limit(other.value) > limit(own.value) ? other : own;
+  });
+  return { ...first, configs };
+}
+
+// All four enumerations have the same code for ANY.
+const { Any } = ACL_PATTERN_TYPES;
+export const ALL_ACLS = {
+  resourceTypeFilter: Any,
+  patternTypeFilter: Any,
+  operation: Any,
+  permissionType: Any,
+  resourceNameFilter: null,
+  principalFilter: null,
+  hostFilter: null,
+};
+
 export async function readAcls(cluster: SourceCluster): Promise<Pick<MirrorUpdate, "acls">> {
-  // All four enumerations have the same code for ANY.
-  const { Any } = ACL_PATTERN_TYPES;
-  const filter = {
-    resourceTypeFilter: Any,
-    patternTypeFilter: Any,
-    operation: Any,
-    permissionType: Any,
-    resourceNameFilter: null,
-    principalFilter: null,
-    hostFilter: null,
-  };
-  const { resources } = await cluster.onAny((one) => one.send(DescribeAcls, filter));
+  const { resources } = await cluster.onAny((one) => one.send(DescribeAcls, ALL_ACLS));
   const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls }) =>
     acls.map((one) => ({ ...one, resourceType, resourceName, resourcePatternType: patternType })),
   );

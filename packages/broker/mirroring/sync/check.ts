@@ -4,7 +4,6 @@
 import { onAbort, ZERO_UUID } from "@odradek/base";
 import { hasAuthorizer } from "@odradek/metadata/access/live_authorizer";
 import { checkLinkSettings, topicFilter } from "@odradek/metadata/mirroring/selection";
-import { ACL_OPERATIONS } from "@odradek/protocol/acls";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import type {
   CheckMirror,
@@ -15,6 +14,7 @@ import type {
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { Refusal } from "@odradek/protocol/refusal";
 import { failureText, type MirrorContext, problem, problemsOf, warning } from "../context.ts";
+import { lacks } from "../source/connection.ts";
 import { readOffsets, scanGroups, type SourceGroup } from "../source/groups.ts";
 import { SourceCluster, type SourceMetadata } from "../source/source_cluster.ts";
 import { readAcls, readQuotas, readTopics } from "../source/topics.ts";
@@ -55,7 +55,11 @@ async function inspect(
   await cluster.onAny(async (connection) => connection.versionOf(Fetch));
   const isSelected = topicFilter(settings);
   const selected = metadata.topics.filter(({ name }) => isSelected(name ?? ""));
-  const { topics, problems, skippedConfigs } = await readTopics(cluster, selected, settings);
+  const { topics, problems, skippedConfigs } = await readTopics(
+    cluster,
+    { ...metadata, topics: selected },
+    settings,
+  );
   const sourceClusterId = metadata.clusterId ?? "";
   if (["", context.reactor.broker.clusterId].includes(sourceClusterId)) {
     problems.push(problem("The source must have another cluster id than this cluster"));
@@ -85,9 +89,6 @@ export function missingPermissions(
   metadata: SourceMetadata,
   settings: LinkSettings,
 ): MirrorProblem[] {
-  // A negative value means that the source does not report permissions.
-  const lacks = (bits: number, operation: keyof typeof ACL_OPERATIONS): boolean =>
-    bits >= 0 && (bits & (1 << ACL_OPERATIONS[operation])) === 0;
   const missing = metadata.topics
     .filter(({ topicAuthorizedOperations }) => lacks(topicAuthorizedOperations, "Read"))
     .map(({ name }) => problem(needs(`Read on topic ${name}`), name ?? ""));

@@ -4,6 +4,7 @@
 import { keyOf } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
 import { clampOffset } from "@odradek/metadata/copies";
+import { groupFilter } from "@odradek/metadata/mirroring/selection";
 import { isSameTopic, type MirrorLink, mirrorOf } from "@odradek/metadata/mirroring/state";
 import type {
   MirrorPartitionStatus,
@@ -13,10 +14,21 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { placeOf } from "../../coordinators/route.ts";
 import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
 import { type MirrorContext, problem, warning } from "../context.ts";
-import { type SourceOffset, readOffsets, scanGroups, type SourceGroup } from "../source/groups.ts";
+import {
+  isGroupDenied,
+  type SourceOffset,
+  readOffsets,
+  scanGroups,
+  type SourceGroup,
+} from "../source/groups.ts";
 import type { SourceCluster, SourceMetadata } from "../source/source_cluster.ts";
 import { describeLink } from "../status.ts";
-import { type LocalOffset, readLocalOffsets, writeLocalOffsets } from "./local_groups.ts";
+import {
+  type LocalOffset,
+  readLocalOffsets,
+  renewLocalOffsets,
+  writeLocalOffsets,
+} from "./local_groups.ts";
 
 export interface SyncRound {
   readonly link: MirrorLink;
@@ -32,7 +44,7 @@ interface GroupRound extends SyncRound {
   readonly logs: ReadonlyMap<string, MirrorPartitionStatus>;
 }
 
-type Finding = "offsets" | "moving" | "unread" | "rejected" | "ahead";
+type Finding = "offsets" | "moving" | "unread" | "rejected" | "ahead" | "expired";
 
 interface Copied {
   /** The source's offsets when they were last handled, by `keyOf`. */
@@ -50,6 +62,7 @@ export class GroupSync {
   readonly #context: MirrorContext;
   readonly #cluster: SourceCluster;
   readonly #copied = new Map<string, Copied>();
+  #retainedMs = -Infinity;
 
   constructor(context: MirrorContext, cluster: SourceCluster) {
     this.#context = context;
@@ -68,8 +81,16 @@ export class GroupSync {
     };
     const problems = await scanGroups(this.#cluster, { metadata, settings: link.settings, visit });
     const isComplete = problems.every(({ isWarning }) => isWarning);
-    for (const groupId of this.#copied.keys()) {
-      if (isComplete && !listed.has(groupId)) this.#copied.delete(groupId);
+    const isSelected = groupFilter(link.settings);
+    for (const [groupId, { offsets }] of this.#copied) {
+      if (!isComplete || listed.has(groupId)) continue;
+      if (
+        offsets.size > 0 &&
+        isSelected(groupId) &&
+        (await isGroupDenied(this.#cluster, groupId))
+      ) {
+        problems.push(problem(`The source's principal needs Describe on group ${groupId}`));
+      } else this.#copied.delete(groupId);
     }
     if (!round.isFinal) return problems;
     if (epochs !== undefined && epochs !== this.#coordinatorEpochs()) {
@@ -80,6 +101,24 @@ export class GroupSync {
       problems.push(warning(`${cause}, so it would miss the groups of an offline coordinator`));
     }
     return problems;
+  }
+
+  /** Keeps the offsets that cannot follow the source from expiring. `hasFailed`: none can. */
+  async retain(link: MirrorLink, hasFailed: boolean): Promise<[]> {
+    const nowMs = this.#context.clock.monotonic();
+    if (!this.#isRenewalDue(this.#retainedMs)) return [];
+    const { partitions } = await describeLink(this.#context, link);
+    const stalled = partitions.filter(({ state }) => hasFailed || state !== "mirroring");
+    if (stalled.length > 0)
+      await renewLocalOffsets(this.#context, new Set(stalled.map(({ topic }) => topic)));
+    this.#retainedMs = nowMs;
+    return [];
+  }
+
+  #isRenewalDue(renewedMs: number): boolean {
+    const { clock, config } = this.#context;
+    const retentionMs = 60_000 * config().value("offsets.retention.minutes");
+    return clock.monotonic() - renewedMs > Math.min(RENEWAL_MS_MAX, retentionMs / 4);
   }
 
   #coordinatorEpochs(): string | undefined {
@@ -110,7 +149,7 @@ export class GroupSync {
   }
 
   async #copy(group: SourceGroup, round: GroupRound): Promise<MirrorProblem[]> {
-    const { clock, config, metadata } = this.#context;
+    const { clock, metadata } = this.#context;
     const { groupId, isShare } = group;
     const isMirrored = ({ topic }: SourceOffset): boolean =>
       mirrorOf(metadata.image, topic)?.link === round.link.name;
@@ -126,9 +165,8 @@ export class GroupSync {
       renewedMs: -Infinity,
     };
     this.#copied.set(groupId, copied);
-    const retentionMs = 60_000 * config().value("offsets.retention.minutes");
     const nowMs = clock.monotonic();
-    const isRenewal = nowMs - copied.renewedMs > Math.min(RENEWAL_MS_MAX, retentionMs / 4);
+    const isRenewal = this.#isRenewalDue(copied.renewedMs);
     const ahead: LocalOffset[] = [];
     const writes = targets.filter((one) => {
       const { offset = -1, metadata } = stored.get(keyOf(one)) ?? {};
@@ -153,7 +191,11 @@ export class GroupSync {
     const isChange = (one: LocalOffset) => one.offset !== stored.get(keyOf(one))?.offset;
     const unread = offsets.filter((one) => one.isPending || !round.logs.has(keyOf(one)));
     const rejected = isWritten ? [] : writes.filter(isChange);
-    return groupProblems(group, { offsets, moving, unread, rejected, ahead });
+    const expired = targets.filter((one) => {
+      const sourceStart = round.logs.get(keyOf(one))?.sourceStartOffset ?? -1;
+      return Math.max(one.sourceOffset, sourceStart) < one.offset && !ahead.includes(one);
+    });
+    return groupProblems(group, { offsets, moving, unread, rejected, ahead, expired });
   }
 }
 
@@ -177,6 +219,14 @@ function groupProblems(
     ...each(found.moving, "still commits at the source: stop its consumers"),
     ...each(found.unread, "has offsets that cannot be copied yet: repeat the promotion"),
     ...each(found.rejected, "has members here, so its offsets cannot be copied: stop them"),
-    ...each(found.ahead, "is further here than at the source, and keeps its offsets", warning),
+    ...each(
+      found.expired,
+      "has not read records that retention has deleted here: let it catch up, or exclude it",
+    ),
+    ...each(
+      found.ahead,
+      "is further here than at the source: delete it here to copy its offsets again",
+      warning,
+    ),
   ];
 }

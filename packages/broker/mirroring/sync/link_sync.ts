@@ -6,9 +6,10 @@ import type { MirrorProblem } from "@odradek/protocol/messages/odradek/mirrors";
 import { delay, type MirrorContext, problem, problemsOf } from "../context.ts";
 import type { SourceCluster } from "../source/source_cluster.ts";
 import { liveBrokers } from "../status.ts";
+import type { SentAccess } from "./access_sync.ts";
 import { missingPermissions } from "./check.ts";
 import { GroupSync } from "./group_sync.ts";
-import { findStragglers, type SentAccess, syncTopics } from "./topic_sync.ts";
+import { findStragglers, syncTopics } from "./topic_sync.ts";
 
 const INTERVAL_MS = 5000;
 const ROUND_MS_MAX = 60_000;
@@ -24,6 +25,9 @@ export class LinkSync {
   /** For `syncTopics`. */
   readonly #sent: SentAccess = new Map();
   #running: Promise<unknown> = Promise.resolve();
+  /** The final round that has not begun. Callers share it, so that retries do not pile up. */
+  #queuedFlush: Promise<MirrorProblem[]> | undefined;
+  #quietSinceMs = Infinity;
 
   constructor(context: MirrorContext, cluster: SourceCluster) {
     this.#context = context;
@@ -39,13 +43,19 @@ export class LinkSync {
 
   /** Runs a round that begins after this call, and returns what prevents a promotion. */
   flush(quietMs: number): Promise<MirrorProblem[]> {
-    return this.#enqueue(true, quietMs > 0 ? this.#context.clock.monotonic() - quietMs : Infinity);
+    if (quietMs > 0)
+      this.#quietSinceMs = Math.min(this.#quietSinceMs, this.#context.clock.monotonic() - quietMs);
+    return (this.#queuedFlush ??= this.#enqueue(() => {
+      const quietSinceMs = this.#quietSinceMs;
+      [this.#queuedFlush, this.#quietSinceMs] = [undefined, Infinity];
+      return problemsOf("read the source", this.#round(true, quietSinceMs));
+    }));
   }
 
   async #run(): Promise<void> {
     const { signal, logger } = this.#context;
     while (!signal.aborted) {
-      const problems = (await this.#enqueue(false)).slice(0, PROBLEMS_MAX);
+      const problems = (await this.#enqueue(() => this.#poll())).slice(0, PROBLEMS_MAX);
       if (signal.aborted) return;
       const known = new Set(this.#problems.map(withoutNumbers));
       for (const { message } of problems.filter((one) => !known.has(withoutNumbers(one)))) {
@@ -57,12 +67,21 @@ export class LinkSync {
   }
 
   /** Rounds do not overlap, since an earlier one could overwrite the offsets of a later one. */
-  #enqueue(isFinal: boolean, quietSinceMs = Infinity): Promise<MirrorProblem[]> {
-    const round = this.#running.then(() =>
-      problemsOf("read the source", this.#round(isFinal, quietSinceMs)),
-    );
+  #enqueue(run: () => Promise<MirrorProblem[]>): Promise<MirrorProblem[]> {
+    const round = this.#running.then(run);
     this.#running = round;
     return round;
+  }
+
+  async #poll(): Promise<MirrorProblem[]> {
+    const problems = await problemsOf("read the source", this.#round(false, Infinity));
+    const { link } = this.#cluster;
+    if (link === undefined) return problems;
+    const retaining = this.#groups.retain(
+      link,
+      problems.some(({ topic }) => topic === ""),
+    );
+    return [...problems, ...(await problemsOf("renew group offsets", retaining))];
   }
 
   async #round(isFinal: boolean, quietSinceMs: number): Promise<MirrorProblem[]> {

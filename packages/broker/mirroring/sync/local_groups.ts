@@ -1,6 +1,7 @@
-// Reads and writes the offsets of groups at this broker's coordinators. Both throw Refusal.
+// Reads and writes the offsets of groups at this broker's coordinators. All throw Refusal.
 
 import { keyOf, type Uuid } from "@odradek/base";
+import { topicNamed } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import { Coordinators } from "../../coordinators/coordinators.ts";
@@ -45,7 +46,7 @@ export async function readLocalOffsets(
 /** Returns false if the group has members here: its coordinator then rejects the offsets. */
 export async function writeLocalOffsets(
   context: MirrorContext,
-  { groupId, isShare }: SourceGroup,
+  { groupId, isShare }: Pick<SourceGroup, "groupId" | "isShare">,
   offsets: readonly LocalOffset[],
 ): Promise<boolean> {
   try {
@@ -60,6 +61,33 @@ export async function writeLocalOffsets(
     const code = error instanceof Refusal ? error.error : undefined;
     if (code === "UNKNOWN_MEMBER_ID" || code === "NON_EMPTY_GROUP") return false;
     throw error;
+  }
+}
+
+/** Commits the stored offsets of some topics again, which restarts their retention. */
+export async function renewLocalOffsets(
+  context: MirrorContext,
+  names: ReadonlySet<string>,
+): Promise<void> {
+  const groups = groupsOf(context);
+  const listed = await groups.queryAll({
+    type: "listGroups",
+    states: ["empty"],
+    types: ["classic", "consumer", "streams"],
+  });
+  for (const { groupId } of listed.flatMap((one) => one.groups)) {
+    const query = {
+      type: "fetchOffsets",
+      groupId,
+      topics: undefined,
+      requireStable: false,
+    } as const;
+    const offsets = (await groups.query(groupId, query)).topics.flatMap(({ topic, partitions }) => {
+      const topicId = topicNamed(context.metadata.image, topic)?.id;
+      if (topicId === undefined || !names.has(topic)) return [];
+      return partitions.map((one) => ({ ...one, topic, topicId, offset: Number(one.offset) }));
+    });
+    await writeLocalOffsets(context, { groupId, isShare: false }, offsets);
   }
 }
 

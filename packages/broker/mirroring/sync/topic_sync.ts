@@ -1,7 +1,7 @@
 // Makes the topics, ACLs and quotas of a link follow its source. The controller decides each
 // change, so it is harmless if two brokers do this at once.
 
-import type { Uuid } from "@odradek/base";
+import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import { changedConfigs, topicFilter } from "@odradek/metadata/mirroring/selection";
 import {
@@ -10,47 +10,36 @@ import {
   type MirrorLink,
   mirrorOf,
 } from "@odradek/metadata/mirroring/state";
-import type {
-  MirrorProblem,
-  MirrorUpdate,
-  SourceTopic,
-} from "@odradek/protocol/messages/odradek/mirrors";
-import { type MirrorContext, problem, problemsOf, updateMirror, warning } from "../context.ts";
+import type { MirrorProblem, SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
+import { Refusal } from "@odradek/protocol/refusal";
+import {
+  delay,
+  failureText,
+  type MirrorContext,
+  problem,
+  problemsOf,
+  updateMirror,
+  warning,
+} from "../context.ts";
 import { findPartition, LATEST, listOffset } from "../source/partitions.ts";
 import type { SourceCluster, SourceMetadata } from "../source/source_cluster.ts";
-import { readAcls, readQuotas, readTopics } from "../source/topics.ts";
+import { readTopics } from "../source/topics.ts";
+import { describeLink } from "../status.ts";
+import { type SentAccess, syncAccess } from "./access_sync.ts";
 import type { SyncRound } from "./group_sync.ts";
 
-/** Both sides of the last update of ACLs and of quotas. It is repeated only after a change. */
-export type SentAccess = Map<string, { readonly source: string; readonly local: object }>;
+/** Longer than a fetch waits, so that leaders have seen what the metadata has shown. */
+const CONFIRMATION_MS = 2000;
+const UNLIMITED = ["retention.ms", "retention.bytes"].map((name) => ({ name, value: "-1" }));
 
 export async function syncTopics(
   context: MirrorContext,
   cluster: SourceCluster,
-  { link, metadata, isFinal, sent }: SyncRound & { readonly sent: SentAccess },
+  round: SyncRound & { readonly sent: SentAccess },
 ): Promise<MirrorProblem[]> {
+  const { link, metadata, isFinal } = round;
   const { settings, isClosed } = link;
-  const send = async (update: Partial<MirrorUpdate>): Promise<MirrorProblem[]> => {
-    await updateMirror(context, link, update);
-    return [];
-  };
-  const copy = async (kind: "acls" | "clientQuotas", update: Partial<MirrorUpdate>) => {
-    const [source, local] = [JSON.stringify([link, update]), context.metadata.image[kind]];
-    if (sent.get(kind)?.source === source && sent.get(kind)?.local === local) return [];
-    await send(update).catch(async (error: unknown) => {
-      // An ACL that this cluster rejects must not keep revoked permissions alive.
-      if (kind === "acls") await send({ ...update, revokesOnly: true });
-      throw error;
-    });
-    sent.set(kind, { source, local });
-    return [];
-  };
-  const copyAcls = async () => await copy("acls", await readAcls(cluster));
-  const copyQuotas = async () => await copy("clientQuotas", await readQuotas(cluster));
-  const aclProblems =
-    settings.copiesAcls && !isClosed ? await problemsOf("copy ACLs", copyAcls()) : [];
-  const quotaProblems =
-    settings.copiesQuotas && !isClosed ? await problemsOf("copy quotas", copyQuotas()) : [];
+  const { aclProblems, quotaProblems } = await syncAccess(context, cluster, round);
   const { image } = context.metadata;
   const [isSelected, detached] = [topicFilter(settings), detachedTopics(image, link.name)];
   // A new topic must not become readable before its ACLs apply.
@@ -63,18 +52,83 @@ export async function syncTopics(
     mirrorOf(image, name)?.link === link.name ||
     (addsTopics && isSelected(name) && !isPromoted(name, topicId));
   const selected = metadata.topics.filter(({ name, topicId }) => isWanted(name ?? "", topicId));
-  const { topics, problems } = await readTopics(cluster, selected, settings);
-  for (const topic of topics) {
+  const { topics, problems, stalled } = await readTopics(
+    cluster,
+    { topics: selected, brokers: [] },
+    settings,
+  );
+  const isConflict = (name: string): boolean =>
+    detached.has(name) || hasConflict(image, link.name, name);
+  for (const { name } of topics)
+    if (isConflict(name)) problems.push(problem(conflictText(name), name));
+  const isDue = (topic: SourceTopic): boolean =>
+    !detached.has(topic.name) && needsUpdate(image, link, topic);
+  const names = new Set(topics.filter(isDue).map(({ name }) => name));
+  // The defaults of the source's brokers may differ, so a change is read from all of them.
+  const reread = await readTopics(
+    cluster,
+    { ...metadata, topics: selected.filter(({ name }) => names.has(name ?? "")) },
+    settings,
+  );
+  const due = reread.topics.filter(isDue);
+  const doubtful = await findDoubtful(context, link, due);
+  for (const topic of due) {
     const { name } = topic;
-    const conflict = detached.has(name) || hasConflict(image, link.name, name);
-    if (conflict) problems.push(problem(conflictText(name), name));
-    if (detached.has(name) || !needsUpdate(image, link, topic)) continue;
-    problems.push(...(await problemsOf(`mirror topic ${name}`, send({ topic }), name)));
-    if (isFinal && !conflict) {
+    if (!doubtful.has(name))
+      problems.push(
+        ...(await problemsOf(`mirror topic ${name}`, updateTopic(context, link, topic), name)),
+      );
+    if (isFinal && !isConflict(name)) {
       problems.push(problem(`Topic ${name} has just changed: repeat the promotion`, name));
     }
   }
-  return [...aclProblems, ...quotaProblems, ...problems];
+  return [...aclProblems, ...quotaProblems, ...problems, ...reread.problems, ...stalled];
+}
+
+/** Without a topic id, only its leaders can find that changed configs are a recreated topic's. */
+async function findDoubtful(
+  context: MirrorContext,
+  link: MirrorLink,
+  changed: readonly SourceTopic[],
+): Promise<Set<string>> {
+  const lacksId = (name: string): boolean =>
+    mirrorOf(context.metadata.image, name)?.sourceTopicId === ZERO_UUID;
+  if (!changed.some(({ name }) => lacksId(name))) return new Set();
+  await delay(context, CONFIRMATION_MS);
+  const { partitions } = await describeLink(context, link);
+  return new Set(
+    partitions
+      .filter(({ state }) => state !== "mirroring")
+      .map(({ topic }) => topic)
+      .filter(lacksId),
+  );
+}
+
+/** A rejected config must not keep the others from following, above all a longer retention. */
+async function updateTopic(
+  context: MirrorContext,
+  link: MirrorLink,
+  topic: SourceTopic,
+): Promise<[]> {
+  try {
+    await updateMirror(context, link, { topic });
+    return [];
+  } catch (error) {
+    const { image } = context.metadata;
+    if (!(error instanceof Refusal) || mirrorOf(image, topic.name) === undefined) throw error;
+    const isPermanent = changedConfigs(image, topic).some(
+      ({ name, value }) => name === "cleanup.policy" && !value.includes("delete"),
+    );
+    const wanted = new Map(
+      [...topic.configs, ...(isPermanent ? UNLIMITED : [])].map((one) => [one.name, one]),
+    );
+    for (const config of changedConfigs(image, { ...topic, configs: [...wanted.values()] })) {
+      const update = { topic: { ...topic, partitionCount: 0, configs: [config] } };
+      // The first error is reported.
+      await updateMirror(context, link, update).catch(failureText);
+    }
+    throw error;
+  }
 }
 
 export function hasConflict(image: ClusterImage, link: string, topic: string): boolean {
@@ -93,7 +147,9 @@ function needsUpdate(image: ClusterImage, link: MirrorLink, source: SourceTopic)
   if (mirror?.link !== link.name) return local.id === source.topicId;
   if (mirror.haltReason !== undefined || !isSameTopic(mirror, source.topicId)) return false;
   const hasGrown = source.partitionCount > local.partitions.length;
-  return hasGrown || changedConfigs(image, source).length > 0;
+  return (
+    hasGrown || mirror.sourceTopicId !== source.topicId || changedConfigs(image, source).length > 0
+  );
 }
 
 /** A link cannot fence the source's producers, so it reports what they write after a cutover. */
@@ -108,6 +164,17 @@ export async function findStragglers(
   for (const metadata of topics) {
     const topic = metadata.name ?? "";
     const known = detached.get(topic);
+    const isKnown = known
+      ? isSameTopic(known, metadata.topicId)
+      : topicNamed(context.metadata.image, topic) !== undefined;
+    if (!isKnown && cluster.link?.isClosed && isSelected?.(topic)) {
+      problems.push(
+        warning(
+          `The source has a new topic ${topic}, which is not copied after the cutover`,
+          topic,
+        ),
+      );
+    }
     if (!known || known.endOffsetSum < 0 || !isSameTopic(known, metadata.topicId)) continue;
     if (!isSelected?.(topic) || topicNamed(context.metadata.image, topic) === undefined) continue;
     const ends = metadata.partitions.map(async ({ partitionIndex: partition }) => {

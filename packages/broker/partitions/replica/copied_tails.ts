@@ -26,5 +26,7 @@ export function trustedEndOf(
 
 /** As `Partition.hasIsrFetched`. */
 export function hasIsrFetched({ leadership, nodeId }: PartitionCore): boolean {
-  return leadership?.image.isr.every((id) => id === nodeId || leadership.endOffsetOf(id) >= 0) === true;
+  return (
+    leadership?.image.isr.every((id) => id === nodeId || leadership.endOffsetOf(id) >= 0) === true
+  );
 }

@@ -103,7 +103,7 @@ async function appendLarge(core: PartitionCore, batch: Batch): Promise<InLog> {
 function appendOnce(core: PartitionCore, batch: Batch, stored: Batch): Storing {
   const repeated = batch.producerId >= 0 ? core.log.producers.check(batch) : undefined;
   if (repeated === undefined) return store(core, stored, "any");
-  return { result: synced(core, appendedBefore(repeated, core.log)) };
+  return { result: synced(core, appendedBefore(repeated, batch, core)) };
 }
 
 /** As `Partition.appendOwn`. */

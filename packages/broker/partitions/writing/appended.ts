@@ -1,7 +1,9 @@
 // What an append is answered with.
 
 import type { KeptBatch, PartitionLog } from "@odradek/log";
+import { isCopiedEpoch } from "@odradek/metadata/copies";
 import type { Batch } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
 
 export interface Appended {
   readonly baseOffset: number;
@@ -27,8 +29,16 @@ export function appendedAs(batch: Batch, { logStartOffset }: PartitionLog): Appe
 /** Answers as the first time, but for the time: Kafka tells it here whatever the topic says. */
 export function appendedBefore(
   { firstOffset, lastOffset, timestamp }: KeptBatch,
-  { logStartOffset }: PartitionLog,
+  { producerId, maxTimestamp }: Batch,
+  { log, leaderEpoch }: { readonly log: PartitionLog; readonly leaderEpoch: number },
 ): Appended {
+  const { logStartOffset, epochs } = log;
+  // A producer that started before this log was copied can have the id of one at the source. Unlike
+  // a retry, its batch has another timestamp. The error makes it continue in a new producer epoch.
+  if (maxTimestamp !== timestamp && isCopiedEpoch(epochs.epochAt(lastOffset), leaderEpoch)) {
+    const cause = `A producer of another cluster wrote to this partition with id ${producerId}`;
+    throw new Refusal("OUT_OF_ORDER_SEQUENCE_NUMBER", `${cause}: restart this producer`);
+  }
   return {
     baseOffset: firstOffset,
     nextOffset: lastOffset + 1,

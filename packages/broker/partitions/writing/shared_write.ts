@@ -35,7 +35,7 @@ export class SharedWrite {
   /** Answers a batch that its producer has sent before. Refuses as `ProducerStates.check`. */
   repeated(batch: Batch): SharedAppend | undefined {
     const known = batch.producerId < 0 ? undefined : this.#batches.check(batch);
-    return known && new SharedAppend(this, appendedBefore(known, this.#partition.log));
+    return known && new SharedAppend(this, appendedBefore(known, batch, this.#partition));
   }
 
   /** Takes a batch that `place` has placed, with bytes that stay until `write`. */

@@ -7,6 +7,7 @@
 
 import { type Clock, Fault, idKeyOf, type Timer } from "@odradek/base";
 import { lastDataOffset } from "@odradek/log";
+import { isCopiedEpoch } from "@odradek/metadata/copies";
 import type { Logger } from "@odradek/network";
 import type { TransactionMarker } from "../../coordinators/fold.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
@@ -141,7 +142,7 @@ export class HangingTransactionResolver {
   async #check(suspect: Suspect, { views, doubt }: LookupResult): Promise<void> {
     const { tracking } = suspect;
     const nowMs = this.#options.clock.monotonic();
-    const view = views.get(suspect.producer.producerId);
+    const view = isCopied(suspect) ? undefined : views.get(suspect.producer.producerId);
     if (view === undefined && doubt !== undefined) {
       tracking.hangingSinceMs = undefined;
       return this.#failed(suspect, doubt);
@@ -232,6 +233,12 @@ const MAY_BE_APPENDED = new Set<Refused["refused"]>([
   "COORDINATOR_NOT_AVAILABLE",
   "NOT_COORDINATOR",
 ]);
+
+/** A local transactional id that has the producer id of a copied transaction is unrelated to it. */
+function isCopied({ replica, producer, leaderEpoch }: Suspect): boolean {
+  const epoch = replica.log.epochs.epochAt(lastDataOffset(producer));
+  return epoch >= 0 && isCopiedEpoch(epoch, leaderEpoch);
+}
 
 function nameOf({ topic, partition, producer }: PartitionTransaction): string {
   const { producerId, epoch, transactionFirstOffset } = producer;

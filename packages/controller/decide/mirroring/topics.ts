@@ -60,6 +60,9 @@ export function followTopic(context: LinkContext, source: SourceTopic): Records 
   const mirror = mirrorOf(image, source.name);
   if (local !== undefined && mirror?.link === link.name) {
     if (mirror.haltReason !== undefined || !isSameTopic(mirror, source.topicId)) return [];
+    if (mirror.sourceTopicId !== source.topicId) {
+      return [mirrorRecord(source.name, { ...mirror, sourceTopicId: source.topicId })];
+    }
     // A config that is rejected must not keep new partitions from being copied.
     if (source.partitionCount <= local.partitions.length) return configRecords(context, source);
     const request = { name: source.name, count: source.partitionCount, assignments: null };

@@ -71,6 +71,7 @@ const PARTITIONS = array({
   /** The offsets and `lagMs` are -1 if unknown. */
   startOffset: quantity,
   highWatermark: quantity,
+  sourceStartOffset: quantity,
   sourceEndOffset: quantity,
   /** The mirror has committed everything that the source had this long ago. */
   lagMs: quantity,

@@ -1,0 +1,133 @@
+// Sources that are old, degraded or inconsistent.
+// Runs in test:full.
+
+import { ZERO_UUID } from "@odradek/base";
+import { sendToAll } from "@odradek/operations/mirroring/requests";
+import { verifyLink } from "@odradek/operations/mirroring/verify";
+import { Fetch } from "@odradek/protocol/messages/fetch";
+import { ListGroups } from "@odradek/protocol/messages/list_groups";
+import { Metadata } from "@odradek/protocol/messages/metadata";
+import { FlushMirror } from "@odradek/protocol/messages/odradek/mirrors";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { batchAt } from "../restore/memory_source.ts";
+import { assertFails, assertIdentical, scenariosOf } from "./scenario.ts";
+import { PARTITION, type Site, TOPIC } from "./site.ts";
+
+const test = suite("mirror sources");
+const scenario = scenariosOf(test);
+
+function hideTopicIds(site: Site): void {
+  site.edit(Metadata, (response) => {
+    return { ...response, topics: response.topics.map((one) => ({ ...one, topicId: ZERO_UUID })) };
+  });
+}
+
+/** Without `records`, the source behaves normally again. */
+function serve(site: Site, records?: Uint8Array): void {
+  site.edit(Fetch, (response) => {
+    const responses = response.responses.map((topic) => {
+      return {
+        ...topic,
+        partitions: topic.partitions.map((one) => ({ ...one, records: records ?? one.records })),
+      };
+    });
+    return { ...response, responses };
+  });
+}
+
+scenario(
+  "a recreated topic without an id halts, and its configs are not copied",
+  {},
+  async (a, b) => {
+    hideTopicIds(a);
+    await a.restart();
+    await a.produce("ab");
+    await b.mirror(a);
+    await b.catchUp(a);
+    await a.configure({ "retention.ms": "-1" });
+    await b.eventually(() => assert.is(b.leader().config.retentionMs, -1));
+    await a.admin.deleteTopics([TOPIC]);
+    await a.createTopic();
+    await b.pass(15_000);
+    await b.reports(/halted.*recreated/);
+    assert.is(b.leader().config.retentionMs, -1);
+  },
+);
+
+scenario("a mirror stores the topic id that an upgraded source assigns", {}, async (a, b) => {
+  hideTopicIds(a);
+  await b.mirror(a);
+  await b.catchUp(a);
+  a.edit(Metadata, (response) => response);
+  await b.pass(10_000);
+  await a.admin.deleteTopics([TOPIC]);
+  await a.createTopic();
+  await b.reports(/recreated the topic: its id is/);
+});
+
+scenario(
+  "the longest retention of all brokers counts, and a small ISR blocks promote",
+  { a: { brokers: 3 } },
+  async (a, b) => {
+    a.settings["log.retention.ms"] = -1;
+    await a.restart(2);
+    await b.mirror(a);
+    await b.catchUp(a);
+    for (let i = 0; i < 4; i++) {
+      assert.is(b.leader().config.retentionMs, -1);
+      await b.pass(5000);
+    }
+    await a.configure({ "min.insync.replicas": "3" });
+    await a.restart(3, async () => {
+      await b.reports(/below min.insync.replicas at the source/);
+      await assertFails(b.promote(), /below min.insync.replicas/);
+    });
+  },
+);
+
+// KAFKA-17076.
+scenario(
+  "a gap at the end of a compacted log is crossed",
+  { configs: { "cleanup.policy": "compact" } },
+  async (a, b) => {
+    await a.produce("a");
+    await b.mirror(a);
+    await b.catchUp(a);
+    await a.restart(1, () => serve(a, new Uint8Array(0)));
+    await a.produce("bc");
+    await b.catchUp(a);
+    assert.is((await verifyLink(b.context, "a"))[0]?.difference, null);
+    await b.restart();
+    await b.catchUp(a);
+    await b.promote();
+    assert.is(await b.produce("d"), 3);
+  },
+);
+
+scenario("damaged and empty responses neither halt a mirror nor skip records", {}, async (a, b) => {
+  await a.produce("a");
+  await b.mirror(a);
+  await b.catchUp(a);
+  await b.restart(1, () => serve(a, batchAt(0).bytes.fill(7, -2)));
+  await b.reports(/does not copy.*is corrupt/);
+  await b.restart(1, () => serve(a, new Uint8Array(0)));
+  await a.produce("b");
+  await b.pass(15_000);
+  serve(a);
+  await assertIdentical(a, b);
+});
+
+scenario("flushes share a round, and a slow round is reported", {}, async (a, b) => {
+  await a.admin.alterGroupOffsets("readers", [{ ...PARTITION, offset: 0 }]);
+  await b.mirror(a);
+  await b.catchUp(a);
+  let rounds = 0;
+  a.edit(ListGroups, (response) => ({ ...response, throttleTimeMs: rounds++ === 0 ? 60_000 : 0 }));
+  await b.eventually(() => assert.is(rounds, 1));
+  const flush = () => sendToAll({ ...b.context, cluster: b.connect() }, FlushMirror, { link: "a" });
+  await Promise.all([flush(), flush(), flush(), b.reports(/not read for over a minute/)]);
+  assert.is(rounds, 2);
+});
+
+test.run();
