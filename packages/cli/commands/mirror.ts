@@ -6,7 +6,7 @@ import { addConnectionFlags } from "../flags/connection.ts";
 import { gather } from "../flags/values.ts";
 import { addOperationFlags } from "../operations/run_operation.ts";
 import { createLink, cutOver, deleteLink, resyncTopic, setPaused } from "./mirror/change.ts";
-import { addSettingFlags } from "./mirror/flags.ts";
+import { addSettingFlags, single } from "./mirror/flags.ts";
 import { checkLink, printStatus, verifyRecords } from "./mirror/inspect.ts";
 
 const LINK = ["--link <name>", "the link, as named in odradek.mirror.links"] as const;
@@ -54,7 +54,8 @@ export const mirror: CliCommand = {
       .requiredOption(...LINK)
       .action((flags) => cutOver("failover", flags, terminal));
     planned("resync", "delete a local topic, and mirror it again")
-      .requiredOption("--topic <name>", "the topic")
+      .requiredOption("--topic <name>", "the topic", single)
+      .option("--discard-writes", "also if the topic was promoted")
       .requiredOption(...LINK)
       .action((flags) => resyncTopic(flags, terminal));
     planned("delete", "delete a link that has no mirrors left")

@@ -48,7 +48,9 @@ export async function planPromotion(
     `Check that the source gets no record for ${durationText(QUIET_MS)}`,
     "Copy the group offsets once more",
   ];
-  const warnings = [...new Set([...plan.warnings, ...found.warnings])];
+  const warnings = [...new Set([...plan.warnings, ...found.warnings])].filter(
+    (one) => !found.obstacles.includes(one),
+  );
   return { ...plan, steps: [...checks, ...plan.steps], warnings, obstacles: found.obstacles };
 }
 
@@ -113,6 +115,9 @@ export async function planFailover(
   const open = plan.partitions.filter(({ openTransactions }) => openTransactions > 0);
   const aborts = `Open transactions in ${named(open)} are aborted, whatever their outcome`;
   const warnings = [...plan.warnings, ...partitionProblems(plan.partitions), ...missing];
+  if (plan.partitions.some(({ state }) => state === "paused" || state === "mirroring")) {
+    warnings.push("The source may be available: promote, on a running link, would lose nothing");
+  }
   return { ...plan, warnings: open.length > 0 ? [...warnings, aborts] : warnings };
 }
 

@@ -40,8 +40,14 @@ export function linkHealth(link: LinkStatus): LinkHealth {
   const health = (state: LinkHealth["state"], text: string): LinkHealth => {
     return { name, state, summary: `Link ${name} ${text}` };
   };
-  const [halt] = partitionProblems(partitions.filter(({ state }) => state === "halted"));
-  if (halt !== undefined) return health("halted", `has halted ${halt}`);
+  const [halt, ...others] = partitionProblems(partitions.filter(({ state }) => state === "halted"));
+  if (halt !== undefined) {
+    const remedy = "Keep the records with failover --topic, or discard them with resync";
+    return health(
+      "halted",
+      `has halted${others.length > 0 ? ", among others," : ""} ${halt}. ${remedy}`,
+    );
+  }
   if (link.isPaused) return health("paused", "is paused");
   const lagMs = partitions.reduce((max, one) => Math.max(max, one.lagMs), 0);
   const [failure] = partitionProblems(partitions);

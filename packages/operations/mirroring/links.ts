@@ -17,6 +17,11 @@ export interface LinkPlan extends OperationPlan {
   readonly topics: readonly string[];
 }
 
+/** `topicConfigs` are added to those of an existing link. */
+export interface LinkChange extends Partial<LinkSettings> {
+  readonly deletedConfigs?: readonly string[];
+}
+
 export interface ResyncPlan extends OperationPlan {
   /** The local topic to delete; zero if there is none. */
   readonly topicId: Uuid;
@@ -36,16 +41,34 @@ export const DEFAULT_SETTINGS: LinkSettings = {
   topicConfigs: [],
 };
 
+const KEPT_TEXT = "although excluded, or deleted or denied at the source, until a failover";
+const STALLED_TEXT = "Overrides do not reach halted or paused mirrors: use odradek configs --alter";
+const SETTING_FLAGS = {
+  topics: "topicPattern",
+  "exclude-topics": "excludedTopicPattern",
+  groups: "groupPattern",
+  acls: "copiesAcls",
+  quotas: "copiesQuotas",
+  "follow-log-start": "followsLogStart",
+  throttle: "bytesPerSecond",
+  "replication-factor": "replicationFactor",
+} as const;
+
 /** Every broker checks the source. An existing link keeps the settings that are not given. */
 export async function planLink(
   context: OperationContext,
   link: string,
-  given: Partial<LinkSettings>,
+  { deletedConfigs = [], ...given }: LinkChange,
 ): Promise<LinkPlan> {
   const { cluster, signal } = context;
   const links = await unlessAborted(describeLinks(cluster), signal);
   const existing = links.find(({ name }) => name === link);
-  const settings = { ...(existing?.settings ?? DEFAULT_SETTINGS), ...given };
+  const before = existing?.settings ?? DEFAULT_SETTINGS;
+  const overrides = new Map(
+    [...before.topicConfigs, ...(given.topicConfigs ?? [])].map((one) => [one.name, one]),
+  );
+  for (const name of deletedConfigs) overrides.delete(name);
+  const settings = { ...before, ...given, topicConfigs: [...overrides.values()] };
   const checks = await sendToAll(context, CheckMirror, { link, settings });
   const reached = checks.filter((one) => one.sourceClusterId !== "");
   const ids = [...new Set(reached.map((one) => one.sourceClusterId))];
@@ -54,8 +77,10 @@ export async function planLink(
   const { warnings, obstacles } = findingsOf(checks.flatMap(({ problems }) => problems));
   const mirrored = new Set(existing?.partitions.map(({ topic }) => topic));
   const kept = ids.length === 0 ? [] : [...mirrored].filter((name) => !topics.includes(name));
+  const stalled = existing?.partitions.filter(({ state }) => state !== "mirroring") ?? [];
   const notes = [
-    ...(kept.length > 0 ? [`It still mirrors ${counted("topic", kept)}, until a failover`] : []),
+    ...(kept.length > 0 ? [`It still mirrors ${counted("topic", kept)}, ${KEPT_TEXT}`] : []),
+    ...(given.topicConfigs && stalled.length > 0 ? [STALLED_TEXT] : []),
     ...(existing?.isClosed ? ["The link was cut over, and copies new topics and ACLs again"] : []),
   ];
   const mixed = `The brokers reach different sources (${ids.join(", ")}): compare their configs`;
@@ -65,10 +90,29 @@ export async function planLink(
     clusterId: cluster.view.clusterId,
     settings: { ...settings, sourceClusterId },
     topics,
-    steps: ids.length === 1 ? [`${step} of cluster ${sourceClusterId}`] : [],
+    steps:
+      ids.length === 1
+        ? [`${step} of cluster ${sourceClusterId}`, ...changesOf(before, settings)]
+        : [],
     warnings: [...notes, ...warnings],
     obstacles: ids.length > 1 ? [mixed, ...obstacles] : obstacles,
   };
+}
+
+function changesOf(before: LinkSettings, after: LinkSettings): string[] {
+  const valuesOf = (settings: LinkSettings) =>
+    new Map([
+      ...Object.entries(SETTING_FLAGS).map(
+        ([flag, key]) => [flag, JSON.stringify(settings[key])] as const,
+      ),
+      ...settings.topicConfigs.map(({ name, value }) => [`topic-config ${name}`, value] as const),
+    ]);
+  const [old, next] = [valuesOf(before), valuesOf(after)];
+  return [...new Set([...old.keys(), ...next.keys()])]
+    .filter((flag) => old.get(flag) !== next.get(flag))
+    .map(
+      (flag) => `Change --${flag} from ${old.get(flag) ?? "none"} to ${next.get(flag) ?? "none"}`,
+    );
 }
 
 export async function planDeletion(
@@ -90,10 +134,10 @@ export async function planDeletion(
 export async function planResync(
   context: OperationContext,
   link: string,
-  topic: string,
+  { topic, discardWrites = false }: { readonly topic: string; readonly discardWrites?: boolean },
 ): Promise<ResyncPlan> {
   const { cluster, signal } = context;
-  const { settings, isPaused, partitions } = await describeLink(context, link);
+  const { settings, isPaused, partitions, promotedTopics } = await describeLink(context, link);
   const check = await send(context, CheckMirror, {
     link,
     settings: { ...settings, groupPattern: "" },
@@ -107,6 +151,9 @@ export async function planResync(
   }
   const topics = await unlessAborted(cluster.admin.listTopics(), signal);
   const local = topics.find(({ name }) => name === topic);
+  if (local !== undefined && promotedTopics.includes(topic) && !discardWrites) {
+    obstacles.push(`Topic ${topic} was promoted: to lose all writes since, add --discard-writes`);
+  }
   const isCopy =
     local?.topicId === source?.topicId || partitions.some((one) => one.topic === topic);
   if (topic === SCHEMAS_TOPIC && local !== undefined && !isCopy && (await hasSchemas(context))) {

@@ -1,10 +1,10 @@
 // Compares local topics with their source. Each partition's leader reads both logs, so no record
 // passes through the client.
 
-import type { PartitionRef, TopicPartition } from "@odradek/base";
-import { unwrap } from "@odradek/client";
+import { type PartitionRef, reason, type TopicPartition } from "@odradek/base";
 import { VerifyMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import { type OperationContext, OperationFailed } from "../operation.ts";
+import { placeName } from "../texts.ts";
 import { describeLink, send } from "./requests.ts";
 
 export interface PartitionVerification extends TopicPartition {
@@ -13,6 +13,8 @@ export interface PartitionVerification extends TopicPartition {
   readonly compactedRecords: number;
   /** Local offsets that the source no longer retains. */
   readonly skippedOffsets: number;
+  /** Offsets of the source that are not copied yet, or have expired here. */
+  readonly uncopiedOffsets: number;
   /** The first difference. The comparison ends there. */
   readonly difference: { readonly offset: number; readonly description: string } | null;
 }
@@ -32,13 +34,24 @@ export async function verifyLink(
   for (const partition of partitions) {
     const done = results.length;
     context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
-    results.push(await verifyPartition(context, link, partition));
+    results.push(
+      await verifyPartition(context, link, partition).catch((error: unknown) => {
+        const remedy = "To verify the other topics, name them with --topic";
+        throw new OperationFailed(
+          `Cannot verify ${placeName(partition)}: ${reason(error)}. ${remedy}`,
+        );
+      }),
+    );
   }
   return results;
 }
 
 async function partitionsOf({ cluster }: OperationContext, names: readonly string[]) {
-  const topics = [...(await cluster.admin.describeTopics(names)).values()].map(unwrap);
+  const topics = [...(await cluster.admin.describeTopics(names))].map(([name, outcome]) => {
+    if (outcome instanceof Error)
+      throw new OperationFailed(`Cannot verify topic ${name}: ${reason(outcome)}`);
+    return outcome;
+  });
   return topics.flatMap(({ name: topic, topicId, partitions }) =>
     partitions.map(({ partition }) => ({ topic, topicId, partition })),
   );
@@ -51,9 +64,17 @@ async function verifyPartition(
   { topic, topicId, partition }: TopicPartition & PartitionRef,
 ): Promise<PartitionVerification> {
   const leader = { ...context, target: { leaderOf: { topic, partition } } };
-  const result = { topic, partition, equalRecords: 0, compactedRecords: 0, skippedOffsets: 0 };
+  const result = {
+    topic,
+    partition,
+    equalRecords: 0,
+    compactedRecords: 0,
+    skippedOffsets: 0,
+    uncopiedOffsets: 0,
+  };
   for (let [offset, end] = [0, Infinity]; offset < end; ) {
     const slice = await send(leader, VerifyMirror, { link, topicId, partition, offset });
+    if (offset === 0) result.uncopiedOffsets = slice.uncopiedOffsets;
     [offset, end] = [slice.nextOffset, Math.min(end, slice.highWatermark)];
     result.equalRecords += slice.equalRecords;
     result.compactedRecords += slice.compactedRecords;

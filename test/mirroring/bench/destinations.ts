@@ -9,7 +9,7 @@ import { textOf } from "../../harness/commands.ts";
 import { javaLogging, kafkaClassesWith } from "../../harness/java/kafka.ts";
 import { startCommand } from "../../harness/processes.ts";
 import { kafkaWith, type Software } from "../../harness/software.ts";
-import { eventually } from "../../harness/wait.ts";
+import { eventually, until } from "../../harness/wait.ts";
 import { KAFKA_JVM } from "../../measure/bench/subjects.ts";
 import { MIRROR_CLUSTER_ID, plaintextLinkConfig } from "../links.ts";
 import { countRecords, TOPIC } from "./feed.ts";
@@ -95,13 +95,10 @@ export async function startMirrorMaker(
   const command = ["java", ...jvm, "org.apache.kafka.connect.mirror.MirrorMaker", file];
   const { pid, kill, output } = await startCommand(command, {
     port: 0,
-    readyLine: /replicating \d+ topic-partitions/,
+    readyLine: /Kafka MirrorMaker started/,
   });
   cleanup.defer(kill);
-  assert.ok(
-    output().includes("compression.type = lz4"),
-    "MirrorMaker ignores its producer's settings",
-  );
+  await until("the tasks start with lz4", () => output().includes("compression.type = lz4"));
   await eventually(() => countRecords(cluster));
   return {
     cluster,

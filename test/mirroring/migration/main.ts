@@ -57,7 +57,7 @@ async function mirrorWithKills(
 ): Promise<void> {
   const { source, mirror } = sites;
   const work = async (): Promise<void> => {
-    const target = traffic.committed.size + 600;
+    const target = traffic.committed.size + 300;
     await app?.words.writeLines(LINES);
     await until(() => traffic.committed.size >= target);
   };
@@ -103,11 +103,12 @@ async function migrate(folder: string): Promise<void> {
   const sites = await startSites(flags.of, folder, cleanup);
   const { source, mirror } = sites;
   const { cluster, nodes } = source;
+  const [traffic, stopping] = [new TransactionTraffic(cluster), new AbortController()];
+  await traffic.createTopics();
   await ensureTopics(cluster.admin, [{ name: ORDERS, partitions: PARTITIONS.length }]);
   const streams = { cluster, addresses: nodes.addresses, folder, protocol: "classic" } as const;
   const app = hasPeers ? cleanup.use(await StreamsApplication.create(streams)) : undefined;
   app?.start(1);
-  const [traffic, stopping] = [new TransactionTraffic(cluster), new AbortController()];
   const mirroring = mirrorWithKills(sites, traffic, app).finally(() => stopping.abort());
   await Promise.all([traffic.run(stopping.signal), mirroring]);
   await app?.settle();

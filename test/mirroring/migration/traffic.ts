@@ -36,12 +36,15 @@ export class TransactionTraffic {
     this.#source = source;
   }
 
-  async run(signal: AbortSignal): Promise<void> {
+  async createTopics(): Promise<void> {
     const partitions = PARTITIONS.length;
     await ensureTopics(this.#source.admin, [
       { name: EVENTS, partitions },
       { name: TABLE, partitions, configs: COMPACTED },
     ]);
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
     await Promise.all(CODECS.map((codec) => this.#write(codec, signal)));
   }
 
@@ -81,7 +84,7 @@ export class TransactionTraffic {
     for (let n = 0; !signal.aborted; n++) {
       const value = `${compression}-${n}`.padEnd(1000, ".");
       const events = Array.from({ length: 30 }, (_, i) => {
-        return { topic: EVENTS, partition: i % PARTITIONS.length, key: `${i}-${n % 10}`, value };
+        return { topic: EVENTS, partition: i % PARTITIONS.length, key: `${i}-${n % 2}`, value };
       });
       const rows = events.map((one, i) => ({
         ...one,
@@ -91,7 +94,7 @@ export class TransactionTraffic {
       try {
         const written = await producer.transaction(async ({ sendAll }) => {
           const [deliveries] = await Promise.all([sendAll(events), sendAll(rows)]);
-          await pause(500);
+          await pause(2000);
           if (n % 4 === 1) throw PLANNED_ABORT;
           return deliveries;
         });

@@ -8,7 +8,7 @@ import { producerIdRange } from "@odradek/metadata/copies";
 import { commitGroupOffsets, readPositions } from "@odradek/operations/groups/kinds";
 import { planFailover, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
 import { readLinkHealth } from "@odradek/operations/mirroring/health";
-import { planLink } from "@odradek/operations/mirroring/links";
+import { type LinkChange, planLink } from "@odradek/operations/mirroring/links";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import { suite } from "uvu";
@@ -60,9 +60,11 @@ scenario("offsets follow the source, but never undo local progress", {}, async (
   await commit(a, 2);
   await assertFails(promote(b.context, plan), /readers.*still commits/);
   await commit(b, 4);
-  await b.reports(/readers.*further here/);
+  await b.reports(/readers.*ahead of the source/);
   await commit(a, 5, WORKERS);
-  assert.match((await b.promote()).join(), /readers.*further here/);
+  await assertFails(b.promote(), /readers.*ahead of the source/);
+  await a.admin.deleteGroups(["readers"]);
+  await b.promote();
   await commit(a, 5);
   await b.pass(6000);
   await Promise.all([hasOffset(b, 4), hasOffset(b, 5, WORKERS)]);
@@ -386,6 +388,32 @@ scenario("no ACL change at the source exposes a mirror", SECURED, async (a, b) =
   await a.admin.deleteTopics([TOPIC]);
   await a.admin.deleteAcls([{ resourceType: "topic" }]);
   await has("User:x");
+});
+
+scenario("plans keep overrides, and name what a mistake would lose", {}, async (a, b) => {
+  const plan = (change: LinkChange) => planLink(b.context, "a", change);
+  const [kept, added] = [
+    { name: "retention.ms", value: "-1" },
+    { name: "segment.ms", value: "9" },
+  ];
+  await commit(a, 0);
+  await b.mirror(a, { topicConfigs: [kept], groupPattern: "readers,workers" });
+  await b.catchUp(a);
+  assert.equal((await plan({ topicConfigs: [added] })).settings.topicConfigs, [kept, added]);
+  const { steps, warnings, obstacles } = await plan({
+    deletedConfigs: [kept.name],
+    replicationFactor: 5,
+  });
+  assert.match(
+    [steps, warnings, obstacles].join(),
+    /retention.ms from -1 to none.*No group matches.*factor 5/,
+  );
+  assert.match((await b.promote()).join(), /omits the offsets of group readers/);
+  assert.not.match((await plan({})).warnings.join(), /resync/);
+  await assertFails(b.resync(), /was promoted/);
+  await a.produce("ab");
+  assert.is((await verifyLink(b.context, "a", [TOPIC]))[0]?.uncopiedOffsets, 2);
+  await assertFails(verifyLink(b.context, "a", ["ordrs"]), /topic ordrs/);
 });
 
 test.run();

@@ -221,7 +221,7 @@ export class Site {
   }
 
   async resync(topic = TOPIC): Promise<void> {
-    const { obstacles, topicId, source } = await planResync(this.context, this.#link, topic);
+    const { obstacles, topicId, source } = await planResync(this.context, this.#link, { topic });
     if (obstacles.length > 0) throw new Error(obstacles.join("\n"));
     await alterLink(this.context, { link: this.#link, action: "resync", topicId, source });
   }

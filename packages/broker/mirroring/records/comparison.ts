@@ -15,7 +15,10 @@ export interface ComparedRange {
   readonly compactedTo: number;
 }
 
-type Result = Omit<MirrorResult<typeof VerifyMirror>, "highWatermark" | "skippedOffsets">;
+type Result = Omit<
+  MirrorResult<typeof VerifyMirror>,
+  "highWatermark" | "skippedOffsets" | "uncopiedOffsets"
+>;
 
 interface ProducedRecord extends LogRecord {
   readonly batch: Batch;

@@ -48,7 +48,10 @@ export async function verifySlice(
   ]);
   const first = Math.max(call.offset, log.logStartOffset);
   const from = Math.max(first, Math.min(sourceStart, highWatermark));
-  const extent = { highWatermark, skippedOffsets: from - first };
+  const uncopiedOffsets =
+    Math.max(0, log.logStartOffset - sourceStart) +
+    Math.max(0, sourceEnd - Math.max(sourceStart, highWatermark));
+  const extent = { highWatermark, uncopiedOffsets, skippedOffsets: from - first };
   const none = { ...extent, nextOffset: from, equalRecords: 0, compactedRecords: 0 };
   if (first >= highWatermark) return { ...none, difference: null };
   if (from >= highWatermark) {

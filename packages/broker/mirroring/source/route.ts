@@ -18,8 +18,9 @@ const ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 export async function readSourceRoute(context: MirrorContext, link: string): Promise<SourceRoute> {
   const { reactor, nodeId, logger } = context;
   const { config, loginSources } = reactor.broker.node;
-  if (!config.value("odradek.mirror.links").includes(link)) {
-    const remedy = "add it to odradek.mirror.links, and restart the broker";
+  const links = config.value("odradek.mirror.links");
+  if (!links.includes(link)) {
+    const remedy = `add it to odradek.mirror.links (now "${links}"), and restart the broker`;
     throw new Fault("configuration", `Broker ${nodeId} has no source for link ${link}: ${remedy}`);
   }
   const prefix = `odradek.mirror.${link}.`;

@@ -4,6 +4,7 @@
 import { onAbort, ZERO_UUID } from "@odradek/base";
 import { hasAuthorizer } from "@odradek/metadata/access/live_authorizer";
 import { checkLinkSettings, topicFilter } from "@odradek/metadata/mirroring/selection";
+import { detachedTopics } from "@odradek/metadata/mirroring/state";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import type {
   CheckMirror,
@@ -64,7 +65,11 @@ async function inspect(
   if (["", context.reactor.broker.clusterId].includes(sourceClusterId)) {
     problems.push(problem("The source must have another cluster id than this cluster"));
   }
+  const detached = detachedTopics(context.metadata.image, cluster.name);
+  let groupCount = 0;
+  const visit = (group: SourceGroup) => checkGroup(group).finally(() => groupCount++);
   const conflicts = topics
+    .filter(({ name }) => !detached.get(name)?.isPromoted)
     .filter(({ name }) => hasConflict(context.metadata.image, cluster.name, name))
     .map(({ name }) => warning(conflictText(name), name));
   const readable = (what: string, reading: Promise<unknown>) =>
@@ -75,7 +80,11 @@ async function inspect(
   const all = [
     problems,
     missingPermissions({ ...metadata, topics: selected }, settings),
-    await scanGroups(cluster, { metadata, settings, visit: checkGroup }),
+    await scanGroups(cluster, { metadata, settings, visit }),
+    groupCount > 0 || settings.groupPattern === ""
+      ? []
+      : [warning(`No group matches the regular expression "${settings.groupPattern}"`)],
+    checkReplicas(context, settings),
     settings.copiesAcls ? await readable("ACLs", readAcls(cluster)) : [],
     settings.copiesQuotas ? await readable("quotas", readQuotas(cluster)) : [],
     conflicts,
@@ -83,6 +92,20 @@ async function inspect(
     limitations(context, topics, settings),
   ];
   return { sourceClusterId, topics, problems: all.flat() };
+}
+
+function checkReplicas(
+  { metadata, config }: MirrorContext,
+  { replicationFactor }: LinkSettings,
+): MirrorProblem[] {
+  const { size } = metadata.image.brokers;
+  if (replicationFactor > size) {
+    return [problem(`Invalid replication factor ${replicationFactor}: expected at most ${size}`)];
+  }
+  const isSingle = replicationFactor < 0 && config().value("default.replication.factor") === 1;
+  return isSingle && size > 1
+    ? [warning("New mirrors get one replica: set --replication-factor")]
+    : [];
 }
 
 export function missingPermissions(

@@ -80,7 +80,7 @@ export class GroupSync {
       return await this.#copy(group, { ...round, logs: await (logs ??= this.#readLogs(round)) });
     };
     const problems = await scanGroups(this.#cluster, { metadata, settings: link.settings, visit });
-    const isComplete = problems.every(({ isWarning }) => isWarning);
+    const isComplete = problems.every(({ topic }) => topic !== "");
     const isSelected = groupFilter(link.settings);
     for (const [groupId, { offsets }] of this.#copied) {
       if (!isComplete || listed.has(groupId)) continue;
@@ -100,7 +100,26 @@ export class GroupSync {
       const cause = `The link cannot see ${OFFSETS_TOPIC.name} at the source`;
       problems.push(warning(`${cause}, so it would miss the groups of an offline coordinator`));
     }
-    return problems;
+    return [...problems, ...(await this.#findUnselected(round))];
+  }
+
+  /** Their consumers would apply `auto.offset.reset`. The link need not be able to read them. */
+  async #findUnselected({ link, metadata }: SyncRound): Promise<MirrorProblem[]> {
+    const isSelected = groupFilter(link.settings);
+    const visit = async (group: SourceGroup): Promise<MirrorProblem[]> => {
+      const { groupId } = group;
+      if (isSelected(groupId) || !(await this.#isCoordinator(groupId))) return [];
+      return [...new Set((await readOffsets(group)).map(({ topic }) => topic))]
+        .filter((topic) => mirrorOf(this.#context.metadata.image, topic)?.link === link.name)
+        .map((topic) =>
+          warning(`--groups omits the offsets of group ${groupId} in ${topic}`, topic),
+        );
+    };
+    if (link.settings.groupPattern === ".*") return [];
+    const settings = { ...link.settings, groupPattern: ".*" };
+    return (await scanGroups(this.#cluster, { metadata, settings, visit })).filter(
+      ({ isWarning }) => isWarning,
+    );
   }
 
   /** Keeps the offsets that cannot follow the source from expiring. `hasFailed`: none can. */
@@ -210,9 +229,9 @@ function groupProblems(
   { groupId, hasMembers }: SourceGroup,
   found: Partial<Record<Finding, readonly SourceOffset[]>>,
 ): MirrorProblem[] {
-  const each = (offsets: readonly SourceOffset[] | undefined, text: string, kind = problem) =>
+  const each = (offsets: readonly SourceOffset[] | undefined, text: string) =>
     [...new Set(offsets?.map(({ topic }) => topic))].map((topic) =>
-      kind(`Group ${groupId} of topic ${topic} ${text}`, topic),
+      problem(`Group ${groupId} of topic ${topic} ${text}`, topic),
     );
   return [
     ...each(hasMembers ? found.offsets : [], "still has members at the source: stop them"),
@@ -223,10 +242,6 @@ function groupProblems(
       found.expired,
       "has not read records that retention has deleted here: let it catch up, or exclude it",
     ),
-    ...each(
-      found.ahead,
-      "is further here than at the source: delete it here to copy its offsets again",
-      warning,
-    ),
+    ...each(found.ahead, "is ahead of the source: delete it where its offsets are obsolete"),
   ];
 }

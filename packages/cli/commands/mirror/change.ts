@@ -55,12 +55,12 @@ export function cutOver(
 }
 
 export function resyncTopic(
-  flags: LinkFlags & { readonly topic: string },
+  flags: LinkFlags & { readonly topic: string; readonly discardWrites?: boolean },
   terminal: Terminal,
 ): Promise<void> {
-  const { link, topic } = flags;
+  const { link } = flags;
   return runOperation(flags, terminal, {
-    plan: (context) => planResync(context, link, topic),
+    plan: (context) => planResync(context, link, flags),
     execute: ({ topicId, source }, context) =>
       alterLink(context, { link, action: "resync", topicId, source }),
     resumeHint: "odradek mirror status shows whether the topic was replaced.",

@@ -1,10 +1,10 @@
 // The flags that the subcommands of odradek mirror share.
 
+import type { LinkChange } from "@odradek/operations/mirroring/links";
 import type { OperationContext } from "@odradek/operations/operation";
-import type { LinkSettings } from "@odradek/protocol/messages/odradek/mirrors";
 import { type Command, InvalidArgumentError } from "commander";
 import { connection } from "../../flags/connection.ts";
-import { gatherProperty, integer } from "../../flags/values.ts";
+import { gather, gatherProperty, integer } from "../../flags/values.ts";
 import { OperationDisplay } from "../../operations/operation_display.ts";
 import type { OperationFlags } from "../../operations/run_operation.ts";
 import type { Terminal } from "../../terminal.ts";
@@ -27,15 +27,16 @@ export interface SettingFlags extends LinkFlags {
   readonly throttle?: number;
   readonly replicationFactor?: number;
   readonly topicConfig?: ReadonlyMap<string, string>;
+  readonly deleteTopicConfig?: readonly string[];
 }
 
 const REPLICAS_MAX = 2 ** 15 - 1;
 
 export function addSettingFlags(command: Command): Command {
   return command
-    .option("--topics <regex>", "the topics to mirror (default: all)")
-    .option("--exclude-topics <regex>", "the topics to leave out")
-    .option("--groups <regex>", "the groups whose offsets are copied (default: all)")
+    .option("--topics <regex>", "the topics to mirror (default: all)", single)
+    .option("--exclude-topics <regex>", "the topics to leave out", single)
+    .option("--groups <regex>", "the groups whose offsets are copied (default: all)", single)
     .option("--acls", "copy the ACLs of all topics, groups and transactional ids")
     .option("--no-acls", "stop copying ACLs")
     .option("--quotas", "copy the quotas of users and client ids")
@@ -44,7 +45,14 @@ export function addSettingFlags(command: Command): Command {
     .option("--no-follow-log-start", "delete records only by retention")
     .option("--throttle <bytes>", "limit each broker's bytes per second; 0: no limit", integer)
     .option("--replication-factor <n>", "for new mirrors (default: the cluster's)", replicas)
-    .option("--topic-config <key=value>", "override a config of the mirrors", gatherProperty);
+    .option("--topic-config <key=value>", "override a config of the mirrors", gatherProperty)
+    .option("--delete-topic-config <key>", "stop overriding a config", gather);
+}
+
+/** Parses a flag that looks repeatable, but is not. */
+export function single(text: string, previous: string | undefined): string {
+  if (previous === undefined) return text;
+  throw new InvalidArgumentError("The flag may be given only once.");
 }
 
 function replicas(text: string): number {
@@ -54,9 +62,9 @@ function replicas(text: string): number {
 }
 
 /** The settings whose flags are given. */
-export function settingsOf(flags: SettingFlags): Partial<LinkSettings> {
+export function settingsOf(flags: SettingFlags): LinkChange {
   const { topicConfig } = flags;
-  const settings: { [Key in keyof LinkSettings]?: LinkSettings[Key] | undefined } = {
+  const settings: { [Key in keyof LinkChange]?: LinkChange[Key] | undefined } = {
     topicPattern: flags.topics,
     excludedTopicPattern: flags.excludeTopics,
     groupPattern: flags.groups,
@@ -65,6 +73,7 @@ export function settingsOf(flags: SettingFlags): Partial<LinkSettings> {
     followsLogStart: flags.followLogStart,
     bytesPerSecond: flags.throttle,
     replicationFactor: flags.replicationFactor,
+    deletedConfigs: flags.deleteTopicConfig,
     topicConfigs: topicConfig && [...topicConfig].map(([name, value]) => ({ name, value })),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));

@@ -72,8 +72,9 @@ export async function verifyRecords(flags: TopicFlags, terminal: Terminal): Prom
   const partitions = await withContext(flags, terminal, (context) =>
     verifyLink(context, flags.link, flags.topic),
   );
-  const total = (key: "equalRecords" | "compactedRecords" | "skippedOffsets"): number =>
-    partitions.reduce((sum, one) => sum + one[key], 0);
+  const total = (
+    key: "equalRecords" | "compactedRecords" | "skippedOffsets" | "uncopiedOffsets",
+  ): number => partitions.reduce((sum, one) => sum + one[key], 0);
   if (flags.json === true) await printJson(terminal, { partitions });
   else {
     terminal.print(`Equal records at equal offsets: ${total("equalRecords")}`);
@@ -82,6 +83,8 @@ export async function verifyRecords(flags: TopicFlags, terminal: Terminal): Prom
     const skipped = total("skippedOffsets");
     if (skipped > 0)
       terminal.print(`Not compared, because the source has deleted them: ${skipped}`);
+    const uncopied = total("uncopiedOffsets");
+    if (uncopied > 0) terminal.print(`Not compared, because only the source has them: ${uncopied}`);
     for (const { difference, ...one } of partitions) {
       if (difference === null) continue;
       terminal.print(`${placeName(one)}, offset ${difference.offset}: ${difference.description}`);

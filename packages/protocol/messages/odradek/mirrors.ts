@@ -161,6 +161,8 @@ export const VerifyMirror = api({
     compactedRecords: quantity.default(0),
     /** Local offsets that the source no longer retains. */
     skippedOffsets: quantity.default(0),
+    /** Offsets of the source before the local log start, or after its high watermark. */
+    uncopiedOffsets: quantity.default(0),
     /** Describes the difference at `nextOffset`. */
     difference: string.nullable().default(null),
   },
