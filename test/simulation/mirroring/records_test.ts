@@ -373,36 +373,39 @@ scenario("a tiered topic is mirrored, tiered again and backed up", STORES, async
 });
 
 const TIERING = { topicConfigs: Object.entries(TIERED).map(([name, value]) => ({ name, value })) };
-const MIRROR_STORE = { b: { settings: WITH_STORE } };
 
-scenario("a rebuild from the store writes no marker", MIRROR_STORE, async (a, b) => {
-  await b.mirror(a, TIERING);
-  await b.catchUp(a);
-  await a.client.producer({ transactionalId: "t" }).transaction(async ({ send }) => {
-    for (const value of "abcdefghij") await send({ ...PARTITION, value });
-  });
-  await b.eventually(() => assert.ok(b.leader().log.localStartOffset > 4));
-  await b.alter("pause");
-  const [{ log }, machine] = [b.leader(), b.nodes.machines[0]];
-  assert.ok(log.localStartOffset < 10);
-  machine?.crash("kill");
-  await b.restart(1, () => {
-    const files = backUp(diskOf(b), log.directory);
-    restore(
-      diskOf(b),
-      log.directory,
-      files.filter(({ path }) => path.endsWith(".metadata")),
-    );
-  });
-  await b.eventually(() => assert.ok(b.leader().log.endOffset <= 10));
-  await b.alter("resume");
-  await b.catchUp(a);
-  assert.is((await verifyLink(b.context, "a"))[0]?.equalRecords, 11);
-});
+scenario(
+  "a rebuild from the store writes no marker",
+  { b: { settings: WITH_STORE } },
+  async (a, b) => {
+    await b.mirror(a, TIERING);
+    await b.catchUp(a);
+    await a.client.producer({ transactionalId: "t" }).transaction(async ({ send }) => {
+      for (const value of "abcdefghij") await send({ ...PARTITION, value });
+    });
+    await b.eventually(() => assert.ok(b.leader().log.localStartOffset > 4));
+    await b.alter("pause");
+    const [{ log }, machine] = [b.leader(), b.nodes.machines[0]];
+    assert.ok(log.localStartOffset < 10);
+    machine?.crash("kill");
+    await b.restart(1, () => {
+      const files = backUp(diskOf(b), log.directory);
+      restore(
+        diskOf(b),
+        log.directory,
+        files.filter(({ path }) => path.endsWith(".metadata")),
+      );
+    });
+    await b.eventually(() => assert.ok(b.leader().log.endOffset <= 10));
+    await b.alter("resume");
+    await b.catchUp(a);
+    assert.is((await verifyLink(b.context, "a"))[0]?.equalRecords, 11);
+  },
+);
 
 scenario(
   "a rejected config blocks no other, and deletes no records",
-  MIRROR_STORE,
+  { b: { settings: WITH_STORE } },
   async (a, b) => {
     await b.mirror(a, TIERING);
     await b.catchUp(a);
