@@ -18,6 +18,7 @@ import { textOf } from "../../harness/commands.ts";
 import { HAS_KDC, KERBEROS_MODULE, REALM, startKdc, type TestKdc } from "./kdc.ts";
 import { freePort } from "../../harness/ports.ts";
 import { runCommand } from "../../harness/run_command.ts";
+import { pemFile } from "../../harness/security.ts";
 import { eventually, until } from "../../harness/wait.ts";
 
 const all = suite("Kerberos");
@@ -81,6 +82,19 @@ all.after(async () => {
 
 all("a missing library is reported with its package", () => {
   assert.throws(() => new GssLibrary("libabsent.so"), /libabsent\.so: install libgssapi-krb5-2/);
+});
+
+test("a client authenticates over SASL_SSL", async () => {
+  const trust = ["ssl.truststore.type=PEM", `ssl.truststore.location=${pemFile("ca")}`];
+  const config = [
+    ...kdc.nodeConfig().map((line) => line.replaceAll("SASL_PLAINTEXT", "SASL_SSL")),
+    ...["ssl.keystore.type=PEM", `ssl.keystore.location=${pemFile("server")}`, ...trust],
+  ];
+  await using secure = await startCluster({ nodes: [{ host: "localhost" }], config });
+  const flags = ["security.protocol=SASL_SSL", ...trust].map((one) => `--command-property=${one}`);
+  flags.push("--command-config", await kdc.clientFile("admin"));
+  flags.push("--bootstrap-server", secure.addresses);
+  assert.match(await textOf("topics", "--create", "--topic", "t", ...flags), "Created topic t");
 });
 
 test("a replayed ticket is rejected", async () => {
