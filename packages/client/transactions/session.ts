@@ -130,6 +130,10 @@ export class TransactionSession implements BatchTransaction {
       try {
         return await group.persist(commit, { signal });
       } catch (error) {
+        // A static member that has rejoined fences its own delayed request, which is not fatal.
+        // `committer` then throws that the partitions were lost.
+        const isReplaced = error instanceof BrokerRefused && error.error === "FENCED_INSTANCE_ID";
+        if (isReplaced) reading.committer();
         if (reading.hasStaleEpoch?.(error) !== true) throw error;
       }
       await sleep(group.clock, CROSSED_BACKOFF_MS, signal);
