@@ -21,8 +21,17 @@ const OUTPUT = koffi.inout(INPUT);
 const ENTRY = koffi.struct({ key: "str", value: "str" });
 const STORE = koffi.pointer(koffi.struct({ count: "uint32", elements: koffi.pointer(ENTRY) }));
 
+type ParameterTypes = (string | ReturnType<typeof koffi.pointer | typeof koffi.inout>)[];
+
+/** A declaration file cannot name the inferred types, which koffi does not export. */
+function signatures<Name extends string>(
+  table: Record<Name, ParameterTypes>,
+): Record<Name, ParameterTypes> {
+  return table;
+}
+
 /** Without the first parameter, which is always the minor status. */
-const GSS_PARAMETERS = {
+const GSS_PARAMETERS = signatures({
   accept_sec_context: [
     ...[HANDLE, POINTER, INPUT, POINTER],
     ...[HANDLE, POINTER, OUTPUT, NUMBER, POINTER, POINTER],
@@ -41,9 +50,9 @@ const GSS_PARAMETERS = {
   release_name: [HANDLE],
   unwrap: [POINTER, INPUT, OUTPUT, POINTER, POINTER],
   wrap: [POINTER, "int", "uint32", INPUT, POINTER, OUTPUT],
-};
+});
 
-const KRB5_PARAMETERS = {
+const KRB5_PARAMETERS = signatures({
   cc_destroy: [POINTER, POINTER],
   cc_resolve: [POINTER, "str", HANDLE],
   free_context: [POINTER],
@@ -52,7 +61,7 @@ const KRB5_PARAMETERS = {
   get_default_realm: [POINTER, HANDLE],
   get_host_realm: [POINTER, "str", HANDLE],
   init_context: [HANDLE],
-};
+});
 
 type GssFunction = keyof typeof GSS_PARAMETERS;
 type Bound = (...args: unknown[]) => number;
