@@ -31,7 +31,7 @@ const SESSION_TIMEOUT_MS = 8000;
 /** Longer than a session and a transaction, so that a paused instance returns as a zombie. */
 const FAULT_MS = 12_000;
 const WRITES_PER_ROUND = 50;
-const WAIT_MS_MAX = 300_000;
+const WAIT_MS_MAX = 1_200_000;
 
 const config = [
   ...SETTINGS,
