@@ -31,7 +31,7 @@ export async function installExamples(
   }
   const cwd = join(folder, "avro");
   const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
-  await runCommand("npm", ["install", ...flags, ...tarballsOf(["testing"])], { cwd });
+  await runCommand("npm", ["install", ...flags, ...tarballsOf(["testing", "streams"])], { cwd });
   await symlink(join(cwd, "node_modules"), join(folder, "node_modules"));
 }
 
