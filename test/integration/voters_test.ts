@@ -93,6 +93,16 @@ async function idsOf(admin: Admin): Promise<{ voters: number[]; observers: numbe
 /** Requests fail while the quorum changes. */
 const untilServed = (isMet: () => Promise<boolean>) => until(() => isMet().catch(() => false));
 
+/** Retries while the leader rejects the command because an earlier change is uncommitted. */
+async function changeVoters(...command: string[]): Promise<string> {
+  let output = "";
+  await until(async () => {
+    output = await textOf(...command);
+    return !/timed out waiting for .* voter change/.test(output);
+  });
+  return output;
+}
+
 test("a controller is added and the first one removed, and the cluster goes on", async () => {
   await using two = await pair();
   const { first, second, nodes } = two;
@@ -113,16 +123,16 @@ test("a controller is added and the first one removed, and the cluster goes on",
   await untilServed(async () => !(said = await textOf(...add)).includes("lagging"));
   assert.is(said, `Added ${what}`);
   assert.equal(await idsOf(admin), { voters: [1, 2], observers: [] });
-  assert.match(await textOf(...add), /The voter id for ReplicaKey\(id=2, .*\nexit 1\n$/);
+  assert.match(await changeVoters(...add), /The voter id for ReplicaKey\(id=2, .*\nexit 1\n$/);
 
   const own = (await admin.describeQuorum()).voters.find(({ id }) => id === 1)?.directoryId ?? "";
   const remove = ["quorum", "remove-controller", "-i", "1", ...at];
   assert.match(
-    await textOf(...remove, "-d", directoryId),
+    await changeVoters(...remove, "-d", directoryId),
     /Cannot remove voter ReplicaKey\(id=1, .*\nexit 1\n$/,
   );
   assert.is(
-    await textOf(...remove, "-d", own),
+    await changeVoters(...remove, "-d", own),
     `Removed  KRaft controller 1 with directory id ${own}\n`,
   );
   await using rest = clusterOf([second]);
@@ -162,12 +172,7 @@ test("a removed controller is unregistered, which needs metadata.version 4.4-IV2
   const directoryId = (await admin.describeQuorum()).voters.find(({ id }) => id === 2)?.directoryId;
   const remove = ["quorum", "remove-controller", "-i", "2", "-d", `${directoryId}`, ...at];
   assert.match(await textOf(...remove, "--unregister", "--dry-run"), "DRY RUN of unregistering");
-  // The leader lists a new voter before that is committed, and rejects other changes until then.
-  let partly = "";
-  await until(async () => {
-    partly = await textOf(...remove, "--unregister");
-    return !/timed out waiting for .* voter change/.test(partly);
-  });
+  const partly = await changeVoters(...remove, "--unregister");
   const expected = /^Removed .*\nCannot unregister controller 2: .*4\.4-IV2.*--id 2\nexit 1/;
   assert.match(partly, expected, partly);
   await nodes.pop()?.stop();
