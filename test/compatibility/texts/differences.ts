@@ -281,6 +281,12 @@ export const DIFFERENCES: readonly Difference[] = [
     files: "dump-log dump-log-print-data dump-log-metadata dump-log-offsets-0",
     words: ["--format", "4"],
   },
+  {
+    ours: "The client metrics APIs are supported.",
+    reason: "Kafka advertises them only with a plugin.",
+    files: "broker-api-versions",
+    rewrite: linesOf((line) => line.replace(/(\(7[12]\)): UNSUPPORTED/, "$1: 0 [usable: 0]")),
+  },
 ];
 
 /** Describing has a blank line before each group, also on standard error. */
