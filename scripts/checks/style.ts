@@ -126,7 +126,8 @@ function signature(
   let commas = 0;
   let content = "";
   for (let at = start; at < Math.min(lines.length, start + 30); at++) {
-    const line = lines[at] ?? "";
+    // A comparison closes no type argument.
+    const line = (lines[at] ?? "").replace(/(?<=\S) >=? /g, " ");
     const from = at === start ? line.indexOf("(") : 0;
     for (let i = from; i < line.length; i++) {
       const ch = line[i] ?? "";
