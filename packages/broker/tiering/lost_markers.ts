@@ -2,11 +2,13 @@
 // and the store has their outcome, even if the marker was in a later segment. Otherwise the next
 // marker of the producer would end the transaction, and the two tiers could disagree.
 
-import { partitionDirectoryName } from "@odradek/log";
+import { partitionDirectoryName, type PartitionLog, type ProducerState } from "@odradek/log";
 import { buildMarker } from "@odradek/log/producers/markers";
-import type { RemoteLeadership } from "@odradek/tiered/contract";
+import type { RemoteLeadership, RemotePartition, TieredStorage } from "@odradek/tiered/contract";
 import type { Partition } from "../partitions/partition.ts";
+import type { StoredOutcome } from "../partitions/replica/tiering.ts";
 import { QUERY_WAIT_MS, resultOf, type TieringContext } from "./context.ts";
+import { divergence } from "./lineage.ts";
 
 export interface LostMarkersOptions {
   readonly partition: Partition;
@@ -23,14 +25,15 @@ export async function rewriteLostMarkers(
 ): Promise<void> {
   const { log, config } = partition;
   // A copy gets the original marker again, and its source has other records at this offset.
+  // After a failover, the resolver of hanging transactions calls `storedOutcome`.
   if (config.isMirror || config.isCopying) return;
   const unmarked = () =>
     log.producers.withOpenTransaction().filter((one) => one.transactionFirstOffset < endOffset);
   if (unmarked().length === 0) return;
-  const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS, listsAborted: true };
-  const loading = storage.rebuildState({ ...query, offset: endOffset - 1 });
-  const { aborted = [] } = resultOf(await loading, signal);
-  const abortedIds = new Set(aborted.map(({ producerId }) => producerId));
+  const abortedIds = await abortedAfter(
+    { storage, partition: leadership.partition, signal },
+    endOffset,
+  );
   await partition.holdWrites(async () => {
     for (const producer of unmarked()) {
       const isCommit = !abortedIds.has(producer.producerId);
@@ -55,4 +58,36 @@ export async function rewriteLostMarkers(
     }
     await log.flush();
   });
+}
+
+interface StoreQuery {
+  readonly storage: TieredStorage;
+  readonly partition: RemotePartition;
+  readonly signal: AbortSignal;
+}
+
+/** As `ReplicaTiering.storedOutcome`. */
+export async function storedOutcome(
+  query: StoreQuery,
+  log: PartitionLog,
+  { producerId, transactionFirstOffset }: ProducerState,
+): Promise<StoredOutcome> {
+  const { storage, partition, signal } = query;
+  const describing = storage.describe({ partition, waitMs: QUERY_WAIT_MS });
+  const state = resultOf(await describing, signal);
+  const { segmentCount, endOffset } = state;
+  if (segmentCount === 0 || transactionFirstOffset >= endOffset) return "unknown";
+  // The store says nothing about the transactions of a log that does not continue it.
+  if (divergence(log, state) !== undefined) return "unknown";
+  return (await abortedAfter(query, endOffset)).has(producerId) ? "aborted" : "committed";
+}
+
+/** The ids of the producers whose transaction is open at the end of the store, and was aborted. */
+async function abortedAfter(
+  { storage, partition, signal }: StoreQuery,
+  endOffset: number,
+): Promise<Set<number>> {
+  const query = { partition, waitMs: QUERY_WAIT_MS, offset: endOffset - 1, listsAborted: true };
+  const { aborted = [] } = resultOf(await storage.rebuildState(query), signal);
+  return new Set(aborted.map(({ producerId }) => producerId));
 }

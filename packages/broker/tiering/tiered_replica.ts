@@ -4,13 +4,14 @@
 // log against the store, its partition is given metadata without a leader, and so serves nothing.
 
 import { Fault, type NodeId } from "@odradek/base";
-import { offsetsKey, TaskCancelled } from "@odradek/log";
+import { offsetsKey, type ProducerState, TaskCancelled } from "@odradek/log";
 import { TieredLog } from "@odradek/log/tier/tiered_log";
 import type { PartitionImage } from "@odradek/metadata";
 import type { RemotePartition } from "@odradek/tiered/contract";
 import type { Partition } from "../partitions/partition.ts";
 import {
   type ReplicaTiering,
+  type StoredOutcome,
   type TieringStatus,
   uploadedEndOf,
 } from "../partitions/replica/tiering.ts";
@@ -18,6 +19,7 @@ import { isFull } from "../partitions/writing/free_space.ts";
 import type { TieringContext } from "./context.ts";
 import { TierFollower } from "./follower.ts";
 import { TierLeader } from "./leader.ts";
+import { storedOutcome } from "./lost_markers.ts";
 import { wakeAll } from "./manifest_writer.ts";
 
 const NO_LEADER = -1 as NodeId;
@@ -159,6 +161,11 @@ export class TieredReplica implements ReplicaTiering {
 
   async rebuild(leaderEpoch: number): Promise<void> {
     if (this.follower?.leaderEpoch === leaderEpoch) await this.follower.rebuild();
+  }
+
+  storedOutcome(producer: ProducerState, signal: AbortSignal): Promise<StoredOutcome> {
+    const query = { storage: this.#context.storage, partition: this.remote, signal };
+    return storedOutcome(query, this.partition.log, producer);
   }
 
   /** Followers observe it too, so that an election during an outage does not reset the lag. */

@@ -4,6 +4,7 @@
 import { loadCopyAppends } from "@odradek/broker/partitions/serving/own_partitions";
 import { unwrap } from "@odradek/client";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";
+import { readMarker } from "@odradek/log/producers/markers";
 import { textBatch } from "@odradek/log/testing/batches";
 import { createBackup } from "@odradek/operations/backup/backups";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
@@ -374,34 +375,68 @@ scenario("a tiered topic is mirrored, tiered again and backed up", STORES, async
 
 const TIERING = { topicConfigs: Object.entries(TIERED).map(([name, value]) => ({ name, value })) };
 
-scenario(
-  "a rebuild from the store writes no marker",
-  { b: { settings: WITH_STORE } },
-  async (a, b) => {
-    await b.mirror(a, TIERING);
+const ONE_STORE = { b: { settings: WITH_STORE } };
+
+/** Leaves a paused mirror that has lost the marker of an uploaded transaction. */
+async function loseMarker(a: Site, b: Site, isCommit = true): Promise<void> {
+  await b.mirror(a, TIERING);
+  await b.catchUp(a);
+  const ended = a.client.producer({ transactionalId: "t" }).transaction(async ({ send }) => {
+    for (const value of "abcdefghij") await send({ ...PARTITION, value });
+    if (!isCommit) throw new Error("withdrawn");
+  });
+  await (isCommit ? ended : assertFails(ended, /withdrawn/));
+  await b.eventually(() => assert.ok(b.leader().log.localStartOffset > 4));
+  await b.alter("pause");
+  const { log } = b.leader();
+  assert.ok(log.localStartOffset < 10);
+  b.nodes.machines[0]?.crash("kill");
+  await b.restart(1, () => {
+    const kept = backUp(diskOf(b), log.directory).filter(({ path }) => path.endsWith(".metadata"));
+    restore(diskOf(b), log.directory, kept);
+  });
+  await b.eventually(() => assert.ok(b.leader().log.endOffset <= 10));
+}
+
+scenario("a rebuild from the store writes no marker", ONE_STORE, async (a, b) => {
+  await loseMarker(a, b);
+  await b.alter("resume");
+  await b.catchUp(a);
+  assert.is((await verifyLink(b.context, "a"))[0]?.equalRecords, 11);
+});
+
+async function endsWithCommit(b: Site): Promise<boolean | undefined> {
+  await b.eventually(() => assert.is(b.leader().lastStableOffset, b.leader().log.endOffset));
+  return (await batchesOf(b.leader())).map(readMarker).at(-1)?.isCommit;
+}
+
+for (const [outcome, isCommit] of Object.entries({ commit: true, abort: false })) {
+  scenario(`a failover after a rebuild keeps the stored ${outcome}`, ONE_STORE, async (a, b) => {
+    await loseMarker(a, b, isCommit);
+    assert.ok(b.bucket);
+    b.bucket.faults = { isDown: true };
+    await b.failOver();
+    await b.pass(60_000);
+    assert.ok((await b.produce("!")) > b.leader().lastStableOffset);
+    b.bucket.faults = {};
+    assert.is(await endsWithCommit(b), isCommit);
+  });
+}
+
+scenario("a failover aborts an open transaction in a tiered topic", ONE_STORE, async (a, b) => {
+  await b.mirror(a, TIERING);
+  await b.catchUp(a);
+  await a.produce("abcdefghij");
+  await a.client.producer({ transactionalId: "t" }).transaction(async ({ send }) => {
+    await send({ ...PARTITION, value: "open" });
     await b.catchUp(a);
-    await a.client.producer({ transactionalId: "t" }).transaction(async ({ send }) => {
-      for (const value of "abcdefghij") await send({ ...PARTITION, value });
-    });
-    await b.eventually(() => assert.ok(b.leader().log.localStartOffset > 4));
     await b.alter("pause");
-    const [{ log }, machine] = [b.leader(), b.nodes.machines[0]];
-    assert.ok(log.localStartOffset < 10);
-    machine?.crash("kill");
-    await b.restart(1, () => {
-      const files = backUp(diskOf(b), log.directory);
-      restore(
-        diskOf(b),
-        log.directory,
-        files.filter(({ path }) => path.endsWith(".metadata")),
-      );
-    });
-    await b.eventually(() => assert.ok(b.leader().log.endOffset <= 10));
-    await b.alter("resume");
-    await b.catchUp(a);
-    assert.is((await verifyLink(b.context, "a"))[0]?.equalRecords, 11);
-  },
-);
+    await b.pass(1000);
+  });
+  await b.eventually(() => assert.ok(b.leader().log.localStartOffset > 4));
+  await b.failOver();
+  assert.is(await endsWithCommit(b), false);
+});
 
 scenario(
   "a rejected config blocks no other, and deletes no records",

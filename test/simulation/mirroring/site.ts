@@ -44,6 +44,7 @@ export class Site {
   readonly context: OperationContext;
   /** Read at each start of a node. */
   readonly settings: Record<string, unknown>;
+  bucket: SimulatedBucket | undefined;
   #link = "";
   readonly #edits = new Map<AnyApi, (response: never) => unknown>();
   readonly #interpose = (endpoint: Endpoint): Endpoint => ({
@@ -73,6 +74,7 @@ export class Site {
 
   #storage(): NodeOptions["tiered"] {
     const bucket = new SimulatedBucket({ clock: this.world.clock, random: this.world.chance() });
+    this.bucket = bucket;
     const tuning = { cacheBytes: 1 << 20, blockBytes: 512, chunkBytes: 4096, partBytes: 4096 };
     const store = { clusterId: String(this.settings["cluster.id"]), tuning };
     return ({ files, clock }, logger) =>

@@ -2,7 +2,7 @@
 // only on a broker with tiered storage.
 
 import type { PartitionRef } from "@odradek/base";
-import type { PartitionLog } from "@odradek/log";
+import type { PartitionLog, ProducerState } from "@odradek/log";
 import type { RemotePartition } from "@odradek/tiered/contract";
 
 interface Replica extends PartitionRef {
@@ -48,6 +48,9 @@ export interface TieringStatus {
   readonly storeError: string | null;
 }
 
+/** It is unknown if no record of the transaction was uploaded. */
+export type StoredOutcome = "committed" | "aborted" | "unknown";
+
 export interface ReplicaTiering {
   /** Whether the metadata names this broker as the leader, even if it does not serve yet. */
   readonly isElected: boolean;
@@ -63,4 +66,6 @@ export interface ReplicaTiering {
   requestStart(offset: number): () => void;
   /** Restarts a follower's log after an uploaded segment. Rejects with Refusal or Fault. */
   rebuild(leaderEpoch: number): Promise<void>;
+  /** The store's outcome of a transaction that is open in the log. Rejects with Fault. */
+  storedOutcome(producer: ProducerState, signal: AbortSignal): Promise<StoredOutcome>;
 }

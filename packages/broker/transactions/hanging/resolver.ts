@@ -59,6 +59,8 @@ interface Suspect extends PartitionTransaction {
   readonly tracking: Tracking;
 }
 
+const NO_COORDINATOR = "no coordinator knows the producer";
+
 const COUNTERS = {
   committed: "hangingCommitted",
   aborted: "hangingAborted",
@@ -154,16 +156,31 @@ export class HangingTransactionResolver {
     } else if (verdict.kind === "hanging") {
       tracking.hangingSinceMs ??= nowMs;
       if (nowMs - tracking.hangingSinceMs >= verdict.delayMs) {
-        return await this.#end(suspect, verdict, view);
+        if (isCopied(suspect)) return await this.#endCopied(suspect, verdict);
+        return await this.#end(suspect, verdict, coordinatorText(view));
       }
     }
     tracking.failingSinceMs = undefined;
   }
 
+  /** A mirror cannot rewrite a lost marker, so the outcome may exist only in tiered storage. */
+  async #endCopied(suspect: Suspect, verdict: HangingEnd): Promise<void> {
+    const { replica, producer } = suspect;
+    let { outcome } = verdict;
+    try {
+      outcome = (await replica.tiering?.storedOutcome(producer, this.#stopping.signal)) ?? outcome;
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      return this.#failed(suspect, `cannot read tiered storage: ${error.message}`);
+    }
+    const evidence = outcome === "unknown" ? NO_COORDINATOR : "tiered storage has its outcome";
+    await this.#end(suspect, { ...verdict, outcome }, evidence);
+  }
+
   async #end(
     suspect: Suspect,
     { outcome, markerEpoch }: HangingEnd,
-    view: CoordinatorView | undefined,
+    evidence: string,
   ): Promise<void> {
     const { counts, logger } = this.#options;
     const { producer, replica, leaderEpoch } = suspect;
@@ -193,7 +210,7 @@ export class HangingTransactionResolver {
       );
     }
     counts[COUNTERS[outcome]]++;
-    const report = `Ended the hanging ${nameOf(suspect)}: ${coordinatorText(view)}`;
+    const report = `Ended the hanging ${nameOf(suspect)}: ${evidence}`;
     if (outcome !== "unknown") return logger.warn(`${report}, so it is ${outcome}`);
     logger.error(
       `${report}, so its outcome is unknown and it is aborted. If the producer committed it, ` +
@@ -248,6 +265,6 @@ function nameOf({ topic, partition, producer }: PartitionTransaction): string {
 }
 
 function coordinatorText(view: CoordinatorView | undefined): string {
-  if (view === undefined) return "no coordinator knows the producer";
+  if (view === undefined) return NO_COORDINATOR;
   return `transactional id ${view.transactionalId} is in state ${view.state}, epoch ${view.epoch}`;
 }
