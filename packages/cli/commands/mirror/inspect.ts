@@ -6,7 +6,7 @@ import {
   topicSummaries,
 } from "@odradek/operations/mirroring/health";
 import { planLink } from "@odradek/operations/mirroring/links";
-import { describeLinks, findLink } from "@odradek/operations/mirroring/requests";
+import { describeLink, describeLinks, findLink } from "@odradek/operations/mirroring/requests";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
 import { counted, durationText, placeName } from "@odradek/operations/texts";
 import type { LinkStatus } from "@odradek/protocol/messages/odradek/mirrors";
@@ -69,13 +69,16 @@ function printLink(link: LinkStatus, terminal: Terminal): void {
 }
 
 export async function verifyRecords(flags: TopicFlags, terminal: Terminal): Promise<void> {
-  const partitions = await withContext(flags, terminal, (context) =>
-    verifyLink(context, flags.link, flags.topic),
-  );
+  const { partitions, problems } = await withContext(flags, terminal, async (context) => ({
+    partitions: await verifyLink(context, flags.link, flags.topic),
+    // Among them are the topics that the link selects but cannot mirror, which were not compared.
+    problems: flags.topic ? [] : (await describeLink(context, flags.link)).problems,
+  }));
+  const warnings = problems.map(({ message }) => message);
   const total = (
     key: "equalRecords" | "compactedRecords" | "skippedOffsets" | "uncopiedOffsets",
   ): number => partitions.reduce((sum, one) => sum + one[key], 0);
-  if (flags.json === true) await printJson(terminal, { partitions });
+  if (flags.json === true) await printJson(terminal, { partitions, warnings });
   else {
     terminal.print(`Equal records at equal offsets: ${total("equalRecords")}`);
     const compacted = total("compactedRecords");
@@ -90,6 +93,7 @@ export async function verifyRecords(flags: TopicFlags, terminal: Terminal): Prom
       terminal.print(`${placeName(one)}, offset ${difference.offset}: ${difference.description}`);
     }
   }
+  for (const warning of warnings) terminal.remark(`Warning: ${warning}`, "warning");
   const different = partitions.filter(({ difference }) => difference !== null).map(placeName);
   if (different.length === 0) return;
   throw new Failure(`The source differs in ${counted("partition", different)}`);
