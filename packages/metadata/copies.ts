@@ -2,11 +2,12 @@
 // and leader epochs, as in a restore. Until it is complete, it serves no client, its leaders do not
 // record their own epochs, and retention and compaction are off.
 
+import { COPY_EPOCH_GAP } from "@odradek/protocol/records/copy_epochs";
+
+export { COPY_EPOCH_GAP };
+
 /** A hidden topic config that describes the source. Only an incomplete copy has it. */
 export const COPY_SOURCE_KEY = "odradek.copy.source";
-
-/** A copy's leader epochs begin this far above the source's, which may have advanced since. */
-export const COPY_EPOCH_GAP = 1_000_000;
 
 /** A cluster that takes over another's producers issues ids from a later range of this size. */
 export const PRODUCER_ID_RANGE = 2 ** 32;

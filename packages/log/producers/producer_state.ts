@@ -2,6 +2,7 @@
 // next.
 
 import { addToSequence, type Batch, NO_SEQUENCE } from "@odradek/protocol/records/batch";
+import { COPY_EPOCH_GAP } from "@odradek/protocol/records/copy_epochs";
 import { Refusal } from "@odradek/protocol/refusal";
 
 /** The window in which pipelined requests of one producer may be repeated. */
@@ -42,11 +43,14 @@ export function stateAfter(before: ProducerState | undefined, batch: Batch): Pro
     timestamp: maxTimestamp,
   };
   const open = before?.transactionFirstOffset ?? -1;
+  // In a copied log, the last marker may be from another cluster, whose coordinator epochs are
+  // unrelated. The new producer epoch fences the markers of earlier transactions instead.
+  const forgetsCoordinator = known.length === 0 && batch.leaderEpoch >= COPY_EPOCH_GAP;
   return {
     producerId,
     epoch,
     batches: withNewest(known, kept),
-    coordinatorEpoch: before?.coordinatorEpoch ?? -1,
+    coordinatorEpoch: forgetsCoordinator ? -1 : (before?.coordinatorEpoch ?? -1),
     lastTimestamp: maxTimestamp,
     transactionFirstOffset: open < 0 && batch.isTransactional ? baseOffset : open,
   };

@@ -17,7 +17,7 @@ import * as assert from "uvu/assert";
 import { backUp, restore } from "../cluster/outages/backups.ts";
 import { batchAt, MemorySource } from "../restore/memory_source.ts";
 import { assertFails, assertIdentical, scenariosOf } from "./scenario.ts";
-import { batchesOf, bytesOf, PARTITION, type Site, TOPIC } from "./site.ts";
+import { batchesOf, bytesOf, PARTITION, type Site, TOPIC, WITH_STORE } from "./site.ts";
 
 await Promise.all([loadCopyAppends(), loadCopyDecisions()]);
 
@@ -339,13 +339,6 @@ scenario("a transaction whose marker the source has removed halts it", {}, async
   await b.reports(/halted.*removed the marker of the transaction at 0/);
 });
 
-const WITH_STORE = {
-  "remote.log.storage.system.enable": true,
-  "rsm.config.storage.s3.bucket.name": "simulated",
-  "remote.log.manager.task.interval.ms": 200,
-  "odradek.backup.enable": true,
-  "odradek.backup.secret": "s".repeat(32),
-};
 const TIERED = {
   "remote.storage.enable": "true",
   "internal.segment.bytes": "300",

@@ -5,7 +5,7 @@ import { loadBackup } from "@odradek/broker/backup/load";
 import { loadMirroring } from "@odradek/broker/mirroring/load";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { loadTiering } from "@odradek/broker/reactors/data_plane";
-import { Cluster, unwrap } from "@odradek/client";
+import { Cluster, text, topic as topicOf, unwrap } from "@odradek/client";
 import { loadMirrorDecisions } from "@odradek/controller/requests/mirrors";
 import type { Endpoint } from "@odradek/network";
 import { failOver, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
@@ -29,6 +29,13 @@ await Promise.all([loadMirroring(), loadMirrorDecisions(), loadTiering(), loadBa
 
 export const TOPIC = "orders";
 export const PARTITION = { topic: TOPIC, partition: 0 };
+export const WITH_STORE = {
+  "remote.log.storage.system.enable": true,
+  "rsm.config.storage.s3.bucket.name": "simulated",
+  "remote.log.manager.task.interval.ms": 200,
+  "odradek.backup.enable": true,
+  "odradek.backup.secret": "s".repeat(32),
+};
 const NAMES = ["a", "b", "c"] as const;
 
 export interface SiteOptions {
@@ -167,6 +174,16 @@ export class Site {
       ({ offset } = await producer.send({ topic, partition: 0, key: value, value }));
     }
     return offset;
+  }
+
+  /** The concatenated values of a topic. */
+  async readCommitted(topic = TOPIC): Promise<string> {
+    const options = { until: "end", isolationLevel: "read_committed" } as const;
+    let values = "";
+    for await (const batch of this.client.read(topicOf(topic, { value: text }), options)) {
+      for (const { value } of batch) values += value;
+    }
+    return values;
   }
 
   /** Returns the base offset, or -1 after an error. */

@@ -12,6 +12,7 @@ import { claimValidation } from "../batches/validation_budget.ts";
 import type { PartitionCore } from "../core.ts";
 import { checkInSync, checkLeader, checkWritable } from "../replica/checks.ts";
 import { type Appending, appendedBefore } from "./appended.ts";
+import { checkNoCopiedTransaction } from "./copied_producers.ts";
 import { copyOf, inTurn, type InLog, type Storing, takingTime } from "./in_turn.ts";
 import type { SharedAppend } from "./shared_write.ts";
 import { store, synced } from "./store.ts";
@@ -68,6 +69,7 @@ function admitted(
     checkLeader(core);
     checkWritable(core);
     if (acks === ACKS_ALL) checkInSync(core);
+    checkNoCopiedTransaction(core, batch.producerId);
   } catch (error) {
     if (error instanceof Refusal) rejected?.add(arrivalOf(core, batch), error.error);
     throw error;

@@ -7,6 +7,7 @@ import type { TransactionMarker } from "../../coordinators/fold.ts";
 import type { PartitionCore } from "../core.ts";
 import { type Refused, refusedBy } from "../refused.ts";
 import { checkInSync, checkLeader } from "../replica/checks.ts";
+import { checkNoCopiedTransaction, withoutSourceFencing } from "./copied_producers.ts";
 import { takingTime } from "./in_turn.ts";
 
 export interface EndedTransactions {
@@ -35,13 +36,14 @@ async function write(
   const refusals: (Refused | undefined)[] = [];
   let batches: Batch[] = [];
   const producers = new Set<number>();
-  for (const marker of markers) {
+  for (const requested of markers) {
     // Another marker of the same producer is judged by what the log knows after the first one.
-    if (producers.has(marker.producerId)) {
+    if (producers.has(requested.producerId)) {
       await store(core, batches);
       batches = [];
       producers.clear();
     }
+    const marker = withoutSourceFencing(core, requested);
     const refused = refusalOf(core, marker);
     refusals.push(refused);
     if (refused !== undefined) continue;
@@ -52,9 +54,13 @@ async function write(
   return { nextOffset: core.log.endOffset, refusals };
 }
 
-function refusalOf({ log }: PartitionCore, marker: TransactionMarker): Refused | undefined {
+function refusalOf(core: PartitionCore, marker: TransactionMarker): Refused | undefined {
   try {
-    log.producers.checkEnd(marker, marker.raisesEpoch);
+    // Only the resolver, which names the last offset, knows the outcome of a copied transaction.
+    if (marker.isCommit && marker.expectedLastOffset === undefined) {
+      checkNoCopiedTransaction(core, marker.producerId);
+    }
+    core.log.producers.checkEnd(marker, marker.raisesEpoch);
     return undefined;
   } catch (error) {
     return refusedBy(error);

@@ -7,7 +7,6 @@
 
 import { type Clock, Fault, idKeyOf, type Timer } from "@odradek/base";
 import { lastDataOffset } from "@odradek/log";
-import { isCopiedEpoch } from "@odradek/metadata/copies";
 import type { Logger } from "@odradek/network";
 import type { TransactionMarker } from "../../coordinators/fold.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
@@ -16,6 +15,7 @@ import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
 import type { Partition } from "../../partitions/partition.ts";
 import { isRefused, type Refused } from "../../partitions/refused.ts";
 import type { PartitionService } from "../../partitions/service.ts";
+import { hasCopiedTransaction } from "../../partitions/writing/copied_producers.ts";
 import { Slices } from "../../slices.ts";
 import { type LookupOptions, type LookupResult, lookUpProducers } from "./lookup.ts";
 import {
@@ -144,8 +144,10 @@ export class HangingTransactionResolver {
   async #check(suspect: Suspect, { views, doubt }: LookupResult): Promise<void> {
     const { tracking } = suspect;
     const nowMs = this.#options.clock.monotonic();
-    const view = isCopied(suspect) ? undefined : views.get(suspect.producer.producerId);
-    if (view === undefined && doubt !== undefined) {
+    // No local coordinator knows a copied transaction, even if it has the same producer id.
+    const isCopied = hasCopiedTransaction(suspect.replica, suspect.producer);
+    const view = isCopied ? undefined : views.get(suspect.producer.producerId);
+    if (!isCopied && view === undefined && doubt !== undefined) {
       tracking.hangingSinceMs = undefined;
       return this.#failed(suspect, doubt);
     }
@@ -156,7 +158,7 @@ export class HangingTransactionResolver {
     } else if (verdict.kind === "hanging") {
       tracking.hangingSinceMs ??= nowMs;
       if (nowMs - tracking.hangingSinceMs >= verdict.delayMs) {
-        if (isCopied(suspect)) return await this.#endCopied(suspect, verdict);
+        if (isCopied) return await this.#endCopied(suspect, verdict);
         return await this.#end(suspect, verdict, coordinatorText(view));
       }
     }
@@ -250,12 +252,6 @@ const MAY_BE_APPENDED = new Set<Refused["refused"]>([
   "COORDINATOR_NOT_AVAILABLE",
   "NOT_COORDINATOR",
 ]);
-
-/** A local transactional id that has the producer id of a copied transaction is unrelated to it. */
-function isCopied({ replica, producer, leaderEpoch }: Suspect): boolean {
-  const epoch = replica.log.epochs.epochAt(lastDataOffset(producer));
-  return epoch >= 0 && isCopiedEpoch(epoch, leaderEpoch);
-}
 
 function nameOf({ topic, partition, producer }: PartitionTransaction): string {
   const { producerId, epoch, transactionFirstOffset } = producer;

@@ -1,0 +1,82 @@
+// The source's transactions after a cutover, beside local ones with the same producer id.
+// Runs in test:full, for about 5 s.
+
+import { textBatch } from "@odradek/log/testing/batches";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { scenariosOf } from "./scenario.ts";
+import { PARTITION, type Site, TOPIC } from "./site.ts";
+
+const test = suite("mirrored transactions");
+const scenario = scenariosOf(test);
+const AUTHORIZER = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:ANONYMOUS",
+};
+/** The first transactional id of a cluster gets this producer id. */
+const COMMIT = { producerId: 0, epoch: 0, coordinatorEpoch: 0, isCommit: true, raisesEpoch: false };
+
+function commit({ client, name: value }: Site, topic = TOPIC): Promise<unknown> {
+  const producer = client.producer({ transactionalId: "t" });
+  return producer.transaction(({ send }) => send({ ...PARTITION, topic, value }));
+}
+
+async function append(site: Site, producerEpoch: number, baseSequence = 0): Promise<void> {
+  const timestamp = Math.floor(site.world.clock.now());
+  const header = { producerId: 0, producerEpoch, baseSequence, isTransactional: true, timestamp };
+  await site.leader().appendOwn(textBatch([site.name], header), site.leader().leaderEpoch);
+}
+
+async function end(site: Site, marker: Partial<typeof COMMIT>): Promise<string> {
+  const { refusals } = await site.leader().endTransactions([{ ...COMMIT, ...marker }]);
+  return refusals[0]?.refused ?? "NONE";
+}
+
+async function cutOver(a: Site, b: Site, isCommitted: boolean): Promise<void> {
+  await append(a, 0);
+  if (isCommitted) await end(a, { coordinatorEpoch: 9 });
+  await b.mirror(a);
+  await b.catchUp(a);
+  await b.failOver();
+}
+
+const SECURED = { b: { brokers: 3, settings: AUTHORIZER } };
+scenario("a failover aborts open transactions despite an authorizer", SECURED, async (a, b) => {
+  await cutOver(a, b, false);
+  await commit(b);
+  await b.pass(40_000);
+  assert.is(await b.readCommitted(), "b");
+});
+
+scenario("a local producer does not commit the source's open transaction", {}, async (a, b) => {
+  await b.createTopic("local");
+  await commit(b, "local");
+  await cutOver(a, b, false);
+  assert.is(await end(b, {}), "NOT_ENOUGH_REPLICAS");
+  await commit(b);
+  await b.eventually(async () => assert.is(await b.readCommitted(), "b"));
+});
+
+scenario("the source's coordinator epoch blocks no local transaction", {}, async (a, b) => {
+  await b.createTopic("local");
+  await commit(b, "local");
+  await cutOver(a, b, true);
+  await commit(b);
+  await b.eventually(async () => assert.is(await b.readCommitted(), "ab"));
+  assert.is(b.leader().log.producerCount, 1);
+});
+
+scenario("only local coordinators fence each other, also after a crash", {}, async (a, b) => {
+  await cutOver(a, b, true);
+  assert.is(await end(b, { isCommit: false }), "NONE");
+  await append(b, 1);
+  b.nodes.machines[0]?.crash("kill");
+  await b.restart();
+  await b.eventually(() => b.leader());
+  assert.is(await end(b, { epoch: 1, coordinatorEpoch: 2 }), "NONE");
+  await append(b, 1, 1);
+  assert.is(await end(b, { epoch: 1, coordinatorEpoch: 1 }), "TRANSACTION_COORDINATOR_FENCED");
+  assert.is(await b.readCommitted(), "ab");
+});
+
+test.run();
