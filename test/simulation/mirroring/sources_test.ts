@@ -130,4 +130,21 @@ scenario("flushes share a round, and a slow round is reported", {}, async (a, b)
   assert.is(rounds, 2);
 });
 
+scenario("a stopped source broker shortens no retention", { a: { brokers: 3 } }, async (a, b) => {
+  await a.produce("abc");
+  const { leaderId } = a.leader();
+  const set = { "log.retention.ms": "3600000" };
+  for (const id of [1, 2, 3].filter((id) => id !== leaderId)) {
+    await a.admin.alterConfigs([{ type: "broker", name: `${id}`, set }]);
+  }
+  await b.mirror(a);
+  await b.catchUp(a);
+  await a.restart(leaderId, async () => {
+    await b.pass(40_000);
+    assert.is(b.leader().config.retentionMs, 7 * 24 * 3_600_000);
+    await a.configure({ "retention.ms": "600000" });
+    await b.eventually(() => assert.is(b.leader().config.retentionMs, 600_000));
+  });
+});
+
 test.run();

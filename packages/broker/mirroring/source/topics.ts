@@ -1,6 +1,6 @@
 // Reads what the mirrors of a source's topics must look like, and the source's ACLs and quotas.
 
-import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { type ClusterImage, CONFIG_RESOURCE, storedTopicConfigs } from "@odradek/metadata";
 import { validateTopicConfig } from "@odradek/metadata/configs/topic_config";
 import { COPIED_CONFIGS, withOverrides } from "@odradek/metadata/mirroring/selection";
 import { ACL_PATTERN_TYPES } from "@odradek/protocol/acls";
@@ -28,6 +28,11 @@ export interface SourceTopics {
   readonly stalled: MirrorProblem[];
 }
 
+export interface TopicsQuery extends Pick<SourceMetadata, "topics" | "brokers"> {
+  /** Its mirrors keep a longer retention while a broker that may have it does not respond. */
+  readonly image?: ClusterImage;
+}
+
 type Described = Response<typeof DescribeConfigs>["results"][number];
 
 const TOPICS_PER_REQUEST = 200;
@@ -39,11 +44,11 @@ const SET_FOR_TOPIC = 1;
  */
 export async function readTopics(
   cluster: SourceCluster,
-  { topics: selected, brokers }: Pick<SourceMetadata, "topics" | "brokers">,
+  { topics: selected, brokers, image }: TopicsQuery,
   settings: LinkSettings,
 ): Promise<SourceTopics> {
   const result: SourceTopics = { topics: [], problems: [], skippedConfigs: [], stalled: [] };
-  const described = await describeConfigs(cluster, selected, brokers);
+  const { described, responsive } = await describeConfigs(cluster, selected, brokers);
   for (const { topicId, partitions, ...topic } of selected) {
     const name = topic.name ?? "";
     const { configs = [], errorCode = -1 } = described.get(name) ?? {};
@@ -54,7 +59,12 @@ export async function readTopics(
       result.problems.push(problem(`Cannot describe topic ${name}: ${cause}`, name));
       continue;
     }
-    const copied = configs.filter(isCopied).map((one) => ({ name: one.name, value: one.value }));
+    const isPartial = partitions.some((one) => one.replicaNodes.some((id) => !responsive.has(id)));
+    const kept = isPartial && image ? storedTopicConfigs(image, name) : undefined;
+    const copied = configs.filter(isCopied).map((one) => {
+      const value = (one.configSource === SET_FOR_TOPIC ? null : kept?.get(one.name)) ?? one.value;
+      return { name: one.name, value: isLongerRetention(value, one) ? value : one.value };
+    });
     const skipped = configs.filter((one) => one.configSource === SET_FOR_TOPIC && !isCopied(one));
     if (skipped.length > 0) {
       const keys = skipped.map((one) => one.name).join(", ");
@@ -89,7 +99,9 @@ async function describeConfigs(
   cluster: SourceCluster,
   topics: SourceMetadata["topics"],
   brokers: SourceMetadata["brokers"],
-): Promise<Map<string, Described>> {
+): Promise<{ described: Map<string, Described>; responsive: Set<number> }> {
+  const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+  const responsive = new Set(ids);
   const described = new Map<string, Described>();
   for (let first = 0; first < topics.length; first += TOPICS_PER_REQUEST) {
     const resources = topics.slice(first, first + TOPICS_PER_REQUEST).map(({ name }) => ({
@@ -98,8 +110,10 @@ async function describeConfigs(
       configurationKeys: null,
     }));
     const send = (connection: SourceConnection) => connection.send(DescribeConfigs, { resources });
-    const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     const settled = await Promise.allSettled(ids.map((id) => cluster.broker(id).then(send)));
+    for (const [i, id] of ids.entries()) {
+      if (settled[i]?.status === "rejected") responsive.delete(id);
+    }
     const responses = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
     if (responses.length === 0) responses.push(await cluster.onAny(send));
     for (const result of responses.flatMap(({ results }) => results)) {
@@ -110,17 +124,20 @@ async function describeConfigs(
       );
     }
   }
-  return described;
+  return { described, responsive };
 }
 
 function withLongerRetention(first: Described, second: Described): Described {
-  const limit = (value: string | null): number => (Number(value) < 0 ? Infinity : Number(value));
   const configs = first.configs.map((own) => {
-    const other =
-      own.name.includes("retention.") && second.configs.find(({ name }) => name === own.name);
-    return other && limit(other.value) > limit(own.value) ? other : own;
+    const other = second.configs.find(({ name }) => name === own.name);
+    return other && isLongerRetention(other.value, own) ? other : own;
   });
   return { ...first, configs };
+}
+
+function isLongerRetention(value: string | null, config: Described["configs"][number]): boolean {
+  const limit = (text: string | null): number => (Number(text) < 0 ? Infinity : Number(text));
+  return config.name.includes("retention.") && limit(value) > limit(config.value);
 }
 
 // All four enumerations have the same code for ANY.

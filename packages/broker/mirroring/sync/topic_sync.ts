@@ -67,7 +67,7 @@ export async function syncTopics(
   // The defaults of the source's brokers may differ, so a change is read from all of them.
   const reread = await readTopics(
     cluster,
-    { ...metadata, topics: selected.filter(({ name }) => names.has(name ?? "")) },
+    { ...metadata, image, topics: selected.filter(({ name }) => names.has(name ?? "")) },
     settings,
   );
   const due = reread.topics.filter(isDue);
