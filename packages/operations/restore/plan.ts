@@ -4,6 +4,7 @@
 import { unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
+import { mirrorOf } from "@odradek/metadata/mirroring/state";
 import type { BackedUpGroup, BackedUpPartition } from "@odradek/protocol/schemas/backup";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted, placeName, sizeText } from "../texts.ts";
@@ -57,7 +58,7 @@ export async function findRestoreWork(
   const hasGroups = isCluster || withOffsets === true;
   const groups = hasGroups ? await planGroups(cluster, { ...point, topics }, findings) : [];
   if (isCluster) findings.obstacles.unshift(...(await clusterObstacles(cluster, request, all)));
-  findings.warnings.push(...contentWarnings(request, topics));
+  findings.warnings.push(...contentWarnings(request, topics), ...ageWarnings(request, all));
   const plan = {
     ...findings,
     steps: [...stepsOf({ topics, groups, settings })],
@@ -112,6 +113,22 @@ function* contentWarnings({ source, topic, as }: RestoreRequest, topics: readonl
   if (cut.length === 0) return;
   yield `Transactions are open at the end of ${counted("partition", cut)}. They will be aborted ` +
     "there, even if another partition has their commit";
+}
+
+/** Names the topics whose records may be older than the point. */
+function* ageWarnings({ source: { image } }: RestoreRequest, topics: readonly TopicRestore[]) {
+  const complete = topics.filter(({ state }) => state === "complete").map(({ name }) => name);
+  if (complete.length > 0) {
+    yield `An earlier restore has completed ${counted("topic", complete)}. This one changes no ` +
+      "complete topic and no settings, even if its point is another";
+  }
+  const mirrors = topics.map(({ stored }) => stored.name).filter((name) => mirrorOf(image, name));
+  if (mirrors.length === 0) return;
+  yield `The point has ${counted("mirror", mirrors)}. A restored mirror is writable, and lacks ` +
+    "what its link had not copied yet";
+  const halted = mirrors.filter((name) => mirrorOf(image, name)?.haltReason !== undefined);
+  if (halted.length === 0) return;
+  yield `Mirroring had halted for ${counted("topic", halted)}, possibly long before the point`;
 }
 
 function* stepsOf({ topics, groups, settings }: Omit<RestoreWork, "plan">): Generator<string> {

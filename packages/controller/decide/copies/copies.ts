@@ -15,6 +15,7 @@ import {
 import { scramCredentialsOfUser } from "@odradek/metadata/access/scram_users";
 import { COPY_LEVEL } from "@odradek/metadata/compatibility";
 import { COPY_EPOCH_GAP, COPY_SOURCE_KEY, copySourceOf } from "@odradek/metadata/copies";
+import { issuedProducerIds } from "@odradek/metadata/mirroring/state";
 import type {
   CompleteCopy,
   CopyScramCredentials,
@@ -72,11 +73,23 @@ export function decideCreateCopy(
 function findCopy(image: ClusterImage, topic: TopicImage, request: CreateRequest): CreateResponse {
   const source = copySourceOf(storedTopicConfigs(image, topic.name));
   const isComplete = source === undefined;
-  if (isComplete ? topic.id === request.topicId : source === request.source) {
+  if (isComplete ? isRestored(image, topic, request) : source === request.source) {
     return { topicId: topic.id, isNew: false, isComplete };
   }
   const state = isComplete ? "already exists" : `is an incomplete copy of ${source}`;
   throw new Refusal("TOPIC_ALREADY_EXISTS", `Topic ${topic.name} ${state}`);
+}
+
+/**
+ * A former mirror also has the source's topic id, but may lack records. So a cluster that has had
+ * a link needs more evidence: another topic that the same restore has not completed yet.
+ */
+function isRestored(image: ClusterImage, { id }: TopicImage, request: CreateRequest): boolean {
+  if (id !== request.topicId) return false;
+  const hasHadLink = issuedProducerIds(image).length > 0;
+  const isPending = ({ name }: TopicImage): boolean =>
+    copySourceOf(storedTopicConfigs(image, name)) === request.source;
+  return !hasHadLink || [...image.topics.values()].some(isPending);
 }
 
 /** A broker that does not know the mark would serve an incomplete log. */
