@@ -45,7 +45,7 @@ export function stateAfter(before: ProducerState | undefined, batch: Batch): Pro
   const open = before?.transactionFirstOffset ?? -1;
   // In a copied log, the last marker may be from another cluster, whose coordinator epochs are
   // unrelated. The new producer epoch fences the markers of earlier transactions instead.
-  const forgetsCoordinator = known.length === 0 && batch.leaderEpoch >= COPY_EPOCH_GAP;
+  const forgetsCoordinator = before?.epoch !== epoch && batch.leaderEpoch >= COPY_EPOCH_GAP;
   return {
     producerId,
     epoch,

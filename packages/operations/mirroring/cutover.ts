@@ -178,7 +178,7 @@ function collisions(partitions: Partitions): string[] {
   return [
     `This cluster may also have issued ${counted("producer id", ids.map(String))} of ` +
       `${named(shared)}. Before a producer that used this cluster before the link writes there, ` +
-      "restart it, with a new transactional.id if it has one: its writes could be rejected",
+      "restart it, with a new transactional.id if it has one: its writes could fail or hang",
   ];
 }
 

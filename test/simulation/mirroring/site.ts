@@ -36,6 +36,10 @@ export const WITH_STORE = {
   "odradek.backup.enable": true,
   "odradek.backup.secret": "s".repeat(32),
 };
+export const AUTHORIZER = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:ANONYMOUS",
+};
 const NAMES = ["a", "b", "c"] as const;
 
 export interface SiteOptions {

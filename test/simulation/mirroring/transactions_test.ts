@@ -5,14 +5,10 @@ import { textBatch } from "@odradek/log/testing/batches";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { scenariosOf } from "./scenario.ts";
-import { PARTITION, type Site, TOPIC } from "./site.ts";
+import { AUTHORIZER, PARTITION, type Site, TOPIC } from "./site.ts";
 
 const test = suite("mirrored transactions");
 const scenario = scenariosOf(test);
-const AUTHORIZER = {
-  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-  "super.users": "User:ANONYMOUS",
-};
 /** The first transactional id of a cluster gets this producer id. */
 const COMMIT = { producerId: 0, epoch: 0, coordinatorEpoch: 0, isCommit: true, raisesEpoch: false };
 
@@ -77,6 +73,29 @@ scenario("only local coordinators fence each other, also after a crash", {}, asy
   await append(b, 1, 1);
   assert.is(await end(b, { epoch: 1, coordinatorEpoch: 1 }), "TRANSACTION_COORDINATOR_FENCED");
   assert.is(await b.readCommitted(), "ab");
+});
+
+scenario("a local marker without records fences an earlier coordinator", {}, async (a, b) => {
+  await cutOver(a, b, true);
+  assert.is(await end(b, { epoch: 1, coordinatorEpoch: 2, isCommit: false }), "NONE");
+  await append(b, 1);
+  assert.is(await end(b, { epoch: 1, coordinatorEpoch: 1 }), "TRANSACTION_COORDINATOR_FENCED");
+  assert.is(await end(b, { epoch: 1, coordinatorEpoch: 2 }), "NONE");
+});
+
+scenario("a failover aborts a transaction whose records have expired", SECURED, async (a, b) => {
+  await cutOver(a, b, false);
+  await b.admin.deleteRecords([{ ...PARTITION, offset: 1 }]);
+  await commit(b);
+  await b.pass(40_000);
+  assert.is(await b.readCommitted(), "b");
+});
+
+const NO_RESOLVER = { b: { settings: { "odradek.resolve.hanging.transactions": false } } };
+scenario("a failover aborts even if hanging transactions stay", NO_RESOLVER, async (a, b) => {
+  await cutOver(a, b, false);
+  await b.produce("b");
+  await b.eventually(async () => assert.is(await b.readCommitted(), "b"));
 });
 
 test.run();

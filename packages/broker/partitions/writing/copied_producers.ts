@@ -11,13 +11,18 @@ interface Leader {
   readonly leaderEpoch: number;
 }
 
-export function hasCopiedTransaction(
+/** Also true in a copied log that has deleted the transaction's records, and so their epoch. */
+export function mayHaveCopiedTransaction(
   { log, leaderEpoch }: Leader,
   producer: ProducerState,
 ): boolean {
-  if (producer.transactionFirstOffset < 0) return false;
-  const epoch = log.epochs.epochAt(lastDataOffset(producer));
-  return epoch >= 0 && isCopiedEpoch(epoch, leaderEpoch);
+  const isOpen = producer.transactionFirstOffset >= 0;
+  return isOpen && isCopiedEpoch(log.epochs.epochAt(lastDataOffset(producer)), leaderEpoch);
+}
+
+export function hasCopiedTransaction(leader: Leader, producer: ProducerState): boolean {
+  const hasEpoch = leader.log.epochs.epochAt(lastDataOffset(producer)) >= 0;
+  return hasEpoch && mayHaveCopiedTransaction(leader, producer);
 }
 
 /** Rejects a write that would join or commit a copied transaction. Every client retries it. */
@@ -29,14 +34,29 @@ export function checkNoCopiedTransaction(leader: Leader, producerId: number): vo
 }
 
 /**
- * The source's coordinator epoch must not fence a local coordinator, which would never finish its
- * transaction. If that has records here, its first batch has already reset the epoch.
+ * Validates a marker as `ProducerStates.checkEnd`, and returns the marker to write. The source's
+ * coordinator epoch must not fence a local coordinator, which would never finish its transaction.
  */
-export function withoutSourceFencing(leader: Leader, marker: TransactionMarker): TransactionMarker {
+export function checkMarker(leader: Leader, marker: TransactionMarker): TransactionMarker {
+  const { producers } = leader.log;
+  // Only the resolver, which names the last offset, knows the outcome of a copied transaction.
+  if (marker.isCommit && marker.expectedLastOffset === undefined) {
+    checkNoCopiedTransaction(leader, marker.producerId);
+  }
   const producer = producerInCopy(leader, marker.producerId);
-  if (producer === undefined || producer.coordinatorEpoch <= marker.coordinatorEpoch) return marker;
-  const isLocal = producer.transactionFirstOffset >= 0 && !hasCopiedTransaction(leader, producer);
-  return isLocal ? marker : { ...marker, coordinatorEpoch: producer.coordinatorEpoch };
+  if (producer === undefined || needsFencing(leader, producer, marker)) {
+    producers.checkEnd(marker, marker.raisesEpoch);
+    return marker;
+  }
+  const coordinatorEpoch = Math.max(marker.coordinatorEpoch, producer.coordinatorEpoch);
+  producers.checkEnd({ ...marker, coordinatorEpoch }, marker.raisesEpoch);
+  return marker.epoch > producer.epoch ? marker : { ...marker, coordinatorEpoch };
+}
+
+/** A deposed coordinator repeats an old marker, which can end only a transaction of that epoch. */
+function needsFencing(leader: Leader, producer: ProducerState, marker: TransactionMarker): boolean {
+  const isOpen = producer.transactionFirstOffset >= 0 && !hasCopiedTransaction(leader, producer);
+  return isOpen && marker.epoch === producer.epoch;
 }
 
 function producerInCopy({ log, leaderEpoch }: Leader, id: number): ProducerState | undefined {

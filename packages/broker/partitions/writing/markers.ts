@@ -5,9 +5,9 @@ import { buildMarker } from "@odradek/log/producers/markers";
 import type { Batch } from "@odradek/protocol/records/batch";
 import type { TransactionMarker } from "../../coordinators/fold.ts";
 import type { PartitionCore } from "../core.ts";
-import { type Refused, refusedBy } from "../refused.ts";
+import { isRefused, type Refused, refusedBy } from "../refused.ts";
 import { checkInSync, checkLeader } from "../replica/checks.ts";
-import { checkNoCopiedTransaction, withoutSourceFencing } from "./copied_producers.ts";
+import { checkMarker } from "./copied_producers.ts";
 import { takingTime } from "./in_turn.ts";
 
 export interface EndedTransactions {
@@ -43,10 +43,9 @@ async function write(
       batches = [];
       producers.clear();
     }
-    const marker = withoutSourceFencing(core, requested);
-    const refused = refusalOf(core, marker);
-    refusals.push(refused);
-    if (refused !== undefined) continue;
+    const marker = validated(core, requested);
+    refusals.push(isRefused(marker) ? marker : undefined);
+    if (isRefused(marker)) continue;
     producers.add(marker.producerId);
     batches.push(buildMarker({ ...marker, timestamp: core.clock.now() }));
   }
@@ -54,14 +53,9 @@ async function write(
   return { nextOffset: core.log.endOffset, refusals };
 }
 
-function refusalOf(core: PartitionCore, marker: TransactionMarker): Refused | undefined {
+function validated(core: PartitionCore, marker: TransactionMarker): TransactionMarker | Refused {
   try {
-    // Only the resolver, which names the last offset, knows the outcome of a copied transaction.
-    if (marker.isCommit && marker.expectedLastOffset === undefined) {
-      checkNoCopiedTransaction(core, marker.producerId);
-    }
-    core.log.producers.checkEnd(marker, marker.raisesEpoch);
-    return undefined;
+    return checkMarker(core, marker);
   } catch (error) {
     return refusedBy(error);
   }

@@ -15,7 +15,10 @@ import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
 import type { Partition } from "../../partitions/partition.ts";
 import { isRefused, type Refused } from "../../partitions/refused.ts";
 import type { PartitionService } from "../../partitions/service.ts";
-import { hasCopiedTransaction } from "../../partitions/writing/copied_producers.ts";
+import {
+  hasCopiedTransaction,
+  mayHaveCopiedTransaction,
+} from "../../partitions/writing/copied_producers.ts";
 import { Slices } from "../../slices.ts";
 import { type LookupOptions, type LookupResult, lookUpProducers } from "./lookup.ts";
 import {
@@ -81,7 +84,7 @@ export class HangingTransactionResolver {
 
   /** Called when the broker's logs are open and it accepts connections. */
   start(): void {
-    if (this.#options.config().value("odradek.resolve.hanging.transactions")) this.#schedule(0);
+    this.#schedule(0);
   }
 
   stop(): void {
@@ -115,7 +118,8 @@ export class HangingTransactionResolver {
 
   /** Returns the open transactions that are due for a check, and forgets those that have ended. */
   async #scan(): Promise<Suspect[]> {
-    const { clock, partitions } = this.#options;
+    const { clock, partitions, config } = this.#options;
+    const checksAll = config().value("odradek.resolve.hanging.transactions");
     const slices = new Slices(clock, this.#stopping.signal);
     const tracked = new Map<string, Tracking>();
     const suspects: Suspect[] = [];
@@ -125,6 +129,7 @@ export class HangingTransactionResolver {
       // The markers of a copy's open transactions are still to come.
       if (replica.config.isCopying || replica.config.isMirror) continue;
       for (const producer of log.producers.withOpenTransaction()) {
+        if (!checksAll && !mayHaveCopiedTransaction(replica, producer)) continue;
         const { producerId, epoch, transactionFirstOffset: firstOffset } = producer;
         const key = `${idKeyOf(replica)} ${leaderEpoch} ${producerId} ${epoch} ${firstOffset}`;
         const isInherited = this.#isFirstScan || log.epochs.epochAt(firstOffset) < leaderEpoch;
@@ -142,12 +147,12 @@ export class HangingTransactionResolver {
   }
 
   async #check(suspect: Suspect, { views, doubt }: LookupResult): Promise<void> {
-    const { tracking } = suspect;
+    const { tracking, replica, producer } = suspect;
     const nowMs = this.#options.clock.monotonic();
     // No local coordinator knows a copied transaction, even if it has the same producer id.
-    const isCopied = hasCopiedTransaction(suspect.replica, suspect.producer);
-    const view = isCopied ? undefined : views.get(suspect.producer.producerId);
-    if (!isCopied && view === undefined && doubt !== undefined) {
+    const isCopied = hasCopiedTransaction(replica, producer);
+    const view = isCopied ? undefined : views.get(producer.producerId);
+    if (view === undefined && doubt !== undefined && !mayHaveCopiedTransaction(replica, producer)) {
       tracking.hangingSinceMs = undefined;
       return this.#failed(suspect, doubt);
     }
