@@ -37,6 +37,19 @@ scenario("a former mirror does not count as restored", STORES, async (a, b) => {
   await assertFails(executeRestore(b.context, { source }), /Topic orders already exists/);
 });
 
+scenario("a mirror that appears during a restore does not count", STORES, async (a, b) => {
+  await a.createTopic("other");
+  const request = { source: await backUp(a) };
+  for (const { name, creation } of (await findRestoreWork(b.context, request)).topics) {
+    if (name !== TOPIC) await createCopy(b.context, creation);
+  }
+  await b.mirror(a, { topicPattern: TOPIC });
+  await b.catchUp(a);
+  await assertFails(executeRestore(b.context, request), /Topic orders already exists/);
+  await b.failOver();
+  await assertFails(executeRestore(b.context, request), /Topic orders already exists/);
+});
+
 scenario("a restore resumes in a cluster that has had a link", STORES, async (a, b) => {
   await b.mirror(a, { topicPattern: "none" });
   await b.alter("delete");

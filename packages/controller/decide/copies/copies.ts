@@ -15,7 +15,12 @@ import {
 import { scramCredentialsOfUser } from "@odradek/metadata/access/scram_users";
 import { COPY_LEVEL } from "@odradek/metadata/compatibility";
 import { COPY_EPOCH_GAP, COPY_SOURCE_KEY, copySourceOf } from "@odradek/metadata/copies";
-import { issuedProducerIds } from "@odradek/metadata/mirroring/state";
+import {
+  detachedTopics,
+  issuedProducerIds,
+  linksOf,
+  mirrorOf,
+} from "@odradek/metadata/mirroring/state";
 import type {
   CompleteCopy,
   CopyScramCredentials,
@@ -84,8 +89,10 @@ function findCopy(image: ClusterImage, topic: TopicImage, request: CreateRequest
  * A former mirror also has the source's topic id, but may lack records. So a cluster that has had
  * a link needs more evidence: another topic that the same restore has not completed yet.
  */
-function isRestored(image: ClusterImage, { id }: TopicImage, request: CreateRequest): boolean {
-  if (id !== request.topicId) return false;
+function isRestored(image: ClusterImage, topic: TopicImage, request: CreateRequest): boolean {
+  if (topic.id !== request.topicId || mirrorOf(image, topic.name) !== undefined) return false;
+  const detached = linksOf(image).map(({ name }) => detachedTopics(image, name).get(topic.name));
+  if (detached.some((one) => one?.isPromoted)) return false;
   const hasHadLink = issuedProducerIds(image).length > 0;
   const isPending = ({ name }: TopicImage): boolean =>
     copySourceOf(storedTopicConfigs(image, name)) === request.source;
