@@ -12,7 +12,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { batchAt } from "../restore/memory_source.ts";
 import { assertFails, assertIdentical, scenariosOf } from "./scenario.ts";
-import { PARTITION, type Site, TOPIC } from "./site.ts";
+import { AUTHORIZER, PARTITION, Site, TOPIC } from "./site.ts";
 
 const test = suite("mirror sources");
 const scenario = scenariosOf(test);
@@ -145,6 +145,30 @@ scenario("a stopped source broker shortens no retention", { a: { brokers: 3 } },
     await a.configure({ "retention.ms": "600000" });
     await b.eventually(() => assert.is(b.leader().config.retentionMs, 600_000));
   });
+});
+
+scenario(
+  "a longer retention of any source broker is found",
+  { a: { brokers: 3 } },
+  async (a, b) => {
+    await a.admin.alterGroupOffsets("readers", [{ ...PARTITION, offset: 0 }]);
+    await b.mirror(a);
+    await b.catchUp(a);
+    for (const id of [1, 2, 3]) {
+      const set = { "log.retention.ms": `${id * 1e9}` };
+      await a.admin.alterConfigs([{ type: "broker", name: `${id}`, set }]);
+      await b.eventually(() => assert.is(b.leader().config.retentionMs, id * 1e9));
+    }
+  },
+);
+
+const SECURED = { settings: AUTHORIZER };
+scenario("only one link copies ACLs", { a: SECURED, b: SECURED }, async (a, b) => {
+  const c = new Site(a.world, "c", SECURED);
+  await Promise.all([b.mirror(a, { copiesAcls: true }), c.serving()]);
+  await assertFails(b.mirror(c, { copiesAcls: true }), /Link a already copies ACLs/);
+  await b.mirror(a, { copiesAcls: false });
+  await b.mirror(c, { copiesAcls: true });
 });
 
 test.run();

@@ -28,7 +28,6 @@ export class SourceCluster {
   /** By address. */
   readonly #shared = new Map<string, Promise<SourceConnection>>();
   readonly #peers = new Set<Peer>();
-  #turn = 0;
 
   constructor(context: MirrorContext, name: string, clusterId: string) {
     this.#context = context;
@@ -63,10 +62,13 @@ export class SourceCluster {
     return response;
   }
 
-  /** Brokers take turns, so that one with stale metadata cannot hide a change for long. */
+  /**
+   * Picks a random broker, so that none can hide a change for long. In a rotation, a request that
+   * every poll repeats could always reach the same one.
+   */
   async onAny<T>(use: (connection: SourceConnection) => Promise<T>): Promise<T> {
     const { bootstrap } = await this.#readRoute();
-    const first = this.#turn++ % Math.max(1, this.#brokers.length);
+    const first = this.#context.random.below(Math.max(1, this.#brokers.length));
     const all = [...this.#brokers.slice(first), ...this.#brokers.slice(0, first), ...bootstrap];
     let failure: unknown;
     for (const address of new Map(all.map((one) => [addressText(one), one])).values()) {

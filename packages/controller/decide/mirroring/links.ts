@@ -8,6 +8,7 @@ import {
   type MirrorLink,
   LINK_PREFIX,
   linkNamed,
+  linksOf,
   mirroredTopics,
   mirrorOf,
   quotaPrefix,
@@ -78,6 +79,11 @@ function createLink(
   checkNodes(image, circumstances);
   if (["", circumstances.clusterId].includes(settings.sourceClusterId)) {
     throw invalid(`The source of link ${name} must have another cluster id than this cluster`);
+  }
+  // An ACL belongs to one link, which could delete a Deny that the other source still has.
+  const other = linksOf(image).find((one) => one.name !== name && one.settings.copiesAcls);
+  if (settings.copiesAcls && other !== undefined) {
+    throw invalid(`Link ${other.name} already copies ACLs: delete it, or omit --acls`);
   }
   const existing = linkNamed(image, name);
   if (existing !== undefined) {
