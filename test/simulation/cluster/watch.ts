@@ -283,7 +283,7 @@ export class ClusterWatch implements Witness {
     if (known !== undefined) return known;
     const { topic, topicId } = partition;
     // A topic that is recreated begins again with epoch 0 and offset 0.
-    const suffix = ADMINISTERED.includes(topic) ? ` (${topicId})` : "";
+    const suffix = mayBeRecreated(topic) ? ` (${topicId})` : "";
     const name = `${topic}-${partition.partition}${suffix}`;
     const seen = { name, isLeader: false, leaderEpoch: -1, highWatermark: -1 };
     this.#seen.set(partition, seen);
@@ -356,6 +356,11 @@ function countCompaction(coverage: Coverage, operation: string, path: string): v
 }
 
 const LOG_FILE = /(topic-\d+-\d+)\/\d+\.log$/;
+
+/** A creation that timed out can still arrive after its retry and the deletion of the topic. */
+function mayBeRecreated(topic: string): boolean {
+  return ADMINISTERED.includes(topic) || /^(tiered|restored)-\d+$/.test(topic);
+}
 
 /** By clients: not one of the brokers' own. */
 function isUsed(name: string): boolean {
