@@ -9,6 +9,7 @@ import { InSync } from "../checkers/in_sync.ts";
 import { LastStable } from "../checkers/last_stable.ts";
 import { OneLeader } from "../checkers/one_leader.ts";
 import { OneOwner } from "../checkers/storage/one_owner.ts";
+import { allowLateClose } from "../checkers/storage/open_files.ts";
 import { type Holding, type ReplicaOnDisk, Replicas } from "../checkers/replicas.ts";
 import type { SimulatedNode } from "../node/composition.ts";
 import type { DiskLog } from "../truth/disk_log.ts";
@@ -188,6 +189,7 @@ export class ClusterWatch implements Witness {
     const node = this.#nodes.find(({ machine }) => machine.name === name) as Watched;
     this.#lookAtReplica(node, this.#seenOf(partition).name, partition);
     node.owners.released(partition, wasLeader);
+    allowLateClose(node.machine.disk, partition.log.directory);
   }
 
   /** Everything below is committed, as far as was seen. */

@@ -18,6 +18,17 @@ export interface FileHolder {
   readonly healthySinceMs: number;
 }
 
+/**
+ * Call this when a reactor hands a log over. It closes the segments in the background, perhaps
+ * after the next owner has deleted them. The disk recognizes all their files but a new `.txnindex`.
+ */
+export function allowLateClose({ openFiles }: SimulatedDisk, directory: string): void {
+  for (const file of openFiles) {
+    const { path } = file;
+    if (path.startsWith(`${directory}/`) && path.endsWith(".txnindex")) file.mayCloseLate = true;
+  }
+}
+
 /** An upload reads from its own descriptor, so it may finish after its directory is renamed. */
 export function watchOpenFiles(
   world: World,
