@@ -2,7 +2,8 @@
 // broker with the lowest id. Sweeps are idempotent, so two brokers may overlap during a failover.
 //
 // A PUT that timed out can land after a sweep. A prefix is therefore done only when a later pass,
-// one delay after a successful one, finds it empty.
+// one delay after a successful one, finds it empty. A fenced broker may not know of the deletion,
+// and still write as a leader, so both passes must follow its return.
 
 import { type Clock, Fault, type NodeId, reason, sleep } from "@odradek/base";
 import { type ClusterImage, EMPTY_IMAGE, storedTopicConfigs, tieringIdOf } from "@odradek/metadata";
@@ -26,21 +27,33 @@ export interface PrefixSweeperOptions {
   readonly logger: Pick<Logger, "info" | "warn">;
 }
 
-type SweepState = "pending" | "swept" | "done";
+/** "waiting": swept at least once, and due again when no broker is fenced. */
+type SweepState = "pending" | "waiting" | "swept" | "done";
+
+interface PrefixProgress {
+  readonly state: SweepState;
+  /** The monotonic time of this broker's first pass over the prefix. */
+  readonly sinceMs: number;
+}
+
 /** By tiering id. */
-type Progress = ReadonlyMap<string, SweepState>;
+type Progress = ReadonlyMap<string, PrefixProgress>;
 
 const VERSION = 0;
 const CONCURRENT_SWEEPS = 4;
 const DELAY_MS_MIN = 10;
 const BACKOFF_MS = 1000;
 const WARNING_INTERVAL_MS = 60_000;
+/** A broker that never returns must not make the ledger grow without limit. */
+const FENCED_WAIT_MS_MAX = 24 * 3_600_000;
 
 export class PrefixSweeper {
   readonly #options: PrefixSweeperOptions;
   readonly #stopping = new AbortController();
   #image = EMPTY_IMAGE;
   #isRunning = false;
+  /** Whether a broker has been fenced at any time since the latest delay began. */
+  #wasAnyFenced = false;
   #warnedMs = -Infinity;
 
   constructor(options: PrefixSweeperOptions) {
@@ -50,6 +63,7 @@ export class PrefixSweeper {
   /** There is no timer while the ledger is empty. */
   follow(image: ClusterImage): void {
     this.#image = image;
+    this.#wasAnyFenced ||= this.#isAnyFenced();
     if (!this.#isRunning && this.#isSweeper()) void this.#run();
   }
 
@@ -64,6 +78,11 @@ export class PrefixSweeper {
     return !this.#stopping.signal.aborted && Math.min(...ids) === this.#options.nodeId;
   }
 
+  #isAnyFenced(): boolean {
+    const brokers = [...this.#image.brokers.values()];
+    return brokers.some((broker) => broker.isFenced && registeredStore(broker) !== undefined);
+  }
+
   async #run(): Promise<void> {
     this.#isRunning = true;
     let progress: Progress = new Map();
@@ -71,27 +90,38 @@ export class PrefixSweeper {
       // An entry that is added during the delay waits for the next pass.
       const ledger = sweepLedger(this.#image);
       if (ledger.size === 0) break;
+      this.#wasAnyFenced = this.#isAnyFenced();
       const delayMs = this.#options.config().value("odradek.tiered.delete.delay.ms");
       await this.#sleep(Math.max(DELAY_MS_MIN, delayMs));
       progress = await this.#pass([...ledger.values()].flat(), progress);
-      const isDone = ({ tieringId }: RetiredPrefix) => progress.get(tieringId) === "done";
+      const isDone = ({ tieringId }: RetiredPrefix) => progress.get(tieringId)?.state === "done";
       await this.#complete([...ledger.keys()].filter((key) => ledger.get(key)?.every(isDone)));
     }
     this.#isRunning = false;
   }
 
   async #pass(prefixes: readonly RetiredPrefix[], before: Progress): Promise<Progress> {
-    const after = new Map<string, SweepState>();
+    const after = new Map<string, PrefixProgress>();
+    const initial: PrefixProgress = { state: "pending", sinceMs: this.#options.clock.monotonic() };
     const queue = prefixes.values();
     const work = async (): Promise<void> => {
       for (const prefix of queue) {
         if (!this.#isSweeper()) return;
-        const state = before.get(prefix.tieringId) ?? "pending";
-        after.set(prefix.tieringId, state === "done" ? state : await this.#sweep(prefix, state));
+        const progress = before.get(prefix.tieringId) ?? initial;
+        after.set(prefix.tieringId, { ...progress, state: await this.#advance(prefix, progress) });
       }
     };
     await Promise.all(Array.from({ length: CONCURRENT_SWEEPS }, work));
     return after;
+  }
+
+  async #advance(prefix: RetiredPrefix, { state, sinceMs }: PrefixProgress): Promise<SweepState> {
+    const mayWait = this.#options.clock.monotonic() - sinceMs < FENCED_WAIT_MS_MAX;
+    if (this.#wasAnyFenced && mayWait) {
+      const next = state === "pending" ? await this.#sweep(prefix, state) : state;
+      return next === "pending" ? next : "waiting";
+    }
+    return state === "done" ? state : await this.#sweep(prefix, state);
   }
 
   async #sweep(prefix: RetiredPrefix, state: SweepState): Promise<SweepState> {

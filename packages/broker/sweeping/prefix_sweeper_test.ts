@@ -94,7 +94,29 @@ test("the next broker takes over when the first is fenced", async () => {
   fixture.apply(brokerRecord({ id: 1, features }), ...sweepRecords([PREFIX]));
   assert.equal(await fixture.after(3), [1, 1]);
   fixture.apply(brokerRecord({ id: 1, features, isFenced: true }));
-  assert.equal(await fixture.after(3), [0, 0]);
+  assert.equal(await fixture.after(3), [0, 1]);
+});
+
+test("an entry waits for a fenced broker, which may write as a stale leader", async () => {
+  const fixture = new SweepFixture();
+  fixture.apply(brokerRecord({ id: 3, features }), ...sweepRecords([PREFIX]));
+  assert.equal(await fixture.after(1.5), [0, 1]);
+  fixture.apply(brokerRecord({ id: 3, features, isFenced: true }));
+  assert.equal(await fixture.after(10), [0, 1]);
+  fixture.apply(brokerRecord({ id: 3, features }));
+  // Its last PUT has two full delays to land, like that of any other leader.
+  assert.equal(await fixture.after(2), [0, 1]);
+  fixture.objects.set(PREFIX.tieringId, 1);
+  assert.equal(await fixture.after(2), [0, 0]);
+});
+
+test("the wait for a fenced broker sends no requests, and ends after a day", async () => {
+  const fixture = new SweepFixture();
+  fixture.apply(brokerRecord({ id: 3, features, isFenced: true }), ...sweepRecords([PREFIX]));
+  assert.equal(await fixture.after(1.5), [0, 1]);
+  fixture.objects.set(PREFIX.tieringId, 1);
+  assert.equal(await fixture.after(23 * 60), [1, 1]);
+  assert.equal(await fixture.after(65), [0, 0]);
 });
 
 test("a prefix that is in use, or not in the ledger, is not swept", async () => {

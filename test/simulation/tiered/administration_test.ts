@@ -41,6 +41,8 @@ test("a deletion outlasts an outage of the store and the loss of the sweeper", a
   await cluster.stop(1);
   assert.equal([cluster.storedSegments, entries()], [2, 1]);
   cluster.bucket.faults = {};
+  await cluster.until("the bucket is empty", () => cluster.bucket.objects.size === 0);
+  await cluster.start(1);
   await cluster.until("the ledger is empty", () => entries() === 0);
   assert.is(cluster.bucket.objects.size, 0);
   assert.equal(cluster.logged(/has no effect/), []);
