@@ -18,7 +18,7 @@ import { between, oneOf } from "../../workload/chances.ts";
 import { watchedClient } from "../../world/clients.ts";
 import { OUTPUTS } from "../clients/workers.ts";
 import { clusterOf, GROUP, type Placed, rest } from "../surroundings.ts";
-import { create, retry, succeeds, type TieringContext } from "../tiering/context.ts";
+import { create, deleteTopic, succeeds, type TieringContext } from "../tiering/context.ts";
 import { ERASED_TOPIC, ErasedKeys } from "./erased_keys.ts";
 import { readLog, restore, resultOf, startNewCluster } from "./restores.ts";
 
@@ -163,7 +163,7 @@ export class Backups {
     const as = `restored-${context.coverage.of("topics restored")}`;
     context.world.transcript.note("restore", "begins", `${topic} of ${this.#pinnedId} as ${as}`);
     this.#restored.push(...(await restore(context, this.#cluster, { source, topic, as })));
-    await retry(context, async () => void (await this.#cluster.admin.deleteTopics([as])));
+    await deleteTopic({ ...context, admin: this.#cluster.admin }, as);
     context.coverage.count("topics restored");
   }
 

@@ -58,6 +58,14 @@ export function create(context: TieringContext, name: string, configs: Configs):
   return retry(context, () => context.admin.createTopics([{ name, partitions: 1, configs }]));
 }
 
+export function deleteTopic(context: TieringContext, name: string): Promise<void> {
+  return retry(context, async () => {
+    const [result] = (await context.admin.deleteTopics([name])).values();
+    if (!(result instanceof BrokerRefused)) return;
+    if (result.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw result;
+  });
+}
+
 export function reassign(context: TieringContext, topic: string, replicas: readonly number[]) {
   return retry(context, () =>
     context.admin.alterReassignments([{ topic, partition: 0, replicas }]),

@@ -2,7 +2,7 @@
 // deletes records, moves replicas, pauses uploads, and turns tiering off and on.
 
 import { type Random, reason } from "@odradek/base";
-import { BrokerRefused, type Cluster, Consumer, Producer } from "@odradek/client";
+import { type Cluster, Consumer, Producer } from "@odradek/client";
 import { RetainedRecords, type Retention } from "../../checkers/tiering/retained_records.ts";
 import { checkNotReset, checkRead, textOf } from "../../checkers/tiering/tiered_reads.ts";
 import { between, oneOf, weighted } from "../../workload/chances.ts";
@@ -13,9 +13,9 @@ import {
   type Configs,
   configure,
   create,
+  deleteTopic,
   lasting,
   reassign,
-  retry,
   succeeds,
   type TieringContext,
 } from "./context.ts";
@@ -171,10 +171,6 @@ export class ManagedTopic {
   async #delete(): Promise<void> {
     this.#isDeleted = true;
     this.#records.mayDeleteBelow(Infinity);
-    await retry(this.#context, async () => {
-      const [result] = (await this.#context.admin.deleteTopics([this.#name])).values();
-      if (!(result instanceof BrokerRefused)) return;
-      if (result.error !== "UNKNOWN_TOPIC_OR_PARTITION") throw result;
-    });
+    await deleteTopic(this.#context, this.#name);
   }
 }
