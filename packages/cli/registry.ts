@@ -199,7 +199,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "mirror",
-    summary: "mirror another cluster with identical offsets (preview)",
+    summary: "mirror another cluster with identical offsets",
     load: async () => (await import("./commands/mirror.ts")).mirror,
   },
   {
