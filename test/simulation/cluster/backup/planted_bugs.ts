@@ -24,6 +24,13 @@ export const BACKUP_BUGS: readonly PlantedBug[] = [
     file: "packages/broker/partitions/serving/copy_appends.ts",
     text: "isCommit: false",
     instead: "isCommit: true",
+    more: [
+      {
+        file: "packages/broker/partitions/writing/copied_producers.ts",
+        text: "checkNoCopiedTransaction(leader, marker.producerId);",
+        instead: "",
+      },
+    ],
     caughtBy: ["restored_logs"],
     says: "Unexpected committed record",
   },
