@@ -16,6 +16,7 @@ import {
 import { counted, durationText, placeName } from "../texts.ts";
 import { partitionProblems, topicSummaries } from "./health.ts";
 import { alterLink, describeLink, findingsOf, sendToAll } from "./requests.ts";
+import { rewindGroups } from "./rewind.ts";
 
 type Partitions = readonly MirrorPartitionStatus[];
 
@@ -128,8 +129,10 @@ export async function failOver(
 ): Promise<Partitions> {
   const { link, topics } = request;
   // The link is closed first, so that it creates no mirror that this failover would miss.
-  const status = await (topics === undefined ? close : describeLink)(context, link);
-  const partitions = selected(status, request);
+  const read = topics === undefined ? close : describeLink;
+  const partitions = await rewindGroups(context, async () =>
+    selected(await read(context, link), request),
+  );
   await detach(context, link, { partitions, isFenced: false });
   return partitions;
 }

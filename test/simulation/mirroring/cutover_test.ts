@@ -148,6 +148,17 @@ scenario("a failover needs no source, and a failback returns", {}, async (a, b) 
   );
 });
 
+scenario("a failover resets the groups that are beyond a mirror's end", {}, async (a, b) => {
+  const behind = { ...READERS, groupId: "behind" };
+  await a.produce("ab");
+  await b.mirror(a);
+  await b.catchUp(a);
+  a.world.network.sever(isBetweenSites);
+  await Promise.all([commit(b, 6), commit(b, 6, WORKERS), commit(b, 1, behind)]);
+  await b.failOver();
+  await Promise.all([hasOffset(b, 2), hasOffset(b, 2, WORKERS), hasOffset(b, 1, behind)]);
+});
+
 // KAFKA-18991.
 scenario("a response that arrives after a failover is discarded", {}, async (a, b) => {
   await a.produce("a");
