@@ -84,6 +84,8 @@ export interface DataFile {
    * read them. Sending bytes that are not in memory blocks this thread: `warm` them first.
    */
   view(position: number, length: number): Lease;
+  /** Whether the thread has no mapping to spare, so that small reads are better copied. */
+  readonly areMappingsScarce?: boolean;
   /**
    * Fills `target` with written bytes. Blocks this thread if they are not in memory. Throws Fault
    * "disk" if the disk fails or another process has truncated the file.

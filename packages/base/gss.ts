@@ -1,4 +1,4 @@
-// The part of GSS-API (RFC 2743) that SASL needs for Kerberos. `log/native/gss/` implements it with
+// The part of GSS-API (RFC 2743) that SASL needs for Kerberos. `native/gss/` implements it with
 // the OS's library. No call blocks its thread. Failures are Faults: of kind "network" if a later
 // attempt may succeed, otherwise "configuration".
 

@@ -81,7 +81,6 @@ export function nodeId(value: number): NodeId {
   return value as NodeId;
 }
 
-export const NO_EPOCH = -1 as Epoch;
 export const NO_NODE = -1 as NodeId;
 
 /** Kafka's value for an absent UUID. */

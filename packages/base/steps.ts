@@ -33,6 +33,16 @@ export function* forEachInSteps<T>(items: Iterable<T>, visit: (item: T) => void)
   }
 }
 
+/** Like `map`, with one step for each item. */
+export function* mapInSteps<T, R>(items: Iterable<T>, convert: (item: T) => R): Steps<R[]> {
+  const results: R[] = [];
+  for (const item of items) {
+    results.push(convert(item));
+    yield;
+  }
+  return results;
+}
+
 /** Runs a computation to its end without a pause. */
 export function runSteps<T>(steps: Steps<T>): T {
   for (;;) {

@@ -1,5 +1,6 @@
 // XXH3 with 64 bits, seed 0 and the default secret, following the xxHash specification. The loop
 // over long inputs uses 32-bit halves, because BigInt arithmetic allocates.
+// @node-rs/xxhash is not used, because the embedded broker must run without native addons.
 
 const SECRET_HEX =
   "b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f" +

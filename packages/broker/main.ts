@@ -8,27 +8,29 @@ import { VERSION } from "@odradek/base/version";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { diskFiles } from "@odradek/log/disk/files";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
+import { PINS_MAX_OF_ALL } from "@odradek/log/disk/unsynced_files";
 import { windowShare } from "@odradek/log/disk/windows";
-import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
-import { NativeZstdEncoder } from "@odradek/log/native/codecs/zstd_encoder";
-import { duplicate } from "@odradek/log/native/duplicate";
-import { systemGss } from "@odradek/log/native/gss/system";
-import { threadTimes } from "@odradek/log/native/process/thread_times";
-import { nativeTls } from "@odradek/log/native/tls/engines";
-import { trimMemory } from "@odradek/log/native/trim";
-import * as tuning from "@odradek/log/native/nearby_peers";
-import { limitUnsent } from "@odradek/log/native/unsent";
+import { nativeDecoders } from "@odradek/native/codecs/decoders";
+import { NativeZstdEncoder } from "@odradek/native/codecs/zstd_encoder";
+import { acceptPending } from "@odradek/native/sockets/accept";
+import { duplicate } from "@odradek/native/sockets/duplicate";
+import { systemGss } from "@odradek/native/gss/system";
+import { threadTimes } from "@odradek/native/process/thread_times";
+import { nativeTls } from "@odradek/native/tls/engines";
+import { trimMemory } from "@odradek/native/process/trim";
+import * as tuning from "@odradek/native/sockets/nearby_peers";
+import { limitUnsent } from "@odradek/native/sockets/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { SYNCS_MAX } from "@odradek/log/watch/disk_watch";
 import type { TimeSync } from "@odradek/log/watch/watched_file";
 import type { MetadataSnapshot } from "@odradek/metadata";
-import { type ClonedState, stateOfClone } from "@odradek/metadata/cloned_state";
 import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
 import {
   closableCalls,
   collectAtRest,
   createLogger,
   type LoggingOptions,
+  type Logger,
   LogLevels,
   lookupAddress,
   NodeBounds,
@@ -44,7 +46,9 @@ import { nativeTransport } from "@odradek/network/transport";
 import { useZstdEncoder } from "@odradek/protocol/records/compression";
 import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
 import { useKernelWarnings } from "@odradek/protocol/wire/wasm";
-import type { LogDirectory } from "./partitions/log_directories.ts";
+import type { FeedMessage } from "./cluster/metadata_feed.ts";
+import type { LogDirectory } from "./directories/log_directories.ts";
+import { lostWriteHandler } from "./directories/lost_writes.ts";
 import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
 import { jobClient } from "./reactors/jobs/client.ts";
 import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
@@ -54,11 +58,12 @@ import type { StorageLink } from "./reactors/link/storage_link.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
 import { portLink } from "./reactors/ring/port_link.ts";
 import { LoadBoard, type LoadTotals } from "./reactors/moves/load_board.ts";
+import { BALANCING } from "./reactors/moves/policy.ts";
 import { BrokerEpoch, MetadataProgress } from "./reactors/progress.ts";
 import { Reactor } from "./reactors/reactor.ts";
 import type { MainThread, SharedByReactors } from "./reactors/reactor_options.ts";
 import { together } from "./reactors/together.ts";
-import type { RegistryLink } from "./schemas/registry_link.ts";
+import type { RegistryLink } from "./features/schemas/registry_link.ts";
 
 /** What the main thread hands to a reactor's. */
 export interface ReactorThreadOptions {
@@ -80,6 +85,10 @@ export interface ReactorThreadOptions {
   readonly descriptorsMax: number;
   /** The machine's memory, or the container's limit. */
   readonly memoryBytes: number;
+  /** The heap limit of each reactor. */
+  readonly heapBytes: number;
+  /** Whether partitions may move to reactor 0 under a light load. */
+  readonly mayGather: boolean;
   /** `NodeBounds` of the node. */
   readonly bounds: NodeBoundsMemory;
   /** `CompactionShare` of the node. */
@@ -95,7 +104,7 @@ export interface ReactorThreadOptions {
   /** Committed metadata comes in by it. */
   readonly feed: MessagePort;
   /** For a spare reactor: the metadata before the start of its feed. */
-  readonly metadata?: ClonedState | undefined;
+  readonly metadata?: MetadataSnapshot | undefined;
   /** One int64: everything below this offset has been sent to the feed. */
   readonly fed: SharedArrayBuffer;
 }
@@ -112,11 +121,6 @@ export interface ReactorWay {
   readonly ends: SharedArrayBuffer;
 }
 
-/** Committed batches of the metadata log, or all before them, as they cross threads. */
-export type FeedMessage =
-  | { readonly bytes: Uint8Array; readonly endOffset: number }
-  | { readonly snapshot: MetadataSnapshot };
-
 /** `warn` reports each codec that falls back to slower code on this thread. */
 function tuneThread(warn: (message: string) => void): void {
   useDecompressor(new Decompressor(systemClock, nativeDecoders(warn)));
@@ -126,7 +130,7 @@ function tuneThread(warn: (message: string) => void): void {
 }
 
 function reactorTransport(warn: (message: string) => void): ReturnType<typeof nativeTransport> {
-  return nativeTransport({ limitUnsent, duplicate, tuning, tls: nativeTls(warn) });
+  return nativeTransport({ acceptPending, limitUnsent, duplicate, tuning, tls: nativeTls(warn) });
 }
 
 function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink): void {
@@ -145,10 +149,10 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
     index,
     initialCount,
     neighbours: links,
-    memoryBytes: data.memoryBytes,
+    ...memoryOptions(data),
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
     ports: {
-      files: disks.files(filesOf(data, others, usage)),
+      files: disks.files(filesOf(data, others, { usage, logger })),
       clock,
       random: systemRandom,
       jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
@@ -173,6 +177,7 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
     listen: (args: Parameters<typeof handle.listen>) => handle.listen(...args),
     figures: (knownMark: number) => reactor.figures(knownMark),
     groupFigures: () => reactor.groupFigures(),
+    groupCounts: () => reactor.groupCounts(),
     ...reactor.probes,
     stop: async () => {
       rest.cancel();
@@ -186,7 +191,12 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
     connectStorage: (port: MessagePort) => storage?.connect(port),
   });
   // This needs `main`, which resolves the references in dynamic configs.
-  if (metadata !== undefined) reactor.startFrom(stateOfClone(metadata));
+  if (metadata !== undefined) reactor.startFrom(metadata);
+}
+
+function memoryOptions({ memoryBytes, heapBytes, mayGather }: ReactorThreadOptions) {
+  const balancing = mayGather ? BALANCING : { ...BALANCING, lightSamples: Infinity };
+  return { memoryBytes, heapBytes, balancing };
 }
 
 /** During the import, `parentPort` has no listener, so it queues the main thread's calls. */
@@ -264,15 +274,17 @@ function syncTimer(
 
 /** The reactor's files, with its share of the node's descriptors and mappings. */
 function filesOf(
-  { links, descriptorsMax, progress: memory }: ReactorThreadOptions,
+  { links, directories, descriptorsMax, progress: memory }: ReactorThreadOptions,
   others: readonly ReactorLink[],
-  usage: DiskUsage,
+  { usage, logger }: { readonly usage: DiskUsage; readonly logger: Logger },
 ) {
   const progress = new MetadataProgress(memory);
   return diskFiles({
     clock: systemClock,
     bulkMax: SYNCS_MAX,
     descriptorsMax: () => descriptorsMax * (usage.isGathered() ? links.length : 1),
+    pinsMax: () => PINS_MAX_OF_ALL / (usage.isGathered() ? 1 : links.length),
+    lostWrite: lostWriteHandler(directories, logger),
     ...shareWindows(others, systemClock, () => progress.reactorsInUse === 1),
   });
 }

@@ -11,7 +11,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "health",
-    summary: "check a node's liveness and readiness, or whether it can stop",
+    summary: "check a node or the cluster, or whether a node can stop",
     load: async () => (await import("./commands/health.ts")).health,
   },
   {

@@ -1,5 +1,6 @@
 // A Kafka cluster as programs see it: where they get their producers, consumers and admin client.
 
+import { within } from "@odradek/base/async/deadline";
 import { Admin } from "./admin/admin.ts";
 import {
   ADOPT,
@@ -7,7 +8,6 @@ import {
   type Closable,
   type CloseOptions,
   closeTimeoutMs,
-  endsWithin,
 } from "./cluster/adopted.ts";
 import { Connections } from "./cluster/connections.ts";
 import { Consumer, type ReadOptions } from "./consumer/consumer.ts";
@@ -130,8 +130,8 @@ export class Cluster extends Connections {
   async #closeAdopted(timeoutMs: number): Promise<boolean> {
     const closing = this.#adopted.close();
     const leaveMs = timeoutMs < DURATION_MS_MAX ? Math.min(LEAVE_MS_MAX, timeoutMs / 5) : 0;
-    if (await endsWithin(closing, timeoutMs - leaveMs, this.clock)) return true;
+    if (await within(this.clock, timeoutMs - leaveMs, closing)) return true;
     const hadHandlers = abandonHandlers(this);
-    return (await endsWithin(closing, leaveMs, this.clock)) && !hadHandlers;
+    return (await within(this.clock, leaveMs, closing)) && !hadHandlers;
   }
 }

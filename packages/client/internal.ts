@@ -57,7 +57,7 @@ export {
   smallerLetter,
 } from "./groups/running/dead_letters.ts";
 export { type RunSettings, runSettings } from "./groups/running/run_options.ts";
-export { within } from "./groups/running/within.ts";
+export { within } from "@odradek/base/async/deadline";
 export { sizeOf } from "./processor/backlog.ts";
 export { commitFailureOf } from "./processor/commit_errors.ts";
 export {

@@ -47,7 +47,9 @@ import {
 import { Controller, type MetadataFollower } from "./controller.ts";
 import { decideBootstrap, decideBootstrapRepair } from "./decide/bootstrap.ts";
 import { decideInSyncDefault } from "./decide/in_sync_default.ts";
+import { decideMissedElections } from "./decide/leaders.ts";
 import { decideRegisterController } from "./decide/register_controller.ts";
+import { ExtensionMonitor } from "./gauges/extension_monitor.ts";
 import { IdleRecords } from "./idle_records.ts";
 import { ReplicaLinks } from "./quorum/replicas.ts";
 import { settingToCorrect } from "./quorum/refused/setting_to_correct.ts";
@@ -129,6 +131,7 @@ export function makeController(
     followers,
     fatal,
     activity,
+    extensions: new ExtensionMonitor(logger),
     onViolation: ({ kind, message }) => {
       counters?.violatedPolicy();
       lines.write(kind, { level: "warn", fields: {}, text: `Rejected a change: ${message}` });
@@ -141,6 +144,7 @@ export function makeController(
         hasRecordType(next, "RegisterControllerRecord")
           ? decideRegisterController(next, registration)
           : NO_CHANGE,
+      decideMissedElections,
     ],
   });
 }

@@ -1,5 +1,8 @@
-// The active controller: decides on `next`, appends, and answers when what it decided is committed.
-// Standbys and the time after a restart are the same fold, fed by what the quorum has committed.
+// The active controller decides on `next`, appends the records, and replies when they are
+// committed. Standbys and restarted nodes build the same state from the committed batches.
+//
+// This thread also runs Raft and receives heartbeats. So decisions and batches are processed in
+// slices. Each batch takes effect in one turn.
 
 import {
   assert,
@@ -11,30 +14,31 @@ import {
   type Random,
   sleep,
 } from "@odradek/base";
+import { runInSlices } from "@odradek/base/async/slices";
+import type { Steps } from "@odradek/base/steps";
 import {
-  applyBatch,
-  applyInTransaction,
-  checkRecordType,
+  applyBatchInSteps,
   type ClusterImage,
   EMPTY_STATE,
-  metadataBatch,
   type MetadataSnapshot,
   type MetadataState,
-  recordVersion,
 } from "@odradek/metadata";
 import { LiveConfig, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { GuardViolation } from "@odradek/metadata/guards/check";
 import { readBatches } from "@odradek/protocol/records/batch";
-import type { RecordDraft } from "@odradek/protocol/records/builder";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import {
-  decodeMetadataRecord,
-  encodeMetadataRecord,
-  type MetadataRecordDraft,
-} from "@odradek/protocol/schemas/metadata/mod";
-import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decide/decision.ts";
+  BATCH_RECORDS_MAX,
+  type Circumstances,
+  type Decide,
+  inSteps,
+  type MetadataDecision,
+} from "./decide/decision.ts";
 import type { Committed } from "./committed.ts";
 import { CommitTimes } from "./gauges/commit_times.ts";
+import type { ExtensionMonitor } from "./gauges/extension_monitor.ts";
+import { type Proposal, proposal } from "./proposals.ts";
 import type { Quorum } from "./quorum/quorum.ts";
 import type { LoadedSnapshot } from "./snapshots/load.ts";
 
@@ -55,19 +59,14 @@ export interface ControllerOptions {
   readonly random: Random;
   readonly followers: readonly MetadataFollower[];
   /** Carried out by each new active controller before it serves anybody. */
-  readonly claims: readonly ((
-    next: ClusterImage,
-    given: Circumstances,
-  ) => MetadataDecision<unknown>)[];
-  /**
-   * Committed records contradict each other, and going on would fork the image; or the first
-   * records of a new active controller cannot be made.
-   */
+  readonly claims: readonly Decide<unknown>[];
+  /** Called if the first records of a new active controller cannot be written. */
   readonly fatal: (error: unknown) => void;
   /** Told when this node becomes the active controller, and when it is it no more. */
   readonly activity: (isActive: boolean) => void;
   /** Called for each change that a guard rejects. */
   readonly onViolation?: (violation: GuardViolation) => void;
+  readonly extensions?: ExtensionMonitor;
 }
 
 /** What `next` was when so much had been appended. */
@@ -78,11 +77,13 @@ interface Version {
   readonly state: MetadataState;
 }
 
-/** Records of one batch, as they are written, and what `next` is after them. */
-interface Proposal {
-  readonly records: readonly RecordDraft[];
-  readonly state: MetadataState;
+/** A decision whose records are in the log. */
+interface Appended<Reply> {
+  readonly reply: Reply;
+  readonly committed: Promise<unknown>;
 }
+
+type Preparation = (image: ClusterImage) => Steps<unknown>;
 
 const RECOVERING = 1;
 const CLAIM_BACKOFF_MS = 20;
@@ -106,9 +107,13 @@ export class Controller implements Committed {
   /** That this node leads the quorum in; it is active when its claims are committed. */
   #epoch: Epoch | undefined;
   #isActive = false;
-  /** Decisions wait here while the log rolls. */
+  /** Aborts when the leadership changes, which cancels the decisions that are not appended yet. */
+  #leadership = new AbortController();
+  /** The claims of successive epochs run one after another. */
   #turn: Promise<void> = Promise.resolve();
+  readonly #preparations: Preparation[] = [];
   readonly #active = Promise.withResolvers<void>();
+  readonly #isVoter = (id: NodeId): boolean => this.#quorum?.state.voters.get(id) !== undefined;
 
   constructor(options: ControllerOptions) {
     this.#options = options;
@@ -118,6 +123,11 @@ export class Controller implements Committed {
   /** The quorum whose listener this is. */
   attach(quorum: Quorum): void {
     this.#quorum = quorum;
+  }
+
+  /** Adds work, such as indexing, that is done before an image becomes current. */
+  prepareWith(prepare: Preparation): void {
+    this.#preparations.push(prepare);
   }
 
   /** What is committed: what everybody else sees. */
@@ -135,6 +145,10 @@ export class Controller implements Committed {
     return this.#epoch;
   }
 
+  get unreadableStates(): number {
+    return this.#options.extensions?.unreadableCount ?? 0;
+  }
+
   get isActive(): boolean {
     return this.#isActive;
   }
@@ -148,72 +162,116 @@ export class Controller implements Committed {
    * Decides, and resolves with the reply when the decision and everything before it is committed.
    * Rejects with Refusal: what the decision refuses, or NOT_CONTROLLER.
    */
-  decide<Reply>(
-    decision: (next: ClusterImage, given: Circumstances) => MetadataDecision<Reply>,
-  ): Promise<Reply> {
+  decide<Reply>(decision: Decide<Reply>): Promise<Reply> {
     if (!this.isActive) return Promise.reject(new Refusal("NOT_CONTROLLER"));
     return this.#decideInTurn(decision);
   }
 
-  async #decideInTurn<Reply>(
-    decision: (next: ClusterImage, given: Circumstances) => MetadataDecision<Reply>,
-  ): Promise<Reply> {
+  /**
+   * Like a decision without records, but it does not wait for the decisions that are queued or in
+   * progress. Returns undefined if `read` does.
+   */
+  replyAtOnce<Reply>(read: (next: ClusterImage) => Reply | undefined): Promise<Reply> | undefined {
+    const quorum = this.#quorum;
+    const reply = this.isActive ? read(this.#next.image) : undefined;
+    if (reply === undefined || quorum === undefined) return undefined;
+    return quorum.whenCurrent(quorum.endOffset).then(() => reply);
+  }
+
+  async #decideInTurn<Reply>(decision: Decide<Reply>): Promise<Reply> {
     const quorum = this.#quorum;
     assert(quorum !== undefined, "A controller has a quorum");
+    const { signal } = this.#leadership;
+    const append = () => this.#decideAndAppend(quorum, decision, signal);
+    const { reply, committed } = await quorum.exclusively(append);
+    await committed;
+    return reply;
+  }
+
+  async #decideAndAppend<Reply>(
+    quorum: Quorum,
+    decision: Decide<Reply>,
+    signal: AbortSignal,
+  ): Promise<Appended<Reply>> {
     while (quorum.rolling !== undefined) await quorum.rolling;
+    signal.throwIfAborted();
     const { clusterId, clock, random } = this.#options;
     const now = clock.now();
     const nextOffset = quorum.endOffset;
     this.#config.follow(this.#next.image);
     const config = this.#config.current;
-    const isVoter = (id: NodeId): boolean => quorum.state.voters.get(id) !== undefined;
+    const isVoter = this.#isVoter;
     const given: Circumstances = { now, random, config, clusterId, isVoter, nextOffset };
-    const { records, reply, violations = [] } = decision(this.#next.image, given);
+    const steps = inSteps(decision(this.#next.image, given));
+    const { reply, records, violations = [] } = await runInSlices(steps, clock, signal);
     for (const violation of violations) this.#options.onViolation?.(violation);
-    if (records.length === 0) await quorum.whenCurrent(nextOffset);
-    else await this.#append(quorum, records, now);
-    return reply;
-  }
-
-  async #append(
-    quorum: Quorum,
-    drafts: readonly MetadataRecordDraft[],
-    now: number,
-  ): Promise<void> {
-    const committed: Promise<void>[] = [];
-    this.uncleanElections += drafts.filter(isUncleanElection).length;
-    for (const { records, state } of proposals(this.#next, drafts)) {
-      const isCommitted = quorum.propose(records, now);
-      if (isCommitted === undefined) {
-        committed.push(Promise.reject(new Refusal("NOT_CONTROLLER")));
-        break;
-      }
-      committed.push(isCommitted);
-      const { endOffset, epoch } = quorum;
-      this.#next = { ...state, image: { ...state.image, endOffset, epoch } };
-      const appendedAtMs = this.#options.clock.monotonic();
-      this.#versions.push({ endOffset, appendedAtMs, state: this.#next });
+    let committed: Promise<void> | undefined;
+    // Each batch is appended when it is ready, so that its partitions do not wait for the others.
+    for (let at = 0; at < records.length; at += BATCH_RECORDS_MAX) {
+      // The last batch is committed only if those before it are.
+      committed?.catch(() => undefined);
+      checkLeadership(quorum, nextOffset + at, signal);
+      const drafts = records.slice(at, at + BATCH_RECORDS_MAX);
+      const batch = await runInSlices(proposal(this.#next, drafts), clock, signal);
+      while (quorum.rolling !== undefined) await quorum.rolling;
+      checkLeadership(quorum, nextOffset + at, signal);
+      committed = this.#append(quorum, batch, now);
+      this.uncleanElections += drafts.filter(isUncleanElection).length;
     }
-    await Promise.all(committed);
+    if (committed !== undefined) return { reply, committed };
+    checkLeadership(quorum, nextOffset, signal);
+    return { reply, committed: quorum.whenCurrent(nextOffset) };
   }
 
-  committed(bytes: Uint8Array, endOffset: number): void {
+  /** Appends a batch in this turn, or throws NOT_CONTROLLER. Resolves when it is committed. */
+  #append(quorum: Quorum, { records, state }: Proposal, now: number): Promise<void> {
+    const committed = quorum.propose(records, now);
+    if (committed === undefined) throw new Refusal("NOT_CONTROLLER");
+    const { endOffset, epoch } = quorum;
+    const { kraftVersion } = this.image;
+    this.#next = { ...state, image: { ...state.image, endOffset, epoch, kraftVersion } };
+    const appendedAtMs = this.#options.clock.monotonic();
+    this.#versions.push({ endOffset, appendedAtMs, state: this.#next });
+    return committed;
+  }
+
+  /** Nothing changes for readers before the last step. Throws Fault "corrupt". */
+  *committed(bytes: Uint8Array, endOffset: number): Steps {
+    const state = yield* this.#stateAfter(bytes);
+    for (const prepare of this.#preparations) yield* prepare(state.image);
+    this.#committed = state;
+    this.#dropVersions(endOffset);
+    if (this.#versions.length === 0) this.#next = state;
+    this.#next = withKraftVersion(this.#next, state);
+    this.#options.extensions?.follow(this.image, this.#isActive);
+    if (this.#isActive) this.#options.extensions?.checkVoters(this.image, this.#isVoter);
+    for (const follower of this.#options.followers) follower.follow(bytes, endOffset);
+  }
+
+  *#stateAfter(bytes: Uint8Array): Steps<MetadataState> {
+    let state = this.#committed;
+    let own = 0;
     try {
       for (const batch of readBatches(bytes)) {
-        const [version] = this.#versions;
+        const version = this.#versions[own];
         if (version?.endOffset === batch.nextOffset) {
-          this.#committed = withKraftVersion(version.state, this.#committed);
-          this.#versions.shift();
-          const nowMs = this.#options.clock.monotonic();
-          this.commitTimes.add(nowMs - version.appendedAtMs, nowMs);
-        } else this.#committed = applyBatch(this.#committed, metadataBatch(batch));
+          state = withKraftVersion(version.state, state);
+          own++;
+        } else state = yield* applyBatchInSteps(state, batch);
       }
     } catch (error) {
-      return this.#options.fatal(withRemedy(error));
+      throw withRemedy(error);
     }
-    if (this.#versions.length === 0) this.#next = this.#committed;
-    this.#next = withKraftVersion(this.#next, this.#committed);
-    for (const follower of this.#options.followers) follower.follow(bytes, endOffset);
+    return state;
+  }
+
+  /** Forgets the versions that are committed now, and records how long that took. */
+  #dropVersions(endOffset: number): void {
+    const nowMs = this.#options.clock.monotonic();
+    const open = this.#versions.findIndex((version) => version.endOffset > endOffset);
+    for (const { appendedAtMs } of this.#versions.splice(0, open < 0 ? Infinity : open)) {
+      this.commitTimes.add(nowMs - appendedAtMs, nowMs);
+    }
   }
 
   /** Takes the place of everything that was committed before. */
@@ -221,6 +279,7 @@ export class Controller implements Committed {
     this.#versions = [];
     this.#committed = state;
     this.#next = state;
+    this.#options.extensions?.follow(this.image, this.#isActive);
     for (const follower of this.#options.followers) follower.restore({ bytes, endOffset, epoch });
   }
 
@@ -232,6 +291,8 @@ export class Controller implements Committed {
     this.#versions = [];
     this.#next = this.#committed;
     this.#epoch = epoch;
+    this.#leadership.abort(new Refusal("NOT_CONTROLLER"));
+    this.#leadership = new AbortController();
     if (this.#isActive) this.#options.activity(false);
     this.#isActive = false;
     if (epoch !== undefined) this.#turn = this.#turn.then(() => this.#claim(epoch));
@@ -268,6 +329,13 @@ export class Controller implements Committed {
   }
 }
 
+/** Throws NOT_CONTROLLER unless the log still ends where a decision expects it to. */
+function checkLeadership(quorum: Quorum, endOffset: number, leadership: AbortSignal): void {
+  leadership.throwIfAborted();
+  // The log has the records of a new leader, and `leads` has not been called yet.
+  if (quorum.endOffset !== endOffset) throw new Refusal("NOT_CONTROLLER");
+}
+
 /** A control record sets kraft.version, so a state proposed before its commit has the old one. */
 function withKraftVersion(state: MetadataState, committed: MetadataState): MetadataState {
   const { kraftVersion } = committed.image;
@@ -287,24 +355,4 @@ function withRemedy(error: unknown): unknown {
 /** Its new leader has to recover what it was not in sync with (KIP-704). */
 function isUncleanElection(draft: MetadataRecordDraft): boolean {
   return draft.type === "PartitionChangeRecord" && draft.leaderRecoveryState === RECOVERING;
-}
-
-/**
- * Applies each record as its readers will, since it may change how the next one is written. Throws
- * Refusal, before anything is appended, if the metadata.version lacks one of the record types.
- */
-function proposals(before: MetadataState, drafts: readonly MetadataRecordDraft[]): Proposal[] {
-  const made: Proposal[] = [];
-  let state = before;
-  for (let at = 0; at < drafts.length; at += BATCH_RECORDS_MAX) {
-    const records = drafts.slice(at, at + BATCH_RECORDS_MAX).map((draft) => {
-      const image = state.unfinished ?? state.image;
-      checkRecordType(image, draft.type);
-      const value = encodeMetadataRecord(draft, recordVersion(draft.type, image));
-      state = applyInTransaction(state, decodeMetadataRecord(value));
-      return { key: null, value };
-    });
-    made.push({ records, state });
-  }
-  return made;
 }

@@ -1,5 +1,6 @@
 // When empty records are written: by an active controller that has nothing else to write.
 
+import { runSteps } from "@odradek/base/steps";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { imageOf } from "@odradek/metadata/testing/image_of";
@@ -7,6 +8,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { Controller } from "./controller.ts";
+import { inSteps } from "./decide/decision.ts";
 import { IdleRecords } from "./idle_records.ts";
 import { circumstances } from "./testing/circumstances.ts";
 
@@ -17,7 +19,7 @@ function bench(texts: Parameters<typeof configOf>[0] = {}) {
   const state = { endOffset: 100, written: [] as string[], isRefusing: false, usableBytes: 1e9 };
   const decide: Controller["decide"] = (decision) => {
     if (state.isRefusing) return Promise.reject(new Refusal("NOT_CONTROLLER"));
-    const { records, reply } = decision(imageOf([]), circumstances());
+    const { records, reply } = runSteps(inSteps(decision(imageOf([]), circumstances())));
     for (const { type } of records) state.written.push(`${type} at ${clock.monotonic()}`);
     state.endOffset += records.length;
     return Promise.resolve(reply);

@@ -7,9 +7,9 @@ import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odrad
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { useBallastOf } from "@odradek/log/disk/ballast";
 import { diskFiles } from "@odradek/log/disk/files";
-import { systemGss } from "@odradek/log/native/gss/system";
-import { trimMemory } from "@odradek/log/native/trim";
-import { limitUnsent } from "@odradek/log/native/unsent";
+import { systemGss } from "@odradek/native/gss/system";
+import { trimMemory } from "@odradek/native/process/trim";
+import { limitUnsent } from "@odradek/native/sockets/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
 import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
@@ -121,7 +121,12 @@ function feedOf(ports: readonly MessagePort[], fed: BigInt64Array): MetadataFoll
   };
   return {
     follow: (bytes, endOffset) => post({ bytes, endOffset }, endOffset),
-    restore: (snapshot) => post({ snapshot }, snapshot.endOffset),
+    restore: ({ bytes: own, endOffset, epoch }) => {
+      // Otherwise each port would copy the snapshot twice.
+      const bytes = new Uint8Array(new SharedArrayBuffer(own.length));
+      bytes.set(own);
+      post({ snapshot: { bytes, endOffset, epoch } }, endOffset);
+    },
   };
 }
 

@@ -26,6 +26,7 @@ import { memberOf } from "./quorum/member.ts";
 import { keepOwnVote } from "./quorum/own_vote.ts";
 import { takeOwnVoteStep } from "./quorum/own_vote_request.ts";
 import { newestUsers } from "./snapshots/stored_users.ts";
+import { PartitionCounts } from "./gauges/partition_counts.ts";
 import type { QuorumGauges } from "./gauges/quorum_gauges.ts";
 import { PartitionChanges } from "./partition_changes.ts";
 import { openParts, type Parts } from "./quorum_parts.ts";
@@ -42,6 +43,7 @@ export class MetadataReplica {
   readonly controller: Controller;
   readonly #parts: Parts;
   readonly #lines: RareLines;
+  readonly #partitionCounts: PartitionCounts;
   readonly #config: LiveConfig;
   readonly #listeners: ControllerListeners;
   readonly #stopping = new AbortController();
@@ -54,6 +56,7 @@ export class MetadataReplica {
     this.controller = parts.controller;
     this.#parts = parts;
     this.#lines = new RareLines(options.clock, options.logger);
+    this.#partitionCounts = new PartitionCounts(options.clock);
     this.#config = new LiveConfig(options.node.config, options.node.nodeId);
     this.#listeners = this.#makeListeners();
   }
@@ -120,16 +123,17 @@ export class MetadataReplica {
   /** Writes the state of the replica to the gauges that metrics read. */
   tellOf(gauges: Pick<QuorumGauges, "tell">): void {
     const { controller, fencing: { lastFailoverMs }, quorum } = this.#parts;
-    const { node: { nodeId: id }, directoryId } = this.#options;
+    const { node: { nodeId: id, roles }, directoryId } = this.#options;
     const joins = this.#joins;
     const { state, endOffset } = quorum;
     const { image, isActive } = controller;
+    const partitions = roles.controller ? this.#partitionCounts.of(image) : undefined;
     const commits = controller.commitTimes.at(this.#options.clock.monotonic());
-    const { uncleanElections } = controller;
+    const { uncleanElections, unreadableStates } = controller;
     const self = { id, directoryId };
     const faults = { diskStalls: quorum.disk.stalls, withheldVotes: quorum.history.withheldVotes };
-    const counts = { commits, uncleanElections, lastFailoverMs, ...faults };
-    gauges.tell({ self, state, image, endOffset, isActive, joins, ...counts });
+    const counts = { commits, uncleanElections, unreadableStates, lastFailoverMs, ...faults };
+    gauges.tell({ self, state, image, partitions, endOffset, isActive, joins, ...counts });
   }
 
   /** Takes a connection from another thread of this process. */
@@ -242,9 +246,11 @@ export class MetadataReplica {
     const { files, directoryId, loggers, bounds, counters, tellReport } = this.#options;
     const directory = `${this.#options.metadataLogDir}/${METADATA_TOPIC}-0`;
     const self = { id: own, directoryId };
+    const isController = this.#options.node.roles.controller;
     const quotas = new ClientQuotas((bounds ?? NodeBounds.of()).usage, clock);
     return {
       controller,
+      clock,
       changes: new PartitionChanges(controller, quotas),
       lookup: this.#options.lookup,
       sessions,
@@ -253,7 +259,8 @@ export class MetadataReplica {
       quorum: {
         image: () => controller.image,
         leaderId: () => quorum.leaderId,
-        led: () => controller.isActive ? ledQuorum(quorum.state, { self, clock }) : undefined,
+        led: () =>
+          controller.isActive ? ledQuorum(quorum.currentState(), { self, clock }) : undefined,
         leadership: () => ({ leaderId: quorum.leaderId, leaderEpoch: quorum.epoch }),
         voterChanges: this.#parts.voterChanges,
         upgrade: (validateOnly) => this.#parts.voterChanges.upgrade(self, validateOnly),
@@ -269,7 +276,7 @@ export class MetadataReplica {
         },
       },
       replicas,
-      hooks: controllerHooks({ config, controller, quorum, logger, counters }),
+      hooks: controllerHooks({ config, controller, quorum, isController, logger, counters }),
       logger,
       lines: this.#lines,
       largeRequests: new LargeRequests(new ThreadBounds(clock, logger, bounds), clock),

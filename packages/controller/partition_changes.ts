@@ -9,14 +9,14 @@ import {
 import type { ClientQuotas, RequestContext } from "@odradek/network";
 import type { Controller } from "./controller.ts";
 import { ChangeBudget } from "./decide/change_budget.ts";
-import type { Circumstances, MetadataDecision } from "./decide/decision.ts";
+import type { Circumstances, SlicedDecision } from "./decide/decision.ts";
 
 /** A decision that takes each partition from the client's budget. */
 export type BudgetedDecision<Reply> = (
   next: ClusterImage,
   given: Circumstances,
   budget: ChangeBudget,
-) => MetadataDecision<Reply>;
+) => SlicedDecision<Reply>;
 
 export interface ChangesAnswer<Reply> {
   readonly reply: Reply;
@@ -45,13 +45,17 @@ export class PartitionChanges {
   ): Promise<ChangesAnswer<Reply>> {
     const isStrict = context.version >= strictSince;
     let throttleTimeMs = 0;
+    const quotas = this.#quotas;
+    function* charged(next: ClusterImage, given: Circumstances): SlicedDecision<Reply> {
+      const budget = new ChangeBudget(quotas.changesLeft(context), isStrict);
+      const decided = yield* decision(next, given, budget);
+      const isThrottled = !isStrict || budget.isExceeded;
+      throttleTimeMs = quotas.changed(context, budget.taken, isThrottled);
+      return decided;
+    }
     const reply = await this.#controller.decide((next, given) => {
       this.#follow(next);
-      const budget = new ChangeBudget(this.#quotas.changesLeft(context), isStrict);
-      const decided = decision(next, given, budget);
-      const isThrottled = !isStrict || budget.isExceeded;
-      throttleTimeMs = this.#quotas.changed(context, budget.taken, isThrottled);
-      return decided;
+      return charged(next, given);
     });
     return { reply, throttleTimeMs };
   }

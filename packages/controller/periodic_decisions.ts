@@ -2,12 +2,11 @@
 // elections, and the removal of delegation tokens that have ended.
 
 import { type Clock, reason, type Timer } from "@odradek/base";
-import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Controller } from "./controller.ts";
-import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decide/decision.ts";
+import { BATCH_RECORDS_MAX, type Decide } from "./decide/decision.ts";
 import { decideRemoveExpiredTokens } from "./decide/delegation_tokens.ts";
 import {
   decidePreferredElections,
@@ -25,7 +24,7 @@ export interface PeriodicDecisionsOptions {
 interface Task {
   readonly everyMs: number;
   /** The reply: how much was changed. */
-  readonly decision: (next: ClusterImage, given: Circumstances) => MetadataDecision<number>;
+  readonly decision: Decide<number>;
   /** The most that one decision changes. After so much the next one follows at once. */
   readonly countMax: number;
   /** The line to log after a change. */

@@ -1,5 +1,6 @@
 // When periodic decisions are taken.
 
+import { runSteps } from "@odradek/base/steps";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
@@ -7,7 +8,7 @@ import { brokerRecord, imageOf, topicRecords } from "@odradek/metadata/testing/i
 import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { Circumstances, MetadataDecision } from "./decide/decision.ts";
+import { type Circumstances, inSteps, type SlicedDecision } from "./decide/decision.ts";
 import { ELECTIONS_MAX } from "./decide/periodic_elections.ts";
 import { PeriodicDecisions } from "./periodic_decisions.ts";
 import { circumstances } from "./testing/circumstances.ts";
@@ -32,10 +33,10 @@ function bench(image: ClusterImage, texts: Parameters<typeof configOf>[0] = {}) 
   const state = { image, isRefusing: false, decided: 0, lines: [] as string[] };
   const controller = {
     decide: <Reply>(
-      decide: (next: ClusterImage, given: Circumstances) => MetadataDecision<Reply>,
+      decide: (next: ClusterImage, given: Circumstances) => SlicedDecision<Reply>,
     ) => {
       if (state.isRefusing) return Promise.reject(new Refusal("NOT_CONTROLLER"));
-      const { records, reply } = decide(state.image, circumstances());
+      const { records, reply } = runSteps(inSteps(decide(state.image, circumstances())));
       state.image = imageOf(records, state.image);
       state.decided += records.length;
       return Promise.resolve(reply);

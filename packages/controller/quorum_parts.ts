@@ -75,7 +75,7 @@ export async function openParts(
   const { node, directoryId, metadataLogDir, files, clock, jobs, logger, random } = options;
   const directory = `${metadataLogDir}/${METADATA_TOPIC}-0`;
   const warn = (message: string): void => logger.warn(message);
-  const newest = await loadNewestSnapshot(files, directory, warn);
+  const newest = await loadNewestSnapshot({ files, clock }, directory, warn);
   const log = await openMetadataLog(
     { directory, config: node.config, wasClean: options.wasClean, snapshot: newest },
     { files, clock, jobs },
@@ -233,8 +233,8 @@ function listening(
   mark: CommitMark,
 ): Committed {
   return {
-    committed: (bytes, endOffset) => {
-      controller.committed(bytes, endOffset);
+    *committed(bytes, endOffset) {
+      yield* controller.committed(bytes, endOffset);
       mark.follow(bytes);
       snapshots.follow(bytes);
       fencing.follow();

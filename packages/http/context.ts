@@ -65,6 +65,8 @@ export interface AppAccess {
   authorize(caller: Caller, operation: Operation, resource: Resource): boolean;
   /** Like `authorize` without logging, for filtering lists. */
   allows(caller: Caller, operation: Operation, resource: Resource): boolean;
+  /** Whether the ACLs allow an operation on every resource of a type, from every host. */
+  allowsAll(principal: Principal, operation: Operation, type: Resource["type"]): boolean;
   /** Whether an ACL that applies to the principal names a host. */
   hasHostRules(principal: Principal): boolean;
 }

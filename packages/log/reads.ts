@@ -31,6 +31,8 @@ export interface LogSlice {
 
 /** Up to this size a copy is cheaper than a lease and a separate part of the socket's write. */
 const COPIED_BYTES_MAX = 1024;
+/** The same limit while `DataFile.view` would probably have to read the bytes again. */
+const SCARCE_COPIED_BYTES_MAX = 8192;
 const POOL_BYTES = 64 * 1024;
 
 /**
@@ -66,14 +68,15 @@ export function leaseOf(
   { position, length }: ByteRange,
   { isOnlySent = false, isZeroCopy = false }: ReadRequest,
 ): Lease {
-  if (isOnlySent && length > COPIED_BYTES_MAX) {
+  const copiedMax = segment.file.areMappingsScarce ? SCARCE_COPIED_BYTES_MAX : COPIED_BYTES_MAX;
+  if (isOnlySent && length > copiedMax) {
     const lease = segment.view(position, length);
     lease.isZeroCopy = isZeroCopy;
     return lease;
   }
   const bytes = isOnlySent ? allocate(length) : new Uint8Array(length);
   segment.copyLocated(bytes, position);
-  return { bytes, release };
+  return { bytes, isBuffered: true, release };
 }
 
 function release(): void {

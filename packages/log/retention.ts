@@ -1,5 +1,5 @@
-// Which segments of a log have had their time: whole ones from the front, by the log's start, by
-// size, by age (storage format §10). Every replica decides for itself.
+// Selects the oldest segments for deletion: by log start offset, by size and by age. Each replica
+// decides independently.
 
 import type { Segment } from "./segments/segment.ts";
 

@@ -23,21 +23,29 @@ import {
   applyTopic,
 } from "./apply/topics.ts";
 import type { ClusterImage } from "./image.ts";
+import type { Edit } from "./persistent_map.ts";
 
-/** The image after a record. Throws Fault "corrupt" if the record contradicts the image. */
-export function applyRecord(image: ClusterImage, record: MetadataRecord): ClusterImage {
+/**
+ * The image after a record. Throws Fault "corrupt" if the record contradicts the image. An `edit`
+ * may change the images that were returned under it.
+ */
+export function applyRecord(
+  image: ClusterImage,
+  record: MetadataRecord,
+  edit?: Edit,
+): ClusterImage {
   switch (record.type) {
     case "TopicRecord":
-      return applyTopic(image, record);
+      return applyTopic(image, record, edit);
     case "PartitionRecord":
     case "PartitionChangeRecord":
-      return applyPartitions(image, [record]);
+      return applyPartitions(image, [record], edit);
     case "RemoveTopicRecord":
       return applyRemoveTopic(image, record);
     case "ClearElrRecord":
       return applyClearElr(image, record);
     case "ConfigRecord":
-      return applyConfig(image, record);
+      return applyConfig(image, record, edit);
     case "FeatureLevelRecord":
       return applyFeatureLevel(image, record);
     case "ProducerIdsRecord":
@@ -57,7 +65,7 @@ export function applyRecord(image: ClusterImage, record: MetadataRecord): Cluste
     case "UnregisterControllerRecord":
       return applyUnregisterController(image, record.controllerId);
     default:
-      return applyRest(image, record);
+      return applyRest(image, record, edit);
   }
 }
 
@@ -82,10 +90,11 @@ type Handled =
 function applyRest(
   image: ClusterImage,
   record: Exclude<MetadataRecord, { readonly type: Handled }>,
+  edit: Edit | undefined,
 ): ClusterImage {
   switch (record.type) {
     case "AccessControlEntryRecord":
-      return applyAcl(image, record);
+      return applyAcl(image, record, edit);
     case "RemoveAccessControlEntryRecord":
       return applyRemoveAcl(image, record.id);
     case "UserScramCredentialRecord":

@@ -1,11 +1,16 @@
 // Decodes the batches of the metadata log, for brokers and controllers.
 
+import type { Steps } from "@odradek/base/steps";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readRecords } from "@odradek/protocol/records/record";
 import { decodeControlRecord } from "@odradek/protocol/schemas/control/mod";
 import { decodeMetadataRecord, type MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import type { MetadataBatch } from "./fold.ts";
+import { applyBatch, applyRecords, type MetadataBatch, type MetadataState } from "./fold.ts";
+
+/** Records that are applied as one edit, which copies the partition list of each topic once. */
+export const RECORDS_PER_EDIT = 256;
+const DECODED_PER_STEP = 4;
 
 /**
  * Decodes a batch. A control batch has no records here, since those belong to the quorum. Throws
@@ -18,11 +23,27 @@ export function metadataBatch(batch: Batch): MetadataBatch {
     const change = kraftVersion === undefined ? {} : { kraftVersion };
     return { endOffset, epoch, records: [], ...change };
   }
-  const records = [...readRecords(batch)].map(({ value, offset }) => {
-    if (value === null) throw new Malformed(`Cannot read metadata record at ${offset}: no value`);
-    return decodeMetadataRecord(value);
-  });
-  return { endOffset, epoch, records };
+  return { endOffset, epoch, records: Array.from(readRecords(batch), decodeValue) };
+}
+
+/** Decodes and applies a batch of any size. Throws as `metadataBatch` and `applyBatch`. */
+export function* applyBatchInSteps(before: MetadataState, batch: Batch): Steps<MetadataState> {
+  yield;
+  if (batch.isControl) return applyBatch(before, metadataBatch(batch));
+  let state = before;
+  let records: MetadataRecord[] = [];
+  for (const record of readRecords(batch)) {
+    if (records.push(decodeValue(record)) % DECODED_PER_STEP === 0) yield;
+    if (records.length < RECORDS_PER_EDIT) continue;
+    state = applyRecords(state, records);
+    records = [];
+  }
+  return applyBatch(state, { endOffset: batch.nextOffset, epoch: batch.leaderEpoch, records });
+}
+
+function decodeValue(record: { value: Uint8Array | null; offset: number }): MetadataRecord {
+  if (record.value !== null) return decodeMetadataRecord(record.value);
+  throw new Malformed(`Cannot read metadata record at ${record.offset}: no value`);
 }
 
 /** The type of a batch's first record; undefined: a control batch. Throws Malformed. */

@@ -3,6 +3,7 @@
 
 import type { NodeId } from "@odradek/base";
 import { validateTopicConfig } from "./configs/topic_config.ts";
+import { EXTENSIONS_LEVEL } from "./extensions/table.ts";
 import { SUPPORTED_FEATURES } from "./features.ts";
 import type { ClusterImage } from "./image.ts";
 
@@ -12,13 +13,6 @@ import type { ClusterImage } from "./image.ts";
  */
 export const EXTENSIONS_FEATURE = "odradek.extensions";
 
-/** The level of the extensions from which a node implements tiered storage. */
-export const TIERING_LEVEL = 2;
-/** The level from which a broker keeps incomplete copies closed: see copies.ts. */
-export const COPY_LEVEL = 3;
-/** The level from which a node keeps mirrors read-only. */
-export const MIRROR_LEVEL = 4;
-
 export interface RegisteredFeature {
   readonly name: string;
   readonly minSupportedVersion: number;
@@ -27,9 +21,12 @@ export interface RegisteredFeature {
 
 /** The features with which this node registers as a broker or controller. */
 export function registeredFeatures(): RegisteredFeature[] {
-  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: MIRROR_LEVEL }] as const].map(
-    ([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }),
-  );
+  const extensions = [EXTENSIONS_FEATURE, { min: 0, max: EXTENSIONS_LEVEL }] as const;
+  return [...SUPPORTED_FEATURES, extensions].map(([name, { min, max }]) => ({
+    name,
+    minSupportedVersion: min,
+    maxSupportedVersion: max,
+  }));
 }
 
 /** The brokers that last registered as Kafka or as Odradek 0.2.0 or older, even if stopped. */

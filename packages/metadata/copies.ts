@@ -3,11 +3,12 @@
 // record their own epochs, and retention and compaction are off.
 
 import { COPY_EPOCH_GAP } from "@odradek/protocol/records/copy_epochs";
+import { EXTENSION_STATE } from "./extensions/table.ts";
 
 export { COPY_EPOCH_GAP };
 
 /** A hidden topic config that describes the source. Only an incomplete copy has it. */
-export const COPY_SOURCE_KEY = "odradek.copy.source";
+export const COPY_SOURCE_KEY = EXTENSION_STATE.copySource.key;
 
 /** A cluster that takes over another's producers issues ids from a later range of this size. */
 export const PRODUCER_ID_RANGE = 2 ** 32;
@@ -26,11 +27,8 @@ export function producerIdRange(producerId: number): number {
   return Math.floor(producerId / PRODUCER_ID_RANGE);
 }
 
-/** Begins the hidden configs in which the controller stores links: see mirroring/state.ts. */
-export const MIRRORING_KEY_PREFIX = "odradek.mirroring.";
-
 /** Marks a mirror: a copy that serves consumers while it follows its source. */
-export const MIRROR_KEY = `${MIRRORING_KEY_PREFIX}source`;
+export const MIRROR_KEY = EXTENSION_STATE.mirror.key;
 
 export function isMirror(configs: ReadonlyMap<string, string> | undefined): boolean {
   return configs?.has(MIRROR_KEY) === true;

@@ -6,6 +6,7 @@ import { applyRecord } from "./apply.ts";
 import { applyPartitions, type OfPartition } from "./apply/topics.ts";
 import { contradiction } from "./apply/contradiction.ts";
 import { type ClusterImage, EMPTY_IMAGE } from "./image.ts";
+import { Edit } from "./persistent_map.ts";
 
 export interface MetadataBatch {
   /** The offset after its last record. */
@@ -28,46 +29,56 @@ export const EMPTY_STATE: MetadataState = { image: EMPTY_IMAGE, unfinished: unde
 
 /** The state after a batch. Throws Fault "corrupt" if a record contradicts those before it. */
 export function applyBatch(state: MetadataState, batch: MetadataBatch): MetadataState {
-  const { image, unfinished } = applyAll(state, batch.records);
+  const { image, unfinished } = applyRecords(state, batch.records);
   const { endOffset, epoch, kraftVersion = image.kraftVersion } = batch;
   return { image: { ...image, endOffset, epoch, kraftVersion }, unfinished };
 }
 
-function applyAll(before: MetadataState, records: readonly MetadataRecord[]): MetadataState {
+/** Like `applyBatch`, but the state keeps its offset. The records are applied as one edit. */
+export function applyRecords(
+  before: MetadataState,
+  records: readonly MetadataRecord[],
+): MetadataState {
   let state = before;
+  let edit = new Edit();
   for (let at = 0; at < records.length;) {
+    const first = records[at] as MetadataRecord;
     const run = partitionsFrom(records, at);
-    state = run.length === 0
-      ? applyInTransaction(state, records[at] as MetadataRecord)
-      : withPartitions(state, run);
     at += Math.max(1, run.length);
+    // An abort returns to the image at the start of the transaction, so that must not change.
+    if (first.type === "BeginTransactionRecord") edit = new Edit();
+    state = run.length === 0
+      ? applyInTransaction(state, first, edit)
+      : withPartitions(state, run, edit);
   }
   return state;
 }
 
-/** The partition records of one topic that follow each other, from an index on. */
+function withPartitions(
+  { image, unfinished }: MetadataState,
+  run: readonly OfPartition[],
+  edit: Edit,
+): MetadataState {
+  if (unfinished === undefined) return { image: applyPartitions(image, run, edit), unfinished };
+  return { image, unfinished: applyPartitions(unfinished, run, edit) };
+}
+
+/** The consecutive partition records from an index on. */
 function partitionsFrom(records: readonly MetadataRecord[], from: number): readonly OfPartition[] {
   const run: OfPartition[] = [];
   for (let at = from; at < records.length; at++) {
     const record = records[at] as MetadataRecord;
     if (record.type !== "PartitionRecord" && record.type !== "PartitionChangeRecord") break;
-    if (run[0] !== undefined && run[0].topicId !== record.topicId) break;
     run.push(record);
   }
   return run;
 }
 
-function withPartitions(
+function applyInTransaction(
   { image, unfinished }: MetadataState,
-  records: readonly OfPartition[],
+  record: MetadataRecord,
+  edit: Edit,
 ): MetadataState {
-  if (unfinished === undefined) return { image: applyPartitions(image, records), unfinished };
-  return { image, unfinished: applyPartitions(unfinished, records) };
-}
-
-/** The state after one record of a batch, still at the offset before the batch. Throws as above. */
-export function applyInTransaction(state: MetadataState, record: MetadataRecord): MetadataState {
-  const { image, unfinished } = state;
   switch (record.type) {
     case "BeginTransactionRecord":
       if (unfinished !== undefined) {
@@ -81,7 +92,7 @@ export function applyInTransaction(state: MetadataState, record: MetadataRecord)
       if (unfinished === undefined) throw contradiction("No metadata transaction is open to abort");
       return { image, unfinished: undefined };
     default:
-      if (unfinished === undefined) return { image: applyRecord(image, record), unfinished };
-      return { image, unfinished: applyRecord(unfinished, record) };
+      if (unfinished === undefined) return { image: applyRecord(image, record, edit), unfinished };
+      return { image, unfinished: applyRecord(unfinished, record, edit) };
   }
 }

@@ -6,8 +6,10 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { applyBatch, applyInTransaction, EMPTY_STATE, type MetadataState } from "./fold.ts";
-import { EMPTY_IMAGE } from "./image.ts";
+import { applyRecord } from "./apply.ts";
+import { applyBatch, applyRecords, EMPTY_STATE, type MetadataState } from "./fold.ts";
+import { configKey, EMPTY_IMAGE } from "./image.ts";
+import { Edit } from "./persistent_map.ts";
 import {
   brokerRecord,
   contentLines,
@@ -36,6 +38,21 @@ function fold(batches: readonly (readonly MetadataRecordDraft[])[], epoch = 1): 
     return applyBatch(state, { endOffset, epoch, records: drafts.map((draft) => recordOf(draft)) });
   }, EMPTY_STATE);
 }
+
+function config(name: string): MetadataRecordDraft {
+  return { type: "ConfigRecord", resourceType: 4, resourceName: "", name, value: "1" };
+}
+
+test("an edit copies the configs of a resource once, and changes no earlier version", () => {
+  const before = fold([[config("a")]]);
+  const [edit, key] = [new Edit(), configKey(4, "")];
+  const first = applyRecord(before.image, recordOf(config("b")), edit);
+  const second = applyRecord(first, recordOf(config("c")), edit);
+  assert.is(second.configs.get(key), first.configs.get(key));
+  assert.equal([before.image.configs.get(key)?.size, second.configs.get(key)?.size], [1, 3]);
+  const { image } = fold([[config("a"), BEGIN, config("b"), ABORT, config("c")]]);
+  assert.equal([...(image.configs.get(key)?.keys() ?? [])], ["a", "c"]);
+});
 
 test("applyBatch counts the offset and the epoch, of control batches too", () => {
   const once = applyBatch(EMPTY_STATE, { endOffset: 3, epoch: 2, records: [recordOf(NO_OP)] });
@@ -99,8 +116,8 @@ test("applyBatch refuses contradictions, and the state before is as good as it w
   }
 });
 
-test("applyInTransaction leaves the offset to the batch", () => {
-  const state = applyInTransaction(EMPTY_STATE, recordOf(feature("a")));
+test("applyRecords leaves the offset to the batch", () => {
+  const state = applyRecords(EMPTY_STATE, [recordOf(feature("a"))]);
   assert.is(state.image.endOffset, EMPTY_IMAGE.endOffset);
   assert.is(state.image.features.get("a"), 1);
 });
@@ -155,6 +172,17 @@ test("applyBatch forgets all of a transaction that is aborted", () => {
     assert.equal(contentLines(aborted.image), contentLines(before));
   });
   fc.assert(property);
+});
+
+test("applyRecords leaves the image before an aborted transaction as it was", () => {
+  const drafts = [
+    ...topicRecords("kept", 1, [{ replicas: [1] }]),
+    { type: "BeginTransactionRecord" as const },
+    ...topicRecords("aborted", 2, [{ replicas: [1] }]),
+    { type: "AbortTransactionRecord" as const },
+  ];
+  const { image } = applyRecords(EMPTY_STATE, drafts.map((draft) => recordOf(draft)));
+  assert.equal([[...image.topicIds].map(([name]) => name), image.topics.size], [["kept"], 1]);
 });
 
 test.run();

@@ -1,8 +1,9 @@
 // Maintenance mode is a cluster-wide dynamic config, so it needs no record that Kafka lacks.
 
+import { EXTENSION_STATE } from "./extensions/table.ts";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "./image.ts";
 
-export const MAINTENANCE_KEY = "odradek.maintenance.brokers";
+export const MAINTENANCE_KEY = EXTENSION_STATE.maintenance.key;
 
 const CLUSTER_DEFAULTS = configKey(CONFIG_RESOURCE.broker, "");
 

@@ -33,6 +33,15 @@ interface Entry<V> {
   readonly edit: Edit | undefined;
 }
 
+/** A node of the trie, for code that caches a result for each. Versions share unchanged nodes. */
+export interface TrieNode<V> {
+  /** The cache of `MapSummary`. A change in place clears it. */
+  summary: unknown;
+  /** The entries in this node, without those of its children. */
+  ownEntries(): [string, V][];
+  children(): TrieNode<V>[];
+}
+
 /** An immutable map. It iterates in the order of hashes: sort wherever the order matters. */
 export class PersistentMap<V> {
   #root: Node<V>;
@@ -49,13 +58,18 @@ export class PersistentMap<V> {
     return this.#size;
   }
 
+  get root(): TrieNode<V> {
+    return this.#root;
+  }
+
   static empty<V>(): PersistentMap<V> {
     return new PersistentMap<V>(new Node<V>(NOTHING), 0);
   }
 
   static from<V>(entries: Iterable<readonly [string, V]>): PersistentMap<V> {
     let map = PersistentMap.empty<V>();
-    for (const [key, value] of entries) map = map.with(key, value);
+    const edit = new Edit();
+    for (const [key, value] of entries) map = map.with(key, value, edit);
     return map;
   }
 
@@ -66,6 +80,11 @@ export class PersistentMap<V> {
 
   has(key: string): boolean {
     return this.#root.find(key, hashOf(key)) !== ABSENT;
+  }
+
+  /** A few keys, among them all that differ from `key` only in "." and "_". */
+  similarKeys(key: string): string[] {
+    return this.#root.keysAt(hashOf(key), 0);
   }
 
   /** The map with an entry. It changes the map itself if that was created under `edit`. */
@@ -88,11 +107,11 @@ export class PersistentMap<V> {
   }
 
   [Symbol.iterator](): Generator<[string, V]> {
-    return this.#root.entries();
+    return this.#root.visit((key, value) => [key, value]);
   }
 
-  *values(): Generator<V> {
-    for (const [, value] of this) yield value;
+  values(): Generator<V> {
+    return this.#root.visit((_, value) => value);
   }
 
   /**
@@ -104,6 +123,11 @@ export class PersistentMap<V> {
     compare(this.#root, other.#root, { changed, isSame });
     return changed;
   }
+
+  /** As `changedKeys`, but lazily, so that the caller can pause. Yields each key once. */
+  changes(other: PersistentMap<V>): Generator<string> {
+    return compareLazily(this.#root, other.#root, LAZY_LEVELS);
+  }
 }
 
 interface Shape {
@@ -112,12 +136,13 @@ interface Shape {
   slots: unknown[];
 }
 
-class Node<V> implements Shape {
+class Node<V> implements Shape, TrieNode<V> {
   /** One bit for each entry, and for each node below. */
   data: number;
   nodes: number;
   /** Keys and values in turn, then the nodes below. At the bottom, entries alone. */
   slots: unknown[];
+  summary: unknown;
   readonly #edit: Edit | undefined;
 
   constructor({ data, nodes, slots }: Shape, edit?: Edit) {
@@ -140,6 +165,14 @@ class Node<V> implements Shape {
     }
     const at = node.#bottomAt(key);
     return at < 0 ? ABSENT : node.slots[at + 1] as V;
+  }
+
+  /** The keys at the end of a hash's path. */
+  keysAt(hash: number, shift: number): string[] {
+    if (shift >= BOTTOM) return this.slots.filter((_, i) => i % 2 === 0) as string[];
+    const bit = bitOf(hash, shift);
+    if ((this.data & bit) !== 0) return [this.slots[this.#dataAt(bit)] as string];
+    return this.child(bit)?.keysAt(hash, shift + BITS) ?? [];
   }
 
   with(entry: Entry<V>, shift: number): Node<V> {
@@ -178,6 +211,7 @@ class Node<V> implements Shape {
       return new Node({ data, nodes, slots: slots.with(at, what) }, edit);
     }
     this.slots[at] = what;
+    this.summary = undefined;
     return this;
   }
 
@@ -186,6 +220,7 @@ class Node<V> implements Shape {
     this.data = shape.data;
     this.nodes = shape.nodes;
     this.slots = shape.slots;
+    this.summary = undefined;
     return this;
   }
 
@@ -207,10 +242,36 @@ class Node<V> implements Shape {
     return new Node({ data, nodes: this.nodes & ~bit, slots });
   }
 
-  *entries(): Generator<[string, V]> {
-    const end = this.#entriesEnd;
-    for (let i = 0; i < end; i += 2) yield [this.slots[i] as string, this.slots[i + 1] as V];
-    for (let i = end; i < this.slots.length; i++) yield* (this.slots[i] as Node<V>).entries();
+  entries(): Generator<[string, V]> {
+    return this.visit((key, value) => [key, value]);
+  }
+
+  /** Depth first. It does not recurse, since each value would pass through every generator. */
+  *visit<T>(convert: (key: string, value: V) => T): Generator<T> {
+    const pending: Node<V>[] = [this];
+    for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
+      const { slots } = node;
+      const end = node.#entriesEnd;
+      for (let i = 0; i < end; i += 2) yield convert(slots[i] as string, slots[i + 1] as V);
+      for (let i = slots.length - 1; i >= end; i--) pending.push(slots[i] as Node<V>);
+    }
+  }
+
+  ownEntries(): [string, V][] {
+    const entries: [string, V][] = [];
+    for (let i = 0, end = this.#entriesEnd; i < end; i += 2) {
+      entries.push([this.slots[i] as string, this.slots[i + 1] as V]);
+    }
+    return entries;
+  }
+
+  children(): Node<V>[] {
+    return this.slots.slice(this.#entriesEnd) as Node<V>[];
+  }
+
+  /** The index in `slots` of the key at a bit; -1 if there is no entry. */
+  keyIndex(bit: number): number {
+    return (this.data & bit) === 0 ? -1 : this.#dataAt(bit);
   }
 
   /** The node below at a bit; undefined if there is none. */
@@ -276,11 +337,24 @@ function compare<V>(mine: Node<V>, theirs: Node<V>, comparison: Comparison<V>): 
   if (mine.isBottom || theirs.isBottom) {
     return compareEntries(mine.entries(), theirs.entries(), comparison);
   }
-  for (let i = 0; i <= MASK; i++) {
-    const bit = 1 << i;
-    const [below, other] = [mine.child(bit), theirs.child(bit)];
+  const { changed, isSame } = comparison;
+  for (let used = mine.data | mine.nodes | theirs.data | theirs.nodes; used !== 0;) {
+    const bit = used & -used;
+    used ^= bit;
+    const below = mine.child(bit);
+    const other = theirs.child(bit);
     if (below !== undefined && other !== undefined) compare(below, other, comparison);
-    else compareEntries(mine.at(bit), theirs.at(bit), comparison);
+    else if (below !== other) compareEntries(mine.at(bit), theirs.at(bit), comparison);
+    else {
+      const at = mine.keyIndex(bit);
+      const otherAt = theirs.keyIndex(bit);
+      const key = at < 0 ? undefined : mine.slots[at] as string;
+      const otherKey = otherAt < 0 ? undefined : theirs.slots[otherAt] as string;
+      const isUnchanged = key === otherKey &&
+        isSame(theirs.slots[otherAt + 1] as V, mine.slots[at + 1] as V);
+      if (!isUnchanged && key !== undefined) changed.add(key);
+      if (!isUnchanged && otherKey !== undefined) changed.add(otherKey);
+    }
   }
 }
 
@@ -297,11 +371,18 @@ function compareEntries<V>(
   for (const key of rest.keys()) changed.add(key);
 }
 
-/** FNV-1a over UTF-16 code units, its bits mixed so that all of them tell keys apart. */
+const DOT = 0x2e;
+const UNDERSCORE = 0x5f;
+
+/**
+ * FNV-1a over UTF-16 code units, with a final mix. "." counts as "_", so that colliding topic names
+ * are found without a second index on every thread.
+ */
 function hashOf(key: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < key.length; i++) {
-    hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
+    const unit = key.charCodeAt(i);
+    hash = Math.imul(hash ^ (unit === DOT ? UNDERSCORE : unit), 0x01000193);
   }
   hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
   return hash ^ (hash >>> 13);
@@ -320,4 +401,28 @@ export function bitCount(bits: number): number {
   let n = bits - ((bits >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
+}
+
+/** Below these levels, `changes` compares a subtree at once: 1/1024 of a map. */
+const LAZY_LEVELS = 2;
+
+function* compareLazily<V>(mine: Node<V>, theirs: Node<V>, levels: number): Generator<string> {
+  if (mine === theirs) return;
+  const comparison: Comparison<V> = { changed: new Set(), isSame: isIdentical };
+  if (levels === 0) {
+    compare(mine, theirs, comparison);
+    return yield* comparison.changed;
+  }
+  const used = mine.data | mine.nodes | theirs.data | theirs.nodes;
+  for (let bit = 1; bit !== 0; bit <<= 1) {
+    if ((used & bit) === 0) continue;
+    const [below, other] = [mine.child(bit), theirs.child(bit)];
+    if (below !== undefined && other !== undefined) {
+      if (below !== other) yield* compareLazily(below, other, levels - 1);
+      continue;
+    }
+    compareEntries(mine.at(bit), theirs.at(bit), comparison);
+    yield* comparison.changed;
+    comparison.changed.clear();
+  }
 }

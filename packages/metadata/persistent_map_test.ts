@@ -93,6 +93,7 @@ test("PersistentMap.changedKeys are the keys whose value differs, both ways", ()
     );
     assert.equal([...one.changedKeys(other)].sort(), expected.sort());
     assert.equal([...other.changedKeys(one)].sort(), expected.sort());
+    assert.equal([...one.changes(other)].sort(), expected.sort());
     assert.is(one.changedKeys(one).size, 0);
   }));
 });

@@ -1,11 +1,12 @@
 // Converts a whole image to records and back, for snapshots of the metadata log.
 
 import type { NodeId, Uuid } from "@odradek/base";
+import { runSteps, type Steps } from "@odradek/base/steps";
 import { readBatches } from "@odradek/protocol/records/batch";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import { metadataBatch } from "./batches.ts";
+import { applyBatchInSteps } from "./batches.ts";
 import { hasDirectories, hasEligibleLeaders, hasRecordType, METADATA_VERSION } from "./features.ts";
-import { applyBatch, EMPTY_STATE, type MetadataState } from "./fold.ts";
+import { EMPTY_STATE, type MetadataState } from "./fold.ts";
 import type {
   BrokerImage,
   ClusterImage,
@@ -24,9 +25,15 @@ export interface MetadataSnapshot {
 }
 
 /** The state that a snapshot holds. Throws Malformed, or Fault "corrupt" for a contradiction. */
-export function snapshotState({ bytes, endOffset, epoch }: MetadataSnapshot): MetadataState {
+export function snapshotState(snapshot: MetadataSnapshot): MetadataState {
+  return runSteps(snapshotStateInSteps(snapshot));
+}
+
+/** Like `snapshotState`, for a thread that must keep serving meanwhile. */
+export function* snapshotStateInSteps(snapshot: MetadataSnapshot): Steps<MetadataState> {
+  const { bytes, endOffset, epoch } = snapshot;
   let state = EMPTY_STATE;
-  for (const batch of readBatches(bytes)) state = applyBatch(state, metadataBatch(batch));
+  for (const batch of readBatches(bytes)) state = yield* applyBatchInSteps(state, batch);
   return { ...state, image: { ...state.image, endOffset, epoch } };
 }
 

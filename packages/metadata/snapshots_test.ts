@@ -10,7 +10,6 @@ import {
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { cloneState, stateOfClone } from "./cloned_state.ts";
 import { METADATA_VERSION, recordVersion } from "./features.ts";
 import { type ClusterImage, EMPTY_IMAGE } from "./image.ts";
 import { imageRecords, snapshotState } from "./snapshots.ts";
@@ -165,15 +164,6 @@ test("snapshotState refuses records that contradict each other", () => {
     () => snapshotState({ bytes, endOffset: 1, epoch: 1 }),
     (thrown: unknown) => thrown instanceof Fault && thrown.kind === "corrupt",
   );
-});
-
-test("a state that is cloned for another thread keeps its content and open transaction", () => {
-  const unfinished = imageOf(KEPT);
-  const image = { ...imageOf([config]), endOffset: 9, epoch: 2, kraftVersion: 1 };
-  const copy = stateOfClone(structuredClone(cloneState({ image, unfinished })));
-  assert.equal(copy, { image, unfinished });
-  assert.equal(contentLines(copy.image), contentLines(image));
-  assert.equal(contentLines(copy.unfinished ?? EMPTY_IMAGE), contentLines(unfinished));
 });
 
 test.run();

@@ -27,8 +27,6 @@ export function problemOfTopicName(name: string): string | undefined {
 export function collidingTopic(image: ClusterImage, name: string): string | undefined {
   if (!/[._]/.test(name)) return undefined;
   const folded = name.replaceAll(".", "_");
-  for (const [other] of image.topicIds) {
-    if (other !== name && other.replaceAll(".", "_") === folded) return other;
-  }
-  return undefined;
+  return image.topicIds.similarKeys(name)
+    .find((other) => other !== name && other.replaceAll(".", "_") === folded);
 }

@@ -1,8 +1,11 @@
 // Names of topics: legal ones, and those that metrics could not tell apart.
 
+import { ZERO_UUID } from "@odradek/base";
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { EMPTY_IMAGE } from "./image.ts";
+import { PersistentMap } from "./persistent_map.ts";
 import { imageOf, topicRecords } from "./testing/image_of.ts";
 import { collidingTopic, problemOfTopicName } from "./topic_names.ts";
 
@@ -60,6 +63,15 @@ test("collidingTopic finds the topic that differs in . and _ only", () => {
     ["a_bb", undefined],
   ];
   for (const [name, colliding] of table) assert.is(collidingTopic(image, name), colliding, name);
+});
+
+test("collidingTopic compares a name with one topic, however many there are", () => {
+  for (const count of [200, 2000]) {
+    const names = Array.from({ length: count }, (_, i) => `team.orders_${i}`);
+    const topicIds = PersistentMap.from(names.map((name) => [name, ZERO_UUID] as const));
+    assert.equal(topicIds.similarKeys("team_orders.17"), ["team.orders_17"]);
+    assert.is(collidingTopic({ ...EMPTY_IMAGE, topicIds }, "team_orders.17"), "team.orders_17");
+  }
 });
 
 test.run();

@@ -61,6 +61,8 @@ export interface RequestContext {
   readonly receivedAtMs: number;
   /** Aborts when the connection ends, or soon after the client has closed its side of it. */
   readonly signal: AbortSignal;
+  /** The time that `runSliced` has spent on the request in later turns, for its quota. */
+  slicedMs?: number;
   /** Keeps a lease on bytes of the response until that is sent or the connection ends. */
   hold(lease: Lease): void;
   /** Closes the connection after this request's response. */

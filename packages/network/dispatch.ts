@@ -6,10 +6,12 @@ import { Bug, Fault, type FaultKind, reason } from "@odradek/base";
 import { apiName } from "@odradek/protocol/apis";
 import { Refusal } from "@odradek/protocol/refusal";
 import { FEW_ELEMENTS, readRequest, RequestTooLarge } from "@odradek/protocol/request_limits";
+import { StepwiseEncoder } from "@odradek/protocol/schema/stepwise";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Reader } from "@odradek/protocol/wire/reader";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import type { Writer } from "@odradek/protocol/wire/writer";
+import { runSliced } from "./answers/sliced_work.ts";
 import type { LargeRequests, ReleaseCharge } from "./bounds/large_requests.ts";
 import { FETCH_OF_FOLLOWER, rowOfKey } from "./counters/request_counters.ts";
 import { ThreadCounters } from "./counters/thread_counters.ts";
@@ -180,15 +182,34 @@ export class Dispatch {
     try {
       const answer = endpoint.handle(request, context);
       if (!(answer instanceof Promise)) {
-        return this.#answered(opened, answer);
+        return this.#respond(opened, answer, { request, context });
       }
       return answer.then(
-        (answered: unknown) => this.#answered(opened, answered),
+        (answered: unknown) => this.#respond(opened, answered, { request, context }),
         (error: unknown) => this.#failed(opened, request, error),
       );
     } catch (error) {
       return this.#failed(opened, request, error);
     }
+  }
+
+  /** Encodes the arrays of a large response in slices, so that writing it takes little time. */
+  #respond(
+    opened: Opened,
+    answer: unknown,
+    { request, context }: { readonly request: unknown; readonly context: RequestContext },
+  ): RequestOutcome | Promise<RequestOutcome> {
+    const { api } = opened.endpoint;
+    const clock = this.#largeRequests?.clock;
+    if (api.response.isFrequent || clock === undefined) return this.#answered(opened, answer);
+    const encoder = StepwiseEncoder.of(api.response, opened.version);
+    const isLarge = typeof answer === "object" && answer !== null && encoder.isLarge(answer);
+    if (!isLarge || TIME_CRITICAL.test(api.name)) return this.#answered(opened, answer);
+    const encode = async () => await runSliced(clock, encoder.encodeArrays(answer), context);
+    return encode().then(
+      (encoded) => this.#answered(opened, encoded),
+      (error: unknown) => this.#failed(opened, request, error),
+    );
   }
 
   #answered({ row, version }: Opened, answer: unknown): RequestOutcome {

@@ -34,6 +34,8 @@ const READ_BUFFER_BYTES = 256 * 1024;
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 /** What the system takes for a client that does not read. Less makes fetches of 1 MB dearer. */
 const UNSENT_BYTES = 512 * 1024;
+/** They take about 10 ms, which the established connections have to wait. */
+const ACCEPTS_PER_TURN = 64;
 export type { Duplicate };
 
 /** Sets how many unsent bytes the kernel buffers for a socket. */
@@ -101,11 +103,21 @@ interface ListenRequest {
 async function listen(request: ListenRequest): Promise<Listening> {
   const { address, accept, options, buffer, limitUnsent, calls } = request;
   const server = net.createServer({ pauseOnConnect: true, noDelay: true });
-  server.on("connection", (accepted) => accept(adoptAccepted(accepted, buffer, calls)));
+  const serve = (socket: TcpSocket): void => {
+    accept(socket);
+    if (calls.acceptPending !== undefined) socket.readFirst();
+  };
+  server.on("connection", (accepted) => {
+    serve(adoptAccepted(accepted, buffer, calls));
+    for (let count = 1; count < ACCEPTS_PER_TURN && server.listening; count++) {
+      const fd = calls.acceptPending?.(descriptorOf(server));
+      if (fd === undefined) return;
+      serve(adopt({ fd }, buffer, calls));
+    }
+  });
   try {
     const bound = await listenOn(server, address, options);
-    const { _handle } = server as unknown as { readonly _handle: { readonly fd: number } };
-    limitUnsent?.(_handle.fd, UNSENT_BYTES);
+    limitUnsent?.(descriptorOf(server), UNSENT_BYTES);
     return {
       address: bound,
       close: () => new Promise((done) => server.close(() => done())),
@@ -113,6 +125,10 @@ async function listen(request: ListenRequest): Promise<Listening> {
   } catch (error) {
     throw listenFault(address, error as Error, options);
   }
+}
+
+function descriptorOf(server: net.Server): number {
+  return (server as unknown as { readonly _handle: { readonly fd: number } })._handle.fd;
 }
 
 export interface BindOptions extends ListenOptions {

@@ -3,7 +3,7 @@
 
 import { Fault, type FileLock, type Files } from "@odradek/base";
 import type { FoundCopy, FoundDirectory } from "@odradek/broker/identity/found_directory";
-import { directoryState } from "@odradek/broker/partitions/log_directories";
+import { directoryState } from "@odradek/broker/directories/log_directories";
 import {
   type CleanShutdown,
   type LastIncarnation,

@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { availableParallelism, totalmem } from "node:os";
 import { type ResourceLimits, type Transferable, Worker } from "node:worker_threads";
+import { Fault } from "@odradek/base/fault";
 import { moduleBeside } from "@odradek/base/jobs";
 import { SHARING_PORTS } from "@odradek/base/transport";
 import { VERSION } from "@odradek/base/version";
@@ -17,8 +18,27 @@ export type HostPackage = "broker" | "controller";
  * The largest young generation of V8's heap. At V8's own limit, collecting it stops the thread for
  * several ms while many objects survive, as when a coordinator loads. A small one takes far less.
  */
-export function threadLimits(host: HostPackage): ResourceLimits {
-  return { maxYoungGenerationSizeMb: YOUNG_MB[host] };
+export function threadLimits(host: HostPackage, heapBytes = defaultHeapBytes()): ResourceLimits {
+  const maxOldGenerationSizeMb = Math.ceil(heapBytes / MIB);
+  return { maxYoungGenerationSizeMb: YOUNG_MB[host], maxOldGenerationSizeMb };
+}
+
+const MIB = 2 ** 20;
+/** One reactor may hold the state of all. With the rest, V8 fails before the kernel does. */
+const HEAP_SHARE = 3 / 4;
+
+function defaultHeapBytes(): number {
+  return Math.floor((memoryBytes() * HEAP_SHARE) / MIB) * MIB;
+}
+
+/** The heap limit of each reactor and of the quorum thread. V8's flag overrides all others. */
+export function heapBytes(
+  { config }: Pick<NodeConfig, "config">,
+  flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`,
+): number {
+  const flagMb = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
+  if (flagMb > 0) return flagMb * MIB;
+  return config.value("odradek.thread.heap.max.bytes") ?? defaultHeapBytes();
 }
 
 /** A third of it is filled before it is collected: with less, more requests would meet a pause. */
@@ -33,6 +53,7 @@ export interface Start {
 export class Hosts {
   readonly #waiting = new Map<string, Worker>();
   readonly #working = new Map<string, Worker>();
+  #heapBytes = defaultHeapBytes();
 
   /** Starts the threads that every node has. If one fails before it has work, the process exits. */
   static begin(): Hosts {
@@ -40,6 +61,26 @@ export class Hosts {
     hosts.#load("controller", "quorum");
     hosts.#load("broker", "reactor-0");
     return hosts;
+  }
+
+  /** Sets the heap limit of all threads. It ends those that have started with another one. */
+  async limitHeaps(bytes: number): Promise<void> {
+    if (bytes === this.#heapBytes) return;
+    this.#heapBytes = bytes;
+    await this.dismiss();
+  }
+
+  /** Replaces V8's error for a full heap with one that names the remedy. */
+  explain(thread: string, error: unknown): unknown {
+    const code = error instanceof Error && "code" in error ? error.code : undefined;
+    if (code !== "ERR_WORKER_OUT_OF_MEMORY") return error;
+    return new Fault(
+      "configuration",
+      `Thread ${thread} ran out of memory at its heap limit of ${this.#heapBytes} bytes. Raise ` +
+        "odradek.thread.heap.max.bytes (by default 3/4 of the node's memory; " +
+        "--max-old-space-size in NODE_OPTIONS overrides it), or give the node more memory",
+      { cause: error },
+    );
   }
 
   /** Starts the threads of the reactors after the first, which load their modules beside it. */
@@ -104,7 +145,8 @@ export class Hosts {
 
   #load(host: HostPackage, thread: string): Worker {
     const module = moduleBeside(import.meta.resolve(`@odradek/${host}`), "main");
-    const worker = new Worker(module, { name: thread, resourceLimits: threadLimits(host) });
+    const resourceLimits = threadLimits(host, this.#heapBytes);
+    const worker = new Worker(module, { name: thread, resourceLimits });
     this.#waiting.set(thread, worker);
     return worker;
   }
@@ -116,7 +158,10 @@ export class Hosts {
  */
 const SEVERAL_REACTORS_MIN = 3;
 /** Each pair of reactors has two rings, and each reactor has its own copy of the metadata. */
-const DEFAULT_REACTORS_MAX = 8;
+const DEFAULT_REACTORS_MAX = 32;
+/** A larger default needs two cores and `AMPLE_MEMORY_BYTES` for each reactor. */
+const FEW_REACTORS = 8;
+const AMPLE_MEMORY_BYTES = 2 * 2 ** 30;
 /** Leaves most of the memory to requests, compaction and the page cache. */
 const MEMORY_PER_REACTOR_BYTES = 320 * 2 ** 20;
 
@@ -148,13 +193,29 @@ export function reactorCount(
   if (!roles.broker) return 0;
   if (!SHARING_PORTS.has(platform)) return 1;
   const byMemory = Math.floor(memory / MEMORY_PER_REACTOR_BYTES);
-  const fitting = Math.min(cores - 1, byMemory, DEFAULT_REACTORS_MAX);
+  const ample = Math.floor(Math.min(cores / 2, memory / AMPLE_MEMORY_BYTES, DEFAULT_REACTORS_MAX));
+  const fitting = Math.min(cores - 1, byMemory, Math.max(FEW_REACTORS, ample));
   return reactors ?? (fitting < SEVERAL_REACTORS_MIN ? 1 : fitting);
 }
 
+/** From this many stored replicas on, opening and moving them is too much work for one reactor. */
+const MANY_REPLICAS = 2000;
+
+/**
+ * Whether reactor 0 may own all partitions, after a lazy start or under a light load. With a heap
+ * limit below the default, the state that fits all reactors may not fit one.
+ */
+export function mayGather(node: Pick<NodeConfig, "config">, storedReplicas: number): boolean {
+  return storedReplicas < MANY_REPLICAS && heapBytes(node) >= defaultHeapBytes();
+}
+
 /** The number of reactors that start with a node that has `count`. */
-export function initialReactorCount({ config }: Pick<NodeConfig, "config">, count: number): number {
-  const isBalanced = config.value("odradek.reactor.balancing.enable");
-  const isLazy = isBalanced && config.value("odradek.reactor.lazy.start.enable");
-  return isLazy ? Math.min(1, count) : count;
+export function initialReactorCount(
+  node: Pick<NodeConfig, "config">,
+  count: number,
+  storedReplicas = 0,
+): number {
+  const isBalanced = node.config.value("odradek.reactor.balancing.enable");
+  const isLazy = isBalanced && node.config.value("odradek.reactor.lazy.start.enable");
+  return isLazy && mayGather(node, storedReplicas) ? Math.min(1, count) : count;
 }

@@ -6,8 +6,8 @@ import { addressText, type Fault, systemClock } from "@odradek/base";
 import { BrokerEpoch } from "@odradek/broker";
 import { type PooledJobs, pooledJobs } from "@odradek/broker/reactors/jobs";
 import { CompactionShare } from "@odradek/log/compaction/share";
-import { describeFallbacks } from "@odradek/log/native/probes/fallbacks";
-import { trimMemory } from "@odradek/log/native/trim";
+import { describeFallbacks } from "@odradek/native";
+import { trimMemory } from "@odradek/native/process/trim";
 import {
   checkLogins,
   checkRoutes,
@@ -34,7 +34,14 @@ import { lineQueueMemory } from "@odradek/network/output/line_queue";
 import { metricsReceiver } from "./client_metrics/receiver.ts";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
-import { type Hosts, initialReactorCount, memoryBytes, reactorCount } from "./hosts.ts";
+import {
+  heapBytes,
+  type Hosts,
+  initialReactorCount,
+  mayGather,
+  memoryBytes,
+  reactorCount,
+} from "./hosts.ts";
 import type { HttpServices } from "./http/http_services.ts";
 import { configuredServices } from "./http/services.ts";
 import { reserveSharedPorts } from "./shared_ports.ts";
@@ -47,7 +54,7 @@ import { listenForState } from "./state/state_listener.ts";
 import { toldParts } from "./metrics/told_parts.ts";
 import type { MainCalls } from "./parts.ts";
 import { type NodePorts, systemPorts } from "./ports.ts";
-import { prepare, type Prepared } from "./prepare.ts";
+import { prepare, type Prepared, storedReplicas } from "./prepare.ts";
 import { type ReactorRings, reactorRings } from "./reactor_ways.ts";
 import { keepLastWords, keepStop, keepUncaught } from "./report/last_words.ts";
 import { type NodeReports, reportsOf } from "./report/node_reports.ts";
@@ -105,6 +112,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   ];
   await checkKeytabs(node);
   const reactors = reactorCount(node);
+  await options.hosts.limitHeaps(heapBytes(node));
   options.hosts.expectReactors(initialReactorCount(node, reactors));
   const { logging, writers } = loggingOf(node, { isTerminal: options.isTerminal, reactors });
   const logger = createLogger({ ...logging, thread: "main" });
@@ -284,7 +292,7 @@ async function startParts(
   // Cached code is valid only under the V8 flags with which it was stored.
   await threads.saveCodeCaches();
   trimMemory();
-  const tuned = tuneCollector();
+  const tuned = tuneCollector(heapBytes(node), systemClock);
   metrics.become("running");
   const hasHelpers = (): boolean => jobs.hasThreads;
   const rest = collectAtRest({ clock: systemClock, trim: trimMemory, hasHelpers });
@@ -369,6 +377,8 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     reactor: { ...own, incarnationId, directories, descriptorsMax, initialCount, isTiered },
     shared: {
       memoryBytes: memoryBytes(),
+      heapBytes: heapBytes(threading.node),
+      mayGather: mayGather(threading.node, storedReplicas(opened)),
       progress: progress.memory,
       brokerEpoch: brokerEpoch.memory,
       bounds: bounds.broker.memory,

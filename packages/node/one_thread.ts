@@ -7,7 +7,6 @@ import { handleOf, type HostedReactor } from "@odradek/broker/reactors/handle";
 import type { MetadataFollower } from "@odradek/controller/controller";
 import { MetadataReplica } from "@odradek/controller/metadata_replica";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
-import { stateOfClone } from "@odradek/metadata/cloned_state";
 import { LogLevels } from "@odradek/network";
 import type { Crossing } from "./one_thread/local_port.ts";
 import { type LocalReactor, localReactors } from "./one_thread/local_reactors.ts";
@@ -70,7 +69,7 @@ export class OneThread implements NodeThreads {
       },
       create: (metadata) => {
         const reactors = this.#create(makers);
-        for (const one of reactors) one.startFrom?.(stateOfClone(structuredClone(metadata)));
+        for (const one of reactors) one.startFrom?.(metadata);
         created.resolve(reactors);
       },
     };

@@ -8,7 +8,7 @@ import type {
   ReactorHandle,
 } from "@odradek/broker";
 import type { MetadataFollower } from "@odradek/controller/controller";
-import type { ClonedState } from "@odradek/metadata/cloned_state";
+import type { MetadataSnapshot } from "@odradek/metadata";
 import type { InheritedConfig, LookUp, NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import type { NodePorts } from "./ports.ts";
@@ -26,7 +26,7 @@ export interface NodeThreads {
     /** Loads their code, and queues metadata for them from the returned offset on. */
     load(): Promise<number>;
     /** `metadata` reaches at least to that offset. */
-    create(metadata: ClonedState): void;
+    create(metadata: MetadataSnapshot): void;
   };
   /** Opens a connection to this node's replica of the quorum. */
   connectController(): Promise<Socket>;

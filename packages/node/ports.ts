@@ -10,7 +10,7 @@ import {
 } from "@odradek/base";
 import type { LoadGss } from "@odradek/base/gss";
 import { diskFiles } from "@odradek/log/disk/files";
-import { systemGss } from "@odradek/log/native/gss/system";
+import { systemGss } from "@odradek/native/gss/system";
 import type { Lookup } from "@odradek/metadata/configs/mod";
 import { lookupAddress, tcpTransport } from "@odradek/network";
 

@@ -108,6 +108,11 @@ export async function prepare(
   return { clusterId, incarnationId, places, opened: all, watched };
 }
 
+/** The number of replicas in the log directories. Call it before the broker starts. */
+export function storedReplicas({ logs }: OpenedDirectories): number {
+  return logs.reduce((sum, { replicas }) => sum + replicas.size, 0);
+}
+
 /** Fails before a mount point is formatted. The quorum checks a formatted directory itself. */
 async function checkNewCluster(
   node: NodeConfig,

@@ -7,8 +7,8 @@ import { NodeBounds, type RateTerms, type UsageTerms } from "@odradek/network";
 import { memoryBytes } from "./hosts.ts";
 
 const GIB = 2 ** 30;
-/** Descriptors that are reserved for log files, connections to other nodes and the rest. */
-const KEPT_DESCRIPTORS_MAX = 8192;
+/** The reserved descriptors if the process's limit is unknown. */
+const KEPT_DESCRIPTORS_DEFAULT = 8192;
 
 /** The bounds for all connections of the node together. */
 export function nodeBounds(config: ResolvedConfig): NodeBounds {
@@ -70,8 +70,9 @@ export function logDescriptorsMax(reactors: number, descriptors = descriptorsMax
 
 const LOGS_PART = 3 / 4;
 
+/** Descriptors that are reserved for log files, connections to other nodes and the rest. */
 function keptDescriptors(descriptors: number): number {
-  return Math.min(KEPT_DESCRIPTORS_MAX, descriptors / 4);
+  return Number.isFinite(descriptors) ? descriptors / 4 : KEPT_DESCRIPTORS_DEFAULT;
 }
 
 /** The heap limit of a thread that must fail alone, before the kernel kills the whole process. */

@@ -23,14 +23,15 @@ test("requestBytesMax holds two of the largest requests even where memory is sho
 test("connectionsMax leaves descriptors to the logs", () => {
   assert.is(connectionsMax(1024), 768);
   assert.is(connectionsMax(20_000), 15_000);
-  assert.is(connectionsMax(1_048_576), 1_048_576 - 8192);
+  assert.is(connectionsMax(1_048_576), 786_432);
   assert.is(connectionsMax(Number.POSITIVE_INFINITY), Number.POSITIVE_INFINITY);
 });
 
 test("logDescriptorsMax is what reactors have together of what is left", () => {
   assert.is(logDescriptorsMax(1, 1024), 192);
   assert.is(logDescriptorsMax(3, 1024), 64);
-  assert.is(logDescriptorsMax(1, 1_048_576), 6144);
+  assert.is(logDescriptorsMax(1, 1_048_576), 196_608);
+  assert.is(logDescriptorsMax(1, Number.POSITIVE_INFINITY), 6144);
   assert.is(logDescriptorsMax(0, 1024), 192);
 });
 

@@ -5,7 +5,8 @@
 import { type Clock, sleep } from "@odradek/base";
 import type { Broker, MetadataProgress, ReactorHandle } from "@odradek/broker";
 import type { ListenerPlace } from "@odradek/broker/reactors/listeners";
-import { cloneState } from "@odradek/metadata/cloned_state";
+import { checkpointBatches } from "@odradek/controller/checkpoint_file";
+import { type ClusterImage, imageRecords, type MetadataSnapshot } from "@odradek/metadata";
 import type { InheritedConfig } from "@odradek/metadata/configs/mod";
 import type { NodeThreads } from "./parts.ts";
 
@@ -18,6 +19,8 @@ export interface SpareReactorsOptions {
 }
 
 const POLL_MS = 5;
+/** Encoding a batch takes a few ms. */
+const BATCHES_PER_TURN = 4;
 
 export class SpareReactors {
   readonly #options: SpareReactorsOptions;
@@ -50,8 +53,7 @@ export class SpareReactors {
     this.#stopping.signal.throwIfAborted();
     if (threads.reactors.length === 1) {
       const feedStartOffset = await threads.spares.load();
-      await this.#until(() => broker.metadataEndOffset >= feedStartOffset);
-      threads.spares.create(cloneState(broker.metadataState));
+      threads.spares.create(await this.#encode(await this.#imageFrom(feedStartOffset)));
     }
     // Heartbeats and administrative responses wait for the slowest reactor in use.
     const { metadataEndOffset } = broker;
@@ -64,6 +66,43 @@ export class SpareReactors {
     await Promise.allSettled(listening);
     await Promise.all(listening);
     return true;
+  }
+
+  /** A snapshot cannot hold an open metadata transaction, so this waits for its end. */
+  async #imageFrom(endOffset: number): Promise<ClusterImage> {
+    const { broker, clock } = this.#options;
+    for (;;) {
+      this.#stopping.signal.throwIfAborted();
+      const { image, unfinished } = broker.metadataState;
+      if (image.endOffset >= endOffset && unfinished === undefined) return image;
+      await sleep(clock, POLL_MS, this.#stopping.signal);
+    }
+  }
+
+  /** Encodes an image once for all reactors, in shared memory. */
+  async #encode(image: ClusterImage): Promise<MetadataSnapshot> {
+    const { endOffset, epoch, kraftVersion: kRaftVersion } = image;
+    const control = [{ type: "KRAFT_VERSION", version: 0, kRaftVersion } as const];
+    const batches: Uint8Array[] = [];
+    let size = 0;
+    const records = imageRecords(image);
+    for (const batch of checkpointBatches({ image, control, records, now: 0 })) {
+      size += batch.length;
+      if (batches.push(batch) % BATCHES_PER_TURN === 0) await this.#nextTurn();
+    }
+    const bytes = new Uint8Array(new SharedArrayBuffer(size));
+    let position = 0;
+    for (const [i, batch] of batches.entries()) {
+      bytes.set(batch, position);
+      position += batch.length;
+      if ((i + 1) % BATCHES_PER_TURN === 0) await this.#nextTurn();
+    }
+    return { bytes, endOffset, epoch };
+  }
+
+  async #nextTurn(): Promise<void> {
+    await new Promise<void>((resolve) => this.#options.clock.soon(resolve));
+    this.#stopping.signal.throwIfAborted();
   }
 
   async #until(isDone: () => boolean): Promise<void> {

@@ -2,6 +2,7 @@
 
 import type { Worker } from "node:worker_threads";
 import { type Clock, Fault, sleep, unlessAborted } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { PortCalls } from "@odradek/network";
 
 export interface SupervisionOptions {
@@ -24,15 +25,15 @@ export async function restartUntilStopped(
   runThread: () => Promise<void>,
   { clock, signal, failed }: SupervisionOptions,
 ): Promise<void> {
-  let backoffMs = BACKOFF_MS_MIN;
+  let retries = 0;
   while (!signal.aborted) {
     const beganMs = clock.monotonic();
     const error = await runThread().catch((cause: unknown) => cause);
     if (signal.aborted) break;
-    if (clock.monotonic() - beganMs > 2 * BACKOFF_MS_MAX) backoffMs = BACKOFF_MS_MIN;
+    if (clock.monotonic() - beganMs > 2 * BACKOFF_MS_MAX) retries = 0;
     failed(error);
+    const backoffMs = exponentialBackoff(retries++, BACKOFF_MS_MIN, BACKOFF_MS_MAX);
     await sleep(clock, backoffMs, signal).catch(() => undefined);
-    backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX);
   }
 }
 

@@ -4,13 +4,14 @@
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { assert } from "@odradek/base";
 import type { CheckpointEntry, ReactorHandle, ToldReactor } from "@odradek/broker";
-import type { FeedMessage, ReactorThreadOptions } from "@odradek/broker/main";
+import type { FeedMessage } from "@odradek/broker/cluster/metadata_feed";
+import type { ReactorThreadOptions } from "@odradek/broker/main";
 import type { PooledJobs } from "@odradek/broker/reactors/jobs";
 import { endsMemory } from "@odradek/broker/reactors/lending/ends_board";
 import { loadMemory } from "@odradek/broker/reactors/moves/load_board";
-import type { ReceiveMetrics } from "@odradek/broker/telemetry/receiver";
+import type { ReceiveMetrics } from "@odradek/broker/features/telemetry/receiver";
 import type { QuorumThreadOptions } from "@odradek/controller/main";
-import type { ClonedState } from "@odradek/metadata/cloned_state";
+import type { MetadataSnapshot } from "@odradek/metadata";
 import {
   type LoggingOptions,
   type PortCalls,
@@ -26,7 +27,13 @@ import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
 
 type Shared = Pick<
   ReactorThreadOptions,
-  "memoryBytes" | "progress" | "brokerEpoch" | "bounds" | "compactionShare"
+  | "memoryBytes"
+  | "heapBytes"
+  | "mayGather"
+  | "progress"
+  | "brokerEpoch"
+  | "bounds"
+  | "compactionShare"
 >;
 /** The options in which the reactors differ. */
 type Own = "index" | "links" | "ends" | "controller" | "feed" | "logging" | "counters";
@@ -180,7 +187,7 @@ interface QuorumChannels {
 function reactorStarter(
   options: ThreadsOptions,
   { workers, ways, feeds, fed }: QuorumChannels,
-): (index: number, metadata?: ClonedState) => ReactorThread {
+): (index: number, metadata?: MetadataSnapshot) => ReactorThread {
   const ends = Array.from({ length: options.reactors }, () => endsMemory());
   const allLinks = connectReactors(ends, options.rings);
   const loads = loadMemory(options.reactors);
@@ -220,7 +227,7 @@ class Workers {
       ports,
     });
     if (host === "broker") this.#runningReactors++;
-    worker.on("error", (error) => died(thread, error));
+    worker.on("error", (error) => died(thread, hosts.explain(thread, error)));
     worker.on("exit", (code) => {
       if (!this.#isEnding) died(thread, `it exited with status ${code}`);
     });
@@ -257,6 +264,7 @@ function reactorHandle(
     checkpointMark: () => calls.ask("checkpointMark"),
     figures: (knownMark) => calls.ask("figures", knownMark),
     groupFigures: () => calls.ask("groupFigures"),
+    groupCounts: () => calls.ask("groupCounts"),
     recordTimes: (positions) => calls.ask("recordTimes", positions),
     clientTotals: () => calls.ask("clientTotals"),
     tieredPartitions: () => calls.ask("tieredPartitions"),

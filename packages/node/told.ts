@@ -7,7 +7,7 @@ import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { type NodeBounds, ThreadCounters } from "@odradek/network";
 import { type Hosts, initialReactorCount } from "./hosts.ts";
 import { NodeMetrics } from "./metrics/node_metrics.ts";
-import type { Prepared } from "./prepare.ts";
+import { type Prepared, storedReplicas } from "./prepare.ts";
 import { nodeBounds } from "./resources.ts";
 import { threadNames } from "./threads.ts";
 
@@ -32,7 +32,8 @@ export function toldOf(
   { hosts, reactors }: ToldOptions,
 ): Told {
   const { roles, config } = node;
-  const progress = MetadataProgress.of(reactors, initialReactorCount(node, reactors));
+  const initialCount = initialReactorCount(node, reactors, storedReplicas(opened));
+  const progress = MetadataProgress.of(reactors, initialCount);
   const counters = new Map(threadNames(reactors).map((name) => [name, new ThreadCounters()]));
   // As in Kafka, the controller has bounds of its own, so that a flood at the broker spares it.
   const bounds = { broker: nodeBounds(config), controller: nodeBounds(config) };

@@ -23,6 +23,8 @@ export interface OperationContext {
   /** Interrupts the operation, which then rejects with the signal's reason. */
   readonly signal: AbortSignal;
   readonly report: (event: OperationEvent) => void;
+  /** Names the current phase of planning, which is shown only if it takes long. */
+  readonly showActivity?: (activity: string) => void;
 }
 
 /** What an operation would do. Operations extend it with their own JSON data. */

@@ -1,7 +1,10 @@
 // Loads the metadata of many topics at once. Loaded in turn, each new or missing topic makes the
 // client request all that it knows again, which takes quadratic time.
 
-import type { Cluster } from "@odradek/client";
+import type { Cluster, TopicPartition, TopicView } from "@odradek/client";
+
+/** Returns all topics by name. A caller with a recent listing can save a large request. */
+export type ListTopics = () => Promise<readonly TopicView[]>;
 
 /** More names than this are compared with the cluster's, which limits the size of the request. */
 const UNCHECKED_TOPICS_MAX = 10_000;
@@ -18,4 +21,28 @@ export async function loadTopics(
   }
   for (const name of names) cluster.use(name);
   if (names.size > 0) await cluster.persist(() => cluster.refresh());
+}
+
+const leaderIndexes = new WeakMap<
+  readonly TopicView[],
+  Map<number | undefined, TopicPartition[]>
+>();
+
+/** The first call indexes `topics`, so that calls for all brokers visit each partition once. */
+export function partitionsLedBy(
+  id: number,
+  topics: readonly TopicView[],
+): readonly TopicPartition[] {
+  let index = leaderIndexes.get(topics);
+  if (index === undefined) {
+    index = new Map();
+    for (const { name: topic, partitions } of topics) {
+      for (const { partition, leader } of partitions) {
+        if (!index.has(leader)) index.set(leader, []);
+        index.get(leader)?.push({ topic, partition });
+      }
+    }
+    leaderIndexes.set(topics, index);
+  }
+  return index.get(id) ?? [];
 }

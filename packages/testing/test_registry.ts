@@ -1,7 +1,7 @@
 // The schema registry of a test broker. It runs on the test's thread, like the rest of the node.
 
 import { addressText, Fault } from "@odradek/base";
-import type { RegistryLink } from "@odradek/broker/schemas/registry_link";
+import type { RegistryLink } from "@odradek/broker/features/schemas/registry_link";
 import { serveApp } from "@odradek/http";
 import { type ContextOptions, openContext } from "@odradek/node/http/context";
 import { bindFault } from "@odradek/node/metrics/http";

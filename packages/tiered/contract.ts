@@ -89,7 +89,7 @@ export interface LocalLogEnd {
 }
 
 export interface LeadResult extends RemoteLogState {
-  /** Present while records that a read or a verification has failed on are still unreadable. */
+  /** Present while records are unreadable, once a read, verification or sweep has noticed it. */
   readonly readError?: string;
 }
 

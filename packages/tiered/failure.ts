@@ -1,6 +1,7 @@
 // Failures are exceptions within this package, and values where they cross to a reactor.
 
 import { Bug, type Clock, reason } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import type { StorageFailure, FailureKind, StorageOutcome } from "./contract.ts";
 
 export class StorageError extends Error {
@@ -58,17 +59,10 @@ export function withDeadline<Value>(
   operation: Promise<StorageOutcome<Value>>,
   { clock, waitMs, discard }: Deadline<Value>,
 ): Promise<StorageOutcome<Value>> {
-  return new Promise((resolve) => {
-    let isLate = false;
-    const timer = clock.schedule(waitMs, () => {
-      isLate = true;
-      const message = `Tiered storage has not responded within ${waitMs} ms`;
-      resolve({ ok: false, kind: "timeout", message });
-    });
-    void operation.then((outcome) => {
-      timer.cancel();
-      if (isLate && outcome.ok) discard?.(outcome.value);
-      resolve(outcome);
-    });
-  });
+  const orElse = (): StorageOutcome<Value> => {
+    void operation.then((outcome) => outcome.ok && discard?.(outcome.value));
+    const message = `Tiered storage has not responded within ${waitMs} ms`;
+    return { ok: false, kind: "timeout", message };
+  };
+  return withTimeout(operation, { clock, timeoutMs: waitMs, orElse });
 }

@@ -2,7 +2,7 @@
 // the reactors, and logs and counts their failures. Nothing in it needs to survive a restart.
 
 import { assert, type Clock, reason } from "@odradek/base";
-import { atMost } from "@odradek/log/native/at_most";
+import { atMost } from "@odradek/base/async/at_most";
 import type { BackupStorage } from "./backup/service.ts";
 import type { CallName, Notice, RequestOf, StorageConnection, CallValue } from "./calls.ts";
 import type {
@@ -111,7 +111,16 @@ export class StorageService implements StorageConnection {
     const report = (error: unknown): void => void this.#report(error);
     const shared = { objects: this.#objects, tuning: this.#tuning, clock, report };
     const uploader = new Uploader({ ...shared, openSource, quota: this.#copyQuota });
-    this.#writers = new Writers({ ...shared, uploader, termCounter, counters: this.#counters });
+    this.#writers = new Writers({
+      ...shared,
+      uploader,
+      termCounter,
+      counters: this.#counters,
+      verifyOffset: (prefix, fromOffset) => {
+        const found = this.#noteUnreadable.bind(this, prefix);
+        return this.#verify(prefix, { fromOffset, isDeep: false, sliceMs: 0, found });
+      },
+    });
     const metadataBytes = METADATA_SHARE * this.#tuning.cacheBytes;
     const recordBytes = this.#tuning.cacheBytes - metadataBytes;
     this.#metadata = new CatalogCache(metadataBytes);

@@ -95,6 +95,28 @@ groups:
         annotations:
           summary: Thread {{ $labels.thread }} of {{ $labels.broker }} has an event loop lag of {{ $value | humanizeDuration }}
           description: Give the node more CPU, or move partition leadership to other brokers.
+      - alert: HeapNearLimit
+        expr: min_over_time(nodejs_heap_size_used_bytes[5m]) / nodejs_heap_size_limit_bytes > 0.7
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Thread {{ $labels.thread }} of {{ $labels.broker }} uses {{ $value | humanizePercentage }} of its heap limit
+          description: The node exits if the heap is full. Raise odradek.thread.heap.max.bytes, or give the node more memory.
+      # V8 needs one mapping per 256 KiB of heap, and logs use up to 32,768.
+      - alert: MemoryMappingsNearLimit
+        expr: (sum without (thread) (nodejs_heap_size_total_bytes) / 262144 + 32768) / odradek_memory_mappings_limit > 0.85
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The heaps and logs of {{ $labels.broker }} can need {{ $value | humanizePercentage }} of vm.max_map_count
+          description: The node exits at this limit, even with free memory. Raise it with sysctl, to 262144 or more; that needs no restart.
+      - alert: ProducerStatesNearLimit
+        expr: odradek_producer_states / (odradek_producer_states_limit > 0) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} has {{ $value | humanizePercentage }} of its limit of producer states
+          description: At odradek.producer.states.max it rejects new producers. Find the application that keeps creating them, or raise the limit.
       - alert: CertificateExpiration
         expr: (odradek_certificate_expiry_timestamp_seconds - time()) / 86400 < 30
         for: 5m

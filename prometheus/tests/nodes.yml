@@ -34,6 +34,20 @@ tests:
       - { series: 'odradek_raft_elections_total{cluster="c",broker="2"}', values: "0x5 1x65" }
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="1",thread="main"}', values: "0.3x70" }
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="2",thread="main"}', values: "0.1x70" }
+      - { series: 'nodejs_heap_size_used_bytes{cluster="c",broker="1",thread="reactor-0"}', values: "80x70" }
+      - { series: 'nodejs_heap_size_limit_bytes{cluster="c",broker="1",thread="reactor-0"}', values: "100x70" }
+      - { series: 'nodejs_heap_size_used_bytes{cluster="c",broker="2",thread="reactor-0"}', values: "80x20 50 80x20 50 80x27" }
+      - { series: 'nodejs_heap_size_limit_bytes{cluster="c",broker="2",thread="reactor-0"}', values: "100x70" }
+      - { series: 'nodejs_heap_size_total_bytes{cluster="c",broker="1",thread="reactor-0"}', values: "3500000000x70" }
+      - { series: 'nodejs_heap_size_total_bytes{cluster="c",broker="1",thread="reactor-1"}', values: "3500000000x70" }
+      - { series: 'odradek_memory_mappings_limit{cluster="c",broker="1"}', values: "65530x70" }
+      - { series: 'nodejs_heap_size_total_bytes{cluster="c",broker="2",thread="reactor-0"}', values: "3500000000x70" }
+      - { series: 'nodejs_heap_size_total_bytes{cluster="c",broker="2",thread="reactor-1"}', values: "3500000000x70" }
+      - { series: 'odradek_memory_mappings_limit{cluster="c",broker="2"}', values: "262144x70" }
+      - { series: 'odradek_producer_states{cluster="c",broker="1"}', values: "90x70" }
+      - { series: 'odradek_producer_states_limit{cluster="c",broker="1"}', values: "100x70" }
+      - { series: 'odradek_producer_states{cluster="c",broker="2"}', values: "70x70" }
+      - { series: 'odradek_producer_states_limit{cluster="c",broker="2"}', values: "100x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="1"}', values: "864000x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="2"}', values: "7776000x70" }
       - { series: 'odradek_reactor_start_failures_total{cluster="c",broker="1"}', values: "0+1x70" }
@@ -66,6 +80,9 @@ tests:
         exp_samples:
           - { labels: '{alertname="RaftLeaderFlapping",broker="1"}', value: 1 }
           - { labels: '{alertname="EventLoopLag",broker="1"}', value: 1 }
+          - { labels: '{alertname="HeapNearLimit",broker="1"}', value: 1 }
+          - { labels: '{alertname="MemoryMappingsNearLimit",broker="1"}', value: 1 }
+          - { labels: '{alertname="ProducerStatesNearLimit",broker="1"}', value: 1 }
           - { labels: '{alertname="CertificateExpiration",broker="1"}', value: 1 }
           - { labels: '{alertname="ReactorsCannotStart",broker="1"}', value: 1 }
           - { labels: '{alertname="AuditFileFailing",broker="1"}', value: 1 }

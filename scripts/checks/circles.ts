@@ -14,13 +14,7 @@ export function checkCircles(all: readonly Source[]): string[] {
 /** The top-level folders of `test/` have no import cycle, and the harness imports none of them. */
 export function checkTestFolders(all: readonly Source[]): string[] {
   const folderOf = (path: string): string | undefined => /^test\/[^/]+(?=\/)/.exec(path)?.[0];
-  const folders = new Map<string, string[]>();
-  for (const [path, targets] of graphOf(all)) {
-    const from = folderOf(path);
-    if (from === undefined) continue;
-    const others = targets.flatMap((target) => folderOf(target) ?? []).filter((to) => to !== from);
-    folders.set(from, [...new Set([...(folders.get(from) ?? []), ...others])]);
-  }
+  const folders = folderGraph(all, folderOf);
   return [
     ...(folders.get("test/harness") ?? []).map((to) => `test/harness may not import ${to}`),
     ...circles(folders).map(
@@ -29,7 +23,32 @@ export function checkTestFolders(all: readonly Source[]): string[] {
   ];
 }
 
+/**
+ * The top-level folders of `broker` have no import cycle, and neither have its features. A file at
+ * the top counts as a folder, so that no cycle can hide behind it. Tests may import anything.
+ */
+export function checkBrokerFolders(all: readonly Source[]): string[] {
+  const product = all.filter(({ path }) => !/_test\.ts$|\/testing\//.test(path));
+  return [/^packages\/broker\/[^/]+/, /^packages\/broker\/features\/[^/]+/]
+    .flatMap((pattern) => circles(folderGraph(product, (path) => pattern.exec(path)?.[0])))
+    .map((cycle) => `${textOf(cycle)} import each other: move the shared code to the lower folder`);
+}
+
 type Graph = ReadonlyMap<string, readonly string[]>;
+
+/** The imports between folders. It ignores the files for which `folderOf` returns undefined. */
+function folderGraph(
+  all: readonly Source[],
+  folderOf: (path: string) => string | undefined,
+): Graph {
+  const folders = new Map<string, string[]>();
+  for (const [path, targets] of graphOf(all.filter((one) => folderOf(one.path) !== undefined))) {
+    const from = folderOf(path) as string;
+    const others = targets.flatMap((target) => folderOf(target) ?? []).filter((to) => to !== from);
+    folders.set(from, [...new Set([...(folders.get(from) ?? []), ...others])]);
+  }
+  return folders;
+}
 
 function graphOf(all: readonly Source[]): Graph {
   const paths = new Set(all.map(({ path }) => path));

@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { checkCircles, checkTestFolders } from "./circles.ts";
+import { checkBrokerFolders, checkCircles, checkTestFolders } from "./circles.ts";
 
 const test = suite("checkCircles");
 
@@ -35,6 +35,25 @@ test("test folders may not import each other, even through different files", () 
   assert.equal(checkTestFolders([...oneWay, file("harness/x.ts", "a/y.ts")]), [
     "test/harness may not import test/a",
   ]);
+});
+
+test("the broker's folders and features may not import each other", () => {
+  const file = (path: string, ...targets: string[]) =>
+    source(`packages/broker/${path}.ts`, ...targets.map((one) => `@odradek/broker/${one}`));
+  const layered = [
+    file("replica/state"),
+    file("replica/state_test", "features/a/x"),
+    file("features/a/x", "replica/state", "features/b/y"),
+    file("features/a/y"),
+    file("features/b/y"),
+    file("main", "features/a/x"),
+  ];
+  const withFile = (path: string, target: string) =>
+    `${checkBrokerFolders([...layered, file(path, target)])}`;
+  assert.equal(checkBrokerFolders(layered), []);
+  assert.match(withFile("replica/fetch", "features/b/y"), "broker/features → broker/replica");
+  assert.match(withFile("features/b/x", "features/a/y"), "features/a → broker/features/b");
+  assert.match(withFile("replica/fetch", "main"), "broker/main.ts");
 });
 
 test.run();

@@ -10,6 +10,7 @@ import {
   isRefusedWhenSet,
   TOPIC_CONFIGS,
 } from "@odradek/metadata/configs/mod";
+import { checkExtensionKeys } from "./extension_keys.ts";
 import { report, type Source, sources } from "./sources.ts";
 
 type Keys = Readonly<Record<string, ConfigDefinition>>;
@@ -100,5 +101,6 @@ function problems(keys: Keys, isFollowed: (name: string) => boolean): string[] {
 }
 
 if (import.meta.main) {
-  report("configs", checkMarks(await sources("packages", [".ts"])));
+  const all = await sources("packages", [".ts"]);
+  report("configs", [...checkMarks(all), ...checkExtensionKeys(all)]);
 }

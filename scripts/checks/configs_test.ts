@@ -3,6 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { checkMarks, KeyReaders } from "./configs.ts";
+import { checkExtensionKeys } from "./extension_keys.ts";
 import { sources } from "./sources.ts";
 
 const test = suite("checks/configs");
@@ -46,6 +47,14 @@ test("checkMarks finds every key that is marked wrongly", async () => {
   ]);
   const without = all.filter(({ text }) => !text.includes(`value("fetch.max.bytes")`));
   assert.ok(checkMarks(without).some((line) => line.startsWith("no code reads fetch.max.bytes: ")));
+});
+
+test("checkExtensionKeys rejects a state key that is declared outside the table", () => {
+  const problems = (text: string) =>
+    checkExtensionKeys([{ path: "packages/controller/some.ts", text }]).join();
+  assert.match(problems('const KEY = "odradek.new.mark";'), "declare odradek.new.mark in");
+  assert.match(problems("`odradek.mirroring.new.${link}`"), "declare odradek.mirroring.new. in");
+  assert.is(problems('config.value("odradek.reactors")'), "");
 });
 
 test.run();

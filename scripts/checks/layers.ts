@@ -2,20 +2,21 @@
 // used, and that nothing but the drivers of the ports touches clocks, chance, files and threads.
 
 import { posix } from "node:path";
-import { checkCircles, checkTestFolders } from "./circles.ts";
+import { checkBrokerFolders, checkCircles, checkTestFolders } from "./circles.ts";
 import { importsOf, report, type Source, sources, withoutComments } from "./sources.ts";
 
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   base: [],
   protocol: ["base"],
   network: ["base", "protocol"],
-  log: ["base", "protocol"],
-  tiered: ["base", "protocol", "log"],
+  native: ["base", "protocol"],
+  log: ["base", "protocol", "native"],
+  tiered: ["base", "protocol", "native", "log"],
   raft: ["base"],
   metadata: ["base", "protocol"],
   schemas: ["base"],
-  controller: ["base", "protocol", "network", "log", "raft", "metadata"],
-  broker: ["base", "protocol", "network", "log", "metadata", "schemas", "tiered"],
+  controller: ["base", "protocol", "network", "native", "log", "raft", "metadata"],
+  broker: ["base", "protocol", "network", "native", "log", "metadata", "schemas", "tiered"],
   client: ["base", "protocol", "network"],
   kafkajs: ["base", "protocol", "network", "client"],
   serdes: ["base", "schemas", "client"],
@@ -28,6 +29,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
     "base",
     "protocol",
     "network",
+    "native",
     "log",
     "metadata",
     "controller",
@@ -43,6 +45,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
     "base",
     "protocol",
     "network",
+    "native",
     "log",
     "metadata",
     "controller",
@@ -78,7 +81,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "msgpackr": [/^packages\/broker\/reactors\/ring\/packed\.ts$/],
   "jose": [/^packages\/network\/security\/sasl\/tokens\/signed\.ts$/],
   "@aws-sdk/client-s3": [/^packages\/tiered\/objects\//],
-  "koffi": [/^packages\/log\/native\//],
+  "koffi": [/^packages\/native\//],
   "piscina": [/^packages\/broker\/reactors\/jobs\.ts$/],
   "prom-client": [/\/metrics\.ts$/],
   "pino": [/^packages\/network\/logging\.ts$/],
@@ -118,7 +121,7 @@ const PURE = [
 /** The drivers of the five ports. */
 const DRIVERS: readonly RegExp[] = [
   /^packages\/base\/(clock|random)\.ts$/,
-  /^packages\/log\/native\//,
+  /^packages\/native\//,
   /^packages\/log\/disk\//,
   /^packages\/tiered\/objects\/folder\.ts$/,
   /^packages\/network\/(transport|message_ports|log_output)\.ts$/,
@@ -241,6 +244,6 @@ if (import.meta.main) {
   const folders = ["packages", "scripts", "test"];
   const all = (await Promise.all(folders.map((folder) => sources(folder, [".ts", ".mjs"])))).flat();
   const ofPackages = all.filter(({ path }) => /^packages\/.*\.ts$/.test(path));
-  const cycles = [...checkCircles(all), ...checkTestFolders(all)];
+  const cycles = [...checkCircles(all), ...checkTestFolders(all), ...checkBrokerFolders(all)];
   report("layers", [...ofPackages.flatMap(checkSource), ...cycles]);
 }

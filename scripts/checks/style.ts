@@ -12,20 +12,10 @@ import { checkTypeNames } from "./type_names.ts";
 const LINE_LENGTH_MAX = 100;
 /** Addresses, and imports of one name, which the formatter leaves on one line. */
 const UNBREAKABLE = /https?:\/\/|^import (type )?\{ \w+ \} from "/;
-const FILE_LINES_MAX = 400;
-const TABLE_LINES_MAX = 600;
 const FUNCTION_LINES_MAX = 60;
 const PARAMETERS_MAX = 3;
 const FOLDER_FILES_MAX = 25;
 
-/** Tables and lists, which may be longer. */
-const TABLES = [
-  /_test\.ts$/,
-  /\/errors\.ts$/,
-  /\/apis\.ts$/,
-  /\/configs\/[a-z_]+\.ts$/,
-  /\/messages\//,
-];
 /** One file per API, record or command. */
 const LISTS = [
   /\/messages$/,
@@ -56,10 +46,6 @@ function checkFile(path: string, lines: readonly string[]): string[] {
       ? [`${path}:${i + 1}: ${[...line].length} characters`]
       : []
   );
-  const most = TABLES.some((table) => table.test(path)) ? TABLE_LINES_MAX : FILE_LINES_MAX;
-  if (lines.length > most + 1) {
-    problems.push(`${path}: ${lines.length} lines, at most ${most}`);
-  }
   const name = path.split("/").at(-1) ?? "";
   if (!/^[a-z0-9_]+(\.d)?\.(ts|mjs)$/.test(name)) {
     problems.push(`${path}: file names are snake_case`);

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { referencePage } from "@odradek/metadata/configs/mod";
+import { HEALTH_RULES } from "@odradek/operations/health/rules";
 import { freePorts } from "../../test/harness/ports.ts";
 import { startProcess } from "../../test/harness/processes.ts";
 import { GENERATED } from "../checks/prose/markdown.ts";
@@ -35,6 +36,7 @@ export function generateDocs(): Promise<[string, string][]> {
         fill("docs/reference/acls.md", [aclTable()]),
         fill("docs/reference/cli.md", await commandSections()),
         fill("docs/reference/compatibility.md", await versionTables(port)),
+        fill("docs/reference/health_rules.md", [healthRuleTable()]),
         fill("docs/reference/metrics.md", await metricTables(port)),
       ];
     } finally {
@@ -46,6 +48,13 @@ export function generateDocs(): Promise<[string, string][]> {
 function fill(path: string, blocks: readonly string[]): [string, string] {
   if (!GENERATED.test(read(path))) throw new Error(`${path} lacks the markers ${GENERATED}`);
   return [path, read(path).replace(GENERATED, () => `\n${blocks.join("\n\n")}\n\n`)];
+}
+
+function healthRuleTable(): string {
+  const rows = HEALTH_RULES.map(({ code, scope, summary, migrationBlocker }) => {
+    return [`\`${code}\``, scope, summary, migrationBlocker ? `\`${migrationBlocker}\`` : ""];
+  });
+  return table(["rule", "scope", "condition", "blocks a migration as"], rows);
 }
 
 function taskTables(): string[] {

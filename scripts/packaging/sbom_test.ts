@@ -28,6 +28,7 @@ test("an SBOM names no folder or registry, and every reference resolves", () => 
 test("bundled packages are listed without what they declare; excluded ones are not listed", () => {
   const joined = sbomOf(workspace, "@odradek/testing", { bundled: ["@odradek/log"] });
   assert.equal(namesIn(joined), ["@odradek/log"]);
+  assert.ok(namesIn(sbomOf(workspace, "@odradek/log")).includes("koffi"));
   const log = sbomOf(workspace, "@odradek/log", { isExcluded: (name) => name === "koffi" });
   assert.not(namesIn(log).some((name) => name.includes("koffi")));
 });

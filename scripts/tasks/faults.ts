@@ -2,21 +2,35 @@
 
 import type { Task } from "./task.ts";
 
-/** How many new seeds of each simulation a scheduled job runs. */
-const SEEDS = {
-  node: 200,
-  raft: 5000,
-  ring: 2000,
-  controllers: 100,
-  cluster: 100,
-  "cluster --tiered": 300,
-  "cluster --backup": 100,
-  mirroring: 100,
-  starts: 200,
-  client: 500,
-  groups: 200,
-  queues: 200,
-  streams: 200,
+interface SeedCounts {
+  /** New seeds per scheduled job. */
+  readonly scheduled: number;
+  /** CI runs the seeds from 1 to this one. */
+  readonly ci: number;
+  /** Seeds that have failed before, which CI runs too. */
+  readonly failed?: readonly number[];
+}
+
+/**
+ * 25 seeds notice a failure rate of 10 % with a probability of 93 %. Expensive simulations get
+ * fewer, so that all take about 12 CPU minutes in CI.
+ */
+const SEEDS: Readonly<Record<string, SeedCounts>> = {
+  cluster: { scheduled: 100, ci: 4 },
+  "cluster --focused": { scheduled: 300, ci: 10 },
+  "cluster --tiered": { scheduled: 300, ci: 8, failed: [31014] },
+  "cluster --backup": { scheduled: 100, ci: 6 },
+  mirroring: { scheduled: 100, ci: 15 },
+  node: { scheduled: 200, ci: 25, failed: [31023] },
+  queues: { scheduled: 200, ci: 25, failed: [4411, 9102, 9134] },
+  controllers: { scheduled: 100, ci: 25, failed: [3, 9109, 9116, 9128, 20032] },
+  streams: { scheduled: 200, ci: 25 },
+  groups: { scheduled: 200, ci: 25 },
+  client: { scheduled: 500, ci: 25 },
+  starts: { scheduled: 200, ci: 25 },
+  upkeep: { scheduled: 200, ci: 25 },
+  raft: { scheduled: 5000, ci: 200 },
+  ring: { scheduled: 2000, ci: 200 },
 };
 
 export const FAULT_TASKS: readonly Task[] = [
@@ -26,10 +40,17 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/simulation/run/main.ts",
     usage:
       "--node|--client|--raft|… (--seed N | --seeds N | --planted) [--from SEED] [--reactors N]",
-    smoke: { runs: ["--raft --seeds 2"], seconds: 5 },
+    smoke: {
+      // Smoke runs are parallel already, and each further process would compile the code again.
+      runs: Object.entries(SEEDS).map(
+        ([name, { ci, failed }]) =>
+          `--${name} --seeds ${ci} --jobs 1${failed ? ` --also ${failed}` : ""}`,
+      ),
+      seconds: 150,
+    },
     scheduled: [
-      ...Object.entries(SEEDS).flatMap(([name, seeds]) => [
-        `--${name} --seeds ${seeds} --from {seed}`,
+      ...Object.entries(SEEDS).flatMap(([name, { scheduled }]) => [
+        `--${name} --seeds ${scheduled} --from {seed}`,
         `--${name} --planted`,
       ]),
       "--cluster --terms",

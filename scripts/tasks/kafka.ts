@@ -68,6 +68,18 @@ export const KAFKA_TASKS: readonly Task[] = [
     scheduled: ["--kill-minutes 10 --seed {seed}", "--voters static --signal KILL"],
   },
   {
+    name: "migrate-rollback",
+    purpose: "Uses each feature, follows the rollback check, and compares the records on Kafka",
+    module: "test/migration/rollback/main.ts",
+    usage: "[--from CHECKOUT] [--without-kafka]",
+    details:
+      "--from runs the nodes from another checkout, of 0.4.0 or later. --without-kafka stops " +
+      "once the check passes.",
+    needs: ["Kafka", "MinIO"],
+    smoke: { runs: ["--without-kafka"], seconds: 25 },
+    scheduled: [""],
+  },
+  {
     name: "migrate-mirror",
     purpose: "Runs MirrorMaker 2 from Kafka to Odradek and compares records and offsets",
     module: "test/migration/mirror.ts",

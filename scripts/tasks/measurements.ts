@@ -97,11 +97,42 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--topics 5 --partitions 4 --records-s 20 --quiet-s 1"], seconds: 25 },
   },
   {
+    name: "scale",
+    purpose: "Measures a large cluster of three controllers, fake brokers and one real broker",
+    module: "test/measure/scale/main.ts",
+    usage:
+      "[--partitions N] [--brokers N] [--acls N] [--groups N] [--config KEY=VALUE ...] " +
+      "[--folder DIR] [--with-kafka]",
+    details:
+      "By default: 200,000 partitions, 50 fake brokers, one ACL for every 2 partitions and one " +
+      "group for every 20. It fails if a step causes an unintended election or fencing in " +
+      "Odradek. --with-kafka repeats the steps on Kafka, whose CPU time includes compilation. " +
+      "--folder keeps the data and logs in an empty directory. It needs an idle machine.",
+    needs: ["Linux"],
+    smoke: {
+      runs: ["--partitions 200 --brokers 6 --config broker.session.timeout.ms=5000"],
+      seconds: 20,
+    },
+  },
+  {
     name: "kill-brokers",
     purpose: "Measures failover after a broker is killed or paused",
     module: "test/measure/failover/brokers.ts",
     usage: "[--rounds N] [--seed N]",
     smoke: { runs: ["--rounds 1"], seconds: 25 },
+  },
+  {
+    name: "many-replicas",
+    purpose: "Measures failover and a rolling restart under load, with 5,000 replicas per broker",
+    module: "test/measure/failover/many_replicas.ts",
+    usage: "[--partitions N] [--records-s N] [--folder DIR] [--of kafka]",
+    details:
+      "Three brokers and three controllers run with min.insync.replicas=2. An idempotent " +
+      "producer writes 500 records of 1 kB per second with acks=all, to all partitions in turn. " +
+      "It fails if a record is lost, duplicated or reordered, on an unintended election or " +
+      "fencing, and if a step takes three minutes. Polling adds up to a tenth to each time. " +
+      "--folder keeps the data and logs in a new directory. It needs an idle machine.",
+    smoke: { runs: ["--partitions 12 --records-s 50"], seconds: 30 },
   },
   {
     name: "kill-controllers",

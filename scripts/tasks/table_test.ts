@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root } from "../checks/sources.ts";
-import { TASKS } from "./table.ts";
+import { TASKS, taskNamed } from "./table.ts";
 
 const test = suite("tasks");
 
@@ -35,12 +35,15 @@ test("every task without Docker or Kubernetes has a smoke run", () => {
   );
 });
 
-test("the scheduled jobs run new seeds and the planted bugs of every simulation", () => {
+test("every simulation has fixed seeds in CI, and scheduled new seeds and planted bugs", () => {
   const help = script("simulate.ts", "--help").stdout;
-  const simulations: string[] = help.split("\nMODE")[0]?.match(/(?<=^ {2})--\w+/gm) ?? [];
-  assert.ok(simulations.includes("--cluster"), help);
+  const flags = /(?<=^ {2})--\w+( --\w+)?/gm;
+  const simulations: string[] = help.split("\nMODE")[0]?.match(flags) ?? [];
+  assert.ok(simulations.includes("--cluster --tiered"), help);
   const jobs = script("tasks/scheduled.ts").stdout;
+  const smoke = JSON.stringify(taskNamed("simulate").smoke);
   for (const flag of simulations) {
+    assert.match(smoke, `"${flag} --seeds `);
     assert.match(jobs, new RegExp(`"simulate ${flag} --seeds \\d+ --from \\d+"`));
     assert.match(jobs, `"simulate ${flag} --planted"`);
   }

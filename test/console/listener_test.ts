@@ -87,6 +87,7 @@ test("a read-only console rejects every change before it reaches a broker", asyn
     mechanisms: [],
     authenticate: async () => ({ type: "User", name: "ANONYMOUS" }),
     hasHostRules: () => false,
+    allowsAll: () => true,
   };
   const ports = { clock: systemClock, random: systemRandom, logger, access, address: { port: 0 } };
   const context = {

@@ -22,6 +22,7 @@ const READS_SOLO: Row = ["fails", "fails", "-", "fails"];
 /** Broker 3 fails. It has the only replica of "solo", and shares "pair" with broker 4. */
 export const COMMAND_ROWS: Readonly<Record<string, Row>> = {
   "health --can-stop 4": FAILS,
+  "health --cluster": FAILS,
   "doctor": ["fails", "fails", "fails", "flags"],
   "top --interval 0.1": FLAGS,
   "report --no-docker --out-dir FOLDER": FLAGS,

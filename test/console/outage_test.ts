@@ -388,7 +388,10 @@ test("a dead node", async () => {
     await command("alice", "cluster unregister --id 3 --allow-unknown");
     return !(await command("admin", "doctor")).text.includes("node 3 at");
   });
-  await expectOutput("admin", "doctor", [true, "partitions: no leader for 1 partition (solo-0)"]);
+  await expectOutput("admin", "doctor", [
+    true,
+    "partitions: 1 partition (solo-0) without a leader",
+  ]);
 });
 
 test.run();

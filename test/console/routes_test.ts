@@ -222,6 +222,46 @@ test("a user without ACLs can read and change nothing", async ({ url, admin, clu
   assert.is((await guest.post("records.produce", CALLS["records.produce"][0])).status, 403);
 });
 
+test("shared readings never reach a user who may not see all of them", async ({ url, admin }) => {
+  const [username, password] = ["operator", "operator-password"];
+  const own = {
+    ...acl,
+    principal: `User:${username}`,
+    operation: "all",
+    resourceName: "*",
+  } as const;
+  await admin.call("users.setPassword", {
+    user: username,
+    mechanisms: ["SCRAM-SHA-512"],
+    password,
+  });
+  for (const resourceType of ["topic", "group", "transactional-id"] as const) {
+    await admin.call("acls.create", { ...own, resourceType });
+  }
+  await admin.call("acls.create", {
+    ...own,
+    resourceType: "cluster",
+    resourceName: "kafka-cluster",
+  });
+  const opened = () => new ConsoleClient(url).post("session.open", { username, password });
+  await until("the operator exists", async () => (await opened()).status === 200);
+  const operator = await ConsoleClient.signedIn(url, username, password);
+  const seenBy = async (client: ConsoleClient): Promise<string> => {
+    const search = await client.call("overview.search", { search: "" });
+    return JSON.stringify([search.topics, (await client.call("topics.list", {})).rows]);
+  };
+  await until("the operator sees the topic", async () => (await seenBy(operator)).includes(topic));
+  assert.match(await seenBy(admin), topic);
+  await admin.call("acls.create", { ...own, permission: "deny", resourceName: topic });
+  await until("the denial applies", async () => !(await seenBy(operator)).includes(topic));
+  for (let i = 0; i < 3; i++) {
+    assert.match(await seenBy(admin), topic);
+    assert.not.match(await seenBy(operator), topic);
+  }
+  await operator.post("session.close", {});
+  assert.match(await seenBy(admin), topic);
+});
+
 test("risky changes need a confirmation, and a new password keeps its iterations", async ({
   admin,
   cluster,

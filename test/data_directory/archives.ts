@@ -41,6 +41,12 @@ export async function readArchived(name: string): Promise<Archived> {
   return JSON.parse(await readFile(join(FIXTURES, `${name}.json`), "utf8"));
 }
 
+/** A command prefix under which the clock of Node.js continues from `sinceMs`. */
+export function shiftedClock(sinceMs: number): string[] {
+  const clock = `const now = Date.now; Date.now = () => now() + ${sinceMs - Date.now()};`;
+  return ["env", `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(clock)}`];
+}
+
 /** The nodes' clocks continue from the recording, so producers and transactions never expire. */
 export async function openArchive(
   name: string,
@@ -48,11 +54,7 @@ export async function openArchive(
   beforeStart?: (cluster: TestCluster) => void,
 ): Promise<TestCluster> {
   const { nodes, sinceMs } = await readArchived(name);
-  const clock = `const now = Date.now; Date.now = () => now() + ${sinceMs - Date.now()};`;
-  const through = [
-    "env",
-    `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(clock)}`,
-  ];
+  const through = shiftedClock(sinceMs);
   await using cleanup = new AsyncDisposableStack();
   // Producers use the real time, which is in the nodes' future.
   const anyTimestamp = `log.message.timestamp.after.max.ms=${2n ** 63n - 1n}`;

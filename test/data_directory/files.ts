@@ -10,8 +10,9 @@ export async function unpack(archive: string, folder: string): Promise<string> {
   return join(folder, (await readdir(folder))[0] ?? "");
 }
 
-/** Needs GNU tar. */
+/** Needs GNU tar. Omits a node's text logs, and its ballast, which it writes again. */
 export async function pack(archive: string, folder: string, names: string[]): Promise<void> {
   const options = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name", "--sparse"];
-  await runCommand("tar", [...options, "-czf", archive, "-C", folder, ...names]);
+  const omitted = ["--exclude=odradek-*.log", "--exclude=.odradek_ballast"];
+  await runCommand("tar", [...options, ...omitted, "-czf", archive, "-C", folder, ...names]);
 }

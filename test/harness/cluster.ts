@@ -155,6 +155,8 @@ export class TestCluster extends ClusterLayout implements AsyncDisposable {
     const lines = [...this.configOf(id, software), ...(this.#addedConfig.get(id) ?? [])];
     lines.unshift(...reactorStartConfig(lines));
     const byKey = new Map(lines.map((line) => [line.split("=", 1)[0], line]));
+    // A key without "=" removes the harness's own setting.
+    for (const [key, line] of byKey) if (key === line) byKey.delete(key);
     await writeFile(this.fileOf(id), `${[...byKey.values()].join("\n")}\n`);
     return byKey;
   }

@@ -32,6 +32,8 @@ export function reactorStartConfig(config: readonly string[]): string[] {
 const READY_MS_MAX = 180_000;
 /** The duration is negative if a test has set the clock back. */
 const READY_LINE = / ready in -?\d+ ms on /;
+/** Characters that are searched again with each chunk. Kafka can log megabytes as it starts. */
+const READY_OVERLAP = 4096;
 
 export interface NodeProcess {
   readonly pid: number;
@@ -172,8 +174,10 @@ function ready(
       for (const stream of streams) stream?.off("data", check);
       action();
     };
-    const check = (): void => {
-      if (readyLine.test(output())) done(resolve);
+    let recent = "";
+    const check = (chunk: Buffer): void => {
+      recent = recent.slice(-READY_OVERLAP) + chunk.toString();
+      if (readyLine.test(recent)) done(resolve);
     };
     const streams = [child.stdout, child.stderr];
     for (const stream of streams) stream?.on("data", check);

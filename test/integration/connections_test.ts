@@ -83,9 +83,11 @@ test("a node ends connections when max.connections is lowered", async ({ node })
     await until(() => isSet().catch(() => false));
   };
   const many = await served(node.portOf(1), 12);
-  await set("5");
+  // If the admin client loses its connection, it gets another only after these have gone.
+  const lowered = set("5");
   await until(() => many.ended() >= 7);
   for (const socket of many.sockets) socket.destroy();
+  await lowered;
   await set("100");
   cluster.close();
 });

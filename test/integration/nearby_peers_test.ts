@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import net from "node:net";
 import type { Socket } from "@odradek/base";
-import { limitReceiveBuffer, RECEIVE_BUFFER_BYTES } from "@odradek/log/native/nearby_peers";
+import { limitReceiveBuffer, RECEIVE_BUFFER_BYTES } from "@odradek/native/sockets/nearby_peers";
 import { tcpTransport } from "@odradek/network/transport";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

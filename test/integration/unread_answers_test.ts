@@ -2,7 +2,7 @@
 
 import net from "node:net";
 import type { Socket } from "@odradek/base";
-import { limitUnsent } from "@odradek/log/native/unsent";
+import { limitUnsent } from "@odradek/native/sockets/unsent";
 import { tcpTransport } from "@odradek/network/transport";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,10 +1,10 @@
 // Validates a batch on each of the broker's decoder paths.
 
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
-import { asStored, largeAsStored } from "@odradek/broker/partitions/batches/recompress";
+import { asStored, largeAsStored } from "@odradek/broker/replica/batches/recompress";
 import { refusalOfAsync } from "@odradek/broker/testing/refusals";
 import { settingsOf } from "@odradek/broker/testing/world";
-import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
+import { nativeDecoders } from "@odradek/native/codecs/decoders";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
 import { TIMESTAMP } from "./batches.ts";

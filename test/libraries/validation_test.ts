@@ -37,9 +37,9 @@ function twoFrames(codec: number, at: number): Batch {
   return withPayload(small, codec, join(...parts.map((part) => compress(codec, part))));
 }
 
-function zstdWithEmptyBlock(declaredBytes: number): Batch {
+function zstdWithEmptyBlock(declaredBytes: number, descriptors = "8050"): Batch {
   const { payload } = fullBlock;
-  const header = join(Uint8Array.fromHex("28b52ffd8050"), littleEndian(declaredBytes));
+  const header = join(Uint8Array.fromHex(`28b52ffd${descriptors}`), littleEndian(declaredBytes));
   const blocks = join(littleEndian(payload.length << 3, 3), payload, littleEndian(1, 3));
   return withPayload(fullBlock, ZSTD, join(header, blocks));
 }
@@ -62,6 +62,8 @@ const CASES: readonly [name: string, batch: Batch, isAccepted: boolean][] = [
   ["zstd with padding", changed(ZSTD, padded), false],
   ["zstd with an empty last block", zstdWithEmptyBlock(65_536), true],
   ["zstd with an empty last block and a wrong size", zstdWithEmptyBlock(2_000_000), false],
+  ["zstd in a single segment with an empty last block", zstdWithEmptyBlock(65_536, "a0"), true],
+  ["zstd in a single segment with a wrong size", zstdWithEmptyBlock(2_000_000, "a0"), false],
 ];
 
 async function assertReadable(batch: Batch): Promise<void> {

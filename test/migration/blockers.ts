@@ -4,7 +4,7 @@ import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { type Cluster, connect, unwrap } from "@odradek/client";
-import type { MigrationCode } from "@odradek/operations/migrate/finding";
+import type { MigrationCode } from "@odradek/operations/migrate/codes";
 import { formatCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
@@ -139,6 +139,8 @@ async function troubledCluster({ folder, classes }: Context): Promise<void> {
     `controller.quorum.voters=${nodes.voters}`,
     "create.topic.policy.class.name=Plugins$Policy",
   ]);
+  // An internal topic grows only if its replication factor is not configured.
+  nodes.addConfig(1, ["offsets.topic.replication.factor"]);
   await nodes.startAll();
   await using cluster = connect(nodes.addresses, { onWarning: () => undefined });
   await createTopics(cluster, join(folder, "1"));
@@ -149,7 +151,7 @@ async function troubledCluster({ folder, classes }: Context): Promise<void> {
   await expectCheck("the running nodes", both, {
     blockers,
     names,
-    warnings: ["downtime", "topic-config", "internal-topic-growth", "future-replica"],
+    warnings: ["downtime", "internal-topic-growth", "future-replica"],
   });
   await expectCheck("a file, without the controller", [nodes.fileOf(2), ...server], {
     blockers: [...blockers, "unknown-controller"],
@@ -166,7 +168,7 @@ async function troubledCluster({ folder, classes }: Context): Promise<void> {
   unwrap((await cluster.admin.alterReassignments([move])).get(move));
   await expectCheck("a stopped node and a reassignment", both, {
     blockers: [...blockers, "node-down", "under-replicated", "reassignment", "voter-lag"],
-    names: ["Broker 3", "replicated-0", "single-0", "node 3"],
+    names: ["fenced", "replicated-0", "single-0", "node 3", "controller 3"],
   });
 }
 
@@ -179,7 +181,7 @@ async function createTopics(cluster: Cluster, folder: string): Promise<void> {
   const { admin } = cluster;
   const topics = [
     { name: "archive", replicas: [[1]], configs: { "remote.storage.enable": "true" } },
-    { name: "replicated", replicas: [[1, 3]], configs: { "local.retention.ms": "60000" } },
+    { name: "replicated", replicas: [[1, 3]] },
     { name: "single", replicas: [[1]] },
     { name: "moving", replicas: [[1]] },
     { name: "__consumer_offsets", replicas: [[1]] },

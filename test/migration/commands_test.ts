@@ -78,7 +78,7 @@ test("status of a rollback names the node, its cost and Odradek's configs", asyn
   unwrap((await cluster.admin.alterConfigs([change])).get(change));
   const text = await textOf("migrate", "status", "--to", "kafka", ...server, ...controller);
   assert.match(text, /warning odradek-config: .*\(workers\)/);
-  assert.match(text, /Next: stop node 1 and start Kafka on it.\nIt is not safe.*\n.*quorum/);
+  assert.match(text, /Node 1 is next, but do not stop it yet.\nIt is not safe.*\n.*quorum/);
   assert.match(text, /exit 1\n$/);
 });
 

@@ -2,24 +2,18 @@
 // Runs in test:full, for about 60 s.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { connect, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import { openArchive, readArchived } from "../data_directory/archives.ts";
 import { assertSameContents, readContents } from "../data_directory/contents.ts";
 import { endLeftOpen } from "../data_directory/transactions/written_transactions.ts";
-import { root } from "../harness/folders.ts";
 import { eventually } from "../harness/wait.ts";
 import { readSchemas, releaseLayout } from "./layout.ts";
+import { RELEASES } from "./releases.ts";
 
 const test = suite("released/data");
 
-/** A release has a commit in the table of versions. */
-const versions = readFileSync(`${root}RELEASING.md`, "utf8");
-const releases = versions.match(/(?<=^\| )[\d.]+(?= \| `)/gm);
-assert.ok(releases);
-
-for (const name of releases.flatMap((one) => [`released/${one}-node`, `released/${one}-cluster`])) {
+for (const name of RELEASES.flatMap((one) => [`released/${one}-node`, `released/${one}-cluster`])) {
   test(`${name} has its recorded contents, and accepts writes`, async () => {
     const { contents, ...options } = await readArchived(name);
     await using cluster = await openArchive(name, await releaseLayout(options.has));

@@ -6,6 +6,9 @@ import type { ClusterOptions } from "../harness/layout.ts";
 import { reservePorts } from "../harness/ports.ts";
 import { until } from "../harness/wait.ts";
 
+/** The configuration of a cluster that mirrors or restores another. */
+export const OTHER_CLUSTER_ID = "cluster.id=AAAAAAAAQACAAAAAAAAAAg";
+
 /** Fixed, because the metadata log has the voters' addresses. No other test uses these ports. */
 const PORT = 19_700;
 const REGISTRY = `127.0.0.1:${PORT + 3}`;

@@ -124,7 +124,7 @@ async function restartWith({ nodes, own }: Planting, setting: string): Promise<v
 }
 
 /** A batch of an hour ago that comes when its transaction has ended, and opens another one. */
-async function hangTransaction(nodes: TestCluster): Promise<void> {
+export async function hangTransaction(nodes: TestCluster): Promise<void> {
   const cluster = connect(nodes.addresses, { callTimeoutMs: DEADLINE_MS });
   try {
     const admin = new Admin(cluster);

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { run } from "@odradek/cli/program";
 import { openReport } from "@odradek/cli/report/content";
-import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
+import type { reportJson } from "@odradek/operations/health/finding";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 
@@ -71,7 +71,7 @@ export async function report(nodes: TestCluster, args: readonly string[]): Promi
   const [, name = ""] = /^Report file (report-[\d_-]+\.zip) created$/m.exec(said) ?? [];
   const path = join(nodes.folder, name);
   const shown = JSON.parse(await odradek("report", "show", path, "--json")) as {
-    readonly findings: readonly ReportFinding[];
+    readonly findings: readonly ReturnType<typeof reportJson>[];
   };
   return { path, tookMs, findings: shown.findings.map((one) => `${one.subject}: ${one.fault}`) };
 }

@@ -10,7 +10,6 @@ import * as assert from "uvu/assert";
 import { decodeControlRecord } from "@odradek/protocol/schemas/control/mod";
 import { decodeGroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { decodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
-import { decodeRemoteLogRecord } from "@odradek/protocol/schemas/remote_log/mod";
 import { decodeShareRecord } from "@odradek/protocol/schemas/share/mod";
 import { decodeTransactionRecord } from "@odradek/protocol/schemas/transaction/mod";
 import { Malformed } from "@odradek/protocol/wire/malformed";
@@ -29,8 +28,14 @@ const test = suite("vectors");
 test("checkVectorLines finds every message as Kafka encodes it", () => {
   const { passed, failed, skipped, failures } = checkVectorLines(lines);
   assert.equal(failures.slice(0, 10), []);
-  assert.equal([...skipped.keys()], []);
-  assert.equal([passed, failed], [2968, 0]);
+  // Tiered storage has manifests in its bucket instead of Kafka's __remote_log_metadata topic.
+  assert.equal([...skipped.keys()], [
+    "RemoteLogSegmentMetadataRecord",
+    "RemoteLogSegmentMetadataSnapshotRecord",
+    "RemoteLogSegmentMetadataUpdateRecord",
+    "RemotePartitionDeleteMetadataRecord",
+  ]);
+  assert.equal([passed, failed], [2952, 0]);
 });
 
 test("checkVectorLines fails on a wrong byte, a wrong field and a field too many", () => {
@@ -102,7 +107,6 @@ test("decodeMetadataRecord and its like throw nothing but Malformed on any bytes
     throwsMalformed(() => decodeGroupRecord({ key: Uint8Array.of(0, kind, ...key), value }));
     throwsMalformed(() => decodeTransactionRecord({ key: Uint8Array.of(0, 0, ...key), value }));
     throwsMalformed(() => decodeShareRecord({ key: Uint8Array.of(0, kind % 2, ...key), value }));
-    throwsMalformed(() => decodeRemoteLogRecord(Uint8Array.of(kind % 4, 0, ...value)));
     throwsMalformed(() => decodeControlRecord({ key, value }));
     throwsMalformed(() => decodeControlRecord({ key: Uint8Array.of(0, 0, 0, 6), value }));
   }));

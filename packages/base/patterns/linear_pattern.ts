@@ -4,6 +4,9 @@
 // All ways through the expression are followed side by side (Thompson, 1968): for each character
 // there is a set of states, and no state is in it twice. Transitions between sets are cached, so
 // that a pattern costs one lookup per character once it has seen similar strings.
+//
+// re2js is not used, because it cannot pause a match, which callers need to limit their work, and
+// rejects syntax that stored subscriptions and schemas may contain (see `isLenient`).
 
 import { parsePattern, type PatternOptions } from "./parser.ts";
 import { kindOf, type PatternPart, type PlaceTest } from "./parts.ts";

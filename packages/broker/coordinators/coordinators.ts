@@ -4,8 +4,9 @@
 import { Fault, type PartitionRef } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
-import { type CallOutcome, isRefused } from "../partitions/refused.ts";
-import type { FoldTypes, TransactionMarker } from "./fold.ts";
+import { type CallOutcome, isRefused } from "../calls/refused.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
+import type { FoldTypes } from "./fold.ts";
 import type { CoordinatorKind } from "./kinds.ts";
 import { placeOf } from "./route.ts";
 import type { CoordinatorService } from "./service.ts";

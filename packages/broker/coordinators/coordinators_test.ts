@@ -3,11 +3,11 @@
 import { Fault, type PartitionRef } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { CallOutcome } from "../partitions/refused.ts";
+import type { CallOutcome } from "../calls/refused.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import { clusterImage, partitionImage, testUuid } from "../testing/images.ts";
 import { Coordinators } from "./coordinators.ts";
-import type { TransactionMarker } from "./fold.ts";
-import { GROUPS } from "./kinds.ts";
 import type { CoordinatorService } from "./service.ts";
 
 const test = suite("coordinators/coordinators");

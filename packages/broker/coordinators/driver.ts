@@ -5,11 +5,11 @@ import type { Clock } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { AuditTrail } from "@odradek/network/audit/event";
-import type { BrokerLinks } from "../broker_links.ts";
-import type { TransactionCounts } from "../figures/transaction_figures.ts";
-import type { Partition } from "../partitions/partition.ts";
-import type { ShareStateClient } from "../share/state.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { ShareStateClient } from "./share_state.ts";
 import type { FoldTypes } from "./fold.ts";
+import type { TransactionCounts } from "./transaction_counts.ts";
 
 /** What the drivers of a reactor use to carry out effects. */
 export interface DriverServices {
@@ -41,7 +41,7 @@ export interface Driver<T extends FoldTypes> {
   carryOut(
     effect: T["effect"],
     term: CoordinatorTerm,
-    partition: Partition,
+    partition: Replica,
   ): Promise<T["command"] | undefined>;
 }
 

@@ -12,6 +12,7 @@
 
 import type { ClusterImage, Delta, Edit } from "@odradek/metadata";
 import type { KeyValue } from "@odradek/protocol/schemas/key_value";
+import type { TransactionOutcome } from "../replica/writing/transaction_marker.ts";
 
 /** The types of one kind of coordinator. Replies must be objects that can be cloned. */
 export interface FoldTypes {
@@ -33,23 +34,6 @@ export interface Place {
   readonly producerId: number;
   /** Allows `apply` to change the state in place while the log is loaded: see `Edit`. */
   readonly edit?: Edit;
-}
-
-/** The end of a transaction that has records in this log. */
-export interface TransactionOutcome {
-  readonly producerId: number;
-  readonly isCommit: boolean;
-}
-
-/** The marker that the leader of each partition in a transaction writes at its end. */
-export interface TransactionMarker extends TransactionOutcome {
-  /** The producer's epoch. */
-  readonly epoch: number;
-  readonly coordinatorEpoch: number;
-  /** Whether each transaction of the producer raises its epoch (KIP-890). */
-  readonly raisesEpoch: boolean;
-  /** As in `ProducerStates.checkEnd`. Only a leader that ends a hanging transaction sets it. */
-  readonly expectedLastOffset?: number;
 }
 
 /** The transaction that records belong to. They take effect when it is committed. */
@@ -137,8 +121,9 @@ export interface Fold<T extends FoldTypes> {
   /** The commands to decide at regular intervals. */
   chores(state: T["state"]): Iterable<T["command"]>;
   /**
-   * The commands to decide after a change of the metadata. If an append fails, it is called again
-   * for the same change, so that deciding a command twice must do no harm.
+   * The commands to decide after a change of the metadata; `delta.topics` has only the new and the
+   * deleted topics. If an append fails, it is called again for the same change, so deciding a
+   * command twice must do no harm.
    */
   changed(state: T["state"], delta: Delta): Iterable<T["command"]>;
 }

@@ -2,8 +2,8 @@
 
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
+import { groupSettings } from "../groups/coordinator_kind.ts";
 import * as assert from "uvu/assert";
-import { groupSettings } from "./kinds.ts";
 
 const test = suite("coordinators/kinds");
 

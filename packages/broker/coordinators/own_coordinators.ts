@@ -6,9 +6,7 @@ import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { AuditTrail } from "@odradek/network/audit/event";
-import type { BrokerLinks } from "../broker_links.ts";
-import { TransactionCounts } from "../figures/transaction_figures.ts";
-import type { Partition } from "../partitions/partition.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
 import {
   attempt,
@@ -16,16 +14,21 @@ import {
   type CallOutcome,
   isRefused,
   refusedBy,
-} from "../partitions/refused.ts";
-import type { ShareStateClient } from "../share/state.ts";
+} from "../calls/refused.ts";
+import { TurnBudget } from "../calls/turn_budget.ts";
+import type { ReplicaFeature } from "../replica/feature.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
+import type { ShareStateClient } from "./share_state.ts";
 import type { Driver } from "./driver.ts";
-import type { FoldTypes, TransactionMarker } from "./fold.ts";
+import type { FoldTypes } from "./fold.ts";
 import type { CoordinatorKind } from "./kinds.ts";
 import type { CoordinatorService } from "./service.ts";
 import { type TransactionClaim, TransactionClaims } from "./transaction_claims.ts";
 import { Metadata } from "./runtime/metadata.ts";
 import { type CoordinatorSettings, liveSettings } from "./runtime/settings.ts";
 import { Shard } from "./runtime/shard.ts";
+import { TransactionCounts } from "./transaction_counts.ts";
 
 export interface OwnCoordinatorsOptions {
   readonly kinds: readonly CoordinatorKind[];
@@ -41,15 +44,15 @@ export interface OwnCoordinatorsOptions {
   readonly warn: (message: string, error: unknown) => void;
   readonly audit?: AuditTrail | undefined;
   /** Reports a fault of a coordinator's log. */
-  readonly logFailed?: (partition: Partition, fault: Fault) => void;
+  readonly logFailed?: (partition: Replica, fault: Fault) => void;
 }
 
-export class OwnCoordinators implements CoordinatorService {
+export class OwnCoordinators implements CoordinatorService, ReplicaFeature {
   readonly #options: OwnCoordinatorsOptions;
   readonly #shards = new Set<Shard<FoldTypes>>();
   /** The same, by topic id and partition index. */
   readonly #byPartition = new Map<Uuid, (Shard<FoldTypes> | undefined)[]>();
-  readonly #metadata = new Metadata();
+  readonly #metadata: Metadata;
   /** Settings by the name of the internal topic. */
   readonly #settings: ReadonlyMap<string, () => CoordinatorSettings<unknown>>;
   /** Drivers by the name of the internal topic. */
@@ -60,6 +63,7 @@ export class OwnCoordinators implements CoordinatorService {
   constructor(options: OwnCoordinatorsOptions) {
     const { kinds, config, clock, links, warn, counts = new TransactionCounts() } = options;
     this.#options = options;
+    this.#metadata = new Metadata(new TurnBudget(clock));
     this.#claims = new TransactionClaims(options.transactions, clock);
     this.#settings = new Map(
       kinds.map(({ topic, settings }) => [topic.name, liveSettings(config, settings)]),
@@ -71,7 +75,7 @@ export class OwnCoordinators implements CoordinatorService {
   }
 
   /** Starts or stops a coordinator when a partition was opened, changed its leader or has gone. */
-  follow(partition: Partition): void {
+  roleChanged(partition: Replica): void {
     const kind = this.#options.kinds.find(({ topic }) => topic.name === partition.topic);
     if (kind === undefined) return;
     const ofTopic = this.#byPartition.get(partition.topicId) ?? [];
@@ -93,7 +97,7 @@ export class OwnCoordinators implements CoordinatorService {
    * Takes an image before partitions follow it. A coordinator that starts with one of them must not
    * decide on an older image, which may lack topics of its transactions.
    */
-  see(image: ClusterImage): void {
+  metadataChanged(image: ClusterImage): void {
     this.#metadata.see(image);
   }
 
@@ -149,7 +153,7 @@ export class OwnCoordinators implements CoordinatorService {
       .map(({ committed }) => committed).filter((state) => state !== undefined);
   }
 
-  #open({ fold, topic }: CoordinatorKind, partition: Partition): Shard<FoldTypes> {
+  #open({ fold, topic }: CoordinatorKind, partition: Replica): Shard<FoldTypes> {
     const { clock, warn, logFailed } = this.#options;
     const settings = this.#settings.get(topic.name);
     const driver = this.#drivers.get(topic.name);

@@ -5,11 +5,12 @@ import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { BrokerLinks } from "../broker_links.ts";
-import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
-import { type CallOutcome, isRefused } from "../partitions/refused.ts";
-import type { Partition } from "../partitions/partition.ts";
-import type { ShareStateClient } from "../share/state.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
+import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import { type CallOutcome, isRefused } from "../calls/refused.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { ShareStateClient } from "./share_state.ts";
 import { clusterImage, partitionImage, testUuid } from "../testing/images.ts";
 import {
   TALLY_SETTINGS,
@@ -22,7 +23,7 @@ import type { ReactorServices } from "../reactors/link/calls.ts";
 import { routedOver } from "../reactors/link/routed.ts";
 import { openPartition, simulatedWorld, type World } from "../testing/world.ts";
 import { type DriverServices, noEffects } from "./driver.ts";
-import { type CoordinatorKind, GROUPS } from "./kinds.ts";
+import type { CoordinatorKind } from "./kinds.ts";
 import { OwnCoordinators, type OwnCoordinatorsOptions } from "./own_coordinators.ts";
 
 const test = suite("coordinators/own_coordinators");
@@ -44,7 +45,7 @@ const NO_LINKS = {} as BrokerLinks;
 interface Bench {
   readonly world: World;
   readonly own: OwnCoordinators;
-  open(partition: number, topic?: string): Promise<Partition>;
+  open(partition: number, topic?: string): Promise<Replica>;
   pass(ms?: number): Promise<void>;
 }
 
@@ -70,7 +71,7 @@ function bench(): Bench {
     own,
     async open(partition, topic = TOPIC) {
       const opened = await openPartition(world, { topic, topicId: ID, partition });
-      own.follow(opened);
+      own.roleChanged(opened);
       return opened;
     },
     pass: (ms = 10) => world.clock.runUntil(world.clock.monotonic() + ms),
@@ -108,11 +109,11 @@ test("OwnCoordinators.follow drops the state with the leadership, and loads it a
   await world.settle(own.ask(at(0), add("a")));
   const waiting = own.ask(at(0), { type: "wait", name: "w" });
   partition.follow(partitionImage({ replicas: [1, 2], leader: 2, leaderEpoch: 1 }));
-  own.follow(partition);
+  own.roleChanged(partition);
   assert.is(toldOf(await world.settle(waiting)), "NOT_COORDINATOR");
   assert.is(toldOf(await own.query(at(0), "a")), "NOT_COORDINATOR");
   partition.follow(partitionImage({ leader: 1, leaderEpoch: 2 }));
-  own.follow(partition);
+  own.roleChanged(partition);
   await pass();
   assert.is(toldOf(await own.query(at(0), "a")), 1);
 });
@@ -123,7 +124,7 @@ test("OwnCoordinators.follow keeps the state through a new epoch of the same lea
   await pass();
   await world.settle(own.ask(at(0), add("a")));
   partition.follow(partitionImage({ leaderEpoch: 5 }));
-  own.follow(partition);
+  own.roleChanged(partition);
   assert.is(toldOf(await world.settle(own.ask(at(0), add("a")))), 2);
 });
 
@@ -135,7 +136,7 @@ test("OwnCoordinators.queryAll asks those that serve, and tells of those that lo
   const lost = await open(2);
   await open(3);
   lost.follow(partitionImage({ partition: 2, leader: 2, replicas: [1, 2], leaderEpoch: 1 }));
-  own.follow(lost);
+  own.roleChanged(lost);
   const answers = await own.queryAll(TOPIC, "a");
   assert.equal(answers.map(toldOf), [0, 0, "COORDINATOR_LOAD_IN_PROGRESS"]);
   assert.equal(await own.queryAll("__others", "a"), []);
@@ -164,7 +165,7 @@ test("OwnCoordinators.see tells drivers of an image before the partitions follow
   };
   const own = new OwnCoordinators({ ...optionsOf(world), kinds: [{ ...KIND, driver }] });
   const image = clusterImage({ topics: [{ name: "new", id: testUuid(10) }] });
-  own.see(image);
+  own.metadataChanged(image);
   assert.is(seen?.(), image);
 });
 

@@ -2,8 +2,8 @@
 // that the coordinator may be in this reactor or in another one.
 
 import type { PartitionRef } from "@odradek/base";
-import type { CallOutcome } from "../partitions/refused.ts";
-import type { TransactionMarker } from "./fold.ts";
+import type { CallOutcome } from "../calls/refused.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import type { TransactionClaim } from "./transaction_claims.ts";
 
 export interface CoordinatorService {

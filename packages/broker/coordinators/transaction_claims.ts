@@ -4,12 +4,12 @@
 
 import type { Clock } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../partitions/partition.ts";
 import type { TransactionTerms } from "../partitions/service.ts";
 import {
   TransactionEntry,
   type TransactionEntryOptions,
 } from "../partitions/serving/transaction_entry.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { ProducerTransaction } from "./fold.ts";
 
 /** The transaction that the records of a command are to join. */
@@ -18,18 +18,14 @@ export interface TransactionClaim extends ProducerTransaction, TransactionTerms 
 export class TransactionClaims {
   readonly #entry: TransactionEntry;
   /** Producers whose markers are being written. */
-  readonly #ending = new WeakMap<Partition, Set<number>>();
+  readonly #ending = new WeakMap<Replica, Set<number>>();
 
   constructor(options: TransactionEntryOptions, clock: Clock) {
     this.#entry = new TransactionEntry(options, clock);
   }
 
   /** Calls `write` when the transaction is confirmed. Rejects with Refusal if it is not. */
-  async join<T>(
-    partition: Partition,
-    claim: TransactionClaim,
-    write: () => Promise<T>,
-  ): Promise<T> {
+  async join<T>(partition: Replica, claim: TransactionClaim, write: () => Promise<T>): Promise<T> {
     if (!this.#entry.isGuarded(claim)) return await write();
     const { transactionalId, adds, ...transaction } = claim;
     const batch = { ...transaction, baseSequence: 0 };
@@ -46,7 +42,7 @@ export class TransactionClaims {
   }
 
   /** Calls `write`, which writes a marker. Until that is done, no records join the transaction. */
-  async end(partition: Partition, producerId: number, write: () => Promise<void>): Promise<void> {
+  async end(partition: Replica, producerId: number, write: () => Promise<void>): Promise<void> {
     const ending = this.#ending.get(partition) ?? new Set<number>();
     this.#ending.set(partition, ending.add(producerId));
     try {

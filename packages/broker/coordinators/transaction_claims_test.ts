@@ -4,16 +4,16 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { BrokerLinks } from "../broker_links.ts";
-import type { ShareStateClient } from "../share/state.ts";
-import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
-import { type CallOutcome, isRefused } from "../partitions/refused.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
+import type { MembershipQuestion } from "../partitions/serving/transaction_entry.ts";
+import type { ShareStateClient } from "./share_state.ts";
+import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import { type CallOutcome, isRefused } from "../calls/refused.ts";
 import { testUuid } from "../testing/images.ts";
 import { TALLY_SETTINGS, tallyFold, type TallyReply } from "../testing/tally_fold.ts";
 import { openPartition, simulatedWorld } from "../testing/world.ts";
-import type { MembershipQuestion } from "../transactions/verification/request.ts";
 import { noEffects } from "./driver.ts";
-import { GROUPS } from "./kinds.ts";
 import { OwnCoordinators } from "./own_coordinators.ts";
 
 const test = suite("coordinators/transaction_claims");
@@ -41,7 +41,7 @@ async function bench(isEnabled = true) {
     warn: (message) => assert.unreachable(message),
   });
   const partition = await openPartition(world, { topic: TOPIC, ...AT });
-  own.follow(partition);
+  own.roleChanged(partition);
   await world.clock.runUntil(world.clock.monotonic() + 10);
   const join = async (adds = false): Promise<string | number> => {
     const command = { type: "addIn", name: "a", amount: 1, transaction: PRODUCER };

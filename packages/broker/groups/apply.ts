@@ -2,7 +2,8 @@
 
 import { safeInteger, ZERO_UUID } from "@odradek/base";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
-import type { Place, TransactionOutcome } from "../coordinators/fold.ts";
+import type { Place } from "../coordinators/fold.ts";
+import type { TransactionOutcome } from "../replica/writing/transaction_marker.ts";
 import { emptyClassicGroup } from "./classic/group.ts";
 import { CLASSIC_STORAGE } from "./classic/storage.ts";
 import { CONSUMER_STORAGE } from "./consumer/storage.ts";

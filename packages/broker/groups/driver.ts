@@ -1,8 +1,8 @@
 // Carries out the effects of group coordinators: work that is too long for one decision.
 
-import { expiryEvent } from "../audit/offset_expiry.ts";
+import { expiryEvent } from "./offsets/offset_expiry.ts";
 import type { Driver, DriverServices } from "../coordinators/driver.ts";
-import { Slices } from "../slices.ts";
+import { Slices } from "../calls/slices.ts";
 import type { GroupTypes } from "./fold.ts";
 import { computeTargets } from "./group_types.ts";
 import { describeFailure, runStateOperation } from "./share/state/driver.ts";

@@ -1,6 +1,7 @@
 // Groups as the coordinators' runtime knows them: a fold over a partition of `__consumer_offsets`.
 
 import { decodeGroupRecord, type GroupRecord } from "@odradek/protocol/schemas/group/mod";
+import { deletedTopics } from "../coordinators/deleted_topics.ts";
 import type { Decision, Fold } from "../coordinators/fold.ts";
 import { applyGroupRecord, applyTransactionEnd } from "./apply.ts";
 import type {
@@ -63,10 +64,8 @@ export const groupsFold: Fold<GroupTypes> = {
   *chores({ groups }): Generator<GroupChore> {
     for (const { id: groupId } of groups.values()) yield { type: "expire", groupId };
   },
-  *changed({ groups, offsets }, { topics: all }): Generator<GroupChore> {
-    const topics = all.flatMap(({ before, after }) =>
-      before !== undefined && after === undefined ? [{ id: before.id, name: before.name }] : [],
-    );
+  *changed({ groups, offsets }, delta): Generator<GroupChore> {
+    const topics = deletedTopics(delta);
     if (topics.length === 0) return;
     for (const [groupId] of offsets) yield { type: "forgetTopics", groupId, topics };
     for (const { id: groupId, type } of groups.values()) {

@@ -2,7 +2,7 @@
 // remaining copy does it: with newer metadata, another thread could choose differently.
 
 import { offsetsKey } from "@odradek/log/directories/mod";
-import { countReplicas, forgetFound } from "../partitions/log_directories.ts";
+import { countReplicas, forgetFound } from "../directories/log_directories.ts";
 import type { DuplicateReplica } from "./duplicates.ts";
 import { inDirectory, type RestorationOptions } from "./stray_restoration.ts";
 import { moveStray } from "./strays.ts";

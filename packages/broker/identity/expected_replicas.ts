@@ -9,7 +9,7 @@ import {
   type PartitionImage,
   type TopicImage,
 } from "@odradek/metadata";
-import { isOffline } from "../partitions/log_directories.ts";
+import { isOffline } from "../directories/log_directories.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { isNextInLine } from "./withholding.ts";
 

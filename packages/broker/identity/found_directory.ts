@@ -2,7 +2,7 @@
 
 import type { Uuid } from "@odradek/base";
 import type { LogEnd } from "@odradek/log/directories/log_end";
-import type { LogDirectory } from "../partitions/log_directories.ts";
+import type { LogDirectory } from "../directories/log_directories.ts";
 
 export interface FoundDirectory extends LogDirectory {
   /** Whether no write of the last run can have been lost, as after a clean stop or a kill. */

@@ -7,7 +7,7 @@ import {
   ignoredTopicConfigs,
   isTieredByKafka,
 } from "@odradek/metadata";
-import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
+import { isHiddenKey } from "@odradek/metadata/extensions/keys";
 
 /** One line per config key. This broker has no replicas of topics that Kafka has tiered. */
 export function ignoredConfigWarnings({ topics, configs }: ClusterImage): string[] {

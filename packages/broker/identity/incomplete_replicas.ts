@@ -21,8 +21,8 @@ import {
 } from "@odradek/metadata";
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
-import { isOffline, type LogDirectory } from "../partitions/log_directories.ts";
-import type { Partition } from "../partitions/partition.ts";
+import { isOffline, type LogDirectory } from "../directories/log_directories.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { NamedReplica } from "./expected_replicas.ts";
 import { changeMarks, type MarkChange, markName } from "./incomplete_marks.ts";
 import { areOthersLost, verdictOf, type Withholding } from "./withholding.ts";
@@ -35,7 +35,7 @@ export interface IncompleteReplicasOptions {
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
   /** Returns a replica if it is open. */
-  readonly partition: (replica: PartitionRef) => Partition | undefined;
+  readonly partition: (replica: PartitionRef) => Replica | undefined;
   /** Tells the controller the log directory of a replica. */
   readonly assign: (replica: PartitionRef, directoryId: Uuid) => void;
 }

@@ -2,25 +2,29 @@
 // does no damage: tiered and duplicated ones are never opened, and incomplete ones never lead.
 
 import { idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
+import type { Steps } from "@odradek/base/steps";
 import {
   type ClusterImage,
+  CONFIG_RESOURCE,
   EMPTY_IMAGE,
   hasDirectories,
+  hasUnknownTier,
   LOST_DIRECTORY,
   type TopicImage,
+  topicNamed,
 } from "@odradek/metadata";
-import type { Partition } from "../partitions/partition.ts";
+import { resourceOfKey } from "@odradek/metadata/extensions/stored";
+import { TurnBudget } from "../calls/turn_budget.ts";
+import type { ReplicaFeature } from "../replica/feature.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { FollowerWatch } from "../replication/partition_answers.ts";
 import { retireOutdated } from "./duplicate_retirement.ts";
 import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
 import { IncompleteReplicas } from "./incomplete_replicas.ts";
 import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
 import { type RestorationOptions, restoreStrays } from "./stray_restoration.ts";
-import { hasKafkaTier } from "./tiered_topics.ts";
 
 export interface ReplicaGuardOptions extends StartAuditOptions, RestorationOptions {
-  /** Ends the use of an open replica, and leaves its files. */
-  readonly leave: (partition: Partition) => void;
   /** Resolves when the controller has accepted all assignments so far. */
   readonly assigned: () => Promise<void>;
   /** The reactor starts after the node, so the findings in `directories` are out of date. */
@@ -33,18 +37,21 @@ export interface GuardTotals {
   readonly withheldReplicas: number;
 }
 
-export class ReplicaGuard implements FollowerWatch {
+export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   readonly #options: ReplicaGuardOptions;
   readonly #incomplete: IncompleteReplicas;
   readonly #audit: StartAudit;
   /** Replicas that stay closed until the next start, by `idKeyOf`. */
   readonly #closed = new Map<string, PartitionRef>();
   #image = EMPTY_IMAGE;
-  #tiered: readonly Uuid[] = [];
+  /** The names of the topics with an unknown tier. */
+  readonly #tiered = new Set<string>();
+  readonly #budget: TurnBudget;
   #truncations = 0;
 
   constructor(options: ReplicaGuardOptions) {
     this.#options = options;
+    this.#budget = new TurnBudget(options.clock);
     this.#incomplete = new IncompleteReplicas(options);
     const owns = (topicId: Uuid, partition: number): boolean => this.serves(topicId, partition);
     this.#audit = new StartAudit({ ...options, owns }, this.#incomplete);
@@ -55,9 +62,9 @@ export class ReplicaGuard implements FollowerWatch {
     return this.#options.owns(topicId, partition) && !this.#isClosed({ topicId, partition });
   }
 
-  /** Whether this guard keeps state on a replica, which must then stay on this reactor. */
-  watches(replica: PartitionRef): boolean {
-    return this.#incomplete.has(replica) || this.#isClosed(replica);
+  /** A replica stays on this reactor while the guard has state for it. */
+  isMovable(replica: PartitionRef): boolean {
+    return !this.#incomplete.has(replica) && !this.#isClosed(replica);
   }
 
   /** Whether the start has found that a replica may lack records, even if it is the only one. */
@@ -77,6 +84,8 @@ export class ReplicaGuard implements FollowerWatch {
    */
   async apply(image: ClusterImage, applyToPartitions: () => Promise<void>): Promise<void> {
     const isFirst = this.#image === EMPTY_IMAGE;
+    const finding = this.#budget.run(this.#findTiered(image));
+    if (finding !== undefined) await finding;
     this.#closeTiered(image, isFirst);
     this.#image = image;
     if (isFirst && !this.#options.isSpare) {
@@ -93,11 +102,11 @@ export class ReplicaGuard implements FollowerWatch {
     await this.#options.assigned();
   }
 
-  fetched(partition: Partition, leaderHighWatermark: number): void {
+  fetched(partition: Replica, leaderHighWatermark: number): void {
     this.#incomplete.fetched(partition, leaderHighWatermark);
   }
 
-  truncated({ topic, partition, log, leaderId }: Partition, highWatermark: number): void {
+  truncated({ topic, partition, log, leaderId }: Replica, highWatermark: number): void {
     this.#truncations++;
     this.#options.logger.error(
       `Replica ${topic}-${partition} was truncated to offset ${log.endOffset}, below its high ` +
@@ -132,37 +141,44 @@ export class ReplicaGuard implements FollowerWatch {
     }
   }
 
+  *#findTiered({ configs }: ClusterImage): Steps {
+    for (const key of configs.changes(this.#image.configs)) {
+      const { resourceType, resourceName: name } = resourceOfKey(key);
+      if (resourceType !== CONFIG_RESOURCE.topic) continue;
+      if (hasUnknownTier(configs.get(key))) this.#tiered.add(name);
+      else this.#tiered.delete(name);
+      yield;
+    }
+  }
+
   /** A Kafka controller can assign a tiered replica, or enable tiering, while this broker runs. */
   #closeTiered(image: ClusterImage, isFirst: boolean): void {
     const { nodeId } = this.#options;
-    if (isFirst || image.configs !== this.#image.configs) {
-      const tiered = [...image.topics.values()].filter((topic) => hasKafkaTier(image, topic));
-      this.#tiered = tiered.map(({ id }) => id);
-    }
     for (const [key, replica] of this.#closed) {
       const assignment = image.topics.get(replica.topicId)?.partitions[replica.partition];
       if (!assignment?.replicas.includes(nodeId)) this.#closed.delete(key);
     }
-    for (const id of this.#tiered) {
-      const topic = image.topics.get(id);
+    for (const name of this.#tiered) {
+      const topic = topicNamed(image, name);
       if (topic !== undefined) this.#closeTopic(topic, !isFirst && hasDirectories(image));
     }
   }
 
   #closeTopic({ id: topicId, name, partitions }: TopicImage, isReported: boolean): void {
-    const { nodeId, logger, leave, assign } = this.#options;
+    const { nodeId, logger, assign } = this.#options;
     for (const { partition, replicas } of partitions) {
       if (!replicas.includes(nodeId) || !this.serves(topicId, partition)) continue;
       const replica = { topicId, partition };
       this.#closed.set(idKeyOf(replica), replica);
       const open = this.#options.partition(replica);
-      if (open !== undefined) leave(open);
+      if (open !== undefined) open.leave();
       if (isReported) assign(replica, LOST_DIRECTORY);
       const tier = open?.log.tier;
       const cause = tier
-        ? `an older controller has dropped the topic config odradek.tiering.id=${tier.id}; ` +
+        ? `the topic config odradek.tiering.id=${tier.id} was dropped or overwritten; ` +
           "see docs/recover/tiered_storage.md"
-        : "Kafka has set remote.storage.enable=true for its topic; reassign it to a Kafka broker";
+        : "its topic has remote.storage.enable=true, but no valid tiering id. If Kafka has " +
+          "tiered it, reassign it to a Kafka broker";
       logger.error(`Replica ${name}-${partition} is offline: ${cause} before this broker restarts`);
     }
   }

@@ -36,7 +36,6 @@ function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOp
     random: seededRandom(1),
     forget: () => Promise.resolve(),
     partition: ({ topicId, partition }) => owned.partitions.get(topicId, partition),
-    leave: (partition) => partition.leave(),
     assign: (_, id) => void assigned.push(id),
     assigned: () => Promise.resolve(),
     isSpare: false,

@@ -8,7 +8,7 @@ import {
   partitionDirectoryName,
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
-import { isOffline } from "../partitions/log_directories.ts";
+import { isOffline } from "../directories/log_directories.ts";
 import { type ExpectedReplica, expectedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { parseMarkName, readMark } from "./incomplete_marks.ts";

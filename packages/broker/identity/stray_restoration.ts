@@ -12,13 +12,13 @@ import {
 } from "@odradek/log/directories/mod";
 import { type ClusterImage, isUnassigned, type PartitionImage } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
-import type { CheckpointEntry } from "../checkpoint_files.ts";
+import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
 import {
   countReplicas,
   forgetFound,
   isOffline,
   takeOffline,
-} from "../partitions/log_directories.ts";
+} from "../directories/log_directories.ts";
 import type { NamedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { isNextInLine } from "./withholding.ts";

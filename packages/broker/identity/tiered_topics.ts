@@ -12,7 +12,7 @@ import {
 
 const NAMES_MAX = 5;
 
-export function hasKafkaTier(image: ClusterImage, { name }: TopicImage): boolean {
+function hasKafkaTier(image: ClusterImage, { name }: TopicImage): boolean {
   return isTieredByKafka(storedTopicConfigs(image, name));
 }
 

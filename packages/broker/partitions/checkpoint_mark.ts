@@ -1,7 +1,7 @@
 // Hashes what checkpoint files say of the partitions, so that they are written only after a change.
 // `Partitions.checkpointMark` computes the hash.
 
-import type { Partition } from "./partition.ts";
+import type { Replica } from "../replica/replica.ts";
 
 /** A hash of 53 bits over offsets. Idle nodes compute it often, so it allocates nothing. */
 export class CheckpointMark {
@@ -9,7 +9,7 @@ export class CheckpointMark {
   #low = 0x811c9dc5;
   #high = 0x1000193;
 
-  addPartition({ log, highWatermark }: Partition): void {
+  addPartition({ log, highWatermark }: Replica): void {
     this.add(log.recoveryPoint);
     this.add(highWatermark);
     this.add(log.compactedTo ?? -1);

@@ -7,8 +7,8 @@ import type { Uuid } from "@odradek/base";
 import { readTopicId } from "@odradek/log";
 import { clusterImage, type ImageDraft, testUuid } from "../testing/images.ts";
 import { type ServiceBench, ownedPartitions } from "../testing/owned.ts";
-import { batchOf, simulatedWorld, valuesIn, type World } from "../testing/world.ts";
-import type { Drops } from "./log_directories.ts";
+import { appendTo, batchOf, simulatedWorld, valuesIn, type World } from "../testing/world.ts";
+import type { Drops } from "../directories/log_directories.ts";
 
 const test = suite("partitions/drops");
 
@@ -64,7 +64,7 @@ const [MADE, DELETED, AGAIN] = [
 ] as const satisfies readonly ImageDraft[];
 
 async function write({ world, find }: ServiceBench, id: Uuid, value: string): Promise<void> {
-  await world.settle(find(id).append(batchOf([value]), 1));
+  await world.settle(appendTo(find(id), batchOf([value]), 1));
 }
 
 /** What is in the directory of the name, whose it is, and what lies beside it. */

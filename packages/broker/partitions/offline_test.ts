@@ -14,9 +14,9 @@ import {
   isOffline,
   takeOffline,
   unusableDirectory,
-} from "./log_directories.ts";
+} from "../directories/log_directories.ts";
 import type { AppendAnswer } from "./service.ts";
-import type { CallOutcome } from "./refused.ts";
+import type { CallOutcome } from "../calls/refused.ts";
 
 const test = suite("partitions/offline");
 

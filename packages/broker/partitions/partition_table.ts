@@ -4,15 +4,15 @@
 import { idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
 import type { TopicImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
-import { Traffic } from "../figures/traffic.ts";
-import { isOffline } from "./log_directories.ts";
-import type { Partition } from "./partition.ts";
+import type { Replica } from "../replica/replica.ts";
+import { Traffic } from "../replica/traffic.ts";
+import { isOffline } from "../directories/log_directories.ts";
 
 /** The partitions of one topic that this reactor owns. */
 export class OwnedTopic {
   readonly traffic = new Traffic();
   /** Has each partition at its number. Has its full length at once: growing takes more memory. */
-  readonly partitions: (Partition | undefined)[];
+  readonly partitions: (Replica | undefined)[];
 
   constructor({ partitions }: TopicImage) {
     this.partitions = new Array(partitions.length);
@@ -28,7 +28,7 @@ export class PartitionTable {
   readonly gone = new Traffic();
   #changes = 0;
 
-  get(topicId: Uuid, partition: number): Partition | undefined {
+  get(topicId: Uuid, partition: number): Replica | undefined {
     return this.#topics.get(topicId)?.partitions[partition];
   }
 
@@ -36,7 +36,7 @@ export class PartitionTable {
    * Finds a partition for a request. Refuses with KAFKA_STORAGE_ERROR if its replica is not open or
    * its log directory is offline.
    */
-  usable(topicId: Uuid, partition: number): Partition | undefined {
+  usable(topicId: Uuid, partition: number): Replica | undefined {
     const owned = this.get(topicId, partition);
     const isUnusable =
       owned === undefined ? this.isUnusable({ topicId, partition }) : isOffline(owned.directory);
@@ -63,7 +63,7 @@ export class PartitionTable {
     return this.#topics.get(topic.id) ?? new OwnedTopic(topic);
   }
 
-  add(opened: Partition, topic: OwnedTopic): void {
+  add(opened: Replica, topic: OwnedTopic): void {
     this.forgetUnusable(opened);
     topic.partitions[opened.partition] = opened;
     this.#topics.set(opened.topicId, topic);
@@ -102,7 +102,7 @@ export class PartitionTable {
   }
 
   /** Visits all partitions without allocating: an idle node does so every few seconds. */
-  each(visit: (partition: Partition) => void): void {
+  each(visit: (partition: Replica) => void): void {
     for (const { partitions } of this.#topics.values()) {
       partitions.forEach((one) => {
         if (one !== undefined) visit(one);
@@ -111,8 +111,8 @@ export class PartitionTable {
   }
 
   /** Returns a copy, which stays the same while partitions come and go. */
-  all(): readonly Partition[] {
-    const all: Partition[] = [];
+  all(): readonly Replica[] {
+    const all: Replica[] = [];
     this.each((partition) => void all.push(partition));
     return all;
   }

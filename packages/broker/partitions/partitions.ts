@@ -5,16 +5,21 @@
 import { Fault, type NodeId, type Uuid } from "@odradek/base";
 import { type BrokerImage, type ClusterImage, hasDirectories } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Traffic } from "../figures/traffic.ts";
-import { LogReader } from "../reading/log_reader.ts";
+import type { ReplicaFeatures } from "../replica/feature.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Traffic } from "../replica/traffic.ts";
+import { LogReader } from "../replica/reading/log_reader.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
-import { isFull } from "./writing/free_space.ts";
-import { type DirectoryPreference, isOffline, type LogDirectories } from "./log_directories.ts";
-import { DirectoryMoves } from "./moving/directory_moves.ts";
+import { isFull } from "../directories/free_space.ts";
+import {
+  type DirectoryPreference,
+  isOffline,
+  type LogDirectories,
+} from "../directories/log_directories.ts";
+import { DirectoryMoves } from "./directory_moves/directory_moves.ts";
 import type { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { PartitionHandover } from "./opening/handover.ts";
-import type { Partition } from "./partition.ts";
 import { PartitionTable } from "./partition_table.ts";
 import type { PartitionsOptions } from "./partitions_options.ts";
 import { Reconciler } from "./reconciler.ts";
@@ -30,15 +35,12 @@ export class Partitions {
   readonly #failures: Failures;
   readonly #shutdown: LogShutdown;
   readonly #directories: LogDirectories;
+  readonly #features: ReplicaFeatures;
   readonly #nodeId: NodeId;
   #hasResumedMoves = false;
 
   constructor(options: PartitionsOptions, image: ClusterImage) {
-    const { context, warn, follower } = options;
-    const leave = (partition: Partition): void => {
-      partition.leave();
-      follower?.follow(partition);
-    };
+    const { context, warn } = options;
     const moves = new DirectoryMoves(options, {
       isReady: (one) => this.#isHealthy(one),
       switched: (one) => {
@@ -50,15 +52,15 @@ export class Partitions {
       sourceFailed: (one, fault) => this.failed(one, fault, "maintenance"),
     });
     this.moves = moves;
-    this.#reconciler = new Reconciler(options, { table: this.#table, image, leave });
+    this.#reconciler = new Reconciler(options, { table: this.#table, image });
+    this.#features = options.features;
     this.#nodeId = options.nodeId;
     this.#directories = options.directories;
-    this.#shutdown = new LogShutdown(context.files, leave);
+    this.#shutdown = new LogShutdown(context.files);
     this.#failures = new Failures({
       clock: context.clock,
       warn,
       partitionsIn: ({ id }) => this.inDirectory(id),
-      leave,
       offline: this.offline,
     });
   }
@@ -68,17 +70,17 @@ export class Partitions {
     return this.#reconciler.offline;
   }
 
-  get(topicId: Uuid, partition: number): Partition | undefined {
+  get(topicId: Uuid, partition: number): Replica | undefined {
     return this.#table.get(topicId, partition);
   }
 
   /** As `PartitionTable.usable`. */
-  usable(topicId: Uuid, partition: number): Partition | undefined {
+  usable(topicId: Uuid, partition: number): Replica | undefined {
     return this.#table.usable(topicId, partition);
   }
 
   /** Reports a fault. It may take the replica or its whole log directory offline. */
-  failed(partition: Partition, fault: Fault, work: FailedWork = "request"): void {
+  failed(partition: Replica, fault: Fault, work: FailedWork = "request"): void {
     const owned = this.get(partition.topicId, partition.partition);
     // A dropped partition has lost its files, which is no fault of the disk.
     if (owned === partition) this.#failures.met(owned, fault, work);
@@ -93,18 +95,18 @@ export class Partitions {
     return this.#directories.all.some((directory) => isFull(directory) && !isOffline(directory));
   }
 
-  *all(): Generator<Partition> {
+  *all(): Generator<Replica> {
     yield* this.#table.all();
   }
 
-  *inDirectory(id: Uuid): Generator<Partition> {
+  *inDirectory(id: Uuid): Generator<Replica> {
     for (const partition of this.#table.all()) {
       if (partition.directory.id === id) yield partition;
     }
   }
 
   /** Includes the replicas that are about to switch to the directory. */
-  *checkpointedIn(id: Uuid): Generator<Partition> {
+  *checkpointedIn(id: Uuid): Generator<Replica> {
     for (const partition of this.#table.all()) {
       if (partition.directory.id === id || this.moves.isSwitching(partition, id)) yield partition;
     }
@@ -169,7 +171,7 @@ export class Partitions {
   }
 
   /** Whether a replica is out of sync, which includes one that a reassignment is adding. */
-  isUnderReplicated({ topicId, partition, inSyncCount }: Partition): boolean {
+  isUnderReplicated({ topicId, partition, inSyncCount }: Replica): boolean {
     const image = this.#reconciler.image.topics.get(topicId)?.partitions[partition];
     return inSyncCount < (image?.replicas.length ?? 0);
   }
@@ -188,12 +190,13 @@ export class Partitions {
     this.moves.resume(this.all());
   }
 
-  /** Whether a partition is healthy, and is likely to become quiescent once its writes stop. */
-  isMovable(owned: Partition): boolean {
+  /** Whether a move would lose no state, and the replica is likely to become quiescent for it. */
+  isMovable(owned: Replica): boolean {
     const { topicId, partition, directory } = owned;
     if (!this.#isHealthy(owned) || this.offline.has(owned)) return false;
     if (owned.log.tasks.isRewriting || this.moves.has(owned)) return false;
-    if (owned.mobility.isCommitBlocked || owned.tiering?.isMovable === false) return false;
+    if (owned.isCommitBlocked || owned.role === "elected") return false;
+    if (!this.#features.isMovable(owned)) return false;
     const cluster = this.#reconciler.image;
     const image = cluster.topics.get(topicId)?.partitions[partition];
     if (image === undefined) return false;
@@ -202,7 +205,7 @@ export class Partitions {
     return !hasDirectories(cluster) || assigned === directory.id;
   }
 
-  #isHealthy({ isGone, log, directory }: Partition): boolean {
+  #isHealthy({ isGone, log, directory }: Replica): boolean {
     return !isGone && log.failure === undefined && !isOffline(directory);
   }
 
@@ -210,7 +213,7 @@ export class Partitions {
    * Gives a movable, quiescent partition up, and returns its state for another reactor's `adopt`.
    * Returns undefined, and keeps the partition, if its disk fails.
    */
-  release(partition: Partition): PartitionHandover | undefined {
+  release(partition: Replica): PartitionHandover | undefined {
     try {
       return this.#reconciler.release(partition);
     } catch (error) {

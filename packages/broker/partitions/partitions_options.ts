@@ -2,14 +2,13 @@
 
 import type { NodeId, PartitionRef, Random, Uuid } from "@odradek/base";
 import type { OpenContext } from "@odradek/log";
-import type { PartitionImage } from "@odradek/metadata";
 import type { FsyncPolicy, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { UsageTable } from "@odradek/network";
 import type { AuditTrail } from "@odradek/network/audit/event";
-import type { CheckpointEntry } from "../checkpoint_files.ts";
-import type { Drops, LogDirectories } from "./log_directories.ts";
-import type { Partition } from "./partition.ts";
-import type { ReplicaCluster } from "./replica/replica_cluster.ts";
+import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
+import type { Drops, LogDirectories } from "../directories/log_directories.ts";
+import type { ReplicaFeatures } from "../replica/feature.ts";
+import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
 
 export interface PartitionsOptions {
   readonly nodeId: NodeId;
@@ -37,23 +36,9 @@ export interface PartitionsOptions {
   readonly drops?: Drops | undefined;
   /** Counts the bytes of moves between log directories. Absent: they are not throttled. */
   readonly usage?: UsageTable | undefined;
-  readonly follower?: PartitionFollower;
+  readonly features: ReplicaFeatures;
   /** Reports the log directory of a replica to the controller. */
   readonly placed?: (replica: PartitionRef & { readonly topic: string }, directoryId: Uuid) => void;
   /** Answers what leaders and followers ask of the other brokers. Absent: there are none. */
   readonly cluster?: ReplicaCluster;
-  /** Returns undefined on a broker without tiered storage. */
-  readonly tiering?: () => PartitionTiering | undefined;
-}
-
-export interface PartitionTiering {
-  /** Returns the metadata to follow. It has no leader while this one must check the store. */
-  admit(partition: Partition, image: PartitionImage): PartitionImage;
-  /** Called in the turn in which the partition's log was configured. */
-  reconfigured(partition: Partition): void;
-}
-
-/** Called with each partition that is opened, has new metadata, or is not used any more. */
-export interface PartitionFollower {
-  follow(partition: Partition): void;
 }

@@ -3,28 +3,31 @@
 // new image to `apply`, one at a time. Several replicas are opened at once.
 
 import { type PartitionRef, reason } from "@odradek/base";
+import { runAtMost } from "@odradek/base/async/at_most";
+import { type Steps, WorkMeter } from "@odradek/base/steps";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
   configKey,
   type Delta,
-  deltaOf,
+  deltaSteps,
   hasDirectories,
   type PartitionImage,
   type TopicDelta,
   type TopicImage,
 } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { countReplicas } from "./log_directories.ts";
+import { TurnBudget } from "../calls/turn_budget.ts";
+import { countReplicas } from "../directories/log_directories.ts";
+import type { Replica } from "../replica/replica.ts";
 import { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { ReplicaLocation } from "./offline/outage.ts";
-import { atMost, MAKING_MAX, OPENING_MAX } from "./opening/at_most.ts";
+import { MAKING_MAX, OPENING_MAX } from "./opening/limits.ts";
 import { Bustle } from "./opening/bustle.ts";
 import { handOverPartition, type PartitionHandover } from "./opening/handover.ts";
 import { PartitionOpener } from "./opening/partition_opener.ts";
 import { OpeningProgress } from "./opening/progress.ts";
 import type { ReplicaDisk } from "./opening/replica_log.ts";
-import type { Partition } from "./partition.ts";
 import type { PartitionTable } from "./partition_table.ts";
 import type { PartitionsOptions } from "./partitions_options.ts";
 import { deleteReplica, deleteUnopened } from "./closing/replica_deletion.ts";
@@ -34,22 +37,23 @@ export interface ReconcilerParts {
   readonly table: PartitionTable;
   /** The image that the partitions follow already. */
   readonly image: ClusterImage;
-  /** Ends the use of a partition. */
-  readonly leave: (partition: Partition) => void;
 }
 
 /** Opens or drops a replica. `isOneOfMany`: there are many such tasks, so other threads help. */
 type ReplicaTask = (isOneOfMany: boolean) => Promise<void>;
 
+/** A replica that changes its role takes a whole step of a `WorkMeter`. */
+const REPLICA_UNITS = 128;
+
 export class Reconciler {
   readonly offline: OfflineReplicas;
   readonly #options: PartitionsOptions;
   readonly #table: PartitionTable;
-  readonly #leave: (partition: Partition) => void;
   readonly #configs: TopicConfigs;
   readonly #disk: ReplicaDisk;
   readonly #opener: PartitionOpener;
   readonly #bustle: Bustle;
+  readonly #budget: TurnBudget;
   /** Counts how often a partition that was open here got this broker as its new leader. */
   leadershipsBegun = 0;
   #image: ClusterImage;
@@ -58,15 +62,15 @@ export class Reconciler {
   /** The configuration of the node that the partitions have now. */
   #config: ResolvedConfig;
 
-  constructor(options: PartitionsOptions, { table, image, leave }: ReconcilerParts) {
+  constructor(options: PartitionsOptions, { table, image }: ReconcilerParts) {
     const { context, random, forget, drops } = options;
     this.#options = options;
     this.#table = table;
     this.#image = image;
-    this.#leave = leave;
     this.#config = options.config();
     this.#configs = new TopicConfigs(options);
     this.#bustle = new Bustle(context.clock);
+    this.#budget = new TurnBudget(context.clock);
     this.#disk = {
       context,
       random,
@@ -76,7 +80,7 @@ export class Reconciler {
     };
     const newest = (): ClusterImage => this.#image;
     const open = (replica: ReplicaLocation): Promise<void> => this.#reopen(replica);
-    this.offline = new OfflineReplicas(options, { table, image: newest, leave, open });
+    this.offline = new OfflineReplicas(options, { table, image: newest, open });
     this.#opener = new PartitionOpener(options, {
       table,
       image: newest,
@@ -93,7 +97,8 @@ export class Reconciler {
 
   /** Resolves when the partitions are as the image says. */
   async apply(image: ClusterImage): Promise<void> {
-    const delta = deltaOf(this.#image, image);
+    const comparing = this.#budget.run(deltaSteps(this.#image, image, this.#concerns));
+    const delta = comparing instanceof Promise ? await comparing : comparing;
     // After an upgrade of the cluster the metadata also names log directories.
     const isUpgraded = this.#hasBegun && hasDirectories(image) && !hasDirectories(this.#image);
     this.#image = image;
@@ -104,16 +109,29 @@ export class Reconciler {
       if (before !== undefined && after === undefined) await this.#dropTopic(before);
     }
     this.#options.drops?.dropped(image.endOffset);
-    await this.#carryOut(delta.topics.flatMap((topic) => this.#follow(topic)));
+    const following = this.#budget.run(this.#followAll(delta.topics));
+    await this.#carryOut(following instanceof Promise ? await following : following);
     this.#hasBegun = true;
     await Promise.all(configured);
   }
 
+  /** A deleted topic may have metrics here of replicas that have moved away. */
+  readonly #concerns = ({ before, after }: TopicDelta): boolean => {
+    const isHere = ({ replicas }: PartitionImage): boolean =>
+      replicas.includes(this.#options.nodeId);
+    this.#options.stepped?.();
+    return (
+      after === undefined ||
+      after.partitions.some(isHere) ||
+      before?.partitions.some(isHere) === true
+    );
+  };
+
   /** As `Partitions.release`. After a Fault nothing has changed. */
-  release(partition: Partition): PartitionHandover {
-    const handover = handOverPartition(partition);
+  release(partition: Replica): PartitionHandover {
+    const handover = handOverPartition(partition, this.#options.features);
     this.#table.release(partition);
-    this.#leave(partition);
+    partition.leave();
     // Leases stay valid, until a later owner truncates their bytes (`DataFile.truncate`).
     partition.log.abandon().catch((error: unknown) => {
       this.#options.warn(`Cannot close "${partition.log.directory}": ${reason(error)}`, error);
@@ -138,34 +156,45 @@ export class Reconciler {
       this.#options.stepped?.();
     };
     opening?.(left);
-    await atMost(
+    await runAtMost(
       atOnce,
       tasks.map((task) => () => task(areMany).then(done)),
     );
   }
 
-  /** Tells open partitions of a topic what is new. Returns tasks that open or drop the others. */
-  #follow({ after }: TopicDelta): ReplicaTask[] {
-    if (after === undefined) return [];
-    const { nodeId, owns } = this.#options;
-    return after.partitions.flatMap((image): ReplicaTask[] => {
-      if (!owns(after.id, image.partition)) return [];
-      const known = this.#table.get(after.id, image.partition);
-      const isReplica = image.replicas.includes(nodeId);
-      const ref = { topicId: after.id, partition: image.partition };
-      if (known === undefined && !this.offline.has(ref)) {
-        return isReplica ? [this.#opening(after, image)] : [];
+  /** Updates the open replicas of the topics. Returns tasks that open or drop the others. */
+  *#followAll(topics: readonly TopicDelta[]): Steps<ReplicaTask[]> {
+    const { nodeId } = this.#options;
+    const meter = new WorkMeter();
+    const tasks: ReplicaTask[] = [];
+    for (const { after: topic } of topics) {
+      if (topic === undefined) continue;
+      for (const image of topic.partitions) {
+        const task = this.#follow(topic, image);
+        if (task !== undefined) tasks.push(task);
+        if (meter.isDue(image.replicas.includes(nodeId) ? REPLICA_UNITS : 2)) yield;
       }
-      if (!isReplica) return [() => this.#drop(ref)];
-      // `OfflineReplicas` retries a replica that could not be opened.
-      if (known === undefined) return [];
-      const { leaderEpoch } = known;
-      known.follow(this.#options.tiering?.()?.admit(known, image) ?? image);
-      if (known.isLeader && image.leaderEpoch !== leaderEpoch) this.leadershipsBegun++;
-      this.#options.follower?.follow(known);
-      this.offline.follow(known, image);
-      return [];
-    });
+    }
+    return tasks;
+  }
+
+  #follow(topic: TopicImage, image: PartitionImage): ReplicaTask | undefined {
+    const { nodeId, owns } = this.#options;
+    if (!owns(topic.id, image.partition)) return undefined;
+    const known = this.#table.get(topic.id, image.partition);
+    const isReplica = image.replicas.includes(nodeId);
+    const ref = { topicId: topic.id, partition: image.partition };
+    if (known === undefined && !this.offline.has(ref)) {
+      return isReplica ? this.#opening(topic, image) : undefined;
+    }
+    if (!isReplica) return () => this.#drop(ref);
+    // `OfflineReplicas` retries a replica that could not be opened.
+    if (known === undefined) return undefined;
+    const { leaderEpoch } = known;
+    known.follow(image);
+    if (known.isNamedLeader && image.leaderEpoch !== leaderEpoch) this.leadershipsBegun++;
+    this.offline.follow(known, image);
+    return undefined;
   }
 
   #opening(topic: TopicImage, image: PartitionImage): ReplicaTask {
@@ -185,7 +214,9 @@ export class Reconciler {
 
   async #dropTopic({ id: topicId, partitions }: TopicImage): Promise<void> {
     for (const { partition } of partitions) {
-      await this.#drop({ topicId, partition });
+      const ref = { topicId, partition };
+      if (this.#table.get(topicId, partition) || this.offline.has(ref)) await this.#drop(ref);
+      else this.#table.forgetUnusable(ref);
       this.#options.stepped?.();
     }
     this.#table.removeTopic(topicId);
@@ -207,7 +238,7 @@ export class Reconciler {
       return;
     }
     this.#table.remove(partition);
-    this.#leave(partition);
+    partition.leave();
     await deleteReplica(partition, this.#disk, this.#options);
   }
 
@@ -221,10 +252,10 @@ export class Reconciler {
       const isConcerned = configs.has(configKey(CONFIG_RESOURCE.topic, partition.topic));
       // The settings under a deleted topic's name are the defaults, or those of a new topic.
       if ((!isConcerned && !isForAll) || !this.#image.topics.has(partition.topicId)) return;
-      partition.config = this.#configs.of(this.#image, partition.topic);
-      const cancellation = partition.log.configure(this.#configs.logOf(partition.config));
+      const config = this.#configs.of(this.#image, partition.topic);
+      const cancellation = partition.log.configure(this.#configs.logOf(config));
       if (cancellation !== undefined) cancellations.push(cancellation);
-      this.#options.tiering?.()?.reconfigured(partition);
+      partition.configure(config);
     });
     return cancellations;
   }

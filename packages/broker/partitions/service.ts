@@ -4,15 +4,15 @@
 
 import type { Lease, NodeId, PartitionRef, Uuid } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd, ProducerState } from "@odradek/log";
-import type { TransactionMarker } from "../coordinators/fold.ts";
-import type { DirectoryPreference } from "./log_directories.ts";
-import type { CallOutcome, Refused } from "./refused.ts";
-import type { TieringStatus } from "./replica/tiering.ts";
-import type { FetchTerms, FetchWish, RemoteRange } from "./fetch.ts";
-import type { OffsetAtTime, OffsetQuestion } from "./offsets.ts";
-import type { Rest, RestWish } from "./replica/rest.ts";
+import type { DirectoryPreference } from "../directories/log_directories.ts";
+import type { CallOutcome, Refused } from "../calls/refused.ts";
+import type { TieringStatus } from "../replica/tiering.ts";
+import type { FetchTerms, FetchWish, RemoteRange } from "../replica/reading/fetch.ts";
+import type { OffsetAtTime, OffsetQuestion } from "../replica/reading/offsets.ts";
+import type { Rest, RestWish } from "../replica/reading/rest.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import type { LentPartition } from "./serving/lent.ts";
-import type { Waitable } from "./waiters.ts";
+import type { Waitable } from "../calls/waiters.ts";
 
 export interface AppendCall extends PartitionRef {
   /** One batch. Its bytes are valid during the call only. An append that waits copies them. */
@@ -20,6 +20,8 @@ export interface AppendCall extends PartitionRef {
   readonly acks: number;
   /** The transaction that the batch belongs to; undefined: none. */
   readonly transaction?: TransactionTerms;
+  /** The client has created many producer states: see `ProducerLimit`. */
+  readonly isFlooding?: true;
 }
 
 /** What a Produce request says of its transaction. */
@@ -144,7 +146,7 @@ export interface DeleteTerms {
 }
 
 export interface DeleteAnswer {
-  /** As `Partition.lowWatermark`. */
+  /** The lowest log start of all living replicas: none of them has records below it. */
   readonly lowWatermark: number;
   /** Whether some replicas still had deleted records when the time was up. */
   readonly isLate: boolean;
@@ -236,7 +238,7 @@ export interface PartitionService {
   endTransactions(calls: readonly EndCall[], terms: EndTerms): Promise<Outcomes<EndAnswer>>;
   /** Conditional appends, which resolve when committed: see `serving/conditional_appends.ts`. */
   appendAt(calls: readonly AppendAtCall[], terms: AppendTerms): Promise<Outcomes<AppendAtResult>>;
-  /** Fills incomplete copies: see `serving/copy_appends.ts`. */
+  /** Fills incomplete copies: see `features/restore/copy_appends.ts`. */
   appendCopy(calls: readonly CopyCall[]): Promise<Outcomes<CopyResult>>;
   /** Reads at the leader, up to a high watermark that includes every acknowledged append. */
   readCommitted(calls: readonly CommittedReadCall[]): Promise<Outcomes<CommittedBatches>>;

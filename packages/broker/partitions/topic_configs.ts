@@ -11,7 +11,7 @@ import {
   type TopicTiering,
 } from "@odradek/metadata";
 import { type ResolvedConfig, type TopicConfig, topicConfig } from "@odradek/metadata/configs/mod";
-import { SHARE_STATE_TOPIC } from "../internal_topics/definitions.ts";
+import { SHARE_STATE_TOPIC } from "../cluster/internal_topics/definitions.ts";
 
 export interface LogConfigContext {
   /** Returns the node's current configuration. */

@@ -1,38 +1,36 @@
-// The data plane of a reactor: the partitions that it owns, the replication of those that other
-// brokers lead, and the upkeep of their logs.
+// The data plane of a reactor: the replicas that it owns, and the features that attach to them.
 
 import type { PartitionRef, Uuid } from "@odradek/base";
 import { offsetsKey } from "@odradek/log";
 import { type ClusterImage, EMPTY_IMAGE, shareVersion } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { NodeBounds, type NodeRoute } from "@odradek/network";
+import { NodeBounds, type NodeRoute, PER_RESOURCE, RareLines } from "@odradek/network";
 import type { TieredStorage } from "@odradek/tiered/contract";
-import type { BrokerLinks } from "../broker_links.ts";
-import type { ControllerLink } from "../controller_link.ts";
-import type { PartitionTotals } from "../figures/reactor_figures.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
+import { appendCopyLazily } from "../features/restore/load.ts";
+import { loadTiering } from "../features/tiering/load.ts";
+import type { PartitionTotals } from "../metrics/reactor_figures.ts";
 import { shareGroupConfig } from "../groups/share/config.ts";
 import { ReplicaGuard } from "../identity/replica_guard.ts";
-import { LogDirectories } from "../partitions/log_directories.ts";
+import { LogDirectories } from "../directories/log_directories.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
-import type { Partition } from "../partitions/partition.ts";
+import { ProducerLimit } from "../partitions/serving/producer_limit.ts";
 import { Partitions } from "../partitions/partitions.ts";
-import type { PartitionFollower } from "../partitions/partitions_options.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
-import { ShareCounts } from "../partitions/share/context.ts";
-import { SharePartitions } from "../partitions/share/share_partitions.ts";
+import { ShareCounts } from "../features/share/partitions/context.ts";
+import { SharePartitions } from "../features/share/partitions/share_partitions.ts";
 import { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { Upkeep } from "../partitions/upkeep/upkeep.ts";
-import type { ReadableLog } from "../reading/log_reader.ts";
-import type { RemoteReader } from "../reading/remote/remote_reader.ts";
+import { type ReplicaFeature, ReplicaFeatures } from "../replica/feature.ts";
+import type { ReadableLog } from "../replica/reading/log_reader.ts";
+import type { RemoteReader } from "../features/tiering/reading/remote_reader.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
-import { Scrubber } from "../scrubbing/scrubber.ts";
-import type { DeadLetterQueue } from "../share/dead_letters.ts";
-import { QuietLog } from "../share/quiet_log.ts";
-import type { ShareStateClient } from "../share/state.ts";
-import type { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
-import type { Tiering } from "../tiering/tiering.ts";
-import type { ReleasedPartition } from "./moves/service.ts";
+import { Scrubber } from "../features/scrubbing/scrubber.ts";
+import type { DeadLetterQueue } from "../features/share/dead_letters.ts";
+import type { ShareStateClient } from "../coordinators/share_state.ts";
+import type { Tiering } from "../features/tiering/tiering.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
 export interface DataPlaneOptions {
@@ -51,34 +49,19 @@ export interface DataPlaneOptions {
   readonly transactions: TransactionEntryOptions;
   readonly shareState: ShareStateClient;
   readonly deadLetters: DeadLetterQueue;
-  /** Hears of each partition before replication does. */
-  readonly follower: PartitionFollower;
+  readonly coordinators: ReplicaFeature;
 }
 
 type Warn = (message: string, error: unknown) => void;
 
-let tieringModule:
-  | {
-      Tiering: typeof Tiering;
-      RemoteReader: typeof RemoteReader;
-      PrefixSweeper: typeof PrefixSweeper;
-    }
-  | undefined;
-
-/** A simulation calls this in advance, because an import does not run in simulated time. */
-export async function loadTiering(): Promise<NonNullable<typeof tieringModule>> {
-  return (tieringModule ??= {
-    ...(await import("../tiering/tiering.ts")),
-    ...(await import("../reading/remote/remote_reader.ts")),
-    ...(await import("../sweeping/prefix_sweeper.ts")),
-  });
-}
-
 export class DataPlane {
+  readonly features = new ReplicaFeatures();
   readonly partitions: Partitions;
   /** What requests ask of them. */
   readonly service: OwnPartitions;
   readonly shares: SharePartitions;
+  /** Undefined on a broker without tiered storage. */
+  remoteReader: RemoteReader | undefined;
   readonly #options: DataPlaneOptions;
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
@@ -87,7 +70,6 @@ export class DataPlane {
   readonly #scrubber: Scrubber;
   #image: ClusterImage = EMPTY_IMAGE;
   readonly #guard: ReplicaGuard;
-  #tiering: Tiering | undefined;
 
   constructor(options: DataPlaneOptions) {
     this.#options = options;
@@ -116,8 +98,10 @@ export class DataPlane {
       isUnderReplicated: (partition) => partitions.isUnderReplicated(partition),
       info: (line) => diagnostics.logger.info(line),
     });
-    const more = { throttle, gathering, transactions, board, eviction: this.#eviction };
-    this.service = new OwnPartitions(partitions, { clock, ...more });
+    const producerLimit = this.#limitProducers();
+    const eviction = this.#eviction;
+    const more = { throttle, gathering, transactions, board, eviction, producerLimit };
+    this.service = new OwnPartitions(partitions, { clock, appendCopy: appendCopyLazily, ...more });
     this.shares = new SharePartitions(partitions, {
       clock,
       stateClient: options.shareState,
@@ -125,8 +109,34 @@ export class DataPlane {
       configOf: (groupId) => shareGroupConfig(config(), this.#image, groupId),
       supportsDeadLetters: () => shareVersion(this.#image) >= 2,
       counts: new ShareCounts(),
-      log: new QuietLog(clock, diagnostics.logger),
+      log: new RareLines(clock, diagnostics.logger, PER_RESOURCE),
     });
+    this.#attachFeatures();
+  }
+
+  /** Tiering, backup and mirroring attach later, and only if the broker uses them. */
+  #attachFeatures(): void {
+    const { features } = this;
+    features.attach("coordinators", this.#options.coordinators);
+    features.attach("replication", this.#replication);
+    features.attach("eviction", this.#eviction);
+    features.attach("upkeep", this.#upkeep);
+    features.attach("scrubbing", this.#scrubber);
+    features.attach("identity", this.#guard);
+    features.attach("share", this.shares);
+  }
+
+  #limitProducers(): ProducerLimit {
+    const { reactor, config } = this.#options;
+    const limit = new ProducerLimit({
+      config,
+      heapBytes: reactor.heapBytes,
+      bounds: reactor.shared.bounds ?? NodeBounds.of(),
+      partitions: this.partitions,
+      clock: reactor.ports.clock,
+    });
+    this.features.attach("producer limit", limit);
+    return limit;
   }
 
   #makeGuard(): ReplicaGuard {
@@ -144,26 +154,17 @@ export class DataPlane {
       clock: reactor.ports.clock,
       logger: reactor.diagnostics.logger,
       partition: ({ topicId, partition }) => this.partitions.get(topicId, partition),
-      leave: (partition) => {
-        partition.leave();
-        this.#follow(partition);
-      },
       assign: (replica, directoryId) => this.#assignments.add(replica, directoryId),
       assigned: () => this.#assignments.settled(),
     });
-  }
-
-  #follow(partition: Partition): void {
-    this.#options.follower.follow(partition);
-    this.#tiering?.follow(partition);
-    this.#replication.follow(partition);
   }
 
   async #makeTiering(storage: TieredStorage): Promise<Tiering> {
     const { reactor, config, links } = this.#options;
     const loaded = await loadTiering();
     const { clock } = reactor.ports;
-    this.partitions.reader.attach(new loaded.RemoteReader({ storage, clock, config }));
+    this.remoteReader = new loaded.RemoteReader({ storage, clock, config });
+    this.partitions.reader.attach(this.remoteReader);
     return new loaded.Tiering({
       nodeId: reactor.broker.node.nodeId,
       brokerEpoch: reactor.shared.brokerEpoch,
@@ -277,8 +278,7 @@ export class DataPlane {
         forget: main.forget,
         drops: shared.drops,
         usage: (shared.bounds ?? NodeBounds.of()).usage,
-        follower: { follow: (partition) => this.#follow(partition) },
-        tiering: () => this.#tiering,
+        features: this.features,
         cluster: this.#replication.cluster,
         placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),
       },
@@ -289,43 +289,18 @@ export class DataPlane {
   /** After the settings of the same image have become the newest. */
   async apply(image: ClusterImage): Promise<void> {
     const { tiered } = this.#options.reactor.ports;
-    if (tiered !== undefined) this.#tiering ??= await this.#makeTiering(tiered);
-    this.#tiering?.configure();
-    const hasNewConfigs = image.configs !== this.#image.configs;
+    if (tiered !== undefined && this.#image === EMPTY_IMAGE) {
+      this.features.attach("tiering", await this.#makeTiering(tiered));
+    }
     this.#image = image;
-    this.#upkeep.configured();
-    if (hasNewConfigs) this.shares.wakeAll();
+    this.features.metadataChanged(image);
     await this.#guard.apply(image, () => this.partitions.apply(image));
-  }
-
-  /** Whether no component keeps state on a partition that a move would lose. */
-  isMovable(partition: Partition): boolean {
-    const isWatched = this.#guard.watches(partition) || this.#scrubber.watches(partition);
-    return !isWatched && this.shares.isMovable(partition) && this.partitions.isMovable(partition);
   }
 
   /** Both tiers of a partition, if this reactor owns it. */
   readableLog({ topicId, partition }: PartitionRef): ReadableLog | undefined {
     const found = this.partitions.get(topicId, partition);
     return found && this.partitions.reader.logOf(found);
-  }
-
-  /** As `Partitions.release`. */
-  release(partition: Partition): ReleasedPartition | undefined {
-    // Releasing the partition drops its share partitions.
-    const shares = this.shares.handOver(partition);
-    this.#tiering?.release(partition);
-    const handover = this.partitions.release(partition);
-    if (handover === undefined) this.#tiering?.follow(partition);
-    const verifiedUntilMs = this.#scrubber.verifiedUntilMs(partition);
-    return handover && { handover, verifiedUntilMs, shares };
-  }
-
-  adopt({ handover, verifiedUntilMs, shares }: ReleasedPartition): void {
-    this.partitions.adopt(handover);
-    const adopted = this.partitions.get(handover.topicId, handover.partition) as Partition;
-    this.#scrubber.adopt(adopted, verifiedUntilMs);
-    this.shares.adopt(adopted, shares);
   }
 
   /** For metrics. */
@@ -352,12 +327,9 @@ export class DataPlane {
 
   /** Closes the logs in order. */
   async stop(): Promise<void> {
-    this.#tiering?.stop();
     this.partitions.offline.stop();
-    await this.#guard.stop();
-    await Promise.all([this.#scrubber.stop(), this.#upkeep.stop(), this.#eviction.stop()]);
+    await this.features.stop();
     this.#assignments.stop();
-    await this.#replication.stop();
     this.partitions.reader.close();
     await this.partitions.close();
   }

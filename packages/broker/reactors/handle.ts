@@ -4,9 +4,9 @@ import { resolve } from "node:path";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { DiskWatch, type WatchedReactor } from "@odradek/log/watch/disk_watch";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
-import type { ReactorHandle } from "../broker.ts";
-import type { LogDirectory } from "../partitions/log_directories.ts";
+import type { LogDirectory } from "../directories/log_directories.ts";
 import type { Reactor } from "./reactor.ts";
+import type { ReactorHandle } from "./reactor_handle.ts";
 
 /** What a node needs of a reactor. */
 export type HostedReactor = Pick<

@@ -1,6 +1,6 @@
 // What a thread of the pool runs: it finds the job by its module and name.
 
-import { assert, Fault, type FaultKind, type Job, systemClock } from "@odradek/base";
+import { assert, Fault, type FaultKind, type Files, type Job, systemClock } from "@odradek/base";
 import { runCancellable } from "@odradek/base/job_scope";
 import { blockingFiles } from "@odradek/log/disk/blocking_files";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
@@ -32,7 +32,7 @@ const known = new Map<string, Job<unknown, unknown>>();
 
 async function runJob({ module, name, arguments_, watched, state }: Order): Promise<unknown> {
   const job = known.get(`${module} ${name}`) ?? await load(module, name);
-  const own = watched === undefined ? files : new DiskWatch([watched]).files(files);
+  const own = watched === undefined ? files : watchedFiles(watched);
   if (state === undefined) return await job.run(arguments_, own, systemClock);
   const shared = new JobState(state);
   const cancellation = shared.start();
@@ -43,6 +43,15 @@ async function runJob({ module, name, arguments_, watched, state }: Order): Prom
   } finally {
     shared.end();
   }
+}
+
+/** The orders of one batch share their directory's object. */
+const watches = new WeakMap<WatchedDirectory, Files>();
+
+function watchedFiles(directory: WatchedDirectory): Files {
+  const watched = watches.get(directory) ?? new DiskWatch([directory]).files(files);
+  watches.set(directory, watched);
+  return watched;
 }
 
 async function load(module: string, name: string): Promise<Job<unknown, unknown>> {

@@ -3,7 +3,7 @@
 
 import type { Uuid } from "@odradek/base";
 import type { CheckpointLines } from "@odradek/log";
-import type { ClusterImage, MetadataSnapshot, MetadataState } from "@odradek/metadata";
+import type { ClusterImage, MetadataSnapshot } from "@odradek/metadata";
 import { dynamicConfigWarnings } from "@odradek/metadata/configs/altering/dynamic_warnings";
 import {
   type InheritedConfig,
@@ -14,28 +14,40 @@ import {
 } from "@odradek/metadata/configs/mod";
 import { storedReferenceWarnings } from "@odradek/metadata/configs/sources/dynamic_references";
 import { limitedTransport, type NodeRoute, ThreadTls } from "@odradek/network";
-import { brokerRoute, ConnectedBrokers } from "../broker_links.ts";
-import { checkpointLines } from "../checkpoint_lines.ts";
-import { ControllerLink } from "../controller_link.ts";
-import { COORDINATOR_KINDS, GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
+import { TurnBudget } from "../calls/turn_budget.ts";
+import { brokerRoute, ConnectedBrokers } from "../cluster/broker_links.ts";
+import { TransactionCounts } from "../coordinators/transaction_counts.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
+import { NO_BALANCER } from "../metrics/balancer_totals.ts";
+import { checkpointLines } from "../partitions/checkpoint_lines.ts";
+import { ControllerLink } from "../cluster/controller_link.ts";
 import { OwnCoordinators } from "../coordinators/own_coordinators.ts";
-import { type GroupFigures, groupFigures } from "../figures/group_figures.ts";
-import { type ReactorProbes, reactorProbes } from "../figures/probes.ts";
-import { FigureSheet, type ReactorFigures, reactorFigures } from "../figures/reactor_figures.ts";
-import { TransactionCounts, transactionFigures } from "../figures/transaction_figures.ts";
-import { InternalTopicGrowth } from "../internal_topics/growth.ts";
-import { MetadataFeed } from "../metadata_feed.ts";
-import { forgetOthers, type LogDirectory } from "../partitions/log_directories.ts";
-import type { Partition } from "../partitions/partition.ts";
-import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
-import { ShareStateServices } from "../share/services.ts";
-import { TopicCreation } from "../topic_creation.ts";
+import {
+  type GroupCount,
+  groupCounts,
+  type GroupFigures,
+  groupFigures,
+} from "../metrics/group_figures.ts";
+import { type ReactorProbes, reactorProbes } from "../metrics/probes.ts";
+import { FigureSheet, type ReactorFigures, reactorFigures } from "../metrics/reactor_figures.ts";
+import { transactionFigures } from "../metrics/transaction_figures.ts";
+import { InternalTopicGrowth } from "../cluster/internal_topics/growth.ts";
+import { MetadataFeed } from "../cluster/metadata_feed.ts";
+import { forgetOthers, type LogDirectory } from "../directories/log_directories.ts";
+import type {
+  MembershipQuestion,
+  TransactionEntryOptions,
+} from "../partitions/serving/transaction_entry.ts";
+import { ShareStateServices } from "../features/share/services.ts";
+import { TopicCreation } from "../cluster/topic_creation.ts";
+import type { Replica } from "../replica/replica.ts";
+import { COORDINATOR_KINDS } from "../requests/coordinator_kinds.ts";
+import { TRANSACTIONS } from "../transactions/coordinator_kind.ts";
 import { HangingTransactionResolver } from "../transactions/hanging/resolver.ts";
 import { TransactionMembership } from "../transactions/verification/membership.ts";
-import type { MembershipQuestion } from "../transactions/verification/request.ts";
 import { DataPlane } from "./data_plane.ts";
 import type { ListenerPlace } from "./listeners.ts";
-import { type Balancer, NO_BALANCER } from "./moves/balancer.ts";
+import type { Balancer } from "./moves/balancer.ts";
 import { balancerOf } from "./moves/reactor_balancer.ts";
 import { Ownership } from "./ownership.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
@@ -108,7 +120,7 @@ export class Reactor {
       transactions,
       shareState,
       deadLetters,
-      follower: this.#coordinators,
+      coordinators: this.#coordinators,
     });
     this.#serving = this.#serve();
     this.#hanging = this.#resolveHanging();
@@ -234,17 +246,21 @@ export class Reactor {
   }
 
   #followMetadata(warn: Warn): MetadataFeed {
-    const { broker: { node, incarnationId }, shared: { applied } } = this.#options;
+    const { broker: { node, incarnationId }, ports, shared } = this.#options;
+    const { applied, stepped } = shared;
     return new MetadataFeed({
+      clock: ports.clock,
+      stepped,
       apply: async (image) => {
         // Read from its beginning, the log tells of topics that were deleted long ago: the replicas
         // of those that have their names today must not make way for them.
         if (image.brokers.get(node.nodeId)?.incarnationId !== incarnationId) return;
+        const indexing = this.#serving.prepareAcls(image);
+        if (indexing !== undefined) await indexing;
         this.#followConfig(image);
         this.#links.follow(image);
         void this.#controller.followEpoch(image.epoch);
         this.#serving.follow(image);
-        this.#coordinators.see(image);
         await this.#data.apply(image);
         if (image.topics !== this.#feed.image.topics) this.#ownership.prune(image);
         this.#coordinators.apply(image);
@@ -281,17 +297,18 @@ export class Reactor {
   }
 
   /** As `MetadataFeed.startFrom`. */
-  startFrom(state: MetadataState): void {
-    this.#feed.startFrom(state);
+  startFrom(snapshot: MetadataSnapshot): void {
+    this.#feed.startFrom(snapshot);
   }
 
   /** Accepts connections. Throws Fault "in use" or "configuration"; may then be called again. */
   async listen(places: readonly ListenerPlace[], inherited?: InheritedConfig): Promise<void> {
-    const { index, initialCount, shared, diagnostics } = this.#options;
+    const { index, initialCount, broker, ports, shared, diagnostics } = this.#options;
     // No response has waited for a spare reactor so far, so it may lack an acknowledged ACL change.
     if (index >= initialCount) await this.#feed.until(shared.fedEndOffset?.() ?? 0);
     // All reactors have opened theirs by now.
-    forgetOthers(this.#options.broker.directories, this.#feed.image, this.#owns);
+    const budget = new TurnBudget(ports.clock);
+    await budget.run(forgetOthers(broker.directories, this.#feed.image, this.#owns));
     const startup = await this.#config.startup(inherited);
     const warnings = index === 0 ? storedReferenceWarnings(this.#config.current) : [];
     for (const warning of warnings) diagnostics.logger.warn(warning);
@@ -320,7 +337,7 @@ export class Reactor {
   }
 
   /** Those that it owns. */
-  get partitions(): Iterable<Partition> {
+  get partitions(): Iterable<Replica> {
     return this.#data.partitions.all();
   }
 
@@ -364,6 +381,10 @@ export class Reactor {
     return groupFigures(this.#coordinators.committedOf(GROUPS), services);
   }
 
+  groupCounts(): Promise<GroupCount[]> {
+    return groupCounts(this.#coordinators.committedOf(GROUPS), this.#options.ports.clock);
+  }
+
   get probes(): ReactorProbes {
     return reactorProbes(this.#data.partitions, this.#serving, this.#options.ports.clock);
   }
@@ -381,9 +402,8 @@ export class Reactor {
   async stopListening(): Promise<void> {
     this.#hanging.stop();
     this.#balancer?.stop();
-    // Some of what was asked would only be answered by the next rebalance.
-    this.#coordinators.close();
-    this.#data.shares.close();
+    // Some requests would otherwise wait, for example for the next rebalance.
+    this.#data.features.close();
     this.#share.stop();
     await this.#serving.close();
   }

@@ -15,11 +15,11 @@ import type {
   ThreadCounters,
 } from "@odradek/network";
 import type { TieredStorage } from "@odradek/tiered/contract";
-import type { CheckpointEntry } from "../checkpoint_files.ts";
-import type { Drops, LogDirectory } from "../partitions/log_directories.ts";
+import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
+import type { Drops, LogDirectory } from "../directories/log_directories.ts";
 import type { EndsBoard } from "../partitions/serving/lent.ts";
-import type { GatheringTerms } from "../partitions/writing/write_turn.ts";
-import type { ReceiveMetrics } from "../telemetry/receiver.ts";
+import type { GatheringTerms } from "../replica/writing/write_turn.ts";
+import type { ReceiveMetrics } from "../features/telemetry/receiver.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
 import type { ReactorLoad } from "./moves/load_board.ts";
@@ -44,6 +44,8 @@ export interface ReactorOptions {
   readonly diagnostics: ReactorDiagnostics;
   /** As `CacheEvictionOptions.memoryBytes`. */
   readonly memoryBytes?: number | undefined;
+  /** As `ProducerLimitOptions.heapBytes`. */
+  readonly heapBytes?: number | undefined;
   /** As `OwnPartitionsOptions.gathering`. */
   readonly gathering?: GatheringTerms | undefined;
   /** When connections move to other reactors. Default: those of `relocation.ts`. */

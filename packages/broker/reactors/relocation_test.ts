@@ -8,7 +8,7 @@ import {
   systemClock,
   type Transport,
 } from "@odradek/base";
-import { duplicate } from "@odradek/log/native/duplicate";
+import { duplicate } from "@odradek/native/sockets/duplicate";
 import {
   Admission,
   allowAll,

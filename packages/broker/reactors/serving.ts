@@ -19,24 +19,28 @@ import {
   withTokens,
 } from "@odradek/network";
 import { LargeRequests } from "@odradek/network/bounds/large_requests";
-import { auditedOnBroker } from "../audit/endpoints.ts";
-import { LoadReporter } from "../balancing/load_reporter.ts";
-import type { BrokerLinks } from "../broker_links.ts";
-import type { ControllerLink } from "../controller_link.ts";
+import { TurnBudget } from "../calls/turn_budget.ts";
+import { auditedOnBroker } from "../features/audit/endpoints.ts";
+import { LoadReporter } from "../features/balancing/load_reporter.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
-import { GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
 import type { CoordinatorService } from "../coordinators/service.ts";
-import type { MetadataFeed } from "../metadata_feed.ts";
-import { lazyMirrors } from "../mirroring/load.ts";
-import { ProducerIds } from "../producer_ids.ts";
+import type { MetadataFeed } from "../cluster/metadata_feed.ts";
+import { lazyMirrors } from "../features/mirroring/load.ts";
+import { ProducerIds } from "../cluster/producer_ids.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
+import { describeLogDirs, type LogDirsSource } from "../requests/describe_log_dirs.ts";
 import { brokerEndpoints } from "../requests/mod.ts";
-import type { RegistryLink } from "../schemas/registry_link.ts";
-import { routedSchemaLog } from "../schemas/routed_log.ts";
-import { SchemaValidation } from "../schemas/schema_validation.ts";
+import { ProducerFloods } from "../requests/producer_floods.ts";
+import type { RegistryLink } from "../features/schemas/registry_link.ts";
+import { routedSchemaLog } from "../features/schemas/routed_log.ts";
+import { SchemaValidation } from "../features/schemas/schema_validation.ts";
 import { SessionCache } from "../sessions/session_cache.ts";
-import { ShareSessions } from "../sessions/share_sessions.ts";
-import type { ShareStateServices } from "../share/services.ts";
-import type { TopicCreation } from "../topic_creation.ts";
+import { ShareSessions } from "../features/share/share_sessions.ts";
+import type { ShareStateServices } from "../features/share/services.ts";
+import type { TopicCreation } from "../cluster/topic_creation.ts";
+import { TRANSACTIONS } from "../transactions/coordinator_kind.ts";
 import type { DataPlane } from "./data_plane.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
@@ -87,9 +91,8 @@ export class Serving {
   readonly #self: SelfConnections;
   readonly #sessions: SessionCache;
   readonly #schemas: SchemaValidation;
-  /** Only on the first reactor. */
-  readonly #load: LoadReporter | undefined;
   readonly #storeTasks: StoreTasks;
+  #authorizer: LiveAuthorizer | undefined;
 
   constructor(options: ServingOptions) {
     this.#options = options;
@@ -116,7 +119,7 @@ export class Serving {
       bounds: this.#bounds,
       others: {
         surrender: (sessionId, owner) => services.sessions.surrender(sessionId, owner),
-        giveSlot: (isFollower) => services.sessions.giveSlot(isFollower),
+        giveSlot: (isFollower, size) => services.sessions.giveSlot(isFollower, size),
       },
       reactor: options.reactor.index,
       reactors: neighbours.length,
@@ -146,7 +149,9 @@ export class Serving {
       quotas,
     });
     this.#self = new SelfConnections({ node, dispatch: this.#dispatch, clock, logger });
-    this.#load = this.#makeLoadReporter(services);
+    if (options.reactor.index === 0) {
+      options.data.features.attach("balancing", this.#makeLoadReporter(services));
+    }
   }
 
   /** Mistakes of ours that requests have met. */
@@ -164,11 +169,7 @@ export class Serving {
   /** Applies the quotas and features in an image. */
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
-    this.#load?.configured();
-    this.#storeTasks.follow(image);
-    if (shareVersion(image) > 0) return;
-    this.#options.data.shares.dropAll();
-    this.shareSessions.closeAll();
+    if (shareVersion(image) === 0) this.shareSessions.closeAll();
   }
 
   /** Takes connections from now on. Fault "in use". */
@@ -190,31 +191,29 @@ export class Serving {
 
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
-    this.#load?.stop();
-    this.#storeTasks.stop();
-    this.mirrors.stop();
     await Promise.all([this.#listeners.close(), this.#self.close()]);
   }
 
   destroy(): void {
-    this.#load?.stop();
-    this.#storeTasks.stop();
-    this.mirrors.stop();
     this.#self.destroy();
     this.#listeners.destroy();
   }
 
-  #makeLoadReporter({ partitions }: ReactorServices): LoadReporter | undefined {
+  #makeLoadReporter({ partitions }: ReactorServices): LoadReporter {
     const { reactor, config, metadata, controller } = this.#options;
-    const { index, broker, ports, shared, diagnostics } = reactor;
-    if (index > 0) return undefined;
-    return new LoadReporter({
+    const { broker, ports, shared, diagnostics } = reactor;
+    const source: LogDirsSource = {
       nodeId: broker.node.nodeId,
-      brokerEpoch: shared.brokerEpoch,
       image: () => metadata.image,
-      config,
       partitions,
       logDirs: { all: broker.directories, space: (path) => ports.files.space(path) },
+      clock: ports.clock,
+    };
+    return new LoadReporter({
+      ...source,
+      describe: () => describeLogDirs(source, { topics: null }),
+      brokerEpoch: shared.brokerEpoch,
+      config,
       controller,
       clock: ports.clock,
       logger: diagnostics.logger,
@@ -253,7 +252,7 @@ export class Serving {
     doConnectionsMove: boolean,
   ): Dispatch {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
-    const { broker, shared } = reactor;
+    const { broker, shared, heapBytes } = reactor;
     const { files, clock, random, tiered } = reactor.ports;
     const { fatal, tellReport, receiveMetrics } = reactor.main;
     const { nodeId, interBrokerListener } = broker.node;
@@ -272,7 +271,7 @@ export class Serving {
       },
       image,
       partitions,
-      reader: this.#options.data.partitions.reader,
+      reader: () => this.#options.data.remoteReader,
       sessions: this.#sessions,
       shares,
       shareSessions: this.shareSessions,
@@ -286,9 +285,11 @@ export class Serving {
       shareState: share.state,
       shareCoordinators: share.local,
       schemas: this.#schemas,
+      floods: new ProducerFloods(this.#bounds),
       sessionEndMs: shared.sessionEndMs,
       nodePrincipals: () => nodePrincipals(broker.node),
       hooks,
+      aclIndex: () => this.#authorizer?.index(),
       quotas: this.#quotas,
       loggers,
       counters,
@@ -297,10 +298,7 @@ export class Serving {
       clock,
       random,
       bounds: this.#bounds,
-      ...{ tellReport, receiveMetrics },
-      tiered,
-      backup,
-      mirrors,
+      ...{ tellReport, receiveMetrics, tiered, backup, mirrors, heapBytes },
     });
     const all = auditedOnBroker(own, { image, logger, interBrokerListener });
     const endpoints = reactor.interpose === undefined ? all : all.map(reactor.interpose);
@@ -324,12 +322,20 @@ export class Serving {
     const { logger, counters } = diagnostics;
     // A reactor listens when it has applied the registration of its broker, which comes after all
     // ACLs that were there before.
-    const authorizer = new LiveAuthorizer({
+    this.#authorizer = new LiveAuthorizer({
       config,
       image: () => metadata.image,
       isLoaded: () => true,
     });
-    return accessHooks(authorizer, { lines: logger.access, counters });
+    return accessHooks(this.#authorizer, { lines: logger.access, counters });
+  }
+
+  /** Indexes the ACLs of the next image. Returns a promise only if that takes several turns. */
+  prepareAcls(image: ClusterImage): void | Promise<void> {
+    const steps = this.#authorizer?.prepare(image);
+    const { ports, shared } = this.#options.reactor;
+    // With `runSliced`, all further metadata would wait behind the long requests of clients.
+    return steps && new TurnBudget(ports.clock, shared.stepped).run(steps);
   }
 
   /** Its own partitions and sessions, and by way of the neighbours all others. */
@@ -379,6 +385,9 @@ export class Serving {
     });
     const routes = { index, ownership, moves: router, own: data.shares, all: services.shares };
     const shares = new ShareRouter(routes);
-    return neighbours.length === 1 ? own : { ...services, partitions: router, shares };
+    const queryAll: CoordinatorService["queryAll"] = (topic, query) =>
+      router.betweenMoves(() => services.coordinators.queryAll(topic, query));
+    const routed = { partitions: router, coordinators: { ...services.coordinators, queryAll } };
+    return neighbours.length === 1 ? own : { ...services, ...routed, shares };
   }
 }

@@ -1,14 +1,13 @@
 // A reactor's work on the object store that needs its listeners: backups, and the sweeps of deleted
 // topics. Their modules are loaded only if they are enabled.
 
-import type { ClusterImage } from "@odradek/metadata";
-import type { BackupContext } from "../backup/context.ts";
-import { loadBackup, optionalBackup } from "../backup/load.ts";
-import type { ReactorBackup } from "../backup/reactor_backup.ts";
-import type { ControllerLink } from "../controller_link.ts";
-import type { ShareStateServices } from "../share/services.ts";
-import type { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
-import { type DataPlane, loadTiering } from "./data_plane.ts";
+import type { BackupContext } from "../features/backup/context.ts";
+import { loadBackup, optionalBackup } from "../features/backup/load.ts";
+import type { ReactorBackup } from "../features/backup/reactor_backup.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
+import type { ShareStateServices } from "../features/share/services.ts";
+import { loadTiering } from "../features/tiering/load.ts";
+import type { DataPlane } from "./data_plane.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
 export interface StoreTasksOptions
@@ -23,10 +22,7 @@ export class StoreTasks {
   readonly backupService = optionalBackup(() => this.#backup?.service);
   readonly #options: StoreTasksOptions;
   #backup: ReactorBackup | undefined;
-  /** Only on the first reactor. */
-  #sweeper: PrefixSweeper | undefined;
-  #followed: ClusterImage | undefined;
-  #isStopped = false;
+  #isStarted = false;
 
   constructor(options: StoreTasksOptions) {
     this.#options = options;
@@ -39,7 +35,9 @@ export class StoreTasks {
     if (ports.tiered === undefined) return;
     const { PrefixSweeper } = await loadTiering();
     const Backup = parts.config().value("odradek.backup.enable") && (await loadBackup());
-    if (this.#isStopped) return;
+    // A reactor tries again if it could not listen.
+    if (this.#isStarted || data.features.isClosed) return;
+    this.#isStarted = true;
     const context: BackupContext & typeof parts = {
       ...parts,
       nodeId: broker.node.nodeId,
@@ -53,20 +51,11 @@ export class StoreTasks {
       random: ports.random,
       logger: diagnostics.logger,
     };
-    if (index === 0) this.#sweeper ??= new PrefixSweeper({ ...context, storage: ports.tiered });
-    if (Backup) this.#backup ??= new Backup(context, index === 0);
-    if (this.#followed !== undefined) this.follow(this.#followed);
-  }
-
-  follow(image: ClusterImage): void {
-    this.#followed = image;
-    this.#sweeper?.follow(image);
-    this.#backup?.follow();
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#sweeper?.stop();
-    this.#backup?.stop();
+    if (index === 0) {
+      data.features.attach("sweeps", new PrefixSweeper({ ...context, storage: ports.tiered }));
+    }
+    if (!Backup) return;
+    this.#backup = new Backup(context, index === 0);
+    data.features.attach("backup", this.#backup);
   }
 }

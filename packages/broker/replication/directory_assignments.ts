@@ -13,7 +13,7 @@ import {
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { AssignReplicasToDirs } from "@odradek/protocol/messages/assign_replicas_to_dirs";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { ControllerLink } from "../controller_link.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
 
 export interface DirectoryAssignmentsOptions {
   readonly nodeId: NodeId;

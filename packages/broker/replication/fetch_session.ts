@@ -52,6 +52,10 @@ export class FetchSession {
     return !this.isNew && this.#fetched.size > 0;
   }
 
+  get size(): number {
+    return this.#fetched.size;
+  }
+
   /** Removes a partition from the session. */
   forget(place: PartitionRef): void {
     if (this.#fetched.delete(place)) this.#gone.set(place.topicId, place.partition, place);

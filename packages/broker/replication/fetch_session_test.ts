@@ -5,7 +5,7 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { isRefused, type Refused } from "../partitions/refused.ts";
+import { isRefused, type Refused } from "../calls/refused.ts";
 import type { Session } from "../sessions/session.ts";
 import { testUuid } from "../testing/images.ts";
 import { emptyRead, sessionCache } from "../testing/session_caches.ts";

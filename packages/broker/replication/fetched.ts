@@ -2,7 +2,7 @@
 // on where the log ends. Also truncates the log where it differs from the leader's.
 
 import { Fault } from "@odradek/base";
-import { type PartitionLog, truncationFor } from "@odradek/log";
+import { truncationFor } from "@odradek/log";
 import { pin } from "@odradek/network/incoming/spare_buffers";
 import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
 import {
@@ -10,9 +10,11 @@ import {
   fullVolumeFault,
   isExhausted,
   isFullFor,
-} from "../partitions/writing/free_space.ts";
-import { isAppendSlow, whenStaged } from "../partitions/writing/staging.ts";
-import type { Partition } from "../partitions/partition.ts";
+} from "../directories/free_space.ts";
+import type { Replica } from "../replica/replica.ts";
+import { appendAll } from "../replica/writing/copied_batches.ts";
+import { asFollower, truncateTo } from "../replica/writing/copy.ts";
+import { isAppendSlow, whenStaged } from "../replica/writing/staging.ts";
 import { adoptLeaderOffsets } from "./leader_offsets.ts";
 
 export interface FetchedRecords {
@@ -30,7 +32,7 @@ export interface FetchedRecords {
  * "disk" or "disk full" if they cannot be written.
  */
 export function takeFetched(
-  partition: Partition,
+  partition: Replica,
   fetched: FetchedRecords,
 ): Promise<void> | undefined {
   const { leaderEpoch } = fetched;
@@ -43,7 +45,7 @@ export function takeFetched(
   return undefined;
 }
 
-function store(partition: Partition, fetched: FetchedRecords): Promise<void> | undefined {
+function store(partition: Replica, fetched: FetchedRecords): Promise<void> | undefined {
   const { leaderEpoch, fetchOffset } = fetched;
   const batches = checkedBatches(partition, fetched);
   const { directory } = partition;
@@ -52,7 +54,7 @@ function store(partition: Partition, fetched: FetchedRecords): Promise<void> | u
     partition.followLeader(leaderEpoch, fetched);
     throw fullVolumeFault(directory);
   }
-  return partition.asFollower(leaderEpoch, (log) => {
+  return asFollower(partition, leaderEpoch, (log) => {
     // What was cut meanwhile is fetched again from where the log ends now.
     if (log.endOffset !== fetchOffset) return undefined;
     const goesOn = batches[0] !== undefined && batches[0].baseOffset >= fetchOffset;
@@ -68,7 +70,7 @@ function store(partition: Partition, fetched: FetchedRecords): Promise<void> | u
 }
 
 async function stageAndAppend(
-  partition: Partition,
+  partition: Replica,
   { records, leaderEpoch }: FetchedRecords,
   batches: readonly Batch[],
 ): Promise<void> {
@@ -82,14 +84,14 @@ async function stageAndAppend(
 }
 
 /** Internal topics and transaction markers may use the reserve of a full volume. */
-function mayUseReserve({ directory, topic }: Partition, batches: readonly Batch[]): boolean {
+function mayUseReserve({ directory, topic }: Replica, batches: readonly Batch[]): boolean {
   if (!isFullFor(directory, topic)) return true;
   return !isExhausted(directory) && batches.every((batch) => batch.isControl);
 }
 
 /** Returns the whole batches. An incomplete last one is fetched again. */
 function checkedBatches(
-  { topic, partition }: Partition,
+  { topic, partition }: Replica,
   { records, fetchOffset, leaderEpoch }: FetchedRecords,
 ): Batch[] {
   const batches = [...readBatches(records)];
@@ -106,43 +108,12 @@ function checkedBatches(
   return batches;
 }
 
-/** Starts an empty log with the leader's first batch, even if the leader's log starts within it. */
-async function startWithin(log: PartitionLog, [first]: readonly Batch[]): Promise<void> {
-  if (first === undefined || first.baseOffset >= log.endOffset) return;
-  if (log.localStartOffset < log.endOffset) {
-    const place = `${first.baseOffset} for "${log.directory}"`;
-    throw new Fault(
-      "corrupt",
-      `The leader sent batch ${place}, below its end offset ${log.endOffset}`,
-    );
-  }
-  await log.truncateFully(first.baseOffset);
-}
-
-/** Appends batches that need a new segment or another log start first. */
-export async function appendAll(
-  log: PartitionLog,
-  batches: readonly Batch[],
-  mayGoOn: () => boolean,
-): Promise<void> {
-  await startWithin(log, batches);
-  for (const batch of batches) {
-    // A gap in the leader's log goes inside the new segment if it fits. Between segments, recovery
-    // would take it for a lost write if the topic is no longer compacted.
-    if (log.mustRoll([batch])) await log.roll();
-    if (log.mustRoll([batch])) await log.roll(batch.baseOffset);
-    // This broker may have become the leader meanwhile.
-    if (!mayGoOn()) return;
-    log.append([batch]);
-  }
-}
-
 /** Truncates the log to where it differs from the leader's. `leader`: the end of an epoch there. */
 export async function cutDiverging(
-  partition: Partition,
+  partition: Replica,
   leaderEpoch: number,
   leader: { readonly epoch: number; readonly endOffset: number },
 ): Promise<void> {
   const { offset } = truncationFor(leader, partition.log);
-  await partition.truncateTo(offset, leaderEpoch);
+  await truncateTo(partition, offset, leaderEpoch);
 }

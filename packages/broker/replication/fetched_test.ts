@@ -8,10 +8,13 @@ import { buildMessages } from "@odradek/protocol/testing/messages";
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type Fetched as Answer, fetchFrom } from "../partitions/fetch.ts";
-import type { Partition } from "../partitions/partition.ts";
+import { type Fetched as Answer, fetchFrom } from "../replica/reading/fetch.ts";
+import type { Replica } from "../replica/replica.ts";
+import { truncateFully } from "../replica/writing/copy.ts";
+import { deleteRecordsBefore } from "../replica/writing/removal.ts";
 import { partitionImage } from "../testing/images.ts";
 import {
+  appendTo,
   batchOf,
   openPartition,
   simulatedWorld,
@@ -28,37 +31,37 @@ const EPOCH = 500;
 const LED = partitionImage({ replicas: [1, 2], leaderEpoch: EPOCH });
 const FOLLOWED = partitionImage({ replicas: [2, 1], leader: 2, leaderEpoch: EPOCH });
 
-interface Replica {
+interface Side {
   readonly world: World;
-  readonly partition: Partition;
+  readonly partition: Replica;
 }
 
 /** Batches of so many records, each in an epoch that this replica led. */
-async function written(batches: readonly [epoch: number, count: number][]): Promise<Replica> {
+async function written(batches: readonly [epoch: number, count: number][]): Promise<Side> {
   const world = simulatedWorld();
   const settings = { "internal.segment.bytes": "600" };
   const partition = await openPartition(world, { image: null, settings });
   for (const [leaderEpoch, count] of batches) {
     partition.follow(partitionImage({ leaderEpoch }));
     const values = Array.from({ length: count }, (_, i) => `${leaderEpoch} ${i}`);
-    await world.settle(partition.append(batchOf(values), 1));
+    await world.settle(appendTo(partition, batchOf(values), 1));
   }
   return { world, partition };
 }
 
-async function leaderOf(batches: readonly [number, number][]): Promise<Replica> {
+async function leaderOf(batches: readonly [number, number][]): Promise<Side> {
   const leader = await written(batches);
   leader.partition.follow(LED);
   return leader;
 }
 
-async function followerOf(batches: readonly [number, number][]): Promise<Replica> {
+async function followerOf(batches: readonly [number, number][]): Promise<Side> {
   const follower = await written(batches);
   follower.partition.follow(FOLLOWED);
   return follower;
 }
 
-function ask({ partition }: Replica, follower: Replica, bytesMax: number): Answer {
+function ask({ partition }: Side, follower: Side, bytesMax: number): Answer {
   const { log } = follower.partition;
   const { endOffset: fetchOffset, logStartOffset: startOffset } = log;
   const lastFetchedEpoch = fetchOffset > startOffset ? log.epochs.epochAt(fetchOffset - 1) : -1;
@@ -69,8 +72,8 @@ function ask({ partition }: Replica, follower: Replica, bytesMax: number): Answe
 
 /** One fetch and what follows from it. Whether the follower had everything when it asked. */
 async function fetchOnce(
-  leader: Replica,
-  follower: Replica,
+  leader: Side,
+  follower: Side,
   bytesMax = 1 << 20,
 ): Promise<boolean> {
   const { partition, world } = follower;
@@ -88,7 +91,7 @@ async function fetchOnce(
   return fetchOffset === leader.partition.log.endOffset;
 }
 
-async function fetchAll(leader: Replica, follower: Replica, bytesMax?: number): Promise<void> {
+async function fetchAll(leader: Side, follower: Side, bytesMax?: number): Promise<void> {
   for (let i = 0; i < 200; i++) if (await fetchOnce(leader, follower, bytesMax)) return;
   throw new Error("They do not come together");
 }
@@ -96,7 +99,7 @@ async function fetchAll(leader: Replica, follower: Replica, bytesMax?: number): 
 test("takeFetched appends what the leader has, and learns what is committed", async () => {
   const leader = await leaderOf([[1, 3]]);
   const follower = await followerOf([]);
-  await leader.world.settle(leader.partition.append(batchOf(["a", "b"]), 1));
+  await leader.world.settle(appendTo(leader.partition, batchOf(["a", "b"]), 1));
   await fetchOnce(leader, follower);
   const { partition } = follower;
   assert.is(partition.log.endOffset, 5);
@@ -115,7 +118,7 @@ test("takeFetched makes the log start where the leader's does", async () => {
   const leader = await leaderOf([[1, 3], [2, 3]]);
   const follower = await followerOf([]);
   await fetchAll(leader, follower);
-  leader.partition.deleteRecordsBefore(4);
+  deleteRecordsBefore(leader.partition, 4);
   await fetchOnce(leader, follower);
   assert.is(follower.partition.log.logStartOffset, 4);
 });
@@ -171,9 +174,9 @@ test("takeFetched begins an empty log within a batch, if the leader's begins the
   const leader = await leaderOf([[1, 3], [2, 3]]);
   const other = await followerOf([]);
   await fetchAll(leader, other);
-  leader.partition.deleteRecordsBefore(4);
+  deleteRecordsBefore(leader.partition, 4);
   const follower = await followerOf([]);
-  await follower.world.settle(follower.partition.truncateFully(4, EPOCH));
+  await follower.world.settle(truncateFully(follower.partition, 4, EPOCH));
   await fetchAll(leader, follower);
   assert.is(follower.partition.log.logStartOffset, 4);
   assert.equal(await valuesIn(follower.world, follower.partition.log), ["2 1", "2 2"]);
@@ -187,11 +190,11 @@ test("takeFetched takes messages of older formats, also from within one", async 
     return [...readBatches(buildMessages(drafts, { magic: 1, codec: 1, baseOffset }))];
   };
   for (const baseOffset of [0, 4]) leader.partition.log.append(wrapped(baseOffset));
-  await leader.world.settle(leader.partition.append(batchOf(["new"]), 1));
+  await leader.world.settle(appendTo(leader.partition, batchOf(["new"]), 1));
   await fetchAll(leader, await followerOf([]));
-  leader.partition.deleteRecordsBefore(2);
+  deleteRecordsBefore(leader.partition, 2);
   const follower = await followerOf([]);
-  await follower.world.settle(follower.partition.truncateFully(2, EPOCH));
+  await follower.world.settle(truncateFully(follower.partition, 2, EPOCH));
   await fetchAll(leader, follower, 150);
   const { log } = follower.partition;
   assert.equal([log.logStartOffset, log.endOffset], [2, 9]);
@@ -221,7 +224,7 @@ test("takeFetched takes nothing that is damaged, or does not follow", async () =
 test("takeFetched leaves out a batch that is cut off, and what came for another time", async () => {
   const leader = await leaderOf([[1, 3], [2, 3]]);
   const records = ask(leader, await followerOf([]), 1 << 20).lease?.bytes.slice() as Uint8Array;
-  const take = async (follower: Replica, more: object): Promise<number> => {
+  const take = async (follower: Side, more: object): Promise<number> => {
     const { partition, world } = follower;
     const fetched = { fetchOffset: 0, leaderEpoch: EPOCH, highWatermark: 0, logStartOffset: 0 };
     await world.settle(takeFetched(partition, { ...fetched, records, ...more }));

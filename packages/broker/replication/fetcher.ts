@@ -4,13 +4,23 @@
 // A partition that fails is left out for a while, longer each time. If its leader has a newer epoch
 // than this broker knows, it is left out until the metadata tells of that epoch.
 
-import { type Address, Fault, type NodeId, type PartitionRef, reason, sleep } from "@odradek/base";
+import {
+  type Address,
+  Fault,
+  type NodeId,
+  type PartitionRef,
+  reason,
+  sleep,
+  type Timer,
+} from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { cannotReach } from "@odradek/network";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import type { Partition } from "../partitions/partition.ts";
-import { waitFor, Waiters } from "../partitions/waiters.ts";
+import { waitFor, Waiters } from "../calls/waiters.ts";
+import type { Replica } from "../replica/replica.ts";
+import { asFollower } from "../replica/writing/copy.ts";
 import type { FetchSession } from "./fetch_session.ts";
 import { type Followed, FollowedPartitions } from "./followed_partitions.ts";
 import {
@@ -20,7 +30,7 @@ import {
   type PartitionAnswer,
 } from "./leader.ts";
 import { carryOutAnswer, type FollowerWatch, isNear } from "./partition_answers.ts";
-import type { Throttle } from "./throttle.ts";
+import type { Throttle } from "../replica/throttle.ts";
 
 export interface ReplicaFetcherOptions extends LeaderOptions {
   readonly leader: NodeId;
@@ -30,11 +40,13 @@ export interface ReplicaFetcherOptions extends LeaderOptions {
   readonly session: FetchSession;
   /** Whether a reassignment adds its replicas, which are not in sync yet. */
   readonly isInitialCopy: boolean;
+  /** Whether this broker is fenced, as it is while it opens its replicas. */
+  readonly isFenced: () => boolean;
   readonly watch?: FollowerWatch | undefined;
   /** Limits how much this broker fetches. */
   readonly throttle: Throttle;
   /** Called when a disk of this broker has failed. */
-  readonly failed: (partition: Partition, fault: Fault) => void;
+  readonly failed: (partition: Replica, fault: Fault) => void;
   readonly warn: (message: string, error: unknown) => void;
   /** Logs what is normal when another broker stops. */
   readonly tell: (line: string) => void;
@@ -43,6 +55,8 @@ export interface ReplicaFetcherOptions extends LeaderOptions {
 const BACKOFF_MS = 20;
 /** Partitions often come several at a time. After so long one interruption serves them all. */
 const INTERRUPT_MS = 5;
+/** Spaces out fetches for which the leader reads the whole session. It exceeds their duration. */
+const SPACING = { msPerPartition: 0.1, msMax: 500 } as const;
 
 export class ReplicaFetcher {
   readonly leader: NodeId;
@@ -56,6 +70,7 @@ export class ReplicaFetcher {
   /** Whether the fetch in flight lacks a partition that was added since. */
   #isStale = false;
   #isFetching = false;
+  #interruption: Timer | undefined;
 
   constructor(options: ReplicaFetcherOptions) {
     const { clock, throttle, session } = options;
@@ -73,11 +88,11 @@ export class ReplicaFetcher {
   }
 
   /** Begins to copy a partition, or goes on in its new leader epoch. */
-  follow(partition: Partition): void {
+  follow(partition: Replica): void {
     if (!this.#partitions.add(partition)) return;
     // A fetch confirms all records below its offset. If the node or topic requires syncs, records
     // from the previous leader, or from before a kill, must be synced before the first fetch.
-    const syncing = partition.asFollower(partition.leaderEpoch, () => undefined);
+    const syncing = asFollower(partition, partition.leaderEpoch, () => undefined);
     if (syncing === undefined) this.#fetchSoon();
     else this.#fetchAfter(syncing, this.#partitions.get(partition) as Followed);
   }
@@ -98,7 +113,7 @@ export class ReplicaFetcher {
     this.#interrupt();
   }
 
-  forget(partition: Partition): void {
+  forget(partition: Replica): void {
     this.#partitions.remove(partition);
   }
 
@@ -119,9 +134,13 @@ export class ReplicaFetcher {
   #interrupt(): void {
     if (!this.#isFetching || this.#isStale) return;
     this.#isStale = true;
-    this.#options.clock.schedule(INTERRUPT_MS, () => {
-      if (this.#isStale) this.#connection?.destroy();
-    });
+    // The session is lost with the connection, so the next fetch names all partitions.
+    const delayMs = Math.max(INTERRUPT_MS, this.#spacingMs);
+    this.#interruption = this.#options.clock.schedule(delayMs, () => this.#connection?.destroy());
+  }
+
+  get #spacingMs(): number {
+    return Math.min(SPACING.msMax, this.#options.session.size * SPACING.msPerPartition);
   }
 
   async #run(): Promise<void> {
@@ -135,6 +154,11 @@ export class ReplicaFetcher {
       try {
         await this.#fetch();
         failures = 0;
+        // A fenced broker is in no ISR. No write waits for it, and the leader reads all of its
+        // partitions for each fetch.
+        if (this.#spacingMs > INTERRUPT_MS && this.#options.isFenced()) {
+          await sleep(this.#options.clock, this.#spacingMs, signal).catch(() => undefined);
+        }
       } catch (error) {
         if (!(error instanceof Fault || error instanceof Malformed)) throw error;
         if (signal.aborted) return;
@@ -174,6 +198,8 @@ export class ReplicaFetcher {
       answer = await leader.fetch(named, { session, waitMsMax, bytesMax });
     } finally {
       this.#isFetching = false;
+      this.#interruption?.cancel();
+      this.#interruption = undefined;
     }
     this.#isStale = false;
     if (answer === undefined) return;
@@ -267,7 +293,7 @@ export class ReplicaFetcher {
 
   #backoff(failures: number): number {
     const most = this.#options.config().value("replica.fetch.backoff.ms");
-    return Math.min(most, BACKOFF_MS * 2 ** Math.min(failures, 10));
+    return exponentialBackoff(Math.min(failures, 10), BACKOFF_MS, most);
   }
 }
 

@@ -2,11 +2,11 @@
 // them in a new session, else those of which there is news.
 
 import type { Clock, PartitionRef } from "@odradek/base";
-import type { Partition } from "../partitions/partition.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { FetchSession } from "./fetch_session.ts";
 import type { FollowedPartition } from "./leader.ts";
 import { PartitionMap } from "./partition_map.ts";
-import type { Throttle } from "./throttle.ts";
+import type { Throttle } from "../replica/throttle.ts";
 
 /** A partition with what its fetches have shown. */
 export interface Followed extends FollowedPartition {
@@ -60,7 +60,7 @@ export class FollowedPartitions {
   }
 
   /** Adds a partition in its leader epoch of now. False: it is followed in that epoch already. */
-  add(partition: Partition): boolean {
+  add(partition: Replica): boolean {
     const { leaderEpoch } = partition;
     const known = this.get(partition);
     if (known?.partition === partition && known.leaderEpoch === leaderEpoch) return false;
@@ -72,7 +72,7 @@ export class FollowedPartitions {
     return true;
   }
 
-  remove(partition: Partition): void {
+  remove(partition: Replica): void {
     const known = this.get(partition);
     if (known?.partition !== partition) return;
     this.#all.delete(partition);

@@ -3,11 +3,11 @@
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { Partition } from "../partitions/partition.ts";
+import type { Replica } from "../replica/replica.ts";
 import { testUuid } from "../testing/images.ts";
 import { FetchSession } from "./fetch_session.ts";
 import { FollowedPartitions } from "./followed_partitions.ts";
-import type { Throttle } from "./throttle.ts";
+import type { Throttle } from "../replica/throttle.ts";
 
 const test = suite("followed partitions");
 
@@ -21,7 +21,7 @@ function bench() {
   const throttle = { holdsBack: ({ partition }) => throttled.has(partition) } as Throttle;
   const followed = new FollowedPartitions({ clock, session, throttle });
   const partitions = [0, 1, 2].map(
-    (partition) => ({ topicId: testUuid(1), partition, leaderEpoch: 1, log: {} }) as Partition,
+    (partition) => ({ topicId: testUuid(1), partition, leaderEpoch: 1, log: {} }) as Replica,
   );
   for (const one of partitions) followed.add(one);
   /** Names what is due, as a request that is answered does. */
@@ -36,7 +36,7 @@ function bench() {
     return all.map(({ partition }) => partition.partition);
   };
   const one = (index: number) => {
-    const found = followed.get(partitions[index] as Partition);
+    const found = followed.get(partitions[index] as Replica);
     assert.ok(found);
     return found as NonNullable<typeof found>;
   };
@@ -56,7 +56,7 @@ test("FollowedPartitions names a partition of which there is news", () => {
   named();
   followed.name(one(2));
   assert.equal(named(), [2]);
-  const again = { ...partitions[1], leaderEpoch: 2 } as Partition;
+  const again = { ...partitions[1], leaderEpoch: 2 } as Replica;
   assert.ok(followed.add(again));
   assert.not(followed.add(again), "it is followed in that epoch already");
   assert.equal(named(), [1]);

@@ -1,6 +1,6 @@
 // Asks the controller to change the in-sync replicas of partitions that this reactor leads. Sends
 // one request at a time, for all partitions that need a change, until it is answered.
-// Which replicas count meanwhile is up to `partitions/replica/leadership.ts`.
+// Which replicas count meanwhile is up to `replica/isr/leadership.ts`.
 
 import {
   type Clock,
@@ -16,22 +16,22 @@ import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { AlterPartition } from "@odradek/protocol/messages/alter_partition";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
-import type { ControllerLink } from "../controller_link.ts";
-import type { Partition } from "../partitions/partition.ts";
-import type { ChangeEnd, InSyncChange } from "../partitions/replica/leadership.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
+import type { ChangeEnd, InSyncChange } from "../replica/isr/leadership.ts";
+import type { Replica } from "../replica/replica.ts";
 
 export interface InSyncChangesOptions {
   readonly nodeId: NodeId;
   readonly brokerEpoch: () => number;
   readonly controller: Pick<ControllerLink, "ask">;
   /** Finds a partition that this reactor owns. Undefined if it is gone. */
-  readonly partition: (ref: PartitionRef) => Partition | undefined;
+  readonly partition: (ref: PartitionRef) => Replica | undefined;
   readonly clock: Clock;
   readonly warn: (message: string, error: unknown) => void;
 }
 
 interface Wish {
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly change: InSyncChange;
 }
 

@@ -5,7 +5,8 @@ import { errors, type ErrorName } from "@odradek/protocol/errors";
 import type { AlterPartitionRequest } from "@odradek/protocol/messages/alter_partition";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { Partition } from "../partitions/partition.ts";
+import { fetchedBy } from "../replica/isr/followers.ts";
+import type { Replica } from "../replica/replica.ts";
 import { partitionImage } from "../testing/images.ts";
 import { openPartition, simulatedWorld, wellCluster } from "../testing/world.ts";
 import { InSyncChanges } from "./in_sync_changes.ts";
@@ -47,10 +48,10 @@ async function bench(answers: Answer[]) {
     warn: (message) => void warnings.push(message),
   });
   const cluster = wellCluster({ brokerEpoch: () => 70, inSyncDiffers: (ref) => changes.add(ref) });
-  const partition: Partition = await openPartition(world, { image: null, cluster });
+  const partition: Replica = await openPartition(world, { image: null, cluster });
   partition.follow(partitionImage({ replicas: [1, 2], isr: [1], leaderEpoch: 4 }));
   const fetch = (): void =>
-    partition.fetchedBy(nodeId(2), { offset: 0, startOffset: 0, brokerEpoch: 72, leaderEpoch: 4 });
+    fetchedBy(partition, nodeId(2), { offset: 0, startOffset: 0, brokerEpoch: 72, leaderEpoch: 4 });
   fetch();
   await world.clock.runUntil(world.clock.monotonic() + 1000);
   return { asked, warnings, partition, fetch, world, changes };

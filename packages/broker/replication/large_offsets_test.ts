@@ -5,8 +5,8 @@ import { textBatch, textsIn } from "@odradek/log/testing/batches";
 import { SimulatedLog } from "@odradek/log/testing/simulated_log";
 import { findByTimestamp } from "@odradek/log/timestamps";
 import { suite } from "uvu";
+import { appendAll } from "../replica/writing/copied_batches.ts";
 import * as assert from "uvu/assert";
-import { appendAll } from "./fetched.ts";
 
 const test = suite("large offsets");
 

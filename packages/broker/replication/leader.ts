@@ -3,7 +3,6 @@
 
 import { type Address, type Clock, Fault, int64Of, type NodeId, safeInteger } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { isCopiedEpoch } from "@odradek/metadata/copies";
 import { dial, type Peer, type NodeRoute } from "@odradek/network";
 import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
 import { errorName } from "@odradek/protocol/errors";
@@ -11,7 +10,7 @@ import { Fetch } from "@odradek/protocol/messages/fetch";
 import { ListOffsets } from "@odradek/protocol/messages/list_offsets";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Response } from "@odradek/protocol/schema/mod";
-import type { Partition } from "../partitions/partition.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { FetchSession, Wish } from "./fetch_session.ts";
 import { reportedStartOffset } from "./leader_offsets.ts";
 
@@ -28,7 +27,7 @@ export interface LeaderOptions extends NodeRoute {
 
 /** A partition that this broker follows. */
 export interface FollowedPartition {
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly leaderEpoch: number;
 }
 
@@ -182,7 +181,7 @@ function wishOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes
   const isEmpty = fetchOffset <= log.logStartOffset;
   const lastFetchedEpoch = isEmpty ? -1 : log.epochs.epochAt(fetchOffset - 1);
   // The leader reconciles copied batches by the high watermark.
-  const sendsWatermark = partition.hasReaders || isCopiedEpoch(lastFetchedEpoch, leaderEpoch);
+  const sendsWatermark = partition.hasReaders || partition.isSourceEpoch(lastFetchedEpoch);
   const wish = {
     partition: partition.partition,
     currentLeaderEpoch: leaderEpoch,

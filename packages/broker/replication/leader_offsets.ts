@@ -5,16 +5,15 @@
 // keep the new start offset, which loses the state of share partitions of any age.
 
 import type { PartitionLog } from "@odradek/log";
-import { SHARE_STATE_TOPIC } from "../internal_topics/definitions.ts";
-import type { LeaderOffsets } from "../partitions/core.ts";
-import type { Partition } from "../partitions/partition.ts";
+import { SHARE_STATE_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import type { LeaderOffsets, Replica } from "../replica/replica.ts";
 
 /** The start offset that a log gets when its sync ends. */
 const pendingStarts = new WeakMap<PartitionLog, number>();
 
 /** Does not wait for the sync, which would delay the other partitions of the fetcher. */
 export function adoptLeaderOffsets(
-  partition: Partition,
+  partition: Replica,
   leaderEpoch: number,
   offsets: LeaderOffsets,
 ): void {

@@ -4,7 +4,8 @@
 import { safeInteger } from "@odradek/base";
 import { errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../partitions/partition.ts";
+import type { Replica } from "../replica/replica.ts";
+import { truncateFully, truncateTo } from "../replica/writing/copy.ts";
 import { cutDiverging, takeFetched } from "./fetched.ts";
 import type { Followed, FollowedPartitions } from "./followed_partitions.ts";
 import { EARLIEST, LATEST, type LeaderLink, type PartitionAnswer } from "./leader.ts";
@@ -16,9 +17,9 @@ const NO_RECORDS = new Uint8Array(0);
 /** Observes what leaders' responses mean for the completeness of replicas. */
 export interface FollowerWatch {
   /** The leader agrees with the replica's log so far. */
-  fetched(partition: Partition, leaderHighWatermark: number): void;
+  fetched(partition: Replica, leaderHighWatermark: number): void;
   /** The log now ends below `highWatermark`, which it had before: committed records are gone. */
-  truncated(partition: Partition, highWatermark: number): void;
+  truncated(partition: Replica, highWatermark: number): void;
 }
 
 interface FetcherParts {
@@ -64,7 +65,7 @@ export function carryOutAnswer(
 
 /** Runs a truncation, and reports it if it removes committed records. */
 async function watched(
-  partition: Partition,
+  partition: Replica,
   watch: FollowerWatch | undefined,
   truncate: () => Promise<void>,
 ): Promise<void> {
@@ -84,10 +85,10 @@ async function comeWithin({ leader, partitions }: FetcherParts, followed: Follow
   const isHandedOver = (): boolean => partitions.get(partition) !== followed;
   const end = await leader.endOf(followed, LATEST);
   if (isHandedOver()) return;
-  if (end < endOffset) return await partition.truncateTo(end, leaderEpoch);
+  if (end < endOffset) return await truncateTo(partition, end, leaderEpoch);
   const start = await leader.endOf(followed, EARLIEST);
   if (isHandedOver()) return;
-  if (start > endOffset) return await partition.truncateFully(start, leaderEpoch);
+  if (start > endOffset) return await truncateFully(partition, start, leaderEpoch);
   throw new Refusal("OFFSET_OUT_OF_RANGE");
 }
 
@@ -95,7 +96,7 @@ async function comeWithin({ leader, partitions }: FetcherParts, followed: Follow
  * Whether a replica has nearly everything that its leader has. An answer with few bytes had all
  * that was left. One without any says nothing, since others may have taken the room.
  */
-export function isNear({ log }: Partition, { records, highWatermark }: PartitionAnswer): boolean {
+export function isNear({ log }: Replica, { records, highWatermark }: PartitionAnswer): boolean {
   const bytes = records?.length ?? 0;
   return log.endOffset >= safeInteger(highWatermark) || (bytes > 0 && bytes < NEAR_BYTES);
 }

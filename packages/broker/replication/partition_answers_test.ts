@@ -3,6 +3,7 @@
 import { errors } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { openPartition, simulatedWorld } from "../testing/world.ts";
 import type { Followed } from "./followed_partitions.ts";
 import { LATEST, type PartitionAnswer } from "./leader.ts";
 import { carryOutAnswer } from "./partition_answers.ts";
@@ -14,11 +15,12 @@ const OUT_OF_RANGE = { errorCode: errors.OFFSET_OUT_OF_RANGE.code } as Partition
 /** The leader has the offsets 100 to 200. `handOverAt` counts ListOffsets requests, from 1. */
 async function truncations(endOffset: number, handOverAt = Infinity): Promise<string[]> {
   const done: string[] = [];
-  const partition = {
-    log: { endOffset },
-    truncateTo: (offset: number) => done.push(`to ${offset}`),
-    truncateFully: (offset: number) => done.push(`fully ${offset}`),
-  };
+  const partition = await openPartition(simulatedWorld(), {
+    image: { replicas: [1, 2], leader: 2, leaderEpoch: 1 },
+  });
+  Object.defineProperty(partition.log, "endOffset", { value: endOffset });
+  partition.log.truncateTo = async (offset) => void done.push(`to ${offset}`);
+  partition.log.truncateFully = async (offset) => void done.push(`fully ${offset}`);
   const followed = { partition, leaderEpoch: 1 } as unknown as Followed;
   let requests = 0;
   const endOf = (_: unknown, timestamp: number) => {

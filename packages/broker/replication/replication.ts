@@ -9,15 +9,15 @@ import { type BrokerImage, isActive, isOnDisk, type PartitionImage } from "@odra
 import { setupLimits } from "@odradek/metadata/configs/mod";
 import { limitedTransport, type UsageTable } from "@odradek/network";
 import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
-import type { Partition } from "../partitions/partition.ts";
-import type { PartitionFollower } from "../partitions/partitions_options.ts";
-import type { ReplicaCluster } from "../partitions/replica/replica_cluster.ts";
+import type { ReplicaFeature } from "../replica/feature.ts";
+import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
+import type { Replica } from "../replica/replica.ts";
 import { FetchSession } from "./fetch_session.ts";
 import { ReplicaFetcher } from "./fetcher.ts";
 import { InSyncChanges, type InSyncChangesOptions } from "./in_sync_changes.ts";
 import type { LeaderOptions } from "./leader.ts";
 import type { FollowerWatch } from "./partition_answers.ts";
-import { Throttle } from "./throttle.ts";
+import { Throttle } from "../replica/throttle.ts";
 
 export interface ReplicationOptions extends LeaderOptions, InSyncChangesOptions {
   readonly random: Random;
@@ -29,8 +29,8 @@ export interface ReplicationOptions extends LeaderOptions, InSyncChangesOptions 
   readonly broker: (id: NodeId) => BrokerImage | undefined;
   /** Whether a reassignment adds this broker's replica. */
   readonly isBeingAdded: (partition: PartitionRef) => boolean;
-  readonly partitions: () => Iterable<Partition>;
-  readonly failed: (partition: Partition, fault: Fault) => void;
+  readonly partitions: () => Iterable<Replica>;
+  readonly failed: (partition: Replica, fault: Fault) => void;
   readonly watch?: FollowerWatch | undefined;
   readonly tell: (line: string) => void;
 }
@@ -41,7 +41,7 @@ interface FetcherSlot {
   readonly session: FetchSession;
 }
 
-export class Replication implements PartitionFollower {
+export class Replication implements ReplicaFeature {
   readonly cluster: ReplicaCluster;
   /** Limits what followers fetch from this broker. */
   readonly leaderThrottle: Throttle;
@@ -49,10 +49,11 @@ export class Replication implements PartitionFollower {
   readonly #options: ReplicationOptions;
   readonly #regular = new Map<NodeId, FetcherSlot>();
   readonly #initial = new Map<NodeId, FetcherSlot>();
-  readonly #followed = new Map<Partition, ReplicaFetcher>();
+  readonly #followed = new Map<Replica, ReplicaFetcher>();
   readonly #ending = new Set<Promise<void>>();
   readonly #changes: InSyncChanges;
   #check: Timer | undefined;
+  #isStopped = false;
 
   constructor(options: ReplicationOptions) {
     const { clock, random } = options;
@@ -83,8 +84,8 @@ export class Replication implements PartitionFollower {
     return this.#changes.counts;
   }
 
-  /** Called after each change of a partition, which may have another leader then. */
-  follow(partition: Partition): void {
+  /** Assigns a follower to the fetcher for its leader. */
+  roleChanged(partition: Replica): void {
     const isFollower = partition.isFollowerIn(partition.leaderEpoch);
     const leader = isFollower ? partition.leaderId as NodeId : undefined;
     const known = this.#followed.get(partition);
@@ -94,7 +95,7 @@ export class Replication implements PartitionFollower {
       known.forget(partition);
       if (known.isIdle) this.#end(known);
     }
-    if (leader === undefined) return;
+    if (leader === undefined || this.#isStopped) return;
     const fetcher = this.#fetcherOf(leader, isInitialCopy);
     this.#followed.set(partition, fetcher);
     fetcher.follow(partition);
@@ -102,6 +103,7 @@ export class Replication implements PartitionFollower {
 
   /** Resolves when no fetcher writes to a log any more. */
   async stop(): Promise<void> {
+    this.#isStopped = true;
     this.#check?.cancel();
     this.#changes.stop();
     for (const fetcher of new Set(this.#followed.values())) this.#end(fetcher);
@@ -121,6 +123,7 @@ export class Replication implements PartitionFollower {
       isInitialCopy,
       session: slot.session,
       address: () => this.#addressOf(leader),
+      isFenced: () => this.#options.broker(this.#options.nodeId)?.isFenced === true,
       throttle: this.#followerThrottle,
     }));
   }

@@ -7,7 +7,7 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import { UsageTable } from "@odradek/network";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { Partition } from "../partitions/partition.ts";
+import type { Replica } from "../replica/replica.ts";
 import { type BrokerSketch, brokerImage, partitionImage, testUuid } from "../testing/images.ts";
 import { Replication } from "./replication.ts";
 
@@ -98,10 +98,11 @@ test("an added replica has its own connection to the leader until it is in sync"
     isInSync,
     log: { startOffset: 0, endOffset },
     isFollowerIn: () => true,
-    asFollower: () => undefined,
+    isSourceEpoch: () => false,
+    flushed: () => undefined,
   });
   const connectionsAfter = async (replica: object): Promise<number> => {
-    replication.follow(replica as Partition);
+    replication.roleChanged(replica as Replica);
     await new Promise(setImmediate);
     return attempts.filter(({ aborted }) => !aborted).length;
   };
@@ -115,6 +116,7 @@ test("an added replica has its own connection to the leader until it is in sync"
   assert.is(await connectionsAfter(added), 1);
   await replication.stop();
   assert.ok(attempts.every(({ aborted }) => aborted));
+  assert.is(await connectionsAfter(replicaOf(0, 0, true)), 0, "no fetcher starts after the stop");
 });
 
 test.run();

@@ -9,7 +9,7 @@ import {
   type AddOffsetsToTxnRequest,
   type AddOffsetsToTxnResponse,
 } from "@odradek/protocol/messages/add_offsets_to_txn";
-import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
+import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
 import type { CompletionOptions } from "../transactions/when_completed.ts";
 import { createdPlaceOf, type PlaceServices } from "./coordinator_place.ts";
 import { authorizeGroup } from "./group_requests.ts";

@@ -11,10 +11,10 @@ import {
   type AddPartitionsToTxnResponse,
 } from "@odradek/protocol/messages/add_partitions_to_txn";
 import { Refusal } from "@odradek/protocol/refusal";
-import { refusedBy } from "../partitions/refused.ts";
+import { refusedBy } from "../calls/refused.ts";
 import type { EnlistedPartitions } from "../transactions/commands.ts";
 import type { CompletionOptions } from "../transactions/when_completed.ts";
-import { mapInSlices } from "./long_lists.ts";
+import { mapInSlices } from "../calls/long_lists.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { isInternalTopic, PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";

@@ -29,7 +29,7 @@ import {
   type IncrementalAlterConfigsResponse,
 } from "@odradek/protocol/messages/incremental_alter_configs";
 import { Refusal } from "@odradek/protocol/refusal";
-import { CORDON_KEY, type CordonServices, waitForCordons } from "../balancing/cordons.ts";
+import { CORDON_KEY, type CordonServices, waitForCordons } from "../features/balancing/cordons.ts";
 import { forwardedFor } from "./forwarded_for.ts";
 import type { Services } from "./services.ts";
 

@@ -15,8 +15,8 @@ import {
   type DirectoryPreference,
   isOffline,
   PREFERENCES_MAX,
-} from "../partitions/log_directories.ts";
-import { codeOf, isRefused } from "../partitions/refused.ts";
+} from "../directories/log_directories.ts";
+import { codeOf, isRefused } from "../calls/refused.ts";
 import { callPartitions } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";

@@ -6,7 +6,7 @@ import { CLUSTER, type Endpoint, endpoint } from "@odradek/network";
 import { retain } from "@odradek/network/incoming/spare_buffers";
 import { AppendCopy } from "@odradek/protocol/messages/odradek/copies";
 import { Refusal } from "@odradek/protocol/refusal";
-import { onlyOutcome } from "../partitions/refused.ts";
+import { onlyOutcome } from "../calls/refused.ts";
 import { countOwner } from "./belonging.ts";
 import type { Services } from "./services.ts";
 

@@ -8,7 +8,7 @@ import {
   VerifyBackup,
 } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
-import { accepted } from "../partitions/refused.ts";
+import { accepted } from "../calls/refused.ts";
 import type { Services } from "./services.ts";
 
 /** Each partition of a request holds files open. */

@@ -3,8 +3,8 @@
 
 import type { PartitionRef } from "@odradek/base";
 import type { RequestContext } from "@odradek/network";
-import { GROUPS } from "../coordinators/kinds.ts";
 import { placeOf } from "../coordinators/route.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
 import type { Services } from "./services.ts";
 
 type Owners = Pick<Services, "ownerOf">;

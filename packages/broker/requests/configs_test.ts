@@ -13,7 +13,7 @@ import { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_
 import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { ControllerLink } from "../controller_link.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
 import { clusterImage, testUuid } from "../testing/images.ts";
 import { answerOf, denying, versionsOf } from "../testing/requests.ts";
 import { alterConfigsEndpoint, incrementalAlterConfigsEndpoint } from "./alter_configs.ts";

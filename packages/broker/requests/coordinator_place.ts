@@ -5,8 +5,8 @@ import { topicNamed } from "@odradek/metadata";
 import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import { type CoordinatorPlace, placeOf } from "../coordinators/route.ts";
-import type { InternalTopic } from "../internal_topics/definitions.ts";
-import type { TopicCreation } from "../topic_creation.ts";
+import type { InternalTopic } from "../cluster/internal_topics/definitions.ts";
+import type { TopicCreation } from "../cluster/topic_creation.ts";
 import { forwardedFor } from "./forwarded_for.ts";
 import type { Services } from "./services.ts";
 

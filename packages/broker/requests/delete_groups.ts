@@ -8,7 +8,7 @@ import {
 } from "@odradek/protocol/messages/delete_groups";
 import { Refusal } from "@odradek/protocol/refusal";
 import { authorizeGroup, type GroupListServices } from "./group_requests.ts";
-import { mapInSlices } from "./long_lists.ts";
+import { mapInSlices } from "../calls/long_lists.ts";
 
 export function deleteGroupsEndpoint(services: GroupListServices): Endpoint {
   return endpoint(DeleteGroups, {

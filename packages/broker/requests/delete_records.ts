@@ -12,7 +12,7 @@ import {
   type DeleteRecordsResponse,
 } from "@odradek/protocol/messages/delete_records";
 import { Refusal } from "@odradek/protocol/refusal";
-import { codeOf, isRefused } from "../partitions/refused.ts";
+import { codeOf, isRefused } from "../calls/refused.ts";
 import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { isInternalTopic, withPartition, resolveTopic } from "./topics.ts";

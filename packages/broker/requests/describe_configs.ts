@@ -11,7 +11,7 @@ import {
   DescribeConfigs,
   type DescribeConfigsRequest,
 } from "@odradek/protocol/messages/describe_configs";
-import { mapInSlices } from "./long_lists.ts";
+import { mapInSlices } from "../calls/long_lists.ts";
 import type { Services } from "./services.ts";
 
 type DescribeConfigsServices = Pick<
@@ -35,6 +35,9 @@ export function describeConfigsEndpoint(services: DescribeConfigsServices): Endp
             "DescribeConfigs",
             type === "Cluster" ? CLUSTER : { type, name },
           ),
+        isVisible: (type, name) =>
+          hooks.allows(context, "Describe", { type, name }) &&
+          hooks.allows(context, "DescribeConfigs", { type, name }),
       });
       return { results: await mapInSlices(services.clock, request.resources, describe) };
     },

@@ -14,7 +14,7 @@ import {
   type GroupListServices,
   withAuthorizedOperations,
 } from "./group_requests.ts";
-import { describeInSlices } from "./long_lists.ts";
+import { describeInSlices } from "../calls/long_lists.ts";
 
 /** From here on a group that is not there is an error; before, it is dead. */
 const NOT_FOUND_SINCE = 6;

@@ -2,9 +2,11 @@
 // is (KIP-113, KIP-827).
 
 import type { DiskSpace, PartitionRef } from "@odradek/base";
-import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import { type Steps, WorkMeter } from "@odradek/base/steps";
+import { type TopicImage, topicNamed } from "@odradek/metadata";
 import { sweepLedger } from "@odradek/metadata/tiering/sweep_ledger";
 import { CLUSTER, type Endpoint, endpoint } from "@odradek/network";
+import { runSliced, type SlicedRequest } from "@odradek/network/answers/sliced_work";
 import { errors } from "@odradek/protocol/errors";
 import {
   DescribeLogDirs,
@@ -12,13 +14,15 @@ import {
   type DescribeLogDirsResponse,
 } from "@odradek/protocol/messages/describe_log_dirs";
 import { Refusal } from "@odradek/protocol/refusal";
-import { isOffline } from "../partitions/log_directories.ts";
-import { isRefused } from "../partitions/refused.ts";
+import { isOffline } from "../directories/log_directories.ts";
+import { nextTurn, SLICE_ENTRIES } from "../calls/long_lists.ts";
+import { isRefused } from "../calls/refused.ts";
 import type { LocatedAnswer } from "../partitions/service.ts";
 import type { Services } from "./services.ts";
 import { type TieringDraft, tieringDraft } from "./tiering_status.ts";
+import { sortedTopicNames } from "./topic_listing.ts";
 
-export type LogDirsSource = Pick<Services, "image" | "partitions" | "nodeId" | "logDirs">;
+export type LogDirsSource = Pick<Services, "image" | "partitions" | "nodeId" | "logDirs" | "clock">;
 type DirectoryAnswer = DescribeLogDirsResponse["results"][number];
 type Topics = DirectoryAnswer["topics"];
 
@@ -34,9 +38,10 @@ export function describeLogDirsEndpoint(
       if (!services.hooks.authorize(context, "Describe", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      const results = await describeLogDirs(services, request, (replica) =>
-        request.includeTiering ? tieringDraft(replica, services) : null,
-      );
+      const results = await describeLogDirs(services, request, {
+        context,
+        tieringOf: (replica) => (request.includeTiering ? tieringDraft(replica, services) : null),
+      });
       const response = { errorCode: errors.NONE.code, results };
       if (!request.includeTiering) return response;
       const prefixes = [...sweepLedger(services.image()).values()].flat();
@@ -46,20 +51,26 @@ export function describeLogDirsEndpoint(
   });
 }
 
+interface DescribeOptions {
+  readonly context?: SlicedRequest;
+  readonly tieringOf?: (replica: Replica & LocatedAnswer) => TieringDraft;
+}
+
 export async function describeLogDirs(
   services: LogDirsSource,
   request: Pick<DescribeLogDirsRequest, "topics">,
-  tieringOf: (replica: Replica & LocatedAnswer) => TieringDraft = () => null,
+  { context, tieringOf = () => null }: DescribeOptions = {},
 ): Promise<DirectoryAnswer[]> {
-  const { partitions, logDirs, image, nodeId } = services;
+  const { partitions, logDirs, image, nodeId, clock } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
-  const asked = replicasOf(services, request);
-  const outcomes = await partitions.located(
-    asked.map(({ topicId, partition }) => ({
-      topicId,
-      partition,
-    })),
-  );
+  const asked = await runSliced(clock, replicasOf(services, request), context);
+  const outcomes: Awaited<ReturnType<typeof partitions.located>>[number][] = [];
+  for (let at = 0; at < asked.length; at += SLICE_ENTRIES) {
+    if (at > 0) await nextTurn(clock);
+    const slice = asked.slice(at, at + SLICE_ENTRIES);
+    const refs = slice.map(({ topicId, partition }) => ({ topicId, partition }));
+    outcomes.push(...(await partitions.located(refs)));
+  }
   const found = asked.flatMap((replica, i) => {
     const outcome = outcomes[i];
     // Not here yet, or not any more.
@@ -87,43 +98,25 @@ export async function describeLogDirs(
 }
 
 /** The requested replicas that this broker has, each once. */
-function replicasOf(
+function* replicasOf(
   { image, nodeId }: LogDirsSource,
   { topics }: Pick<DescribeLogDirsRequest, "topics">,
-): Replica[] {
+): Steps<Replica[]> {
   const now = image();
-  const wanted =
-    topics === null
-      ? [...now.topicIds]
-          .map(([topic]) => topic)
-          .sort()
-          .map((topic) => ({ topic, partitions: undefined }))
-      : Array.from(
-          Map.groupBy(
-            topics.filter(({ topic }) => now.topicIds.has(topic)),
-            ({ topic }) => topic,
-          ),
-          ([topic, same]) => ({
-            topic,
-            partitions: new Set(same.flatMap((one) => one.partitions)),
-          }),
-        );
-  return wanted.flatMap(({ topic, partitions }) =>
-    partitionsOf(now, topic)
-      .filter(({ replicas }) => replicas.includes(nodeId))
-      .filter(({ partition }) => partitions === undefined || partitions.has(partition))
-      .map(({ topicId, partition }) => ({ topic, topicId, partition })),
-  );
-}
-
-function partitionsOf(image: ClusterImage, name: string) {
-  const topic = topicNamed(image, name);
-  if (topic === undefined) return [];
-  return topic.partitions.map(({ partition, replicas }) => ({
-    topicId: topic.id,
-    partition,
-    replicas,
-  }));
+  const existing = topics?.filter(({ topic }) => now.topicIds.has(topic));
+  const requested = existing && Map.groupBy(existing, ({ topic }) => topic);
+  const meter = new WorkMeter();
+  const found: Replica[] = [];
+  for (const topic of requested?.keys() ?? (yield* sortedTopicNames(now))) {
+    const { id: topicId, partitions } = topicNamed(now, topic) as TopicImage;
+    const wanted = requested && new Set(requested.get(topic)?.flatMap((one) => one.partitions));
+    for (const { partition, replicas } of partitions) {
+      if (!replicas.includes(nodeId) || wanted?.has(partition) === false) continue;
+      found.push({ topic, topicId, partition });
+    }
+    if (meter.isDue(8 + partitions.length)) yield;
+  }
+  return found;
 }
 
 function byTopic(

@@ -9,8 +9,8 @@ import {
   type DescribeProducersRequest,
   type DescribeProducersResponse,
 } from "@odradek/protocol/messages/describe_producers";
-import { codeOf, isRefused } from "../partitions/refused.ts";
-import { RepeatLimit } from "./long_lists.ts";
+import { codeOf, isRefused } from "../calls/refused.ts";
+import { RepeatLimit } from "../calls/long_lists.ts";
 import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { withPartition, resolveTopic } from "./topics.ts";

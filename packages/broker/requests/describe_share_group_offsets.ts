@@ -10,11 +10,11 @@ import {
 } from "@odradek/protocol/messages/describe_share_group_offsets";
 import { Refusal } from "@odradek/protocol/refusal";
 import { errorFields } from "../groups/share/state/admin.ts";
-import { type CallOutcome, isRefused, type Refused } from "../partitions/refused.ts";
-import type { StateSummary } from "../share/state.ts";
+import { type CallOutcome, isRefused, type Refused } from "../calls/refused.ts";
+import type { StateSummary } from "../coordinators/share_state.ts";
 import { type EndOffset, type EndOffsetServices, endOffsets } from "./end_offsets.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
-import { mapInSlices, RepeatLimit } from "./long_lists.ts";
+import { mapInSlices, RepeatLimit } from "../calls/long_lists.ts";
 import { checkProtocolEnabled } from "./member_requests.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";

@@ -1,6 +1,7 @@
 // DescribeTopicPartitions: topics page by page (KIP-966).
 
 import { ZERO_UUID } from "@odradek/base";
+import { compareStrings, sortSteps, type Steps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   type PartitionImage,
@@ -14,6 +15,7 @@ import {
   type RequestContext,
   TOPIC_OPERATIONS,
 } from "@odradek/network";
+import { runSliced } from "@odradek/network/answers/sliced_work";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import {
   DescribeTopicPartitions,
@@ -23,9 +25,10 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { isAlive, offlineReplicas } from "./nodes.ts";
 import type { Services } from "./services.ts";
+import { sortedTopicNames } from "./topic_listing.ts";
 import { isInternalTopic, PREAUTHORIZED, resolveTopic } from "./topics.ts";
 
-type DescribeTopicPartitionsServices = Pick<Services, "image" | "hooks" | "config">;
+type DescribeTopicPartitionsServices = Pick<Services, "image" | "hooks" | "config" | "clock">;
 type TopicAnswer = DescribeTopicPartitionsResponse["topics"][number];
 type PartitionAnswer = TopicAnswer["partitions"][number];
 
@@ -33,30 +36,33 @@ export function describeTopicPartitionsEndpoint(
   services: DescribeTopicPartitionsServices,
 ): Endpoint {
   return endpoint(DescribeTopicPartitions, {
-    handle: (request, context) => handleDescribeTopicPartitions(services, request, context),
+    handle: (request, context) =>
+      runSliced(services.clock, describePage(services, request, context), context),
     refuse: ({ topics }, { error }) => ({
       topics: topics.map(({ name }) => unknownTopic(name, error)),
     }),
   });
 }
 
-function handleDescribeTopicPartitions(
+function* describePage(
   services: DescribeTopicPartitionsServices,
   request: DescribeTopicPartitionsRequest,
   context: RequestContext,
-): DescribeTopicPartitionsResponse {
+): Steps<DescribeTopicPartitionsResponse> {
   const { hooks, config } = services;
   const image = services.image();
-  const names = namesOf(image, request);
+  const names = yield* namesOf(image, request);
   const isAll = request.topics.length === 0;
   const operation = isAll ? PREAUTHORIZED : "Describe";
   const pageMax = config.value("max.request.partition.size.limit");
   let room = Math.max(1, Math.min(pageMax, request.responsePartitionLimit));
   const topics: TopicAnswer[] = [];
+  const source = { hooks, image: () => image };
   for (const name of names) {
+    yield;
     // A listing omits topics without logging a denial.
     if (isAll && !hooks.allows(context, "Describe", { type: "Topic", name })) continue;
-    const topic = resolveTopic(services, context, { operation, name });
+    const topic = resolveTopic(source, context, { operation, name });
     if (topic === "TOPIC_AUTHORIZATION_FAILED") {
       topics.push(hiddenTopic(name));
       continue;
@@ -80,15 +86,17 @@ function handleDescribeTopicPartitions(
 }
 
 /** From the cursor on, in order, each once. */
-function namesOf(
+function* namesOf(
   image: ClusterImage,
   { topics, cursor }: DescribeTopicPartitionsRequest,
-): string[] {
+): Steps<readonly string[]> {
   const isAll = topics.length === 0;
-  const all = isAll ? [...image.topicIds].map(([name]) => name) : topics.map(({ name }) => name);
+  const all = isAll
+    ? yield* sortedTopicNames(image)
+    : yield* sortSteps([...new Set(topics.map(({ name }) => name))], compareStrings);
   const from = cursor?.topicName ?? "";
-  const names = [...new Set(all)].filter((name) => name >= from).sort();
-  if (cursor !== null && !isAll && !names.includes(from)) {
+  const names = all.slice(countBelow(all, from));
+  if (cursor !== null && !isAll && names[0] !== from) {
     throw new Refusal(
       "INVALID_REQUEST",
       `The cursor's topic ${from} is not among the requested topics`,
@@ -98,6 +106,16 @@ function namesOf(
     throw new Refusal("INVALID_REQUEST", "The cursor's partition is negative");
   }
   return names;
+}
+
+function countBelow(sorted: readonly string[], name: string): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] as string) < name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function operationsOn(

@@ -1,5 +1,6 @@
 // What admin clients are told of a topic's partitions.
 
+import { systemClock } from "@odradek/base";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll } from "@odradek/network";
 import { DescribeTopicPartitions } from "@odradek/protocol/messages/describe_topic_partitions";
@@ -15,7 +16,7 @@ test("DescribeTopicPartitions has no error for a partition that nobody leads", a
   const partitions = [{ replicas: [1], leader: -1, isr: [], lastKnownElr: [1] }];
   const image = clusterImage({ topics: [{ name: "t", id: testUuid(1), partitions }] });
   const services = { image: () => image, hooks: allowAll, config: configOf({}) };
-  const endpoint = describeTopicPartitionsEndpoint(services);
+  const endpoint = describeTopicPartitionsEndpoint({ ...services, clock: systemClock });
   const body = { topics: [{ name: "t" }], responsePartitionLimit: 10, cursor: null };
   const answer = await answerOf(DescribeTopicPartitions, endpoint, { version: 0, body });
   const partition = answer.topics[0]?.partitions[0];

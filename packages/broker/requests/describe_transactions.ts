@@ -11,7 +11,7 @@ import {
 } from "@odradek/protocol/messages/describe_transactions";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { TransactionDescription } from "../transactions/commands.ts";
-import { describeInSlices } from "./long_lists.ts";
+import { describeInSlices } from "../calls/long_lists.ts";
 import type { Services } from "./services.ts";
 
 type DescribeTransactionsServices = Pick<Services, "transactions" | "hooks"> & {

@@ -4,7 +4,7 @@ import { Fault, type NodeId, safeInteger } from "@odradek/base";
 import type { TopicImage } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
 import { ListOffsets } from "@odradek/protocol/messages/list_offsets";
-import type { CallOutcome, Refused } from "../partitions/refused.ts";
+import type { CallOutcome, Refused } from "../calls/refused.ts";
 import type { Services } from "./services.ts";
 
 export type EndOffsetServices = Pick<Services, "links" | "nodeId" | "partitions">;

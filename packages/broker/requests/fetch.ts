@@ -5,7 +5,7 @@ import { type Endpoint, endpoint } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { Fetch, type FetchRequest, type FetchResponse } from "@odradek/protocol/messages/fetch";
 import type { Refusal } from "@odradek/protocol/refusal";
-import { codeOf, isRefused, unlessRevoked } from "../partitions/refused.ts";
+import { codeOf, isRefused, unlessRevoked } from "../calls/refused.ts";
 import type { MaybePromise } from "../partitions/service.ts";
 import type { Session, SessionEntry } from "../sessions/session.ts";
 import {

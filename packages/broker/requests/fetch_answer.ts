@@ -4,7 +4,7 @@ import { int64Of } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { FetchResponse } from "@odradek/protocol/messages/fetch";
-import { codeOf, isReadRefused, type Refused } from "../partitions/refused.ts";
+import { codeOf, isReadRefused, type Refused } from "../calls/refused.ts";
 import type { FetchAnswer } from "../partitions/service.ts";
 import type { FetchPart } from "./fetch_reading.ts";
 import type { IncomingFetch } from "./fetch_request.ts";

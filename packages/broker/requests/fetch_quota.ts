@@ -4,7 +4,7 @@
 
 import type { FetchResponse } from "@odradek/protocol/messages/fetch";
 import { errors } from "@odradek/protocol/errors";
-import { isRefused } from "../partitions/refused.ts";
+import { isRefused } from "../calls/refused.ts";
 import type { FetchPart } from "./fetch_reading.ts";
 import type { IncomingFetch } from "./fetch_request.ts";
 
@@ -17,7 +17,7 @@ export function withheld(
   parts: readonly FetchPart[],
   sessionId: number,
 ): FetchResponse | undefined {
-  // Followers have no quota: see `replication/throttle.ts`.
+  // Followers have no quota: see `replica/throttle.ts`.
   if (quotas?.isOn !== true || limits.replicaId >= 0) return undefined;
   // A read stops at this limit, except for its first batch.
   const bytesMax = quotas.fetchBytesMax(context);

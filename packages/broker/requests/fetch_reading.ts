@@ -1,6 +1,5 @@
 // Reads the partitions of a fetch, and waits and reads again until there is enough to respond.
 
-import { assert } from "@odradek/base";
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import { CLUSTER } from "@odradek/network";
 import {
@@ -8,8 +7,9 @@ import {
   isReadRefused,
   type Refused,
   unlessRevoked,
-} from "../partitions/refused.ts";
+} from "../calls/refused.ts";
 import type { FetchAnswer, FetchCall, MaybePromise, Outcomes } from "../partitions/service.ts";
+import { missingStore } from "../replica/reading/log_reader.ts";
 import type { Session, SessionEntry } from "../sessions/session.ts";
 import type { SessionPartition } from "../sessions/session_request.ts";
 import type { IncomingFetch } from "./fetch_request.ts";
@@ -90,8 +90,8 @@ export class FetchReading {
   async #readRemote(first: Parts): Promise<Parts> {
     const { services, context, limits } = this.#fetch;
     if (limits.replicaId >= 0) return movedToTieredStorage(first);
-    assert(services.reader !== undefined, "A broker with tiered partitions has a reader");
-    const remote = services.reader.remote.fetch(limits, services.partitions);
+    const remote = services.reader?.()?.fetch(limits, services.partitions);
+    if (remote === undefined) throw missingStore();
     this.#bytesMin = 1;
     let parts = first;
     try {

@@ -11,13 +11,15 @@ import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionService } from "../partitions/service.ts";
+import { fetchedBy } from "../replica/isr/followers.ts";
+import { deleteRecordsBefore } from "../replica/writing/removal.ts";
 import type { SessionCache } from "../sessions/session_cache.ts";
 import { fetchedBytes } from "../testing/fake_partitions.ts";
 import { clusterImage, type PartitionSketch, partitionImage, testUuid } from "../testing/images.ts";
 import { type ServiceBench, ownedPartitions } from "../testing/owned.ts";
 import { ask } from "../testing/requests.ts";
 import { sessionCache } from "../testing/session_caches.ts";
-import { batchOf } from "../testing/world.ts";
+import { appendTo, batchOf } from "../testing/world.ts";
 import { fetchEndpoint } from "./fetch.ts";
 
 const test = suite("requests/fetch_reading");
@@ -178,12 +180,12 @@ const STEPS = [...MOVES, "lead", "lose", "put out", "let in", "want", "evict"] a
 function move({ owned }: Bench, [what, index]: Step, others: readonly number[]): void {
   const partition = owned.find(TOPIC, index);
   const { leaderEpoch, isLeader, leaderId: leader, log: { endOffset: offset } } = partition;
-  if (what === "append" && isLeader) void partition.append(batchOf(["0123456789"]), 1);
+  if (what === "append" && isLeader) void appendTo(partition, batchOf(["0123456789"]), 1);
   if (what === "follow" && isLeader) {
     const told = { offset, startOffset: 0, brokerEpoch: -1, leaderEpoch };
-    for (const id of others) partition.fetchedBy(nodeId(id), told);
+    for (const id of others) fetchedBy(partition, nodeId(id), told);
   }
-  if (what === "delete" && isLeader) partition.deleteRecordsBefore(-1);
+  if (what === "delete" && isLeader) deleteRecordsBefore(partition, -1);
   const same = { ...REPLICATED, partition: index, leaderEpoch, leader };
   const next = { ...same, leader: 1, leaderEpoch: leaderEpoch + 1 };
   if (what === "lead") partition.follow(partitionImage(next));

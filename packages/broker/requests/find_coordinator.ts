@@ -10,10 +10,11 @@ import {
   type FindCoordinatorResponse,
 } from "@odradek/protocol/messages/find_coordinator";
 import { Refusal } from "@odradek/protocol/refusal";
-import { COORDINATOR_KINDS, GROUPS } from "../coordinators/kinds.ts";
-import { refusedBy } from "../partitions/refused.ts";
+import { refusedBy } from "../calls/refused.ts";
+import { GROUPS } from "../groups/coordinator_kind.ts";
+import { COORDINATOR_KINDS } from "./coordinator_kinds.ts";
 import { createdPlaceOf, type PlaceServices } from "./coordinator_place.ts";
-import { mapInSlices } from "./long_lists.ts";
+import { mapInSlices } from "../calls/long_lists.ts";
 import { addressOf, type NodeAddress } from "./nodes.ts";
 import type { Services } from "./services.ts";
 

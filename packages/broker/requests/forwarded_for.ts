@@ -1,7 +1,7 @@
 // Who asks, for requests that a broker hands on to the controller.
 
 import type { RequestContext } from "@odradek/network";
-import type { ForwardedFor } from "../controller_link.ts";
+import type { ForwardedFor } from "../cluster/controller_link.ts";
 
 export function forwardedFor({ connection, clientId, signal }: RequestContext): ForwardedFor {
   const { principal, clientAddress } = connection;

@@ -19,16 +19,19 @@ import {
   checkTransactionalId,
   type TransactionServices,
 } from "./transaction_requests.ts";
+import { type LimitServices, TransactionalIdLimit } from "./transactional_id_limit.ts";
 
 type InitProducerIdServices = TransactionServices &
+  LimitServices &
   Pick<Services, "producerIds" | "config" | "logger">;
 
 const FIRST_EPOCH = 0;
 
 export function initProducerIdEndpoint(services: InitProducerIdServices): Endpoint {
+  const limit = new TransactionalIdLimit(services);
   return endpoint(InitProducerId, {
     handle: async (request, context): Promise<InitProducerIdResponse> => {
-      const { producerId, epoch } = await producerFor(services, request, context);
+      const { producerId, epoch } = await producerFor(services, request, { context, limit });
       return {
         errorCode: errors.NONE.code,
         producerId: BigInt(producerId),
@@ -42,7 +45,7 @@ export function initProducerIdEndpoint(services: InitProducerIdServices): Endpoi
 async function producerFor(
   services: InitProducerIdServices,
   request: InitProducerIdRequest,
-  context: RequestContext,
+  { context, limit }: { readonly context: RequestContext; readonly limit: TransactionalIdLimit },
 ): Promise<ProducerAndEpoch> {
   const { transactionalId, transactionTimeoutMs: timeoutMs } = request;
   if (transactionalId !== null) {
@@ -60,7 +63,7 @@ async function producerFor(
     throw new Refusal("INVALID_TRANSACTION_TIMEOUT");
   }
   const command = { type: "initProducerId", transactionalId, timeoutMs, expected } as const;
-  return await askForProducer(services, command, () => {
+  const onAbort = (): void => {
     // A producer that names its epoch aborts its own transaction. An admin client names none.
     if (expected !== undefined) return;
     services.logger.audit?.record({
@@ -71,7 +74,9 @@ async function producerFor(
       outcome: "success",
       resources: [{ type: "TransactionalId", name: transactionalId, values: { op: "abort" } }],
     });
-  });
+  };
+  const init = (idsMax: number) => askForProducer(services, { ...command, idsMax }, onAbort);
+  return await limit.admit(context, init);
 }
 
 /** Whoever may write to any topic may do so with idempotence (KIP-679). */

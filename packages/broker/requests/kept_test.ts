@@ -10,7 +10,7 @@ import {
 import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { ControllerLink } from "../controller_link.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
 import { answerOf, versionsOf } from "../testing/requests.ts";
 import { describeClientQuotasEndpoint } from "./describe_client_quotas.ts";
 import { describeUserScramCredentialsEndpoint } from "./describe_user_scram_credentials.ts";

@@ -8,8 +8,8 @@ import {
   type ListOffsetsRequest,
   type ListOffsetsResponse,
 } from "@odradek/protocol/messages/list_offsets";
-import type { OffsetAtTime } from "../partitions/offsets.ts";
-import { codeOf, type CallOutcome, isRefused } from "../partitions/refused.ts";
+import type { OffsetAtTime } from "../replica/reading/offsets.ts";
+import { codeOf, type CallOutcome, isRefused } from "../calls/refused.ts";
 import { callPartitions, hasRepeats, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";

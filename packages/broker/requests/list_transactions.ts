@@ -15,7 +15,7 @@ import {
   TRANSACTION_STATES,
   type TransactionStateName,
 } from "@odradek/protocol/schemas/transaction/mod";
-import { Slices } from "../slices.ts";
+import { Slices } from "../calls/slices.ts";
 import type { Services } from "./services.ts";
 
 type ListTransactionsServices = Pick<Services, "transactions" | "hooks"> & {

@@ -9,7 +9,7 @@ import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { configOf } from "@odradek/metadata/configs/mod";
-import { takeOffline } from "../partitions/log_directories.ts";
+import { takeOffline } from "../directories/log_directories.ts";
 import { logDirectory } from "../testing/directories.ts";
 import { fakePartitions } from "../testing/fake_partitions.ts";
 import { clusterImage, testUuid } from "../testing/images.ts";

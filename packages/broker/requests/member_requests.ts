@@ -5,7 +5,7 @@ import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { DescribedShareGroup } from "../groups/share/commands.ts";
 import { authorizeGroup, checkGroupId, withAuthorizedOperations } from "./group_requests.ts";
-import { mapInSlices } from "./long_lists.ts";
+import { mapInSlices } from "../calls/long_lists.ts";
 import type { Services } from "./services.ts";
 
 /** The maximum length of a member, instance or rack id. Each member keeps them in memory. */

@@ -10,7 +10,7 @@ import {
   VerifyMirror,
 } from "@odradek/protocol/messages/odradek/mirrors";
 import { Refusal } from "@odradek/protocol/refusal";
-import { accepted } from "../partitions/refused.ts";
+import { accepted } from "../calls/refused.ts";
 import type { Services } from "./services.ts";
 
 export function mirrorEndpoints(services: Pick<Services, "hooks" | "mirrors">): Endpoint[] {

@@ -8,7 +8,7 @@ import {
 } from "@odradek/network";
 import { finalizedFeatures, SUPPORTED_FEATURES } from "@odradek/metadata";
 import { configuredResources } from "@odradek/metadata/access/configured_resources";
-import type { TopicCreation } from "../topic_creation.ts";
+import type { TopicCreation } from "../cluster/topic_creation.ts";
 import { addOffsetsToTxnEndpoint } from "./add_offsets_to_txn.ts";
 import { addPartitionsToTxnEndpoint } from "./add_partitions_to_txn.ts";
 import { advertisedEndpoints } from "./advertised_versions.ts";

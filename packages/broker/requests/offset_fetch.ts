@@ -12,7 +12,7 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
-import { describeInSlices, RepeatLimit } from "./long_lists.ts";
+import { describeInSlices, RepeatLimit } from "../calls/long_lists.ts";
 import type { Services } from "./services.ts";
 import { resolveTopic } from "./topics.ts";
 

@@ -8,7 +8,7 @@ import {
   type OffsetForLeaderEpochRequest,
   type OffsetForLeaderEpochResponse,
 } from "@odradek/protocol/messages/offset_for_leader_epoch";
-import { codeOf, isRefused } from "../partitions/refused.ts";
+import { codeOf, isRefused } from "../calls/refused.ts";
 import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";

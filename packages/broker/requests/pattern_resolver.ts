@@ -8,7 +8,7 @@ import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import { matchTopics } from "../groups/assignors/topic_patterns.ts";
 import type { PatternsResolvedCommand } from "../groups/consumer/commands.ts";
-import { Slices } from "../slices.ts";
+import { Slices } from "../calls/slices.ts";
 import type { Services } from "./services.ts";
 
 export type PatternResolverServices = Pick<

@@ -3,9 +3,9 @@
 
 import type { Clock, PartitionRef } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
-import { attempt, type CallOutcome, isRefused, type Refused } from "../partitions/refused.ts";
+import { attempt, type CallOutcome, isRefused, type Refused } from "../calls/refused.ts";
 import type { MaybePromise, Outcomes } from "../partitions/service.ts";
-import { nextTurn, RepeatLimit, SLICE_ENTRIES } from "./long_lists.ts";
+import { nextTurn, RepeatLimit, SLICE_ENTRIES } from "../calls/long_lists.ts";
 
 export interface PartitionCalls<Item, Call, Result extends object> {
   /** Returns the call for an item, or its error. It may also throw Refusal. */

@@ -12,21 +12,25 @@ import {
 } from "@odradek/protocol/messages/produce";
 import { Batch, BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import { codeOf, type CallOutcome, isRefused, refusedBy } from "../partitions/refused.ts";
+import { codeOf, type CallOutcome, isRefused, refusedBy } from "../calls/refused.ts";
 import type { AppendAnswer, AppendCall, Outcomes } from "../partitions/service.ts";
-import { RejectedFirstBatches } from "../partitions/batches/first_batches.ts";
-import { onlyBatch } from "../partitions/batches/validate.ts";
-import type { SchemaValidation } from "../schemas/schema_validation.ts";
+import { RejectedFirstBatches } from "../replica/batches/first_batches.ts";
+import { onlyBatch } from "../replica/batches/validate.ts";
+import type { SchemaValidation } from "../features/schemas/schema_validation.ts";
 import { countOwner } from "./belonging.ts";
 import { nodeEndpoints } from "./nodes.ts";
 import { hasRepeats } from "./per_partition.ts";
+import type { ProducerFloods } from "./producer_floods.ts";
 import { forDataPath, type Services } from "./services.ts";
 import { isInternalTopic, withPartition, resolveTopic, type TopicError } from "./topics.ts";
 
 type Topic = ProduceRequest["topicData"][number];
 type TopicAnswer = ProduceResponse["responses"][number];
 type PartitionAnswer = TopicAnswer["partitionResponses"][number];
-type ProduceServices = Pick<Services, "image" | "partitions" | "hooks" | "ownerOf" | "schemas">;
+type ProduceServices = Pick<
+  Services,
+  "image" | "partitions" | "hooks" | "ownerOf" | "schemas" | "floods"
+>;
 
 /** From here on a request names topics by id (KIP-516). */
 const BY_ID_SINCE = 13;
@@ -43,12 +47,13 @@ const NO_ERROR = errors.NONE.code;
 export function produceEndpoint(all: ProduceServices): Endpoint {
   const services = forDataPath(all);
   const rejected = new RejectedFirstBatches();
+  const { floods } = all;
   return endpoint(Produce, {
     // Old librdkafka looks for 0 and gives up compression without it.
     advertised: [0, Produce.versions[1]],
     overlaps: true,
     readsInPlace: true,
-    handle: (request, context) => handleProduce({ services, rejected, request, context }),
+    handle: (request, context) => handleProduce({ services, rejected, floods, request, context }),
     refuse: (request, refusal) => refuseAll(request, refusal),
   });
 }
@@ -67,6 +72,7 @@ interface IncomingProduce {
   readonly services: ProduceServices;
   /** For unknown topics and partitions. A partition's owner keeps those that it rejects. */
   readonly rejected: RejectedFirstBatches;
+  readonly floods: ProducerFloods | undefined;
   readonly request: ProduceRequest;
   readonly context: RequestContext;
 }
@@ -132,7 +138,7 @@ function writableTopic(
 
 /** Sets the part's call or its outcome. Rejects the whole request for a transactional batch. */
 function prepare(
-  { services, rejected, request: { acks, transactionalId }, context }: IncomingProduce,
+  { services, rejected, floods, request: { acks, transactionalId }, context }: IncomingProduce,
   part: Part,
   given: { readonly resolved: TopicImage | TopicError; readonly records: Uint8Array | null },
 ): void {
@@ -165,6 +171,7 @@ function prepare(
       );
     }
     part.call = { topicId: topic.id, partition: part.index, batch: batch.bytes, acks };
+    if (floods?.isFlooding(context, batch)) part.call = { ...part.call, isFlooding: true };
   } catch (error) {
     part.outcome = refusedBy(error);
   }
@@ -200,13 +207,15 @@ function checkAcks(acks: number): void {
 }
 
 function answer(
-  { services, request: { acks }, context }: IncomingProduce,
+  { services, floods, request: { acks }, context }: IncomingProduce,
   parts: readonly Part[],
   outcomes: Outcomes<AppendAnswer>,
 ): ProduceResponse | undefined {
   let next = 0;
   for (const part of parts) {
-    if (part.call !== undefined) part.outcome = asKnownIn(context.version, outcomes[next++]);
+    if (part.call === undefined) continue;
+    part.outcome = asKnownIn(context.version, outcomes[next++]);
+    if (part.outcome && isRefused(part.outcome)) floods?.report(context, part.outcome);
   }
   if (acks === ACKS_NONE) {
     // With acks=0 there is no response, so closing the connection reports the error.

@@ -1,5 +1,5 @@
 // The requests about `_schemas` that brokers send to each other on behalf of their schema
-// registries: see `schemas/routed_log.ts`.
+// registries: see `features/schemas/routed_log.ts`.
 
 import { type PartitionRef, type Uuid, ZERO_UUID } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
@@ -12,9 +12,9 @@ import {
 } from "@odradek/protocol/messages/odradek/schema_log";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { Refusal } from "@odradek/protocol/refusal";
-import { onlyOutcome } from "../partitions/refused.ts";
-import { confirmLeadership, type LeadershipServices } from "../schemas/leadership.ts";
-import { APPEND_TIMEOUT_MS, failedAppend, failedFetch } from "../schemas/routed_log.ts";
+import { onlyOutcome } from "../calls/refused.ts";
+import { confirmLeadership, type LeadershipServices } from "../features/schemas/leadership.ts";
+import { APPEND_TIMEOUT_MS, failedAppend, failedFetch } from "../features/schemas/routed_log.ts";
 import type { Services } from "./services.ts";
 
 type SchemaLogServices = LeadershipServices & Pick<Services, "partitions" | "hooks">;

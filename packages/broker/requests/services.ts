@@ -1,7 +1,8 @@
 // What request handlers reach: each takes the few of these that it needs.
 
-import type { Clock, DiskSpace, NodeId, Random, Uuid } from "@odradek/base";
+import type { Clock, NodeId, Random, Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
+import type { AclIndex } from "@odradek/metadata/access/acl_index";
 import type { NodePrincipal } from "@odradek/metadata/access/principals";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type {
@@ -14,30 +15,25 @@ import type {
   ThreadCounters,
 } from "@odradek/network";
 import type { TieredStorage } from "@odradek/tiered/contract";
-import type { BackupService } from "../backup/service.ts";
-import type { BrokerLinks } from "../broker_links.ts";
+import type { BackupService } from "../features/backup/service.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
+import type { RemoteReader } from "../features/tiering/reading/remote_reader.ts";
 import type { GroupTypes } from "../groups/fold.ts";
-import type { ControllerLink } from "../controller_link.ts";
-import type { MirrorService } from "../mirroring/service.ts";
-import type { LogDirectory } from "../partitions/log_directories.ts";
+import type { ControllerLink } from "../cluster/controller_link.ts";
+import type { MirrorService } from "../features/mirroring/service.ts";
+import type { LogDirs } from "../directories/log_directories.ts";
 import type { PartitionService } from "../partitions/service.ts";
-import type { ShareService } from "../partitions/share/service.ts";
-import type { ProducerIds } from "../producer_ids.ts";
-import type { LogReader } from "../reading/log_reader.ts";
-import type { SchemaValidation } from "../schemas/schema_validation.ts";
+import type { ShareService } from "../features/share/partitions/service.ts";
+import type { ProducerIds } from "../cluster/producer_ids.ts";
+import type { SchemaValidation } from "../features/schemas/schema_validation.ts";
 import type { SessionCache } from "../sessions/session_cache.ts";
-import type { LocalShareCoordinators } from "../share/client/local.ts";
-import type { ShareStateClient } from "../share/state.ts";
-import type { ShareSessions } from "../sessions/share_sessions.ts";
-import type { ReceiveMetrics } from "../telemetry/receiver.ts";
+import type { LocalShareCoordinators } from "../features/share/client/local.ts";
+import type { ShareStateClient } from "../coordinators/share_state.ts";
+import type { ShareSessions } from "../features/share/share_sessions.ts";
+import type { ReceiveMetrics } from "../features/telemetry/receiver.ts";
 import type { TransactionTypes } from "../transactions/types.ts";
-
-/** The log directories of this broker, as requests see them. */
-export interface LogDirs {
-  readonly all: readonly Pick<LogDirectory, "id" | "path" | "offline">[];
-  space(path: string): Promise<DiskSpace>;
-}
+import type { ProducerFloods } from "./producer_floods.ts";
 
 export interface Services {
   readonly nodeId: NodeId;
@@ -49,8 +45,8 @@ export interface Services {
   /** The newest that this reactor has folded. */
   readonly image: () => ClusterImage;
   readonly partitions: PartitionService;
-  /** Absent: no partition is tiered. */
-  readonly reader?: LogReader;
+  /** Returns undefined on a broker without tiered storage. */
+  readonly reader?: () => RemoteReader | undefined;
   readonly controller: ControllerLink;
   /** Connections to other brokers. */
   readonly links: BrokerLinks;
@@ -71,6 +67,8 @@ export interface Services {
   readonly sessionEndMs?: (() => number) | undefined;
   readonly nodePrincipals?: () => readonly NodePrincipal[];
   readonly hooks: Hooks;
+  /** The index of the ACLs in `image()`; undefined without an authorizer. */
+  readonly aclIndex?: () => AclIndex | undefined;
   /** Absent: no client has a quota. */
   readonly quotas?: ClientQuotas;
   readonly loggers: LogLevels;
@@ -85,6 +83,10 @@ export interface Services {
   readonly random: Random;
   /** What clients may use of this node, and where it is said that one was refused more. */
   readonly bounds: Pick<ThreadBounds, "met">;
+  /** Absent: no client is singled out by the limit on producer states. */
+  readonly floods?: ProducerFloods | undefined;
+  /** The heap limit of a reactor, if it is known. */
+  readonly heapBytes?: number | undefined;
   /** See `nodeReportEndpoint`. */
   readonly tellReport?: TellReport | undefined;
   /** Absent: no metrics are requested from clients. */

@@ -9,8 +9,8 @@ import {
   type ShareAcknowledgeResponse,
 } from "@odradek/protocol/messages/share_acknowledge";
 import { Refusal } from "@odradek/protocol/refusal";
-import { codeOf } from "../partitions/refused.ts";
-import { CLOSING_EPOCH, OPENING_EPOCH } from "../sessions/share_sessions.ts";
+import { codeOf } from "../calls/refused.ts";
+import { CLOSING_EPOCH, OPENING_EPOCH } from "../features/share/share_sessions.ts";
 import { countOwner } from "./belonging.ts";
 import { forDataPath } from "./services.ts";
 import {

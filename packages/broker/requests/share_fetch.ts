@@ -16,15 +16,15 @@ import {
   isRefused,
   type Refused,
   unlessRevoked,
-} from "../partitions/refused.ts";
-import { type Acquisition, nothingAcquired } from "../partitions/share/service.ts";
-import { RELEASE } from "../partitions/share/state/acknowledgement.ts";
+} from "../calls/refused.ts";
+import { type Acquisition, nothingAcquired } from "../features/share/partitions/service.ts";
+import { RELEASE } from "../features/share/partitions/state/acknowledgement.ts";
 import {
   addPartitions,
   CLOSING_EPOCH,
   OPENING_EPOCH,
   type ShareSession,
-} from "../sessions/share_sessions.ts";
+} from "../features/share/share_sessions.ts";
 import { forDataPath } from "./services.ts";
 import { RECORD_LIMIT_MODE, ShareFetchReading, type SharePart } from "./share_fetch_reading.ts";
 import {

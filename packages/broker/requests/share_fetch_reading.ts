@@ -2,11 +2,11 @@
 
 import { sleep } from "@odradek/base";
 import type { ShareFetchRequest } from "@odradek/protocol/messages/share_fetch";
-import { type CallOutcome, isRefused } from "../partitions/refused.ts";
+import { type CallOutcome, isRefused } from "../calls/refused.ts";
 import type { MaybePromise, Outcomes } from "../partitions/service.ts";
-import { type Acquisition, nothingAcquired } from "../partitions/share/service.ts";
-import { LOAD_WAIT_MS } from "../partitions/share/share_partition.ts";
-import type { ShareSession, ShareSessionPartition } from "../sessions/share_sessions.ts";
+import { type Acquisition, nothingAcquired } from "../features/share/partitions/service.ts";
+import { LOAD_WAIT_MS } from "../features/share/partitions/share_partition.ts";
+import type { ShareSession, ShareSessionPartition } from "../features/share/share_sessions.ts";
 import { countOwner, movesFor } from "./belonging.ts";
 import { authorizeGroup } from "./group_requests.ts";
 import { type IncomingShare, PartitionResolver } from "./share_requests.ts";

@@ -12,18 +12,18 @@ import { WriteShareGroupState } from "@odradek/protocol/messages/write_share_gro
 import { Refusal } from "@odradek/protocol/refusal";
 import type { AnyApi, Request } from "@odradek/protocol/schema/mod";
 import { placeOf } from "../coordinators/route.ts";
-import { SHARE_STATE_TOPIC } from "../internal_topics/definitions.ts";
-import { type CallOutcome, isRefused, refusedBy } from "../partitions/refused.ts";
+import { SHARE_STATE_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import { type CallOutcome, isRefused, refusedBy } from "../calls/refused.ts";
 import type {
   ShareCalls,
   ShareCallType,
   ShareOperation,
   ShareResults,
-} from "../share/coordinator/types.ts";
-import { shareKeyOf } from "../share/key.ts";
-import type { SharePartitionRef } from "../share/state.ts";
-import { fromWireBatch, toWireBatch } from "../share/state_batches.ts";
-import { mapInSlices } from "./long_lists.ts";
+} from "../features/share/coordinator/types.ts";
+import { shareKeyOf } from "../features/share/key.ts";
+import type { SharePartitionRef } from "../coordinators/share_state.ts";
+import { fromWireBatch, toWireBatch } from "../features/share/state_batches.ts";
+import { mapInSlices } from "../calls/long_lists.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 

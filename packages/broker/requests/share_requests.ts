@@ -7,13 +7,13 @@ import type { RequestContext } from "@odradek/network";
 import type { ShareAcknowledgeRequest } from "@odradek/protocol/messages/share_acknowledge";
 import { Refusal } from "@odradek/protocol/refusal";
 import { shareGroupConfig } from "../groups/share/config.ts";
-import { isRefused, type Refused } from "../partitions/refused.ts";
-import type { AcknowledgeCall, ShareMember } from "../partitions/share/service.ts";
+import { isRefused, type Refused } from "../calls/refused.ts";
+import type { AcknowledgeCall, ShareMember } from "../features/share/partitions/service.ts";
 import {
   type AcknowledgementBatch,
   REJECT,
   RENEW,
-} from "../partitions/share/state/acknowledgement.ts";
+} from "../features/share/partitions/state/acknowledgement.ts";
 import { authorizeGroup } from "./group_requests.ts";
 import { type NodeAddress, nodeEndpoints } from "./nodes.ts";
 import type { Services } from "./services.ts";

@@ -6,7 +6,7 @@ import { CLUSTER, type RequestContext } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { limitDetail } from "@odradek/protocol/refusal";
-import type { ForwardedFor } from "../controller_link.ts";
+import type { ForwardedFor } from "../cluster/controller_link.ts";
 import { listTopics, type StreamsTopic } from "../groups/streams/topology/topology.ts";
 import { forwardedFor } from "./forwarded_for.ts";
 import type { Services } from "./services.ts";

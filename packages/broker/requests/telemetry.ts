@@ -7,8 +7,11 @@ import { errors } from "@odradek/protocol/errors";
 import { GetTelemetrySubscriptions } from "@odradek/protocol/messages/get_telemetry_subscriptions";
 import { PushTelemetry } from "@odradek/protocol/messages/push_telemetry";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { PushSender } from "../telemetry/receiver.ts";
-import { MetricsSubscriptions, type RequestedMetrics } from "../telemetry/subscriptions.ts";
+import type { PushSender } from "../features/telemetry/receiver.ts";
+import {
+  MetricsSubscriptions,
+  type RequestedMetrics,
+} from "../features/telemetry/subscriptions.ts";
 import type { Services } from "./services.ts";
 
 type TelemetryServices = Pick<

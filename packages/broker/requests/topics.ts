@@ -4,7 +4,7 @@
 import type { Uuid } from "@odradek/base";
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import type { Operation, RequestContext } from "@odradek/network";
-import { internalTopic } from "../internal_topics/definitions.ts";
+import { internalTopic } from "../cluster/internal_topics/definitions.ts";
 import type { Services } from "./services.ts";
 
 export type TopicServices = Pick<Services, "image" | "hooks">;

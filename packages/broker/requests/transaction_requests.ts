@@ -2,7 +2,7 @@
 
 import type { Operation, RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
-import { refusedBy } from "../partitions/refused.ts";
+import { refusedBy } from "../calls/refused.ts";
 import type {
   AddPartitionsCommand,
   EndTransactionCommand,

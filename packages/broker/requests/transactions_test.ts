@@ -1,6 +1,7 @@
 // Requests of producers and leaders to the coordinators of transactions: who may ask, what reaches
 // the coordinator, and which errors older versions know.
 
+import type { NodeId } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll } from "@odradek/network";
@@ -40,6 +41,8 @@ function bench(reply: (command: TransactionCommand) => object, hooks = allowAll)
   const events: AuditEvent[] = [];
   const audit = { hasFile: false, record: (event: AuditEvent) => void events.push(event) };
   const services = {
+    nodeId: 1 as NodeId,
+    bounds: { met: () => undefined },
     logger: { warn: () => undefined, audit },
     image: () => IMAGE,
     config: configOf({}),

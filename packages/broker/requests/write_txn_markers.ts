@@ -10,10 +10,10 @@ import {
   type WriteTxnMarkersResponse,
 } from "@odradek/protocol/messages/write_txn_markers";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { TransactionMarker } from "../coordinators/fold.ts";
-import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
-import { codeOf, isRefused, type Refused, refusedBy } from "../partitions/refused.ts";
+import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import { codeOf, isRefused, type Refused, refusedBy } from "../calls/refused.ts";
 import type { EndCall } from "../partitions/service.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import type { Services } from "./services.ts";
 import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 

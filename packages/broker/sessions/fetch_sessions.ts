@@ -8,8 +8,8 @@ export interface FetchSessions {
   /** Removes a session of this owner, and returns it. Its slot stays taken for the caller. */
   surrender(sessionId: number, owner: string): MaybePromise<SessionSnapshot | undefined>;
   /**
-   * Evicts a session, whose slot the caller gets. Returns false if none may be evicted. A consumer
-   * only evicts unused sessions; a follower also evicts any consumer's.
+   * Evicts a follower's or a consumer's session for a new one with `size` partitions, which gets
+   * its slot. Returns false if none may be evicted.
    */
-  giveSlot(isFollower: boolean): MaybePromise<boolean>;
+  giveSlot(isFollower: boolean, size: number): MaybePromise<boolean>;
 }

@@ -8,13 +8,13 @@
 // | resting | the client has everything                                 | no              |
 //
 // A waiting fetch ends when a partition becomes awake, but not when it becomes pending. An entry
-// that is not awake watches its partition (`partitions/replica/rest.ts`), and wakes on new records,
+// that is not awake watches its partition (`replica/reading/rest.ts`), and wakes on new records,
 // a new leader epoch, and when the partition is deleted or leaves this reactor.
 
-import { type CallOutcome, isReadRefused } from "../partitions/refused.ts";
-import type { Rest, Sleeper } from "../partitions/replica/rest.ts";
+import { type CallOutcome, isReadRefused } from "../calls/refused.ts";
+import type { Rest, Sleeper } from "../replica/reading/rest.ts";
 import type { FetchAnswer, Waking } from "../partitions/service.ts";
-import { Waiters } from "../partitions/waiters.ts";
+import { Waiters } from "../calls/waiters.ts";
 import {
   isSameReader,
   type PartitionName,
@@ -36,6 +36,8 @@ export interface SessionSnapshot {
   readonly isFollower: boolean;
   /** See `SessionRequest.owner`. */
   readonly owner: string;
+  /** Monotonic ms. Absent for a new session. */
+  readonly createdMs?: number;
   /** In the order in which they are read. */
   readonly partitions: readonly SessionPartition[];
   /** The offsets in the last response, for each of `partitions`. Absent for a new session. */
@@ -49,6 +51,8 @@ export class Session {
   readonly owner: string;
   /** The epoch that the next request must have. */
   epoch: number;
+  /** Monotonic ms. */
+  createdMs = 0;
   /** Monotonic ms. */
   lastUsedMs = 0;
   /** By topic id or name, and partition. */
@@ -85,12 +89,12 @@ export class Session {
   }
 
   get snapshot(): SessionSnapshot {
-    const { id, epoch, usesIds, isFollower, owner } = this;
+    const { id, epoch, usesIds, isFollower, owner, createdMs } = this;
     const entries = this.#entries();
     sortByTurn(entries);
     const partitions = entries.map((one) => one.asked);
     const reported = entries.map((one) => one.reported);
-    return { id, epoch, usesIds, isFollower, owner, partitions, reported };
+    return { id, epoch, usesIds, isFollower, owner, createdMs, partitions, reported };
   }
 
   /** Applies an incremental request. */

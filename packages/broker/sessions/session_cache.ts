@@ -1,10 +1,10 @@
 // The fetch sessions of one reactor. All reactors of a node share the slots: when all are taken, a
 // session of this reactor is evicted, or else one of another. A request for a session that another
-// reactor has moves the session here.
+// reactor has moves the session here. Followers have slots of their own.
 
 import type { Clock, Random } from "@odradek/base";
 import type { ThreadBounds } from "@odradek/network";
-import type { Refused } from "../partitions/refused.ts";
+import type { Refused } from "../calls/refused.ts";
 import type { FetchAnswer, MaybePromise, Outcomes } from "../partitions/service.ts";
 import type { FetchSessions } from "./fetch_sessions.ts";
 import { Session, type SessionSnapshot } from "./session.ts";
@@ -25,7 +25,9 @@ export interface SessionCacheOptions {
 }
 
 const EPOCH_MAX = 0x7fff_ffff;
-/** A session that was unused for this long may be evicted. */
+/** A follower keeps a session for each of its reactors, where Kafka's default is one in all. */
+const FOLLOWER_SLOTS_FACTOR = 8;
+/** A session may be evicted if it was unused for this long, or is this old and smaller. */
 const EVICTABLE_MS = 120_000;
 /**
  * The backoff after a failed search for a slot. A search visits all sessions of all reactors, and
@@ -36,8 +38,8 @@ const SEARCH_AGAIN_MS = 1000;
 export class SessionCache implements FetchSessions {
   readonly #options: SessionCacheOptions;
   readonly #sessions = new Map<number, Session>();
-  /** The end of that backoff for followers (true) and for consumers, in monotonic ms. */
-  readonly #searchAgainMs = new Map<boolean, number>();
+  /** The last failed search of followers (true) and of consumers, with the end of its backoff. */
+  readonly #failures = new Map<boolean, { readonly size: number; readonly untilMs: number }>();
 
   constructor(options: SessionCacheOptions) {
     this.#options = options;
@@ -73,7 +75,7 @@ export class SessionCache implements FetchSessions {
     const isFollower = partitions[0]?.logStartOffset !== undefined;
     const create = (hasSlot: boolean): number => {
       if (!hasSlot) {
-        this.#tellFull();
+        this.#reportFull(isFollower);
         return 0;
       }
       const id = this.#newId();
@@ -81,7 +83,7 @@ export class SessionCache implements FetchSessions {
       outcomes.forEach((outcome, i) => entries[i]?.report(outcome));
       return id;
     };
-    const hasSlot = this.#takeSlot(isFollower);
+    const hasSlot = this.#takeSlot(isFollower, partitions.length);
     return hasSlot instanceof Promise ? hasSlot.then(create) : create(hasSlot);
   }
 
@@ -96,14 +98,18 @@ export class SessionCache implements FetchSessions {
     if (this.#sessions.get(session.id) === session) this.#end(session);
   }
 
-  giveSlot(isFollower: boolean): boolean {
-    const nowMs = this.#options.clock.monotonic();
-    let evicted: Session | undefined;
+  /** As in Kafka, the longest unused session goes first, and then the smallest. */
+  giveSlot(isFollower: boolean, size: number): boolean {
+    const evictableMs = this.#options.clock.monotonic() - EVICTABLE_MS;
+    let unused: Session | undefined;
+    let smallest: Session | undefined;
     for (const session of this.#sessions.values()) {
-      const isUnused = nowMs - session.lastUsedMs >= EVICTABLE_MS;
-      const mayGo = isUnused || (isFollower && !session.isFollower);
-      if (mayGo && session.lastUsedMs < (evicted?.lastUsedMs ?? Infinity)) evicted = session;
+      if (session.isFollower !== isFollower || session.createdMs > evictableMs) continue;
+      if (session.lastUsedMs <= evictableMs) {
+        if (session.lastUsedMs < (unused?.lastUsedMs ?? Infinity)) unused = session;
+      } else if (session.size < (smallest?.size ?? size)) smallest = session;
     }
+    const evicted = unused ?? smallest;
     if (evicted !== undefined) this.#remove(evicted);
     return evicted !== undefined;
   }
@@ -139,30 +145,37 @@ export class SessionCache implements FetchSessions {
     this.#end(this.#sessions.get(snapshot.id));
     const session = new Session(snapshot);
     session.lastUsedMs = this.#options.clock.monotonic();
+    session.createdMs = snapshot.createdMs ?? session.lastUsedMs;
     this.#sessions.set(session.id, session);
     return session;
   }
 
-  #takeSlot(isFollower: boolean): MaybePromise<boolean> {
-    const { slots, bounds, clock, reactors, others } = this.#options;
-    if (bounds.node.takeFetchSession(slots)) return true;
+  #takeSlot(isFollower: boolean, size: number): MaybePromise<boolean> {
+    const { bounds, clock, reactors, others } = this.#options;
+    if (bounds.node.takeFetchSession(this.#slotsFor(isFollower), isFollower)) return true;
     const nowMs = clock.monotonic();
-    if (nowMs < (this.#searchAgainMs.get(isFollower) ?? 0)) return false;
-    if (this.giveSlot(isFollower)) return true;
-    this.#searchAgainMs.set(isFollower, nowMs + SEARCH_AGAIN_MS);
+    const failure = this.#failures.get(isFollower);
+    if (failure !== undefined && nowMs < failure.untilMs && size <= failure.size) return false;
+    if (this.giveSlot(isFollower, size)) return true;
+    this.#failures.set(isFollower, { size, untilMs: nowMs + SEARCH_AGAIN_MS });
     if (reactors === 1) return false;
-    return Promise.resolve(others.giveSlot(isFollower)).then((isGiven) => {
-      if (isGiven) this.#searchAgainMs.delete(isFollower);
+    return Promise.resolve(others.giveSlot(isFollower, size)).then((isGiven) => {
+      if (isGiven) this.#failures.delete(isFollower);
       return isGiven;
     });
   }
 
-  #tellFull(): void {
+  #slotsFor(isFollower: boolean): number {
+    return this.#options.slots * (isFollower ? FOLLOWER_SLOTS_FACTOR : 1);
+  }
+
+  #reportFull(isFollower: boolean): void {
     const { slots, bounds } = this.#options;
     const key = "max.incremental.fetch.session.cache.slots";
+    const client = isFollower ? "a follower" : "a client";
     bounds.met(
       key,
-      `Cannot create a fetch session, so a client uses full fetches: ${key} is ${slots}`,
+      `Cannot create a fetch session, so ${client} uses full fetches: ${key} is ${slots}`,
     );
   }
 
@@ -177,7 +190,7 @@ export class SessionCache implements FetchSessions {
   #end(session: Session | undefined): void {
     if (session === undefined) return;
     this.#remove(session);
-    this.#options.bounds.node.endFetchSession();
+    this.#options.bounds.node.endFetchSession(session.isFollower);
   }
 
   /** Its slot stays taken. */

@@ -5,7 +5,7 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { NodeBounds } from "@odradek/network";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type CallOutcome, isRefused } from "../partitions/refused.ts";
+import { type CallOutcome, isRefused } from "../calls/refused.ts";
 import type { FetchAnswer } from "../partitions/service.ts";
 import { testUuid } from "../testing/images.ts";
 import { emptyRead, sessionCache } from "../testing/session_caches.ts";
@@ -265,17 +265,31 @@ test("SessionCache makes no more sessions than it has room for", () => {
   assert.equal(met, ["max.incremental.fetch.session.cache.slots"]);
 });
 
-test("SessionCache lets a follower have the place of a consumer, never of a follower", async () => {
+test("SessionCache has separate slots for followers and for consumers", () => {
+  const { cache, make, step } = bench({ slots: 1 });
+  const follower = () => make(partition(0, { logStartOffset: 0 }));
+  const followers = Array.from({ length: 7 }, follower);
+  const consumer = make(partition(1));
+  followers.push(follower());
+  assert.equal([follower(), make(partition(2))], [0, 0]);
+  for (const id of [consumer, ...followers]) assert.ok(step(id, 1));
+  cache.open(request({ sessionId: followers[0] ?? 0, sessionEpoch: -1 }));
+  assert.is(make(partition(2)), 0);
+  assert.ok(follower() > 0);
+});
+
+test("SessionCache lets a larger session displace the smallest, once that is old", async () => {
   const { cache, clock, make, step } = bench({ slots: 2 });
-  const follower = (index: number) => partition(index, { logStartOffset: 0 });
-  const [first, second] = [make(follower(0)), make(partition(1))];
-  assert.is(make(partition(2)), 0, "a consumer pushes nobody out");
-  const third = make(follower(3));
-  assert.ok(third > 0);
-  assert.equal(cache.open(request({ sessionId: second, sessionEpoch: 1 })), NOT_FOUND);
-  await clock.runUntil(1000);
-  assert.ok(step(first, 1));
-  assert.is(make(follower(4)), 0);
+  const sized = (length: number) => make(...Array.from({ length }, (_, i) => partition(i)));
+  const [medium, small] = [sized(2), sized(1)];
+  await clock.runUntil(EVICTABLE_MS - 1000);
+  for (const id of [medium, small]) step(id, 1);
+  assert.is(sized(3), 0, "both are younger than two minutes");
+  await clock.runUntil(EVICTABLE_MS);
+  assert.is(sized(1), 0, "an equal size is not enough");
+  assert.ok(sized(3) > 0);
+  assert.equal(cache.open(request({ sessionId: small, sessionEpoch: 2 })), NOT_FOUND);
+  assert.ok(step(medium, 2));
 });
 
 test("SessionCache makes room by the one that was not used for the longest time", async () => {
@@ -308,10 +322,10 @@ function reactorsWith(slots: number) {
       bounds: { met: (bound) => void met.push(bound), node },
       others: {
         surrender: (...args) => caches.map((one) => one.surrender(...args)).find(Boolean),
-        giveSlot: async (isFollower) => {
+        giveSlot: async (isFollower, size) => {
           asked.push(reactor);
           await Promise.resolve();
-          return caches.some((one, i) => i !== reactor && one.giveSlot(isFollower));
+          return caches.some((one, i) => i !== reactor && one.giveSlot(isFollower, size));
         },
       },
     })
@@ -348,15 +362,15 @@ test("SessionCache makes room by an unused session of another reactor", async ()
   assert.equal(met, []);
 });
 
-test("SessionCache lets a follower have the place of another reactor's consumer", async () => {
-  const { make, counts } = reactorsWith(2);
+test("SessionCache evicts another reactor's session only for one of the same kind", async () => {
+  const { clock, make, counts } = reactorsWith(1);
   const follower = { logStartOffset: 0 };
   assert.ok(await make(0) > 0);
-  assert.ok(await make(0, follower) > 0);
-  assert.is(await make(1), 0);
-  assert.ok(await make(1, follower) > 0);
-  assert.equal(counts(), [1, 1, 0, 2]);
-  assert.is(await make(2, follower), 0);
+  for (let i = 0; i < 8; i++) assert.ok(await make(1, follower) > 0);
+  assert.equal([await make(2), await make(2, follower)], [0, 0]);
+  await clock.runUntil(EVICTABLE_MS);
+  assert.ok(await make(2, follower) > 0);
+  assert.equal(counts(), [1, 7, 1, 9]);
 });
 
 test("SessionCache asks the other reactors once a second while they have no slot", async () => {

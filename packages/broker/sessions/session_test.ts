@@ -3,12 +3,13 @@
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { Partition } from "../partitions/partition.ts";
-import { Rest } from "../partitions/replica/rest.ts";
-import { waitFor } from "../partitions/waiters.ts";
+import { Rest } from "../replica/reading/rest.ts";
+import { waitFor } from "../calls/waiters.ts";
+import type { Replica } from "../replica/replica.ts";
+import { deleteRecordsBefore } from "../replica/writing/removal.ts";
 import { testUuid } from "../testing/images.ts";
 import { emptyRead } from "../testing/session_caches.ts";
-import { batchOf, openPartition, simulatedWorld } from "../testing/world.ts";
+import { appendTo, batchOf, openPartition, simulatedWorld } from "../testing/world.ts";
 import { Session } from "./session.ts";
 import type { SessionPartition } from "./session_request.ts";
 
@@ -33,16 +34,16 @@ function named(partition: number, fetchOffset = 0): SessionPartition {
 /** A consumer's, of three empty partitions. */
 async function bench() {
   const world = simulatedWorld();
-  const partitions: Partition[] = [];
+  const partitions: Replica[] = [];
   const session = new Session({ ...NOTHING, id: 1, epoch: 1, isFollower: false });
   session.follow({ ...NOTHING, reader: READER, partitions: [0, 1, 2].map((one) => named(one)) });
   for (const partition of [0, 1, 2]) partitions.push(await openPartition(world, { partition }));
-  const [zero, one, two] = partitions as [Partition, Partition, Partition];
+  const [zero, one, two] = partitions as [Replica, Replica, Replica];
   /** All that are read find nothing, and are told or not. */
   const restAll = (isTold = true): void => {
     for (const entry of session.toRead()) {
       const { asked } = entry;
-      const partition = partitions[asked.partition] as Partition;
+      const partition = partitions[asked.partition] as Replica;
       const { highWatermark, log } = partition;
       const read = emptyRead({ highWatermark, logStartOffset: log.logStartOffset });
       if (isTold) session.report(entry, read);
@@ -58,7 +59,7 @@ test("Session reads what has moved, and what is named", async () => {
   assert.equal(read(), [0, 1, 2]);
   restAll();
   assert.equal(read(), []);
-  await one.append(batchOf(["a"]), 1);
+  await appendTo(one, batchOf(["a"]), 1);
   assert.equal(read(), [1]);
   session.follow({ ...NOTHING, reader: READER, partitions: [named(0)] });
   assert.equal(read(), [0, 1], "in the order in which they came into it");
@@ -67,20 +68,20 @@ test("Session reads what has moved, and what is named", async () => {
 test("Session reads at rest what it has not told", async () => {
   const { session, one, restAll, read } = await bench();
   session.follow({ ...NOTHING, reader: READER, partitions: [named(1, 1)] });
-  await one.append(batchOf(["a"]), 1);
+  await appendTo(one, batchOf(["a"]), 1);
   restAll(false);
   const waking = session.nextWaking();
   assert.equal(read(), [0, 1, 2], "nothing was told of any");
   restAll();
   assert.equal(read(), []);
-  one.deleteRecordsBefore(1);
+  deleteRecordsBefore(one, 1);
   assert.not(waking.isAwake(), "it is no reason to answer");
   assert.equal(read(), [1]);
 });
 
 test("Session wakes a fetch that waits when a partition wakes, or it ends itself", async () => {
   const endings: ((all: Awaited<ReturnType<typeof bench>>) => void)[] = [
-    ({ two }) => void two.append(batchOf(["a"]), 1),
+    ({ two }) => void appendTo(two, batchOf(["a"]), 1),
     ({ session }) => session.end(),
   ];
   for (const end of endings) {

@@ -2,7 +2,7 @@
 
 import type { Uuid } from "@odradek/base";
 import type { Checkpoints } from "@odradek/log";
-import { directoryState, type LogDirectory } from "../partitions/log_directories.ts";
+import { directoryState, type LogDirectory } from "../directories/log_directories.ts";
 import { testUuid } from "./images.ts";
 
 export interface DirectoryDraft {

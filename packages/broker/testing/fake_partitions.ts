@@ -2,8 +2,8 @@
 
 import type { PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
-import type { OffsetAtTime } from "../partitions/offsets.ts";
-import type { CallOutcome } from "../partitions/refused.ts";
+import type { OffsetAtTime } from "../replica/reading/offsets.ts";
+import type { CallOutcome } from "../calls/refused.ts";
 import type {
   AppendAnswer,
   AppendCall,

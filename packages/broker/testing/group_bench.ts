@@ -6,7 +6,6 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { TransactionOutcome } from "../coordinators/fold.ts";
 import { applyGroupRecord, applyTransactionEnd } from "../groups/apply.ts";
 import type { ClassicGroup } from "../groups/classic/group.ts";
 import type { JoinGroupCommand } from "../groups/classic/commands.ts";
@@ -16,6 +15,7 @@ import { groupOf, type GroupsState, NO_GROUPS } from "../groups/state.ts";
 import { consumerGroupSettings, type GroupSettings } from "../groups/settings.ts";
 import { shareGroupSettings } from "../groups/share/settings.ts";
 import { streamsGroupSettings } from "../groups/streams/settings.ts";
+import type { TransactionOutcome } from "../replica/writing/transaction_marker.ts";
 
 export const GROUP_SETTINGS: GroupSettings = {
   initialRebalanceDelayMs: 0,

@@ -2,20 +2,25 @@
 
 import { nodeId, seededRandom, type Uuid } from "@odradek/base";
 import { EMPTY_IMAGE } from "@odradek/metadata";
+import type { NodeBounds } from "@odradek/network";
 import { configOf, type FsyncPolicy } from "@odradek/metadata/configs/mod";
-import type { CheckpointEntry } from "../checkpoint_files.ts";
-import { type Drops, LogDirectories, type LogDirectory } from "../partitions/log_directories.ts";
+import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
+import { type Drops, LogDirectories, type LogDirectory } from "../directories/log_directories.ts";
+import { appendCopyLazily } from "../features/restore/load.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
-import type { Partition } from "../partitions/partition.ts";
+import { ProducerLimit } from "../partitions/serving/producer_limit.ts";
 import { Partitions } from "../partitions/partitions.ts";
 import type { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
+import { ReplicaFeatures } from "../replica/feature.ts";
+import type { Replica } from "../replica/replica.ts";
 import { logDirectory } from "./directories.ts";
-import type { GatheringTerms } from "../partitions/writing/write_turn.ts";
+import type { GatheringTerms } from "../replica/writing/write_turn.ts";
 import { clusterImage, type ImageDraft } from "./images.ts";
-import { batchOf, simulatedWorld, type World } from "./world.ts";
+import { appendTo, batchOf, simulatedWorld, type World } from "./world.ts";
 
 export interface OwnedDraft {
+  readonly features?: ReplicaFeatures;
   readonly world?: World;
   readonly directories?: readonly LogDirectory[];
   /** All of them if absent. */
@@ -33,6 +38,8 @@ export interface OwnedDraft {
   /** As `OwnPartitionsOptions.transactions`. */
   readonly transactions?: TransactionEntryOptions;
   readonly eviction?: CacheEviction;
+  /** Counts the producer states. */
+  readonly bounds?: NodeBounds;
 }
 
 export interface ServiceBench {
@@ -45,7 +52,7 @@ export interface ServiceBench {
   readonly placed: Map<string, Uuid>;
   apply(draft: ImageDraft): Promise<void>;
   /** Bug if it is not there. */
-  find(topicId: Uuid, partition?: number): Partition;
+  find(topicId: Uuid, partition?: number): Replica;
 }
 
 /** Creates the partitions of node 1. */
@@ -68,18 +75,24 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),
       drops: draft.drops,
+      features: draft.features ?? new ReplicaFeatures(),
       placed: ({ topic, partition }, id) => void placed.set(`${topic}-${partition}`, id),
     },
     EMPTY_IMAGE,
   );
+  const limits = { config: () => config, heapBytes: undefined, partitions, clock: world.clock };
+  const producerLimit = draft.bounds && new ProducerLimit({ ...limits, bounds: draft.bounds });
+  producerLimit?.metadataChanged();
   return {
     world,
     partitions,
     service: new OwnPartitions(partitions, {
+      appendCopy: appendCopyLazily,
       clock: world.clock,
       gathering: draft.gathering,
       transactions: draft.transactions,
       eviction: draft.eviction,
+      producerLimit,
     }),
     directories,
     warnings,
@@ -95,5 +108,5 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
 
 /** Appends one batch of these values to partition 0 of a topic. */
 export async function writeTo(owned: ServiceBench, id: Uuid, ...values: string[]): Promise<void> {
-  await owned.world.settle(owned.find(id).append(batchOf(values), 1));
+  await owned.world.settle(appendTo(owned.find(id), batchOf(values), 1));
 }

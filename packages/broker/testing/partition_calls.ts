@@ -1,7 +1,7 @@
 // Calls on the partitions of three topics, for tests of what answers them.
 
 import type { Uuid } from "@odradek/base";
-import { type CallOutcome, isRefused, type Refused } from "../partitions/refused.ts";
+import { type CallOutcome, isRefused, type Refused } from "../calls/refused.ts";
 import type { AppendCall, FetchAnswer, FetchCall, Outcomes } from "../partitions/service.ts";
 import { testUuid, type TopicDraft } from "./images.ts";
 import { ownedPartitions, type ServiceBench } from "./owned.ts";

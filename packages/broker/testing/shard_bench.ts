@@ -6,7 +6,7 @@ import type { CoordinatorTerm } from "../coordinators/driver.ts";
 import { Metadata } from "../coordinators/runtime/metadata.ts";
 import type { CoordinatorSettings } from "../coordinators/runtime/settings.ts";
 import { Shard } from "../coordinators/runtime/shard.ts";
-import type { Partition } from "../partitions/partition.ts";
+import type { Replica } from "../replica/replica.ts";
 import { clusterImage, partitionImage, type PartitionSketch, testUuid } from "./images.ts";
 import {
   TALLY_SETTINGS,
@@ -32,7 +32,7 @@ export interface ShardBench {
   learn(...topics: readonly string[]): void;
   /** Changes the settings from now on. */
   configure(settings: Partial<CoordinatorSettings<TallySettings>>): void;
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly shard: Shard<TallyTypes>;
   readonly warnings: string[];
   /** The faults of the log that the shard has reported. */
@@ -56,7 +56,7 @@ export async function shardBench(
 }
 
 /** Opens the shard of a partition that has records already, as after a restart. */
-export async function shardBenchOf(world: World, partition: Partition): Promise<ShardBench> {
+export async function shardBenchOf(world: World, partition: Replica): Promise<ShardBench> {
   const warnings: string[] = [];
   const faults: Fault[] = [];
   const announced: Announcement[] = [];

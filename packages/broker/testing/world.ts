@@ -9,10 +9,13 @@ import { configOf, type FsyncPolicy, topicConfig } from "@odradek/metadata/confi
 import { Batch, readBatches } from "@odradek/protocol/records/batch";
 import { type BatchOptions, buildBatch, type RecordDraft } from "@odradek/protocol/records/builder";
 import { readRecords } from "@odradek/protocol/records/record";
-import { Traffic } from "../figures/traffic.ts";
-import { Partition } from "../partitions/partition.ts";
-import type { ReplicaCluster } from "../partitions/replica/replica_cluster.ts";
+import { ReplicaFeatures } from "../replica/feature.ts";
+import { Replica } from "../replica/replica.ts";
+import { Traffic } from "../replica/traffic.ts";
+import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
 import { TopicConfigs } from "../partitions/topic_configs.ts";
+import { appendFromClient } from "../replica/writing/append.ts";
+import type { Appending } from "../replica/writing/appended.ts";
 import { logDirectory } from "./directories.ts";
 import { type PartitionSketch, partitionImage, testUuid } from "./images.ts";
 
@@ -68,13 +71,14 @@ export interface PartitionWish extends LogDraft {
   readonly highWatermark?: number;
   readonly fsync?: FsyncPolicy;
   readonly cluster?: ReplicaCluster;
+  readonly features?: ReplicaFeatures;
 }
 
 /** A partition of node 1. */
-export async function openPartition(world: World, wish: PartitionWish = {}): Promise<Partition> {
+export async function openPartition(world: World, wish: PartitionWish = {}): Promise<Replica> {
   const { topic = "t", partition = 0, image = {} } = wish;
   const directory = wish.directory ?? `/data/${topic}-${partition}`;
-  const made = new Partition({
+  const made = new Replica({
     topic,
     topicId: wish.topicId ?? testUuid(1),
     partition,
@@ -83,15 +87,22 @@ export async function openPartition(world: World, wish: PartitionWish = {}): Pro
     config: settingsOf(wish.settings),
     highWatermark: wish.highWatermark ?? 0,
     traffic: new Traffic(),
-    surroundings: {
+    context: {
       nodeId: nodeId(1),
       fsync: wish.fsync ?? { kind: "kafka" },
       clock: world.clock,
       cluster: wish.cluster,
+      features: wish.features ?? new ReplicaFeatures(),
     },
   });
   if (image !== null) made.follow(partitionImage({ partition, ...image }));
   return made;
+}
+
+/** Appends a client's batch with a write of its own. */
+export function appendTo(replica: Replica, batch: Batch, acks: number): Appending {
+  const options = { acks, turn: undefined, isGuarded: false, rejected: undefined };
+  return appendFromClient(replica, batch, options) as Appending;
 }
 
 /** Other brokers, all well, to a leader among them. */

@@ -3,6 +3,7 @@
 // id is before and after the decision.
 
 import { transactionVersion } from "@odradek/metadata";
+import { Refusal } from "@odradek/protocol/refusal";
 import { decodeTransactionRecord } from "@odradek/protocol/schemas/transaction/mod";
 import type { Decision, DecisionContext, Fold, TimerChange } from "../coordinators/fold.ts";
 import type { TransactionChore, TransactionCommand } from "./commands.ts";
@@ -62,6 +63,10 @@ function decide(
   const clusterVersion = transactionVersion(image);
   const { transactionalId: id } = command;
   const known = state.transactions.get(id);
+  if (known === undefined && command.type === "initProducerId") {
+    const { idsMax = Number.POSITIVE_INFINITY } = command;
+    if (state.transactions.size >= idsMax) throw new Refusal("POLICY_VIOLATION");
+  }
   const { next, reply } = decideTransaction(known, command, { now, clusterVersion, settings });
   const replies = reply === undefined ? [] : [{ call, body: reply }];
   const common = { replies, mayBeSplit: false };

@@ -9,14 +9,14 @@ import type { Refusal } from "@odradek/protocol/refusal";
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { BrokerLinks } from "../broker_links.ts";
-import type { ShareStateClient } from "../share/state.ts";
+import type { BrokerLinks } from "../cluster/broker_links.ts";
+import type { ShareStateClient } from "../coordinators/share_state.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
-import { TRANSACTIONS } from "../coordinators/kinds.ts";
 import { OwnCoordinators } from "../coordinators/own_coordinators.ts";
 import { clusterImage, partitionImage, type PartitionSketch, testUuid } from "../testing/images.ts";
 import { openPartition, simulatedWorld } from "../testing/world.ts";
 import type { ProducerReply, TransactionRequest } from "./commands.ts";
+import { TRANSACTIONS } from "./coordinator_kind.ts";
 
 const test = suite("transactions/fold");
 
@@ -62,13 +62,13 @@ async function bench() {
       throw new Error(message);
     },
   });
-  own.see(IMAGE);
+  own.metadataChanged(IMAGE);
   const topic = TRANSACTIONS.topic.name;
   const partition = await openPartition(world, { topic, topicId: testUuid(1) });
   const pass = (ms = 10) => world.clock.runUntil(world.clock.monotonic() + ms);
   const lead = async (sketch: PartitionSketch): Promise<void> => {
     partition.follow(partitionImage(sketch));
-    own.follow(partition);
+    own.roleChanged(partition);
     await pass();
   };
   await lead({});

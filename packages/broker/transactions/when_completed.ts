@@ -2,6 +2,7 @@
 // completed. To wait here for a few ms costs less than to have the producer ask again.
 
 import { type Clock, sleep } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 
@@ -20,9 +21,9 @@ export async function whenCompleted(
 ): Promise<ErrorName> {
   const untilMs = clock.monotonic() + config.value("add.partitions.to.txn.retry.backoff.max.ms");
   const pauseMsMax = config.value("add.partitions.to.txn.retry.backoff.ms");
-  for (let pauseMs = PAUSE_MS; ; pauseMs *= 2) {
+  for (let retries = 0; ; retries++) {
     const error = await attempt();
     if (error !== "CONCURRENT_TRANSACTIONS" || clock.monotonic() >= untilMs) return error;
-    await sleep(clock, Math.min(pauseMs, pauseMsMax));
+    await sleep(clock, exponentialBackoff(retries, PAUSE_MS, pauseMsMax));
   }
 }

@@ -30,7 +30,7 @@ test("a node serves metrics and health by TLS, and a file without a key stops it
           families: () => Promise.resolve([]),
           liveness: WELL,
           readiness: WELL,
-          partitions: WELL,
+          partitions: async () => WELL,
         },
         {
           listener: { host: "127.0.0.1", port: 0, isAskedFor: true, tlsFile },

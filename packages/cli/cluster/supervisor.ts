@@ -2,6 +2,7 @@
 // has ended if that is asked for, and stops all.
 
 import { type Clock, sleep } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { type Child, type Ended, startChild } from "./child.ts";
 
 export interface SupervisedNode {
@@ -103,7 +104,7 @@ export class Supervisor {
   async #live(node: SupervisedNode, first: Child): Promise<void> {
     const { restarts, clock } = this.#options;
     let child = first;
-    let pauseMs: number = AGAIN_MS.first;
+    let retries = 0;
     for (;;) {
       const ended = await child.ended;
       this.#children.delete(node.id);
@@ -111,9 +112,10 @@ export class Supervisor {
       this.#tell(node, ended);
       // What never was ready is no accident: the first start says so, and ends all.
       if (!restarts || (child === first && !ended.wasReady)) return;
-      await sleep(clock, pauseMs, this.#stopping.signal).catch(() => undefined);
+      const backoffMs = exponentialBackoff(retries, AGAIN_MS.first, AGAIN_MS.max);
+      await sleep(clock, backoffMs, this.#stopping.signal).catch(() => undefined);
       if (this.#isStopping) return;
-      pauseMs = ended.wasReady ? AGAIN_MS.first : Math.min(pauseMs * 2, AGAIN_MS.max);
+      retries = ended.wasReady ? 0 : retries + 1;
       child = this.#start(node);
     }
   }

@@ -1,12 +1,11 @@
-// odradek doctor: goes the way of a client, from where it runs: bootstrap, metadata, and each
-// address that is advertised. It says which hop fails, and what to set.
+// odradek doctor: connects as a client would, from this machine, and prints the result of the
+// health rules for each hop: the bootstrap servers, each advertised address and the partitions.
 
 import type { CliCommand } from "../command.ts";
-import type { Finding } from "@odradek/operations/doctor/findings";
-import { doctorFindings } from "@odradek/operations/doctor/partitions";
-import { ANSWER_MS_MAX, goTheWay } from "@odradek/operations/doctor/way";
+import { doctorHops, type Hop, uniqueHops } from "@odradek/operations/doctor/hops";
 import { Failure } from "../failure.ts";
-import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { addConnectionFlags } from "../flags/connection.ts";
+import { addRuleFlags, type RuleFlags, readHealth } from "../operations/health.ts";
 import type { Terminal } from "../terminal.ts";
 
 export const doctor: CliCommand = {
@@ -14,33 +13,26 @@ export const doctor: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program);
     program.option("--topic <name>", "also check that clients can use this topic");
+    addRuleFlags(program);
     program.option("--json", "output as JSON");
-    program.action((flags: Readonly<Record<string, unknown>>) => run(flags, terminal));
+    program.action((flags: RuleFlags) => run(flags, terminal));
   },
 };
 
-async function run(flags: Readonly<Record<string, unknown>>, terminal: Terminal): Promise<void> {
-  const { cluster, servers } = await connection(flags, {
-    terminal,
-    requestTimeoutMs: ANSWER_MS_MAX,
-    callTimeoutMs: 2 * ANSWER_MS_MAX,
-    isQuiet: true,
-  });
-  await using _ = cluster;
-  const topic = typeof flags["topic"] === "string" ? flags["topic"] : undefined;
-  const settings = { ...cluster.settings, ...cluster.route };
-  const way = await goTheWay(servers, { settings, topic });
-  const findings = await doctorFindings(cluster, way, topic);
-  const faults = findings.filter(({ fault }) => fault !== null);
-  if (flags["json"] === true) {
-    terminal.print(JSON.stringify({ hops: findings }));
+async function run(flags: RuleFlags, terminal: Terminal): Promise<void> {
+  const { facts, rules } = await readHealth(flags, terminal);
+  const hops = doctorHops(facts, rules);
+  const faults = hops.filter(
+    ({ fault, code = "" }) => fault !== null && !flags.ignore?.includes(code),
+  );
+  if (flags.json === true) {
+    terminal.print(JSON.stringify({ hops: uniqueHops(hops) }));
     for (const { hop, fault } of faults) terminal.remark(`${hop}: ${fault}`, "bad");
-  } else for (const finding of findings) printFinding(finding, terminal);
+  } else for (const hop of hops) printHop(hop, terminal);
   if (faults.length > 0) throw new Failure("");
 }
 
-function printFinding(finding: Finding, terminal: Terminal): void {
-  const { hop, fault, remedy, notChecked, warning } = finding;
+function printHop({ hop, fault, remedy, notChecked, warning }: Hop, terminal: Terminal): void {
   const caveat = notChecked ? `not checked: ${notChecked}` : warning && `warning: ${warning}`;
   const passed = caveat ? terminal.paint("warning", caveat) : "ok";
   terminal.print(`${hop}: ${fault === null ? passed : terminal.paint("bad", fault)}`);

@@ -1,16 +1,8 @@
 // odradek migrate check|status: guides a migration from Kafka, or back. Neither changes anything.
 
-import { join, resolve } from "node:path";
-import { Fault } from "@odradek/base";
 import { checkMigration } from "@odradek/operations/migrate/check";
-import { directoriesOf } from "@odradek/operations/migrate/config_reading";
-import {
-  type MigrationFacts,
-  type NodeDirectory,
-  type NodeFile,
-  readMigrationFacts,
-} from "@odradek/operations/migrate/facts";
-import type { MigrationFinding } from "@odradek/operations/migrate/finding";
+import { type MigrationFacts, readMigrationFacts } from "@odradek/operations/migrate/facts";
+import type { Finding } from "@odradek/operations/health/finding";
 import type { MigrationNode, Software } from "@odradek/operations/migrate/nodes";
 import { type MigrationStatus, migrationStatus } from "@odradek/operations/migrate/status";
 import { nodeNames } from "@odradek/operations/texts";
@@ -18,9 +10,9 @@ import { type Command, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
-import { readProperties, readPropertiesText } from "../flags/text_file.ts";
 import { printTable } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
+import { readNodeFile } from "./migrate/node_file.ts";
 
 interface MigrateFlags {
   readonly bootstrapController?: string;
@@ -56,7 +48,7 @@ export const migrate: CliCommand = {
 function addVerb(program: Command, name: string): Command {
   const verb = program
     .command(name)
-    .argument("[properties...]", "server.properties files with which Odradek will start");
+    .argument("[properties...]", "server.properties files with which nodes will start");
   addConnectionFlags(verb);
   return verb
     .option("--bootstrap-controller <host:port,…>", "also query dedicated controllers")
@@ -97,7 +89,7 @@ async function readFacts(
   if (controllerConfig !== undefined && bootstrapController === undefined) {
     throw new Failure("--controller-config needs --bootstrap-controller");
   }
-  const files = await Promise.all(paths.map(readNodeFile));
+  const files = await Promise.all(paths.map((path) => readNodeFile(path, flags.to ?? "odradek")));
   await using brokers = (await connection(flags, { terminal })).cluster;
   const security =
     controllerConfig === undefined
@@ -110,33 +102,8 @@ async function readFacts(
   return await readMigrationFacts({ brokers, controllers }, files);
 }
 
-/** Reads the file and the environment as `odradek start` does. */
-async function readNodeFile(path: string): Promise<NodeFile> {
-  // An unreadable file is a usage error, but an unresolved reference is a finding.
-  await readPropertiesText(path);
-  const { readSources } = await import("./start.ts");
-  try {
-    const sources = await readSources(path, []);
-    const directories = await Promise.all(directoriesOf(sources).map(readDirectory));
-    return { path, sources, directories };
-  } catch (error) {
-    if (!(error instanceof Fault)) throw error;
-    return { path, problem: error.message };
-  }
-}
-
-async function readDirectory(configured: string): Promise<NodeDirectory> {
-  const path = resolve(configured);
-  try {
-    return { path, meta: await readProperties(join(path, "meta.properties")) };
-  } catch (error) {
-    if (!(error instanceof Fault)) throw error;
-    return { path, meta: error.message };
-  }
-}
-
 function printFinding(
-  { code, nodes, message, remedy }: MigrationFinding,
+  { code, nodes, message, remedy }: Finding,
   severity: "blocker" | "warning",
   terminal: Terminal,
 ): void {
@@ -145,7 +112,7 @@ function printFinding(
   terminal.print(`  ${remedy}`);
 }
 
-function printStatus(result: MigrationStatus, terminal: Terminal): void {
+export function printStatus(result: MigrationStatus, terminal: Terminal): void {
   const { nodes, target, next, isComplete, isSafe, reasons, rollbackRelease } = result;
   const columns = [
     { title: "NODE", width: 5 },
@@ -161,10 +128,26 @@ function printStatus(result: MigrationStatus, terminal: Terminal): void {
   }
   for (const finding of result.warnings) printFinding(finding, "warning", terminal);
   if (isComplete) terminal.print(`All nodes run ${NAMES[target]}.`);
-  if (next !== null) terminal.print(`Next: stop node ${next} and start ${NAMES[target]} on it.`);
+  if (isComplete && isSafe && !result.isHealthy) {
+    terminal.print("Some health checks failed or could not run: see the warnings above.");
+  }
+  if (next !== null) {
+    const step = `Next: stop node ${next} and start ${NAMES[target]} on it.`;
+    terminal.print(isSafe ? step : `Node ${next} is next, but do not stop it yet.`);
+  }
   if (isSafe && !isComplete) terminal.print("It is safe to continue.");
   if (!isSafe) terminal.print(terminal.paint("bad", "It is not safe to continue:"));
-  for (const reason of reasons) terminal.print(`  ${reason}`);
+  const findings = [...result.blockers, ...result.downtime];
+  for (const reason of reasons) {
+    terminal.print(`  ${reason}`);
+    const remedy = findings.find(({ message }) => message === reason)?.remedy;
+    if (remedy) terminal.print(`    ${remedy}`);
+  }
+  if (!isSafe && reasons.length === result.downtime.length) {
+    terminal.print(
+      `If you accept this outage, stop node ${next} and start ${NAMES[target]} on it.`,
+    );
+  }
 }
 
 function rowOf({ id, roles, isActiveController, software, kafkaRelease }: MigrationNode): string[] {

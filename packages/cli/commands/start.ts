@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { addressText, Bug, Fault } from "@odradek/base";
 import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
 import { VERSION } from "@odradek/base/version";
-import { useKerberosConfig } from "@odradek/log/native/gss/system";
+import { useKerberosConfig } from "@odradek/native/gss/system";
 import {
   brokerDefinition,
   type JaasFile,

@@ -7,6 +7,7 @@ import { TRAFFIC_WINDOW_MS } from "@odradek/protocol/messages/odradek/traffic_re
 import { Argument, InvalidArgumentError, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { withActivity } from "../operations/operation_display.ts";
 import type { Terminal } from "../terminal.ts";
 import { frameLines, tablesOf, VIEWS, type View } from "../top/frame.ts";
 import { runLive, type TopSettings } from "../top/live.ts";
@@ -77,11 +78,9 @@ async function printOnce(
   using sampler = new TopSampler(cluster);
   const tables = tablesOf(view);
   const { signal } = new AbortController();
-  const measured = await sampler.sample({
-    windowMs,
-    withGroups: tables.includes("groups"),
-    signal,
-  });
+  const measured = await withActivity(terminal, "measuring", () =>
+    sampler.sample({ windowMs, withGroups: tables.includes("groups"), signal }),
+  );
   const sample = sortedSample(measured, sort);
   if (json) {
     const { clusterId, timeMs, notes, unknown } = sample;

@@ -30,8 +30,11 @@ const LAUNCHERS: string = "#launcher/referenced_file.mjs";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The sources with what their references stand for. Throws Fault "configuration". */
-export async function withReferencedFiles(sources: NodeConfigSources): Promise<NodeConfigSources> {
-  return withReferenced(sources, await placesOf(resourcesOf(sources), sources.environment));
+export async function withReferencedFiles(
+  sources: NodeConfigSources,
+  environment: NodeConfigSources["environment"] = sources.environment,
+): Promise<NodeConfigSources> {
+  return withReferenced(sources, await placesOf(resourcesOf(sources), environment));
 }
 
 /** Looks up references that are set while the node runs, with the providers of its sources. */

@@ -4,7 +4,7 @@ import { type Files, systemClock, systemRandom } from "@odradek/base";
 import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import type { ClusterOptions } from "@odradek/client";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
-import { systemGss, useKerberosConfig } from "@odradek/log/native/gss/system";
+import { systemGss, useKerberosConfig } from "@odradek/native/gss/system";
 import { readClientSecurity } from "@odradek/metadata/configs/security/client_properties";
 import type { SaslIdentity } from "@odradek/metadata/configs/security/identity";
 import { kerberosConfigPath } from "@odradek/metadata/configs/sources/java_properties";

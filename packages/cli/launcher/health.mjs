@@ -18,7 +18,8 @@ const ANSWER_MS_MAX = 5000;
 /**
  * @typedef {{ host: string, port: number, isSecure: boolean }} Address
  * @typedef {{ isLive: boolean, url?: string, properties?: string }} HealthFlags
- * @typedef {{ reasons: string[], node?: number, addresses?: string[] }} Health `node/metrics`
+ * @typedef {{ node?: number, addresses?: string[], warnings?: string[] }} Details
+ * @typedef {Details & { reasons: string[] }} Health `node/metrics`
  */
 
 /**
@@ -67,7 +68,7 @@ export async function askHealth({ isLive, url, properties }, env) {
       if (address.host !== THIS_MACHINE || !NO_IPV4.includes(error.code)) throw error;
       return get({ ...address, host: "::1" }, path);
     });
-    const { isWell, why, node, addresses = [] } = read(answer);
+    const { isWell, why, node, addresses = [], warnings = [] } = read(answer);
     if (node !== undefined && meant !== undefined && String(node) !== meant) {
       const remedy = `give each node its own ${KEY}`;
       const line = `not ${what}: node ${node} responds at ${text}, not node ${meant}; ${remedy}`;
@@ -75,7 +76,7 @@ export async function askHealth({ isLive, url, properties }, env) {
     }
     const who = node === undefined ? [] : [`node ${node} at ${addresses.join(", ")}`];
     const line = [isWell ? what : `not ${what}`, ...who, ...(isWell ? [] : [why])].join(": ");
-    return { isWell, line };
+    return { isWell, line: [line, ...warnings].join("; warning: ") };
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const remedy = url === undefined ? "; use --url host:port to query another address" : "";
@@ -140,7 +141,7 @@ async function get({ host, port, isSecure }, path) {
 
 /**
  * @param {string} answer
- * @returns {{ isWell: boolean, why: string, node?: number, addresses?: string[] }}
+ * @returns {Details & { isWell: boolean, why: string }}
  */
 function read(answer) {
   const status = /^HTTP\/1\.\d (\d+)/.exec(answer)?.[1];

@@ -36,7 +36,8 @@ const here = dirname(fileURLToPath(import.meta.url));
 const isSource = existsSync(join(here, "..", "main.ts"));
 const IMPORTS = new URL("imports.mjs", import.meta.url).href;
 /** As in node/hosts.ts. */
-const DEFAULT_REACTORS_MAX = 8;
+const DEFAULT_REACTORS_MAX = 32;
+const FEW_REACTORS = 8;
 
 function main() {
   const args = process.argv.slice(2);
@@ -125,7 +126,9 @@ function reactors(args) {
  * @param {string} configuredReactors
  */
 function threadPoolSize(configuredReactors) {
-  const byDefault = Math.max(1, Math.min(availableParallelism() - 1, DEFAULT_REACTORS_MAX));
+  const cores = availableParallelism();
+  const ample = Math.min(Math.floor(cores / 2), DEFAULT_REACTORS_MAX);
+  const byDefault = Math.max(1, Math.min(cores - 1, Math.max(FEW_REACTORS, ample)));
   const count = Number(configuredReactors) > 0 ? Number(configuredReactors) : byDefault;
   return Math.max(3 * (11 + count) + 12, Number(process.env["UV_THREADPOOL_SIZE"] ?? 0));
 }

@@ -27,11 +27,11 @@ interface AssessedContext {
 }
 
 /** Shows the assessment and then calls `perform`, unless the flags lack a required override. */
-export async function performAssessed(
+export async function performAssessed<Result>(
   { cluster, flags, terminal }: AssessedContext,
   change: ProposedChange,
-  perform: () => Promise<unknown>,
-): Promise<void> {
+  perform: () => Promise<Result>,
+): Promise<Result> {
   const { assessChange } = await import("@odradek/operations/assessment/assess");
   const assessment = await assessChange(cluster, change, { isPreview: false });
   const { warnings, obstacles } = judgeConsequences(assessment.consequences, flags);
@@ -45,7 +45,7 @@ export async function performAssessed(
     terminal.remark(`Warning: ${warning}`, "warning");
   }
   // The request is sent despite a missing permission, so that the broker's error is the result.
-  await perform().catch((error: unknown) => {
+  return await perform().catch((error: unknown) => {
     for (const line of assessment.missingPermissions) terminal.notice(line);
     throw error;
   });

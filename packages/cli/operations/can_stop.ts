@@ -6,6 +6,7 @@ import { isKnownNode } from "@odradek/operations/snapshot/snapshot";
 import { Failure } from "../failure.ts";
 import { connection } from "../flags/connection.ts";
 import type { Terminal } from "../terminal.ts";
+import { withActivity } from "./operation_display.ts";
 import { warnOfUnknown } from "./unknown.ts";
 
 /** Throws Failure if the node cannot stop. */
@@ -16,7 +17,9 @@ export async function checkCanStop(
 ): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
-  const snapshot = await readSnapshot(cluster, { withSizes: false });
+  const snapshot = await withActivity(terminal, "reading the partitions", () =>
+    readSnapshot(cluster, { withSizes: false }),
+  );
   if (snapshot.quorum !== null && !isKnownNode(snapshot, id)) {
     throw new Failure(`There is no node ${id}: odradek quorum describe --status lists the nodes`);
   }

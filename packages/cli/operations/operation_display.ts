@@ -1,7 +1,7 @@
 // Shows the events of a running operation. Progress is a status line on a terminal, and a line
 // every ten seconds in a pipe or a CI log.
 
-import { type Clock, systemClock } from "@odradek/base";
+import { type Clock, systemClock, type Timer } from "@odradek/base";
 import type { OperationEvent, OperationProgress } from "@odradek/operations/operation";
 import { sizeText } from "@odradek/operations/texts";
 import { timeText } from "../progress.ts";
@@ -21,6 +21,7 @@ interface Sample {
 /** The rate is the average over this time, since operations advance in bursts. */
 const WINDOW_MS = 60_000;
 const LOG_EVERY_MS = 10_000;
+const ACTIVITY_EVERY_MS = 1000;
 
 export class OperationDisplay implements Disposable {
   readonly #terminal: TerminalOutput;
@@ -29,6 +30,7 @@ export class OperationDisplay implements Disposable {
   #unit: OperationProgress["unit"] | undefined;
   #samples: Sample[] = [];
   #loggedMs: number;
+  #activityTimer: Timer | undefined;
 
   constructor(terminal: TerminalOutput, { isJson, clock = systemClock }: OperationDisplayOptions) {
     this.#terminal = terminal;
@@ -46,7 +48,21 @@ export class OperationDisplay implements Disposable {
     else terminal.print(event.message);
   };
 
+  /** Shows an activity and its duration after one second, until `clear` or an event. */
+  readonly showActivity = (activity: string): void => {
+    const startMs = this.#clock.monotonic();
+    const schedule = (): void => {
+      this.#activityTimer = this.#clock.schedule(ACTIVITY_EVERY_MS, () => {
+        this.showProgress(`${activity}, ${timeText(this.#clock.monotonic() - startMs)}`);
+        schedule();
+      });
+    };
+    this.#activityTimer?.cancel();
+    schedule();
+  };
+
   clear(): void {
+    this.#activityTimer?.cancel();
     if (this.#terminal.seesStatus) this.#terminal.status("");
   }
 
@@ -55,6 +71,7 @@ export class OperationDisplay implements Disposable {
   }
 
   #show(progress: OperationProgress): void {
+    this.#activityTimer?.cancel();
     const rate = this.#ratePerSecond(progress, this.#clock.monotonic());
     this.showProgress(progressText(progress, rate));
   }
@@ -88,4 +105,15 @@ function progressText({ unit, done, total }: OperationProgress, rate: number): s
   if (rate > 0 && unit === "bytes") parts.push(`${sizeText(rate)}/s`);
   if (rate > 0 && done < total) parts.push(`${timeText((1000 * (total - done)) / rate)} left`);
   return parts.join(", ");
+}
+
+/** Runs a read that can take long in a large cluster, and shows it meanwhile. */
+export async function withActivity<T>(
+  terminal: TerminalOutput,
+  activity: string,
+  work: () => Promise<T>,
+): Promise<T> {
+  using display = new OperationDisplay(terminal, { isJson: false });
+  display.showActivity(activity);
+  return await work();
 }

@@ -88,7 +88,7 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
   const isJson = flags.json === true;
   const signal = terminal.interruption();
   using display = new OperationDisplay(terminal, { isJson });
-  const context = { ...base, signal, report: display.report };
+  const context = { ...base, signal, report: display.report, showActivity: display.showActivity };
   let plan: Plan | null = null;
   const finish = async (status: Status, fields: object = {}): Promise<void> => {
     display.clear();
@@ -96,6 +96,7 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
   };
   try {
     plan = await command.plan(context);
+    display.clear();
     const hasSteps = plan.steps.length > 0;
     if (!isJson && hasSteps && plan.clusterId) {
       terminal.print(`Cluster: ${clusterLabel(plan.clusterId, plan.clusterName)}`);

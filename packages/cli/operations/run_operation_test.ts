@@ -80,4 +80,19 @@ test("progress has the rate and the time left, and is logged rarely in a pipe", 
   assert.equal(piped.notices, ["Progress: 10 % of 100 MB, 1.0 MB/s, 1 min 30 s left"]);
 });
 
+test("an activity is shown only while it takes long", async () => {
+  const clock = new SimulatedClock();
+  const [seen, piped] = [new MemoryTerminal("", { seesStatus: true }), new MemoryTerminal()];
+  const displays = [seen, piped].map((one) => new OperationDisplay(one, { isJson: false, clock }));
+  for (const display of displays) display.showActivity("planning");
+  await clock.runUntil(999);
+  assert.equal(seen.statuses, []);
+  await clock.runUntil(12_500);
+  assert.is(seen.statuses.at(-1), "planning, 12 s");
+  for (const display of displays) display.clear();
+  await clock.runUntil(60_000);
+  assert.is(seen.statuses.at(-1), "");
+  assert.equal(piped.notices, ["Progress: planning, 10 s"]);
+});
+
 test.run();

@@ -2,6 +2,7 @@
 // alone; the manifest says what came of it.
 
 import { type Clock, reason } from "@odradek/base";
+import { atMost } from "@odradek/base/async/at_most";
 import type {
   FileContent,
   Miss,
@@ -31,8 +32,7 @@ const PARALLEL = 24;
 export class Collection {
   readonly manifest: ManifestFile[] = [];
   readonly #options: CollectionOptions;
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #gate = atMost(PARALLEL);
 
   constructor(options: CollectionOptions) {
     this.#options = options;
@@ -45,23 +45,10 @@ export class Collection {
     for (const name of sections.keys()) lines.begin(name);
     await Promise.all(
       [...sections].map(async ([name, some]) => {
-        await Promise.all(some.map((step) => this.#inTurn(step)));
+        await Promise.all(some.map((step) => this.#gate(() => this.#carryOut(step))));
         lines.end(name);
       }),
     );
-  }
-
-  async #inTurn(step: ReportStep): Promise<void> {
-    if (this.#running >= PARALLEL) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
-    this.#running++;
-    try {
-      await this.#carryOut(step);
-    } finally {
-      this.#running--;
-      this.#waiting.shift()?.();
-    }
   }
 
   async #carryOut(step: ReportStep): Promise<void> {
@@ -101,7 +88,8 @@ export class Collection {
     } finally {
       timer.cancel();
     }
-    this.manifest.push(...files);
+    const subjects = step.state?.subjects;
+    this.manifest.push(...files.map((one) => (one.error && subjects ? { ...one, subjects } : one)));
     const problem = files.findLast((one) => one.error !== null)?.error;
     const why = problem ?? files.findLast((one) => one.note !== undefined)?.note;
     lines.tell(step.section, why === undefined ? step.name : `${step.name}: ${why}`);

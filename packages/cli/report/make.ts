@@ -12,6 +12,7 @@ import { Collection } from "./collection.ts";
 import { type DockerSources, dockerSteps } from "./docker/steps.ts";
 import { clusterSteps } from "@odradek/operations/diagnosis/collect/cluster_steps";
 import { configSteps } from "@odradek/operations/diagnosis/collect/config_steps";
+import { featureSteps } from "@odradek/operations/diagnosis/collect/feature_steps";
 import { groupSteps } from "@odradek/operations/diagnosis/collect/group_steps";
 import { document } from "@odradek/operations/diagnosis/collect/lines";
 import { reachCluster } from "@odradek/operations/diagnosis/collect/live_cluster";
@@ -98,6 +99,7 @@ async function collectLive(
     ...clusterSteps(reached),
     ...configSteps(reached, { withAcls }),
     ...topicSteps(reached),
+    ...featureSteps(reached),
     ...groupSteps(reached, clock),
     ...(withProducers ? producerSteps(reached) : []),
     ...metricSteps(reached),

@@ -5,8 +5,8 @@ import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { type OpenedReport, openReport, type ReportContent } from "./content.ts";
 import { type ReportFacts, readFacts } from "@odradek/operations/diagnosis/facts/facts";
-import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
-import { findingsOf } from "@odradek/operations/diagnosis/rules";
+import { type Finding, reportJson } from "@odradek/operations/health/finding";
+import { findingsOf } from "@odradek/operations/health/rules";
 import { durationText } from "@odradek/operations/texts";
 import { MANIFEST, type ManifestFile } from "@odradek/operations/diagnosis/facts/manifest";
 
@@ -28,7 +28,14 @@ export async function showReport(
   if (flags.json === true) {
     const { createdMs, odradek, servers } = facts.manifest;
     const about = { createdMs, odradek, servers, clusterId: clusterIdOf(facts) ?? null };
-    return terminal.print(JSON.stringify({ ...about, findings, missing, files: content.names }));
+    return terminal.print(
+      JSON.stringify({
+        ...about,
+        findings: findings.map(reportJson),
+        missing,
+        files: content.names,
+      }),
+    );
   }
   terminal.print(headOf(facts));
   terminal.print("");
@@ -51,7 +58,7 @@ export async function showReport(
 async function diagnose(
   content: OpenedReport,
   path: string,
-): Promise<{ facts: ReportFacts; findings: ReportFinding[] }> {
+): Promise<{ facts: ReportFacts; findings: Finding[] }> {
   try {
     const read = await readFacts(content);
     const unread = Array.from(content.incomplete, ([file, error]) => {
@@ -103,8 +110,8 @@ function timeText(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 }
 
-function printFinding(finding: ReportFinding, facts: ReportFacts, terminal: Terminal): void {
-  const { severity, subject, fault, sinceMs, remedy, files } = finding;
+function printFinding(finding: Finding, facts: ReportFacts, terminal: Terminal): void {
+  const { severity, subject, fault, sinceMs, remedy, files } = reportJson(finding);
   const look = severity === "error" ? "bad" : "warning";
   terminal.print(`${terminal.paint(look, severity)}: ${subject}: ${fault}`);
   if (sinceMs !== null) {
@@ -136,6 +143,7 @@ const FOLDERS: readonly (readonly [folder: string, what: string])[] = [
   ["cluster/", "nodes, the quorum, supported API versions"],
   ["config/", "broker and topic configs with their sources, quotas, ACLs"],
   ["topics/", "leaders and replicas of partitions, offsets, log directories"],
+  ["features/", "backups, incomplete restores, mirrors, unreadable state, old controllers"],
   ["groups/", "groups with members and offsets, transactions"],
   ["metrics/", "two metrics samples per node"],
   ["nodes/", "per node: log, threads, machine, directories, metadata"],

@@ -4,6 +4,7 @@ import { BrokerRefused } from "@odradek/client";
 import { warnWithoutEffect } from "../configs/without_effect.ts";
 import { Failure } from "../failure.ts";
 import { paintHead } from "../looks.ts";
+import { performAssessed } from "../operations/assessed.ts";
 import { parseAssignment } from "./assignment.ts";
 import type { TopicsContext } from "./flags.ts";
 
@@ -31,7 +32,11 @@ export async function createTopic(context: TopicsContext): Promise<void> {
   const replicas = replicaAssignment === undefined ? undefined : parseAssignment(replicaAssignment);
   const configs = Object.fromEntries(flags.config ?? []);
   const topic = { name, partitions, replicationFactor, replicas, configs };
-  const outcome = (await admin.createTopics([topic])).get(topic);
+  const create = async () => (await admin.createTopics([topic])).get(topic);
+  // Only a new topic's configs can have consequences.
+  const outcome = Object.keys(configs).length === 0
+    ? await create()
+    : await performAssessed(context, { createTopic: [topic] }, create);
   if (outcome instanceof BrokerRefused) {
     if (outcome.error !== "TOPIC_ALREADY_EXISTS" || flags.ifNotExists !== true) throw outcome;
     if (flags.json === true) terminal.print(JSON.stringify({ created: [] }));

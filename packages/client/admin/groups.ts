@@ -18,12 +18,6 @@ import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.t
 import { askCoordinators } from "./ask_coordinators.ts";
 import type { Outcome } from "./outcome.ts";
 
-export {
-  type DescribedGroup,
-  type DescribedMember,
-  describeGroups,
-} from "./groups/descriptions.ts";
-
 export interface ListedGroup {
   readonly groupId: string;
   /** `consumer` or `connect`; empty: the group has offsets, but has never had a member. */

@@ -1,12 +1,11 @@
 // The producers and consumers that a cluster has created, and closes before its connections.
 
-import type { Clock } from "@odradek/base";
 import {
   checkCloseOptions,
   type OptionContext,
   type OptionNames,
 } from "../options/check_options.ts";
-import { DURATION_MS_MAX, withDefaults } from "../settings.ts";
+import { withDefaults } from "../settings.ts";
 
 export interface CloseOptions {
   /** The longest wait for unfinished work, which is then abandoned. */
@@ -74,22 +73,5 @@ export class Adopted {
       await Promise.allSettled(due.map(async ({ resource }) => await resource.deref()?.close()));
       for (const entry of due) this.#entries.delete(entry);
     }
-  }
-}
-
-/** Resolves with false if the timeout passes first. Rejects if the work does. */
-export async function endsWithin(
-  work: Promise<unknown>,
-  timeoutMs: number,
-  clock: Clock,
-): Promise<boolean> {
-  // The longest duration means no limit, and its timer would keep the process alive.
-  if (timeoutMs >= DURATION_MS_MAX) return await work.then(() => true);
-  const { promise: timeout, resolve } = Promise.withResolvers<boolean>();
-  const timer = clock.schedule(timeoutMs, () => resolve(false));
-  try {
-    return await Promise.race([work.then(() => true), timeout]);
-  } finally {
-    timer.cancel();
   }
 }

@@ -2,6 +2,7 @@
 // many clients do not come back at the same moment.
 
 import type { Random } from "@odradek/base";
+import { exponentialBackoff, withJitter } from "@odradek/base/async/backoff";
 import { BrokerRefused } from "../refused.ts";
 
 /** Exponential backoff: doubles with each failure up to the maximum, with ±20 % jitter. */
@@ -31,8 +32,7 @@ export function backoffAfter(error: unknown, usual: Backoff): Backoff {
   return isBusy && AFTER_TRANSACTION.firstMs < usual.firstMs ? AFTER_TRANSACTION : usual;
 }
 
-/** The pause after so many `failures` in a row, from 1. */
+/** The delay after `failures` consecutive failures, counted from 1. */
 export function backoffMs(failures: number, { firstMs, mostMs }: Backoff, random: Random): number {
-  const base = Math.min(mostMs, firstMs * 2 ** Math.min(failures - 1, 30));
-  return base * (0.8 + random.below(401) / 1000);
+  return withJitter(exponentialBackoff(failures - 1, firstMs, mostMs), random);
 }

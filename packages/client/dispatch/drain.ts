@@ -2,8 +2,8 @@
 
 import { setMaxListeners } from "node:events";
 import { type Timer, unlessAborted } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import type { Connections } from "../cluster/connections.ts";
-import { within } from "../groups/running/within.ts";
 
 /** Abandons a run, and returns whether it had running handlers. */
 type Abandon = () => boolean;

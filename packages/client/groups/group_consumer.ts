@@ -5,6 +5,7 @@
 // records in its hands.
 
 import { Fault } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import type { Connections } from "../cluster/connections.ts";
 import { checkStart } from "../consumer/consumer.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
@@ -50,7 +51,6 @@ import { LEAVE_MS_MAX, Rebalancing } from "./rebalancing.ts";
 import { RecordRun } from "./running/record_run.ts";
 import type { HandlerContext } from "../dispatch/record_task.ts";
 import { type RunOptions, runSettings } from "./running/run_options.ts";
-import { within } from "./running/within.ts";
 
 export interface GroupConsumeOptions {
   /** A topic, a list of topics, or a function that selects topics by name. */

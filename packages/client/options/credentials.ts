@@ -2,6 +2,7 @@
 // the client retries.
 
 import { type Clock, Fault, type Random, reason } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { PeerRefused } from "@odradek/network/outgoing/peer_refused";
 import {
   type PasswordCredentials,
@@ -11,7 +12,6 @@ import {
 } from "@odradek/network/security/sasl/client/credentials";
 import type { SaslLogin } from "@odradek/network/security/sasl/client/exchange";
 import { issuedTokens } from "@odradek/network/security/sasl/client/token_endpoint";
-import { endsWithin } from "../cluster/adopted.ts";
 import type { WarningListener } from "../warning.ts";
 
 /** OAuth client credentials (RFC 6749, section 4.4): the client fetches and renews its tokens. */
@@ -94,7 +94,7 @@ function guarded(secret: Secret, name: string, { clock, settings }: CredentialsC
   };
   return async () => {
     const result = (async () => await secret())();
-    const isInTime = await endsWithin(result, requestTimeoutMs, clock).catch(failed);
+    const isInTime = await within(clock, requestTimeoutMs, result).catch(failed);
     if (!isInTime) failed(new Error(`no result within ${requestTimeoutMs} ms`));
     const value: unknown = await result;
     if (typeof value === "string") return value;

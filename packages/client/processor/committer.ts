@@ -4,12 +4,12 @@
 // reject a record, transactions are split until the input that caused it is alone.
 
 import { reason, sleep, type Timer, type TopicPartition } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { backoffMs } from "../cluster/backoff.ts";
 import type { Connections } from "../cluster/connections.ts";
 import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { GroupReading } from "../groups/group_reading.ts";
 import { smallerLetter } from "../groups/running/dead_letters.ts";
-import { within } from "../groups/running/within.ts";
 import { RecordError } from "../record_error.ts";
 import { TransactionError } from "../transactions/transaction_error.ts";
 import { Backlog, type Commit, type Processed } from "./backlog.ts";

@@ -1,8 +1,9 @@
 // The producer takes records, and resolves each with its place in the log.
 
 import { Fault } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { type CodecName, CODECS } from "@odradek/protocol/records/compression";
-import { type CloseOptions, closeTimeoutMs, endsWithin } from "../cluster/adopted.ts";
+import { type CloseOptions, closeTimeoutMs } from "../cluster/adopted.ts";
 import type { CallOptions, Connections } from "../cluster/connections.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import type { AnyTopic, Topic } from "../serdes/topic.ts";
@@ -239,7 +240,7 @@ export class Producer implements RecordSender, AsyncDisposable {
     const { clock, settings } = this.#cluster;
     this.#intake.close();
     try {
-      if (await endsWithin(this.#finish(), timeoutMs, clock)) return;
+      if (await within(clock, timeoutMs, this.#finish())) return;
     } finally {
       this.#intake.abandon(new Fault("network", "The producer is closed"));
       this.#sender.close();

@@ -1,9 +1,9 @@
 // One run of a queue: a member of the share group, from joining to leaving.
 
 import { uuidFromBytes } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import type { ConsumerHealth } from "../groups/consumer_state.ts";
-import { within } from "../groups/running/within.ts";
 import { ClusterClosed } from "../refused.ts";
 import { QueueHandlers, type QueueHandlersOptions } from "./worker/handlers.ts";
 import { ShareMembership } from "./membership.ts";

@@ -1,8 +1,8 @@
 // Routes a member's assignment to sessions with the partitions' leaders, and sends their requests.
 
+import { within } from "@odradek/base/async/deadline";
 import type { Lane } from "../cluster/links.ts";
 import type { ClusterView, TopicView } from "../cluster/view.ts";
-import { within } from "../groups/running/within.ts";
 import { mayRetry } from "../refused.ts";
 import { planFetches } from "./fetch_plan.ts";
 import type { ShareAssignment } from "./membership.ts";

@@ -1,6 +1,6 @@
 // The console as an HTTP application. GET serves the page; every call of the API is a POST to
 // `/api/NAME` with a JSON body. The console has no permissions of its own: each route uses the
-// Kafka connections of the caller's session.
+// Kafka connections of the caller's session, and readings that the caller may see.
 
 import { VERSION } from "@odradek/base/version";
 import {
@@ -214,11 +214,13 @@ class ConsoleApp implements HttpApp {
       throw new HttpError(403, "This console is read-only (odradek.console.read.only)");
     }
     const input = route.input.parse(await request.json(BODY_BYTES_MAX), "");
-    const { cluster, readings, user } = session;
+    const { cluster, user } = session;
+    using borrowed = this.#sessions.readingsFor(session);
+    const { readings, groupReadings } = borrowed;
     const { clientAddress: address, signal } = request;
     const { nodeId, logger } = this.#context;
     const { tasks } = this.#sessions;
-    const context = { session, cluster, readings, tasks, options, nodeId, signal };
+    const context = { session, cluster, readings, groupReadings, tasks, options, nodeId, signal };
     let output: unknown;
     let failure: unknown;
     try {
@@ -231,7 +233,9 @@ class ConsoleApp implements HttpApp {
       failure = await explainedErrorOf(error, grants, readings);
       throw failure;
     } finally {
-      if (route.change !== undefined) readings.invalidate();
+      if (route.change !== undefined) {
+        for (const cache of [cluster, readings, groupReadings]) cache.invalidate();
+      }
       const event = auditEventOf(route, { call, input, context, address, output, failure });
       if (event !== undefined) logger.audit?.record(event);
     }

@@ -4,7 +4,7 @@ import { Fault, reason, Unreached } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { QUORUM_LOST } from "@odradek/operations/snapshot/unknown";
-import type { ClusterReadings } from "./readings.ts";
+import type { ClusterReadings } from "./readings/cluster_readings.ts";
 
 /** A broker's denial. `grants` are the commands that would add the missing ACLs. */
 export class PermissionDenied extends HttpError {

@@ -5,7 +5,8 @@ import type { Cluster } from "@odradek/client";
 import type { AuditResource } from "@odradek/network/audit/event";
 import type { InputParser } from "./input.ts";
 import type { ConsoleOptions } from "./options.ts";
-import type { ClusterReadings } from "./readings.ts";
+import type { ClusterReadings } from "./readings/cluster_readings.ts";
+import type { GroupReadings } from "./readings/group_readings.ts";
 import type { ConsoleSession } from "./sessions.ts";
 import type { ConsoleTasks } from "./tasks.ts";
 
@@ -13,7 +14,9 @@ export interface RouteContext {
   readonly session: ConsoleSession;
   /** Authenticated as the session's user. */
   readonly cluster: Cluster;
+  /** These two may be those of another session, but have only what this user may see. */
   readonly readings: ClusterReadings;
+  readonly groupReadings: GroupReadings;
   readonly tasks: ConsoleTasks;
   readonly options: ConsoleOptions;
   /** The node that serves the console. */

@@ -9,7 +9,9 @@ import { actorOf } from "@odradek/network/audit/event";
 import { cookieHeader, cookieIn } from "./cookies.ts";
 import type { OidcGrant } from "./oidc/grant.ts";
 import { SessionPlans } from "./plans.ts";
-import { ClusterReadings } from "./readings.ts";
+import { ClusterReadings } from "./readings/cluster_readings.ts";
+import { GroupReadings } from "./readings/group_readings.ts";
+import { ReadingShares } from "./readings/reading_shares.ts";
 import { SchemaAccess } from "./records/schemas.ts";
 import type { BrowserRequest } from "./reverse_proxy.ts";
 import { ConsoleTasks, type TaskOwner, type TaskStatus } from "./tasks.ts";
@@ -22,7 +24,7 @@ const CLIENT_SETTINGS = {
 };
 const IDLE_MS = 30 * 60_000;
 const LIFETIME_MS = 12 * 3_600_000;
-const SWEEP_MS = 60_000;
+const SWEEP_MS = 10_000;
 const SESSIONS_MAX = 64;
 const SESSIONS_PER_USER_MAX = 8;
 const ANONYMOUS_ID = "";
@@ -42,13 +44,17 @@ export class ConsoleSession implements TaskOwner {
   readonly user: string;
   readonly identity: SessionIdentity;
   readonly cluster: Cluster;
+  /** Routes use `ConsoleSessions.readingsFor` instead of these two. */
   readonly readings: ClusterReadings;
+  readonly groupReadings: GroupReadings;
   readonly plans: SessionPlans;
   readonly schemas: SchemaAccess;
   /** Monotonic ms. */
   usedAtMs: number;
   readonly #createdAtMs: number;
   readonly #context: AppContext;
+  /** The session itself, and the calls of other sessions that use its connections. */
+  #references = 1;
 
   constructor(context: AppContext, identity: SessionIdentity) {
     this.#context = context;
@@ -56,6 +62,7 @@ export class ConsoleSession implements TaskOwner {
     this.identity = identity;
     this.cluster = context.connect(identity.credentials, CLIENT_SETTINGS);
     this.readings = new ClusterReadings(this.cluster);
+    this.groupReadings = new GroupReadings(this.cluster);
     this.plans = new SessionPlans(context);
     this.schemas = new SchemaAccess(context, identity);
     this.#createdAtMs = this.usedAtMs = context.clock.monotonic();
@@ -84,10 +91,22 @@ export class ConsoleSession implements TaskOwner {
     });
   }
 
+  /** Keeps the connections open until a matching `close`, even if the user signs out. */
+  retain(): void {
+    this.#references++;
+  }
+
   close(): void {
+    if (--this.#references > 0) return;
     this.readings[Symbol.dispose]();
     this.cluster.destroy();
   }
+}
+
+/** The readings that one call uses. */
+export interface BorrowedReadings extends Disposable {
+  readonly readings: ClusterReadings;
+  readonly groupReadings: GroupReadings;
 }
 
 export class ConsoleSessions {
@@ -97,10 +116,12 @@ export class ConsoleSessions {
   readonly #cookieName: string;
   readonly #cookiePath: string;
   readonly #byId = new Map<string, ConsoleSession>();
+  readonly #shares: ReadingShares<ConsoleSession>;
   #sweep: Timer;
 
   constructor(context: AppContext, basePath = "") {
     this.#context = context;
+    this.#shares = new ReadingShares(context);
     this.#cookiePath = `${basePath}/api`;
     this.#cookieName = `odradek-console-${context.nodeId}-${context.address.port}`;
     this.#sweep = this.#scheduleSweep();
@@ -120,6 +141,23 @@ export class ConsoleSessions {
     this.#checkHostRules(session.identity.principal);
     session.usedAtMs = this.#context.clock.monotonic();
     return session;
+  }
+
+  readingsFor(session: ConsoleSession): BorrowedReadings {
+    // The session may have ended while the body of its request was read.
+    if (!this.#byId.values().some((one) => one === session))
+      throw new HttpError(401, "Sign in first");
+    const ofCluster = this.#shares.readerFor(session, "cluster");
+    const ofGroups = this.#shares.readerFor(session, "groups");
+    const others = [ofCluster, ofGroups].filter((reader) => reader !== session);
+    for (const reader of others) reader.retain();
+    return {
+      readings: ofCluster.readings,
+      groupReadings: ofGroups.groupReadings,
+      [Symbol.dispose]() {
+        for (const reader of others) reader.close();
+      },
+    };
   }
 
   /** Returns the new session and its Set-Cookie header. Throws HttpError 401, 403 or 429. */
@@ -208,7 +246,10 @@ export class ConsoleSessions {
 
   #taskEnded({ user, command, state, message }: TaskStatus, bug: unknown): void {
     const { logger } = this.#context;
-    for (const { readings } of this.#byId.values()) readings.invalidate();
+    for (const { readings, groupReadings } of this.#byId.values()) {
+      readings.invalidate();
+      groupReadings.invalidate();
+    }
     logger.info({ user, command, state }, `Console task ${state}: ${message}`);
     if (bug !== undefined) logger.error({ err: bug }, "Console task failed unexpectedly");
   }
@@ -223,14 +264,21 @@ export class ConsoleSessions {
   }
 
   #end(id: string): void {
-    this.#byId.get(id)?.close();
+    const session = this.#byId.get(id);
+    if (session === undefined) return;
+    this.#shares.remove(session);
+    session.close();
     this.#byId.delete(id);
   }
 
   #scheduleSweep(): Timer {
     const { clock } = this.#context;
     return clock.schedule(SWEEP_MS, () => {
-      for (const [id, { isExpired }] of this.#byId) if (isExpired) this.#end(id);
+      for (const [id, { isExpired, readings, groupReadings }] of this.#byId) {
+        readings.releaseIdle();
+        groupReadings.releaseIdle();
+        if (isExpired) this.#end(id);
+      }
       this.#sweep = this.#scheduleSweep();
     });
   }

@@ -16,9 +16,9 @@ import type { Logger } from "@odradek/network";
 import type { BrokerLoadRequest } from "@odradek/protocol/messages/odradek/broker_load";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Controller } from "../controller.ts";
-import type { Circumstances, MetadataDecision } from "../decide/decision.ts";
+import type { Circumstances, SlicedDecision } from "../decide/decision.ts";
 import { checkBrokerEpoch } from "../decide/register_broker.ts";
-import { activeBrokers, healthOf } from "./health.ts";
+import { activeBrokers, type BalancingHealth, healthOf } from "./health.ts";
 import { Ledger } from "./ledger.ts";
 import { type ContinuousPlan, planMoves } from "./planning.ts";
 import { type QueuedMove, Round } from "./round.ts";
@@ -123,18 +123,19 @@ export class ClusterBalancer {
     }
   }
 
-  #decide(
+  *#decide(
     image: ClusterImage,
     given: Circumstances,
     settings: BalancingSettings,
-  ): MetadataDecision<undefined> {
-    const term = this.#term;
-    const nowMs = this.#options.clock.monotonic();
+  ): SlicedDecision<undefined> {
     const round = new Round(image, given);
     const own = round.finish();
+    const health = settings.isEnabled ? yield* healthOf(image, own) : undefined;
+    const term = this.#term;
+    const nowMs = this.#options.clock.monotonic();
     if (round.inFlight.length > 0) term.busyMs = nowMs;
     if (settings.isEnabled) this.#cancelStalled(round, settings);
-    if (settings.isEnabled && this.#mayStart(image, own, settings)) {
+    if (health !== undefined && this.#mayStart(health, settings)) {
       if (round.inFlight.length + term.queue.length === 0) this.#plan(image, settings);
       term.queue = round.start(term.queue);
       if (round.copied.length > 0) term.busyMs = nowMs + ROUND_MS;
@@ -161,10 +162,9 @@ export class ClusterBalancer {
     }
   }
 
-  #mayStart(image: ClusterImage, own: ReadonlySet<string>, settings: BalancingSettings): boolean {
+  #mayStart({ down, obstacle: other }: BalancingHealth, settings: BalancingSettings): boolean {
     const term = this.#term;
     const nowMs = this.#options.clock.monotonic();
-    const { down, obstacle: other } = healthOf(image, own);
     for (const id of term.downSinceMs.keys()) if (!down.has(id)) term.downSinceMs.delete(id);
     for (const id of down) term.downSinceMs.set(id, term.downSinceMs.get(id) ?? nowMs);
     const recent = [...term.downSinceMs].find(([, ms]) => nowMs - ms < settings.deadBrokerMs);

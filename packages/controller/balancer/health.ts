@@ -1,6 +1,7 @@
 // Decides from the metadata whether continuous balancing may start moves.
 
 import type { NodeId } from "@odradek/base";
+import { type Steps, WorkMeter } from "@odradek/base/steps";
 import {
   brokersWithoutExtensions,
   type ClusterImage,
@@ -17,12 +18,14 @@ export interface BalancingHealth {
 }
 
 /** `own` has the names of the partitions that the balancer is reassigning. */
-export function healthOf(image: ClusterImage, own: ReadonlySet<string>): BalancingHealth {
+export function* healthOf(image: ClusterImage, own: ReadonlySet<string>): Steps<BalancingHealth> {
+  const meter = new WorkMeter();
   const active = activeBrokers(image);
   const down = new Set<NodeId>();
   let obstacle = clusterObstacle(image);
   for (const topic of image.topics.values()) {
     for (const partition of topic.partitions) {
+      if (meter.isDue()) yield;
       const { replicas, adding, isr } = partition;
       let isLagging = false;
       for (const id of replicas) {

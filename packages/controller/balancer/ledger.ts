@@ -9,9 +9,10 @@ import {
   configKey,
   type PartitionImage,
 } from "@odradek/metadata";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 
-export const LEDGER_KEY = "odradek.balancing.state";
+export const LEDGER_KEY = EXTENSION_STATE.balancerMoves.key;
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 const SOURCES = "leader.replication.throttled.replicas";
 const DESTINATIONS = "follower.replication.throttled.replicas";

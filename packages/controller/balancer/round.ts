@@ -1,6 +1,7 @@
 // One decision of the balancer: ends the reassignments that are over or stuck, and starts others.
 
 import type { NodeId, TopicPartition } from "@odradek/base";
+import { runSteps } from "@odradek/base/steps";
 import { type ClusterImage, type PartitionImage, topicNamed } from "@odradek/metadata";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { decideAlterPartitionReassignments } from "../decide/alter_partition_reassignments.ts";
@@ -73,12 +74,15 @@ export class Round {
       const partition = this.#find(move);
       if (partition === undefined) return false;
       if (free <= 0 || isReassigning(partition)) return true;
+      // A repair queues thousands of moves, most of which wait for the same few brokers.
+      const missing = move.target.filter((id) => !partition.replicas.includes(id as NodeId));
+      if (missing.length > 0 && missing.every((id) => this.#isSaturated(id as NodeId))) return true;
       if (partition.leader < 0 || partition.replicas.join() !== move.expected.join()) return false;
       const step = nextStep(this.#image, partition, move.target as NodeId[]);
       if (step === undefined) return false;
       const adding = step.filter((id) => !partition.replicas.includes(id));
       if (adding.some((id) => !this.#active.has(id))) return false;
-      if (adding.some((id) => (this.#incoming.get(id) ?? 0) >= INCOMING_MAX)) return true;
+      if (adding.some((id) => this.#isSaturated(id))) return true;
       if (!this.#assign(move, step)) return false;
       free--;
       move.expected = step;
@@ -105,9 +109,14 @@ export class Round {
       },
     ];
     const command = { topics, mayChangeCount: false };
-    const { records } = decideAlterPartitionReassignments(this.#image, command, this.#given);
+    const decision = decideAlterPartitionReassignments(this.#image, command, this.#given);
+    const { records } = runSteps(decision);
     this.#records.push(...records);
     return records.length > 0;
+  }
+
+  #isSaturated(id: NodeId): boolean {
+    return (this.#incoming.get(id) ?? 0) >= INCOMING_MAX;
   }
 
   #find({ topic, partition }: TopicPartition): PartitionImage | undefined {

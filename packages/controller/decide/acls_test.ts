@@ -9,8 +9,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideCreateAcls } from "./create_acls.ts";
-import { decideDeleteAcls } from "./delete_acls.ts";
+import { decideCreateAcls, decideDeleteAcls } from "../testing/decisions.ts";
 
 const test = suite("decide ACLs");
 

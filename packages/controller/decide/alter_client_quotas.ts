@@ -1,5 +1,6 @@
 // Sets and removes quotas of users, client ids and addresses (KIP-546).
 
+import { mapInSteps } from "@odradek/base/steps";
 import { type ClusterImage, isAddress, partsOf, quotaName } from "@odradek/metadata";
 import { errors } from "@odradek/protocol/errors";
 import type {
@@ -8,7 +9,7 @@ import type {
 } from "@odradek/protocol/messages/alter_client_quotas";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { MetadataDecision } from "./decision.ts";
+import type { SlicedDecision } from "./decision.ts";
 
 type Entry = AlterClientQuotasRequest["entries"][number];
 type Entity = Entry["entity"];
@@ -40,13 +41,13 @@ export interface AlterClientQuotasCommand {
   readonly hosts: ReadonlySet<string>;
 }
 
-export function decideAlterClientQuotas(
+export function* decideAlterClientQuotas(
   next: ClusterImage,
   { request: { entries, validateOnly }, hosts }: AlterClientQuotasCommand,
-): MetadataDecision<readonly Answer[]> {
+): SlicedDecision<readonly Answer[]> {
   const records: MetadataRecordDraft[] = [];
   const byEntity = Map.groupBy(entries.map(withUniqueTypes), ({ entity }) => text(entity));
-  const reply = [...byEntity].map(([name, same]): Answer => {
+  const reply = yield* mapInSteps(byEntity, ([name, same]): Answer => {
     const entry = same[0] as Entry;
     try {
       if (same.length > 1) throw invalid(`Client quota entity ${name} appears more than once`);

@@ -4,7 +4,7 @@ import { imageOf } from "@odradek/metadata/testing/image_of";
 import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { decideAlterClientQuotas } from "./alter_client_quotas.ts";
+import { decideAlterClientQuotas } from "../testing/decisions.ts";
 
 const test = suite("decideAlterClientQuotas");
 

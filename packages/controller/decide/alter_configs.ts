@@ -2,6 +2,7 @@
 // bad key leaves all of it as it was, and the others go on.
 
 import type { NodeId } from "@odradek/base";
+import type { Steps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
@@ -30,14 +31,14 @@ import {
   validateTopicConfigs,
 } from "@odradek/metadata/configs/mod";
 import { GuardViolation } from "@odradek/metadata/guards/check";
-import { isHiddenKey, isKeptIfOmitted } from "@odradek/metadata/guards/kept_keys";
+import { isHiddenKey, isKeptIfOmitted } from "@odradek/metadata/extensions/keys";
 import { errors } from "@odradek/protocol/errors";
 import type {
   IncrementalAlterConfigsResponse,
 } from "@odradek/protocol/messages/incremental_alter_configs";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decision.ts";
+import { checkBatchSize, type Circumstances, type SlicedDecision } from "./decision.ts";
 import {
   checkExtensions,
   checkReadableByKafka,
@@ -46,11 +47,12 @@ import {
 } from "./compatible_configs.ts";
 import { checkCordon } from "./cordoned.ts";
 import { keepsEligible } from "./election_rules.ts";
+import { checkAlterable, decideRepair } from "./extensions/repairs.ts";
 import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
 import { checkTieringDefaults } from "./tiering/settings.ts";
-import { decideTiering, isDroppedId, withSweeps } from "./tiering/transitions.ts";
+import { decideTiering, withSweeps } from "./tiering/transitions.ts";
 
 export type AlterConfigsReply = IncrementalAlterConfigsResponse["responses"][number];
 
@@ -80,35 +82,36 @@ export interface AlterConfigsCommand {
 
 type ConfigRecordDraft = Extract<MetadataRecordDraft, { readonly type: "ConfigRecord" }>;
 
-export function decideAlterConfigs(
+export function* decideAlterConfigs(
   next: ClusterImage,
   command: AlterConfigsCommand,
   circumstances: Circumstances,
-): MetadataDecision<readonly AlterConfigsReply[]> {
+): SlicedDecision<readonly AlterConfigsReply[]> {
   const records: MetadataRecordDraft[] = [];
   const violations: GuardViolation[] = [];
   const isRepeated = repeatedAmong(command.resources);
-  const reply = command.resources.map((resource): AlterConfigsReply => {
+  const reply: AlterConfigsReply[] = [];
+  for (const resource of command.resources) {
     try {
       const refusal = command.refusalOf(resource);
       if (refusal !== undefined) throw refusal;
       if (isRepeated(resource)) {
         throw new Refusal("INVALID_REQUEST", "Each resource must appear at most once.");
       }
-      const altered = alterOne(next, resource, { command, circumstances });
+      const altered = yield* alterOne(next, resource, { command, circumstances });
       const made = keepsEligible(next) ? [...altered, ...inSyncMinChanged(altered)] : altered;
-      if (!command.validateOnly) records.push(...made);
-      return outcome(resource, errors.NONE.code, null);
+      const repairs = altered.flatMap((record) => decideRepair(next, record));
+      if (!command.validateOnly) records.push(...made, ...repairs);
+      reply.push(outcome(resource, errors.NONE.code, null));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       if (error instanceof GuardViolation && !command.validateOnly) violations.push(error);
-      return outcome(resource, error.code, error.message);
+      reply.push(outcome(resource, error.code, error.message));
     }
-  });
-  const batch = withSweeps(next, records);
-  if (batch.length > BATCH_RECORDS_MAX) {
-    throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
+    yield;
   }
+  const batch = withSweeps(next, records);
+  checkBatchSize(batch);
   return { records: batch, reply, violations };
 }
 
@@ -125,21 +128,16 @@ interface Altering {
   readonly circumstances: Circumstances;
 }
 
-function alterOne(
+function* alterOne(
   image: ClusterImage,
   resource: AlteredResource,
   { command, circumstances }: Altering,
-): ConfigRecordDraft[] {
+): Steps<ConfigRecordDraft[]> {
   const { config } = circumstances;
   const { resourceType, resourceName } = resource;
   const rules = rulesOf(resourceType, config);
   const present = image.configs.get(configKey(resourceType, resourceName)) ?? new Map();
-  const hidden = resource.configs.find(
-    ({ name }) => isHiddenKey(name) && !isDroppedId(name, present),
-  );
-  if (hidden !== undefined) {
-    throw new Refusal("INVALID_CONFIG", `Cannot alter ${hidden.name}: the controller maintains it`);
-  }
+  for (const { name } of resource.configs) checkAlterable(image, { ...resource, name }, config);
   const alterations = command.isReplacement
     ? []
     : readAlterations(resource.configs as readonly RequestedAlteration[]);
@@ -161,8 +159,8 @@ function alterOne(
       .filter(({ operation }) => operation === "append" || operation === "subtract")
       .map(({ name }) => name);
     checkClusterState({ ...change, editedLists }, config);
-    checkInheritedConfigs(image, change, config);
-    checkTieringDefaults(image, change, config);
+    yield* checkInheritedConfigs(image, change, config);
+    yield* checkTieringDefaults(image, change, config);
   }
   if (resourceType === CONFIG_RESOURCE.topic) {
     records.push(...decideTiering(image, change, circumstances));

@@ -7,8 +7,9 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, type CircumstancesDraft } from "../testing/circumstances.ts";
+import { decideAlterConfigs } from "../testing/decisions.ts";
 import { KEEPS_ELIGIBLE } from "../testing/eligible.ts";
-import { type AlterConfigsCommand, decideAlterConfigs } from "./alter_configs.ts";
+import type { AlterConfigsCommand } from "./alter_configs.ts";
 
 const test = suite("decideAlterConfigs");
 

@@ -2,6 +2,7 @@
 // a leader learns from the error whether its knowledge is old, or this controller's.
 
 import { NO_NODE, type NodeId, safeInteger, type Uuid } from "@odradek/base";
+import { mapInSteps } from "@odradek/base/steps";
 import { type ClusterImage, isActive, isOnDisk, type PartitionImage } from "@odradek/metadata";
 import { changedPartition } from "@odradek/metadata/apply/topics";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
@@ -12,7 +13,7 @@ import type {
 } from "@odradek/protocol/messages/alter_partition";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { MetadataDecision } from "./decision.ts";
+import type { SlicedDecision } from "./decision.ts";
 import { electionRules } from "./election_rules.ts";
 import { partitionChange } from "./partition_change.ts";
 import { checkBrokerEpoch } from "./register_broker.ts";
@@ -36,11 +37,11 @@ interface Member {
 const RECOVERING = 1;
 
 /** Refuses the whole with STALE_BROKER_EPOCH. */
-export function decideAlterPartition(
+export function* decideAlterPartition(
   next: ClusterImage,
   request: AlterPartitionRequest,
   config: ResolvedConfig,
-): MetadataDecision<readonly TopicAnswer[]> {
+): SlicedDecision<readonly TopicAnswer[]> {
   const { brokerId, brokerEpoch, topics } = request;
   checkBrokerEpoch(next, brokerId, brokerEpoch);
   const records: MetadataRecordDraft[] = [];
@@ -61,10 +62,11 @@ export function decideAlterPartition(
       return refused(partitionIndex, error);
     }
   };
-  const reply = topics.map(({ topicId, partitions }) => ({
-    topicId,
-    partitions: partitions.map((asked) => alterOne(topicId, asked)),
-  }));
+  const reply: TopicAnswer[] = [];
+  for (const { topicId, partitions } of topics) {
+    const results = yield* mapInSteps(partitions, (asked) => alterOne(topicId, asked));
+    reply.push({ topicId, partitions: results });
+  }
   return { records, reply };
 }
 

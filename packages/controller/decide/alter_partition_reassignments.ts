@@ -2,6 +2,7 @@
 // replicas are added first; the old ones are removed when `partition_change.ts` completes it.
 
 import type { NodeId } from "@odradek/base";
+import { mapInSteps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   type PartitionImage,
@@ -16,7 +17,7 @@ import type {
 } from "@odradek/protocol/messages/alter_partition_reassignments";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { allowsUnclean, type ElectionGround, electionRules } from "./election_rules.ts";
 import { checkReplicas } from "./manual_assignment.ts";
 import { partitionChange, type PartitionTarget } from "./partition_change.ts";
@@ -31,17 +32,17 @@ export interface ReassignmentCommand {
   readonly mayChangeCount: boolean;
 }
 
-export function decideAlterPartitionReassignments(
+export function* decideAlterPartitionReassignments(
   next: ClusterImage,
   { topics, mayChangeCount }: ReassignmentCommand,
   { config }: Pick<Circumstances, "config">,
-): MetadataDecision<readonly Answer[]> {
+): SlicedDecision<readonly Answer[]> {
   const ground = { image: next, config };
   const records: MetadataRecordDraft[] = [];
   const violations: GuardViolation[] = [];
-  const reply = topics.map(({ name, partitions }) => ({
-    name,
-    partitions: partitions.map((one) => {
+  const reply: Answer[] = [];
+  for (const { name, partitions } of topics) {
+    const results = yield* mapInSteps(partitions, (one) => {
       const { partitionIndex } = one;
       try {
         const found = find(next, name, one);
@@ -59,8 +60,9 @@ export function decideAlterPartitionReassignments(
         if (error instanceof GuardViolation) violations.push(error);
         return { partitionIndex, errorCode: error.code, errorMessage: error.message };
       }
-    }),
-  }));
+    });
+    reply.push({ name, partitions: results });
+  }
   return { records, reply, violations };
 }
 

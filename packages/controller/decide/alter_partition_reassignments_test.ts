@@ -6,7 +6,7 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideAlterPartitionReassignments } from "./alter_partition_reassignments.ts";
+import { decideAlterPartitionReassignments } from "../testing/decisions.ts";
 import { electionRules } from "./election_rules.ts";
 import { partitionChange } from "./partition_change.ts";
 

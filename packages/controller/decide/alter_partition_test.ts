@@ -9,7 +9,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { decideAlterPartition } from "./alter_partition.ts";
+import { decideAlterPartition } from "../testing/decisions.ts";
 
 const test = suite("decideAlterPartition");
 

@@ -2,6 +2,7 @@
 // itself, and only by that is known what is lost with one of them.
 
 import type { NodeId, Uuid } from "@odradek/base";
+import { mapInSteps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   hasDirectories,
@@ -17,7 +18,7 @@ import type {
 } from "@odradek/protocol/messages/assign_replicas_to_dirs";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { canLead, type ElectionGround, electionRules } from "./election_rules.ts";
 import { directoryOf } from "./new_partitions.ts";
 import { partitionChange } from "./partition_change.ts";
@@ -33,11 +34,11 @@ interface Assigned {
 }
 
 /** Refuses the whole with STALE_BROKER_EPOCH, BROKER_ID_NOT_REGISTERED or UNSUPPORTED_VERSION. */
-export function decideAssignReplicasToDirs(
+export function* decideAssignReplicasToDirs(
   next: ClusterImage,
   { brokerId, brokerEpoch, directories }: AssignReplicasToDirsRequest,
   { config }: Pick<Circumstances, "config">,
-): MetadataDecision<readonly Answer[]> {
+): SlicedDecision<readonly Answer[]> {
   if (!hasDirectories(next)) {
     throw new Refusal("UNSUPPORTED_VERSION", "Directory assignment is not supported yet.");
   }
@@ -54,16 +55,18 @@ export function decideAssignReplicasToDirs(
       return error.code;
     }
   };
-  const reply = directories.map(({ id: directory, topics }) => ({
-    id: directory,
-    topics: topics.map(({ topicId, partitions }) => ({
-      topicId,
-      partitions: partitions.map(({ partitionIndex: partition }) => {
+  const reply: Answer[] = [];
+  for (const { id: directory, topics } of directories) {
+    const results: Answer["topics"][number][] = [];
+    for (const { topicId, partitions } of topics) {
+      const outcomes = yield* mapInSteps(partitions, ({ partitionIndex: partition }) => {
         const one = { id: brokerId as NodeId, directory: storedId(directory), topicId, partition };
         return { partitionIndex: partition, errorCode: assignOne(one) };
-      }),
-    })),
-  }));
+      });
+      results.push({ topicId, partitions: outcomes });
+    }
+    reply.push({ id: directory, topics: results });
+  }
   return { records, reply };
 }
 

@@ -7,9 +7,8 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, refuses } from "../testing/circumstances.ts";
+import { decideAssignReplicasToDirs, decideBrokerHeartbeat } from "../testing/decisions.ts";
 import { KEEPS_ELIGIBLE } from "../testing/eligible.ts";
-import { decideAssignReplicasToDirs } from "./assign_replicas_to_dirs.ts";
-import { decideBrokerHeartbeat } from "./broker_heartbeat.ts";
 
 const test = suite("decideAssignReplicasToDirs");
 

@@ -14,6 +14,7 @@
 // there moves to other brokers.
 
 import { type NodeId, safeInteger, type Uuid } from "@odradek/base";
+import type { Steps } from "@odradek/base/steps";
 import type { BrokerHeartbeatRequest } from "@odradek/protocol/messages/broker_heartbeat";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import {
@@ -23,8 +24,9 @@ import {
   isActive,
 } from "@odradek/metadata";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import type { ElectionGround } from "./election_rules.ts";
+import { withFencing } from "./fence_broker.ts";
 import {
   leadsAnything,
   recordsWithBroker,
@@ -50,35 +52,53 @@ export interface HeartbeatCircumstances extends Pick<Circumstances, "config"> {
 const BEGINS = 1;
 const ENDS = -1;
 
-export function decideBrokerHeartbeat(
+/** The reply to a running broker that reports no change; undefined if a decision is needed. */
+export function steadyReply(
+  next: ClusterImage,
+  request: BrokerHeartbeatRequest,
+): HeartbeatReply | undefined {
+  const { brokerId, brokerEpoch, wantFence, wantShutDown, offlineLogDirs } = request;
+  const broker = next.brokers.get(brokerId as NodeId);
+  if (broker?.epoch !== safeInteger(brokerEpoch) || broker.isFenced) return undefined;
+  const hasNewFailure = broker.directories.some((id) => offlineLogDirs.includes(id));
+  const hasNewCordon = cordonedIn(next, broker, request) !== undefined;
+  if (wantFence || wantShutDown || hasNewFailure || hasNewCordon) return undefined;
+  return { isCaughtUp: hasCaughtUp(broker, request), isFenced: false, shouldShutDown: false };
+}
+
+function hasCaughtUp({ epoch }: BrokerImage, request: BrokerHeartbeatRequest): boolean {
+  return safeInteger(request.currentMetadataOffset) >= epoch;
+}
+
+export function* decideBrokerHeartbeat(
   next: ClusterImage,
   request: BrokerHeartbeatRequest,
   { config, sessions }: HeartbeatCircumstances,
-): MetadataDecision<HeartbeatReply> {
+): SlicedDecision<HeartbeatReply> {
   checkBrokerEpoch(next, request.brokerId, request.brokerEpoch);
   const broker = next.brokers.get(request.brokerId as NodeId) as BrokerImage;
-  const isCaughtUp = safeInteger(request.currentMetadataOffset) >= broker.epoch;
+  const isCaughtUp = hasCaughtUp(broker, request);
   const ground = { image: next, config };
   const reply = { isCaughtUp, isFenced: broker.isFenced, shouldShutDown: false };
   if (request.wantShutDown) {
     const staying = [...next.brokers.values()].filter((one) => one !== broker && isActive(one));
     const isMissed = broker.isInControlledShutdown && sessions.isMissed(broker, staying);
-    return shutDown(ground, broker, { ...reply, isMissed });
+    return yield* shutDown(ground, broker, { ...reply, isMissed });
   }
   if (broker.isFenced && !request.wantFence && isCaughtUp) {
     const cordoned = cordonedIn(next, broker, request);
     const unfenced = change(broker, { fenced: ENDS, ...cordoned });
-    const records = [unfenced, ...recordsWithBroker(ground, broker.id)];
+    const records = [unfenced, ...yield* recordsWithBroker(ground, broker.id)];
     return { records, reply: { ...reply, isFenced: false } };
   }
   if (!broker.isFenced && request.wantFence) {
-    const left = recordsWithoutBroker(ground, broker.id);
-    const records = [change(broker, { fenced: BEGINS }), ...left];
+    const left = yield* recordsWithoutBroker(ground, broker.id);
+    const records = withFencing(left, broker);
     return { records, reply: { ...reply, isFenced: true } };
   }
   const cordoned = cordonedIn(next, broker, request);
   const records = [
-    ...withoutFailed(ground, broker, request.offlineLogDirs),
+    ...yield* withoutFailed(ground, broker, request.offlineLogDirs),
     ...cordoned === undefined ? [] : [change(broker, cordoned)],
   ];
   return { records, reply };
@@ -97,29 +117,29 @@ function cordonedIn(
 }
 
 /** The first heartbeat that tells of a failed directory counts; who has none left ends itself. */
-function withoutFailed(
+function* withoutFailed(
   ground: ElectionGround,
   broker: BrokerImage,
   offline: readonly Uuid[],
-): MetadataRecordDraft[] {
+): Steps<MetadataRecordDraft[]> {
   const failed = broker.directories.filter((id) => offline.includes(id));
   const logDirs = broker.directories.filter((id) => !offline.includes(id));
   if (failed.length === 0 || logDirs.length === 0) return [];
   return [
-    ...recordsWithoutDirectories(ground, broker.id, failed),
+    ...yield* recordsWithoutDirectories(ground, broker.id, failed),
     change(broker, { logDirs }),
   ];
 }
 
-function shutDown(
+function* shutDown(
   ground: ElectionGround,
   broker: BrokerImage,
   { isMissed, ...reply }: HeartbeatReply & { readonly isMissed: boolean },
-): MetadataDecision<HeartbeatReply> {
+): SlicedDecision<HeartbeatReply> {
   if (broker.isFenced) return { records: [], reply: { ...reply, shouldShutDown: true } };
-  const handedOver = recordsWithoutBroker(ground, broker.id);
-  if (!isMissed && !leadsAnything(ground.image, broker.id)) {
-    const records = [change(broker, { fenced: BEGINS }), ...handedOver];
+  const handedOver = yield* recordsWithoutBroker(ground, broker.id);
+  if (!isMissed && !(yield* leadsAnything(ground.image, broker.id))) {
+    const records = withFencing(handedOver, broker);
     return { records, reply: { ...reply, isFenced: true, shouldShutDown: true } };
   }
   const leaving = broker.isInControlledShutdown

@@ -7,7 +7,8 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, refuses } from "../testing/circumstances.ts";
-import { decideBrokerHeartbeat, type HeartbeatReply } from "./broker_heartbeat.ts";
+import { decideBrokerHeartbeat } from "../testing/decisions.ts";
+import type { HeartbeatReply } from "./broker_heartbeat.ts";
 
 const test = suite("decideBrokerHeartbeat");
 

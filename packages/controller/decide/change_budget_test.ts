@@ -5,8 +5,8 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, refuses } from "../testing/circumstances.ts";
+import { decideCreatePartitions } from "../testing/decisions.ts";
 import { ChangeBudget } from "./change_budget.ts";
-import { decideCreatePartitions } from "./create_partitions.ts";
 
 const test = suite("ChangeBudget");
 

@@ -7,7 +7,7 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideCreateTopics } from "./create_topics.ts";
+import { decideCreateTopics } from "../testing/decisions.ts";
 
 const test = suite("cordoned brokers");
 

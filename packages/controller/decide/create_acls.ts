@@ -2,6 +2,7 @@
 // from being created.
 
 import { randomUuid } from "@odradek/base";
+import { mapInSteps } from "@odradek/base/steps";
 import { parseIpNetwork } from "@odradek/base/texts/ip_address";
 import { type AclImage, type ClusterImage, hasNetworkAcls } from "@odradek/metadata";
 import type { AclIndex } from "@odradek/metadata/access/acl_index";
@@ -16,7 +17,7 @@ import { errors } from "@odradek/protocol/errors";
 import type { CreateAclsRequest, CreateAclsResponse } from "@odradek/protocol/messages/create_acls";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decision.ts";
+import { BATCH_RECORDS_MAX, type Circumstances, type SlicedDecision } from "./decision.ts";
 
 type Creation = CreateAclsRequest["creations"][number];
 type Answer = CreateAclsResponse["results"][number];
@@ -29,15 +30,15 @@ export interface CreateAclsCommand {
 
 const CLUSTER_NAME = "kafka-cluster";
 
-export function decideCreateAcls(
+export function* decideCreateAcls(
   next: ClusterImage,
   { creations, index }: CreateAclsCommand,
   { random }: Pick<Circumstances, "random">,
-): MetadataDecision<readonly Answer[]> {
+): SlicedDecision<readonly Answer[]> {
   checkConcrete(creations);
   index.follow(next.acls);
   const created = new Map<string, MetadataRecordDraft>();
-  const reply = creations.map((creation): Answer => {
+  const reply = yield* mapInSteps(creations, (creation): Answer => {
     try {
       const acl = aclOf(creation, next);
       const key = JSON.stringify(acl);

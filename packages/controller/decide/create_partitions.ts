@@ -1,6 +1,7 @@
 // Topics get more partitions; those that are there stay as they are.
 
 import type { NodeId } from "@odradek/base";
+import { mapInSteps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   storedTopicConfigs,
@@ -18,7 +19,12 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { placeReplicas } from "../placement.ts";
 import { ChangeBudget } from "./change_budget.ts";
-import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decision.ts";
+import {
+  BATCH_RECORDS_MAX,
+  checkBatchSize,
+  type Circumstances,
+  type SlicedDecision,
+} from "./decision.ts";
 import { checkAssignments } from "./manual_assignment.ts";
 import { newPartitionRecord, placeableBrokers } from "./new_partitions.ts";
 
@@ -33,15 +39,17 @@ export interface CreatePartitionsCommand {
   readonly budget?: ChangeBudget;
 }
 
-export function decideCreatePartitions(
+export function* decideCreatePartitions(
   next: ClusterImage,
   { request, mayAlter, budget = ChangeBudget.unlimited() }: CreatePartitionsCommand,
   circumstances: Circumstances,
-): MetadataDecision<readonly Enlarged[]> {
+): SlicedDecision<readonly Enlarged[]> {
   const records: MetadataRecordDraft[] = [];
   const violations: GuardViolation[] = [];
   const named = Map.groupBy(request.topics, ({ name }) => name);
-  const reply = [...named].map(([name, [topic, ...more]]): Enlarged => {
+  const reply = yield* mapInSteps(named, ([name, [topic, ...more]]): Enlarged => {
+    // Each topic may add as many records again, so the request is rejected as soon as possible.
+    checkBatchSize(records);
     try {
       if (topic === undefined || more.length > 0) {
         throw new Refusal("INVALID_REQUEST", "Duplicate topic name.");
@@ -60,9 +68,7 @@ export function decideCreatePartitions(
       return refusedEnlargement(name, error);
     }
   });
-  if (records.length > BATCH_RECORDS_MAX) {
-    throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
-  }
+  checkBatchSize(records);
   return { records, reply, violations };
 }
 

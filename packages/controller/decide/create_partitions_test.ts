@@ -5,7 +5,7 @@ import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, refuses } from "../testing/circumstances.ts";
-import { decideCreatePartitions } from "./create_partitions.ts";
+import { decideCreatePartitions } from "../testing/decisions.ts";
 
 const test = suite("decideCreatePartitions");
 

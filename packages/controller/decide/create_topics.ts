@@ -29,7 +29,12 @@ import type { MetadataRecord, MetadataRecordDraft } from "@odradek/protocol/sche
 import { placeReplicas } from "../placement.ts";
 import { ChangeBudget } from "./change_budget.ts";
 import { checkReadableByKafka, type Configs } from "./compatible_configs.ts";
-import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decision.ts";
+import {
+  BATCH_RECORDS_MAX,
+  checkBatchSize,
+  type Circumstances,
+  type SlicedDecision,
+} from "./decision.ts";
 import { checkNewTopic, withRequiredConfigs } from "./guards/topic_configs.ts";
 import { assignedReplicas } from "./manual_assignment.ts";
 import { newPartitionRecord, placeableBrokers } from "./new_partitions.ts";
@@ -50,11 +55,11 @@ export interface CreateTopicsCommand {
   readonly budget?: ChangeBudget;
 }
 
-export function decideCreateTopics(
+export function* decideCreateTopics(
   next: ClusterImage,
   { request, refused, budget = ChangeBudget.unlimited() }: CreateTopicsCommand,
   circumstances: Circumstances,
-): MetadataDecision<readonly Created[]> {
+): SlicedDecision<readonly Created[]> {
   const times = Map.groupBy(request.topics, ({ name }) => name);
   // One for each name: a name that is there twice is refused once.
   const topics = [...times.values()].flatMap(([first]) => first ?? []);
@@ -64,6 +69,7 @@ export function decideCreateTopics(
   const reply: Created[] = [];
   let image = next;
   for (const topic of topics) {
+    yield;
     try {
       checkRequest(topic.name, times.get(topic.name)?.length ?? 0);
       const refusal = refused.get(topic.name);
@@ -74,16 +80,14 @@ export function decideCreateTopics(
       reply.push(made.reply);
       if (request.validateOnly) continue;
       records.push(...made.records);
-      for (const record of made.records) image = applyRecord(image, complete(record, image));
+      image = withNameAndConfigs(image, made.records);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       if (error instanceof GuardViolation && !request.validateOnly) violations.push(error);
       reply.push(refusedTopic(topic.name, error));
     }
   }
-  if (records.length > BATCH_RECORDS_MAX) {
-    throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
-  }
+  checkBatchSize(records);
   return { records, reply, violations };
 }
 
@@ -211,7 +215,16 @@ function placedReplicas(
   }, random);
 }
 
-/** A draft as its reader will see it. */
-function complete(draft: MetadataRecordDraft, image: ClusterImage): MetadataRecord {
-  return { version: recordVersion(draft.type, image), ...draft } as MetadataRecord;
+/** The image on which the next topic of a request is checked. No check reads partitions. */
+function withNameAndConfigs(
+  before: ClusterImage,
+  drafts: readonly MetadataRecordDraft[],
+): ClusterImage {
+  let image = before;
+  for (const draft of drafts) {
+    if (draft.type === "PartitionRecord") continue;
+    const version = recordVersion(draft.type, image);
+    image = applyRecord(image, { version, ...draft } as MetadataRecord);
+  }
+  return image;
 }

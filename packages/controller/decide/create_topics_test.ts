@@ -6,7 +6,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideCreateTopics } from "./create_topics.ts";
+import { decideCreateTopics } from "../testing/decisions.ts";
 
 const test = suite("decideCreateTopics");
 

@@ -1,5 +1,6 @@
 // ACLs are removed by filters. A filter that matches none is no error.
 
+import { mapInSteps } from "@odradek/base/steps";
 import type { AclImage, ClusterImage } from "@odradek/metadata";
 import { type AclQuery, checkAclQuery, matchesAcl } from "@odradek/metadata/access/acl_query";
 import type { AclIndex } from "@odradek/metadata/access/acl_index";
@@ -8,7 +9,7 @@ import { errors } from "@odradek/protocol/errors";
 import type { DeleteAclsResponse } from "@odradek/protocol/messages/delete_acls";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Uuid } from "@odradek/base";
-import { BATCH_RECORDS_MAX, type MetadataDecision } from "./decision.ts";
+import { BATCH_RECORDS_MAX, type SlicedDecision } from "./decision.ts";
 
 type Answer = DeleteAclsResponse["filterResults"][number];
 
@@ -26,10 +27,10 @@ const INDEXED_FILTERS_MIN = 100;
 /** For a resource with more, the ACLs of the principal are probably the shorter list. */
 const FEW_ACLS = 400;
 
-export function decideDeleteAcls(
+export function* decideDeleteAcls(
   next: ClusterImage,
   { filters, index }: DeleteAclsCommand,
-): MetadataDecision<readonly Answer[]> {
+): SlicedDecision<readonly Answer[]> {
   index.follow(next.acls);
   const removed = new Set<Uuid>();
   const byName =
@@ -44,7 +45,7 @@ export function decideDeleteAcls(
     return named && named.length <= FEW_ACLS ? named : [...index.ofPrincipal(principal)];
   };
   let [comparisons, matches] = [0, 0];
-  const reply = filters.map((filter): Answer => {
+  const reply = yield* mapInSteps(filters, (filter): Answer => {
     if (comparisons > COMPARISONS_MAX || matches > MATCHES_MAX) {
       const what = `The ${filters.length} filters cover too many ACLs`;
       throw new Refusal("INVALID_REQUEST", `${what}; send fewer or more specific filters`);

@@ -3,7 +3,9 @@
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { type ClusterImage, storedTopicConfigs, topicNamed } from "@odradek/metadata";
 import { copySourceOf, isMirror, readOnlyMessage } from "@odradek/metadata/copies";
+import { checkReadable, resourceState } from "@odradek/metadata/extensions/stored";
 import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
+import { CONFIG_RESOURCE } from "@odradek/metadata/image";
 import type {
   DeleteTopicsRequest,
   DeleteTopicsResponse,
@@ -12,7 +14,7 @@ import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { ChangeBudget } from "./change_budget.ts";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { withSweeps } from "./tiering/transitions.ts";
 
 type Deleted = DeleteTopicsResponse["responses"][number];
@@ -35,11 +37,11 @@ interface Wanted {
   readonly topicId: Uuid;
 }
 
-export function decideDeleteTopics(
+export function* decideDeleteTopics(
   next: ClusterImage,
   { request, rightsOn, budget = ChangeBudget.unlimited() }: DeleteTopicsCommand,
   { config }: Pick<Circumstances, "config">,
-): MetadataDecision<readonly Deleted[]> {
+): SlicedDecision<readonly Deleted[]> {
   const wanted: Wanted[] = [
     ...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID })),
     ...request.topics,
@@ -53,9 +55,12 @@ export function decideDeleteTopics(
     rightsOn,
   };
   for (const one of eachOnce(next, wanted, given)) {
+    yield;
     try {
       const { id, name, partitions } = find(next, one, given);
       if (!rightsOn(name).mayDelete) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+      const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
+      checkReadable(resourceState(next, resource).values());
       if (isMirror(storedTopicConfigs(next, name))) {
         throw new Refusal("POLICY_VIOLATION", readOnlyMessage(name));
       }

@@ -6,7 +6,8 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideDeleteTopics, type TopicRights } from "./delete_topics.ts";
+import { decideDeleteTopics } from "../testing/decisions.ts";
+import type { TopicRights } from "./delete_topics.ts";
 
 const test = suite("decideDeleteTopics");
 

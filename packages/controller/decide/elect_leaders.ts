@@ -2,6 +2,7 @@
 // left, any that lives (KIP-460).
 
 import { NO_NODE } from "@odradek/base";
+import { forEachInSteps, mapInSteps, type Steps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   type PartitionImage,
@@ -12,26 +13,32 @@ import { errors } from "@odradek/protocol/errors";
 import type { ElectLeadersResponse } from "@odradek/protocol/messages/elect_leaders";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { type ElectionGround, electionRules, preferredLeader } from "./election_rules.ts";
 import { partitionChange } from "./partition_change.ts";
+import { offlineTopics, topicsToRebalance } from "./periodic_elections.ts";
 
 type Answer = ElectLeadersResponse["replicaElectionResults"][number];
 type PartitionAnswer = Answer["partitionResult"][number];
 
 export type ElectionKind = "preferred" | "unclean";
 
+interface TopicPartitions {
+  readonly topic: string;
+  readonly partitions: readonly number[];
+}
+
 export interface ElectLeadersCommand {
   readonly type: ElectionKind;
   /** Null: all. Topics of which nothing needed it are answered without partitions, as by Kafka. */
-  readonly topics: readonly { topic: string; partitions: readonly number[] }[] | null;
+  readonly topics: readonly TopicPartitions[] | null;
 }
 
-export function decideElectLeaders(
+export function* decideElectLeaders(
   next: ClusterImage,
   { type, topics }: ElectLeadersCommand,
   { config }: Pick<Circumstances, "config">,
-): MetadataDecision<readonly Answer[]> {
+): SlicedDecision<readonly Answer[]> {
   const records: MetadataRecordDraft[] = [];
   const ground = { image: next, config };
   const electOne = (topic: string, partitionId: number): PartitionAnswer => {
@@ -43,12 +50,11 @@ export function decideElectLeaders(
       return refusedElection(partitionId, error);
     }
   };
-  const wanted = topics ?? allOf(next);
-  const reply = wanted.map(({ topic, partitions }) => ({
-    topic,
-    partitionResult: partitions.map((partition) => electOne(topic, partition))
-      .filter(({ errorCode }) => topics !== null || errorCode !== errors.ELECTION_NOT_NEEDED.code),
-  }));
+  const reply: Answer[] = [];
+  for (const { topic, partitions } of topics ?? (yield* dueOfAll(next, type))) {
+    const partitionResult = yield* mapInSteps(partitions, (one) => electOne(topic, one));
+    reply.push({ topic, partitionResult });
+  }
   return { records, reply };
 }
 
@@ -59,11 +65,23 @@ export function refusedElection(
   return { partitionId, errorCode: code, errorMessage: message };
 }
 
-function allOf({ topics }: ClusterImage) {
-  return [...topics.values()].map(({ name: topic, partitions }) => ({
-    topic,
-    partitions: partitions.map(({ partition }) => partition),
-  }));
+/** Every topic, with those of its partitions that need an election. */
+function* dueOfAll(image: ClusterImage, type: ElectionKind): Steps<TopicPartitions[]> {
+  const candidates = new Set(
+    yield* type === "preferred" ? topicsToRebalance(image) : offlineTopics(image),
+  );
+  const all: TopicPartitions[] = [];
+  yield* forEachInSteps(image.topics.values(), (topic) => {
+    const due = candidates.has(topic)
+      ? topic.partitions.filter((one) => needsElection(image, one, type))
+      : [];
+    all.push({ topic: topic.name, partitions: due.map(({ partition }) => partition) });
+  });
+  return all;
+}
+
+function needsElection(image: ClusterImage, one: PartitionImage, type: ElectionKind): boolean {
+  return type === "preferred" ? one.leader !== preferredLeader(image, one) : one.leader === NO_NODE;
 }
 
 interface Found {
@@ -88,10 +106,7 @@ function elect(
   { topic, partition }: Found,
   election: ElectionKind,
 ): MetadataRecordDraft {
-  const { leader } = partition;
-  const isDone =
-    election === "preferred" ? leader === preferredLeader(image, partition) : leader !== NO_NODE;
-  if (isDone) {
+  if (!needsElection(image, partition, election)) {
     const why = "Leader election not needed for topic partition.";
     throw new Refusal("ELECTION_NOT_NEEDED", why);
   }

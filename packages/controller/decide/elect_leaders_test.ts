@@ -5,7 +5,8 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideElectLeaders, type ElectLeadersCommand } from "./elect_leaders.ts";
+import { decideElectLeaders } from "../testing/decisions.ts";
+import type { ElectLeadersCommand } from "./elect_leaders.ts";
 
 const test = suite("decideElectLeaders");
 

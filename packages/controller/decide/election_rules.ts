@@ -34,20 +34,32 @@ export interface ElectionGround {
 const NONE: ReadonlyMap<string, string> = new Map();
 
 export function electionRules(
-  { image, config, isAcceptable, election }: ElectionGround,
+  ground: ElectionGround,
   topic: TopicImage,
   partition: PartitionImage,
 ): ElectionRules {
+  return topicElectionRules(ground, topic)(partition);
+}
+
+/** Like `electionRules`, but resolves the topic's configs once for all its partitions. */
+export function topicElectionRules(
+  { image, config, isAcceptable, election }: ElectionGround,
+  topic: TopicImage,
+): (partition: PartitionImage) => ElectionRules {
   const overrides = image.configs.get(configKey(CONFIG_RESOURCE.topic, topic.name)) ?? NONE;
   const inSyncMin = topicSetting("min.insync.replicas", overrides, config);
-  return {
-    election: election ?? (mayBeUnclean(overrides, config) ? "unclean" : "online"),
+  const kind = election ?? (mayBeUnclean(overrides, config) ? "unclean" : "online");
+  const inMaintenance = maintenanceBrokers(image);
+  const hasEligible = keepsEligible(image);
+  const directory = hasDirectories(image) ? (id: NodeId) => directoryOf(image, id) : undefined;
+  return (partition) => ({
+    election: kind,
     isAcceptable: (id) => isAcceptable?.(id, partition) ?? canLead(image, id, partition),
-    inMaintenance: maintenanceBrokers(image),
+    inMaintenance,
     inSyncMin: inSyncMinOf(partition, inSyncMin),
-    keepsEligible: keepsEligible(image),
-    directoryOf: hasDirectories(image) ? (id) => directoryOf(image, id) : undefined,
-  };
+    keepsEligible: hasEligible,
+    directoryOf: directory,
+  });
 }
 
 /** Whether a topic may rather lose records than have nobody lead. */

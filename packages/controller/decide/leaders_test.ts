@@ -14,13 +14,13 @@ import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { KEEPS_ELIGIBLE, topicSetting } from "../testing/eligible.ts";
 import {
   leadsAnything,
   recordsWithBroker,
   recordsWithoutBroker,
   recordsWithoutContent,
-} from "./leaders.ts";
+} from "../testing/decisions.ts";
+import { KEEPS_ELIGIBLE, topicSetting } from "../testing/eligible.ts";
 
 const test = suite("decide leaders");
 

@@ -8,9 +8,11 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { recordsWithoutBroker } from "./leaders.ts";
-import { decidePreferredElections } from "./periodic_elections.ts";
-import { decideUnregisterBroker } from "./unregister_broker.ts";
+import {
+  decidePreferredElections,
+  decideUnregisterBroker,
+  recordsWithoutBroker,
+} from "../testing/decisions.ts";
 
 const test = suite("maintenance elections");
 

@@ -6,12 +6,9 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
+import { decidePreferredElections, decideUncleanElections } from "../testing/decisions.ts";
 import { KEEPS_ELIGIBLE, topicSetting } from "../testing/eligible.ts";
-import {
-  decidePreferredElections,
-  decideUncleanElections,
-  ELECTIONS_MAX,
-} from "./periodic_elections.ts";
+import { ELECTIONS_MAX } from "./periodic_elections.ts";
 
 const test = suite("decide periodic elections");
 

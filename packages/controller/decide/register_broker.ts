@@ -2,6 +2,7 @@
 // nothing until it has caught up with the metadata.
 
 import { type NodeId, safeInteger, type Uuid, uuidToBytes } from "@odradek/base";
+import type { Steps } from "@odradek/base/steps";
 import type { BrokerRegistrationRequest } from "@odradek/protocol/messages/broker_registration";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
@@ -10,13 +11,11 @@ import {
   type ClusterImage,
   hasDirectories,
   METADATA_VERSION,
-  storedTopicConfigs,
 } from "@odradek/metadata";
-import { COPY_LEVEL, EXTENSIONS_FEATURE, MIRROR_LEVEL } from "@odradek/metadata/compatibility";
-import { copySourceOf, isMirror } from "@odradek/metadata/copies";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
+import { checkRegistration } from "./extensions/nodes.ts";
 import { recordsWithoutBroker, recordsWithoutContent } from "./leaders.ts";
 import { checkBrokerStore } from "./tiering/nodes.ts";
 
@@ -33,11 +32,11 @@ export interface RegistrationCircumstances extends Circumstances {
 }
 
 /** The reply is the broker's epoch. */
-export function decideRegisterBroker(
+export function* decideRegisterBroker(
   next: ClusterImage,
   request: BrokerRegistrationRequest,
   { clusterId, config, nextOffset, sessions }: RegistrationCircumstances,
-): MetadataDecision<number> {
+): SlicedDecision<number> {
   checkCluster(request, clusterId);
   if (request.isMigratingZkBroker) {
     const why = `Broker ${request.brokerId} uses ZooKeeper: complete the migration to KRaft first`;
@@ -50,10 +49,10 @@ export function decideRegisterBroker(
   if (known?.incarnationId === request.incarnationId) {
     return { records: moreOf(next, known, request), reply: known.epoch };
   }
+  checkRegistration(next, { id, features: request.features });
   checkBrokerStore(next, request, config);
-  checkCopies(next, request);
   if (known !== undefined) checkOldLife(known, request, sessions);
-  const fencing = endOfOldLife({ image: next, config }, request, known);
+  const fencing = yield* endOfOldLife({ image: next, config }, request, known);
   const brokerEpoch = nextOffset + fencing.length;
   const registration: MetadataRecordDraft = {
     type: "RegisterBrokerRecord",
@@ -85,15 +84,15 @@ function moreOf(
  * A new incarnation: whatever the old one led, it leads no more. If it does not name the old one's
  * epoch, its disk may not have what that one had, and it is not eligible to lead either (KIP-966).
  */
-function endOfOldLife(
+function* endOfOldLife(
   ground: ElectionGround,
   { brokerId, previousBrokerEpoch }: BrokerRegistrationRequest,
   known: BrokerImage | undefined,
-): MetadataRecordDraft[] {
+): Steps<MetadataRecordDraft[]> {
   const id = brokerId as NodeId;
   const isClean = known !== undefined && safeInteger(previousBrokerEpoch) === known.epoch;
-  if (keepsEligible(ground.image) && !isClean) return recordsWithoutContent(ground, id);
-  return known === undefined ? [] : recordsWithoutBroker(ground, id);
+  if (keepsEligible(ground.image) && !isClean) return yield* recordsWithoutContent(ground, id);
+  return known === undefined ? [] : yield* recordsWithoutBroker(ground, id);
 }
 
 /**
@@ -171,33 +170,6 @@ function checkFeatures(
     throw new Refusal(
       "UNSUPPORTED_VERSION",
       `Broker ${brokerId} supports ${name} ${min} to ${max}, but the cluster uses ${level}`,
-    );
-  }
-}
-
-/** A broker that does not know incomplete copies would serve their partial logs. */
-function checkCopies(next: ClusterImage, { brokerId, features }: BrokerRegistrationRequest): void {
-  const level = features.find(({ name }) => name === EXTENSIONS_FEATURE)?.maxSupportedVersion ?? 0;
-  if (level < MIRROR_LEVEL) checkMirrors(next, `Broker ${brokerId}`);
-  if (level >= COPY_LEVEL) return;
-  for (const { name } of next.topics.values()) {
-    if (copySourceOf(storedTopicConfigs(next, name)) === undefined) continue;
-    throw new Refusal(
-      "INVALID_REGISTRATION",
-      `Broker ${brokerId} cannot register while topic ${name} is being restored, because it runs ` +
-        "Kafka or an older release: upgrade it, finish the restore, or delete the topic",
-    );
-  }
-}
-
-/** A node that does not know mirrors would accept writes to them, or remove their mark. */
-export function checkMirrors(next: ClusterImage, node: string): void {
-  for (const { name } of next.topics.values()) {
-    if (!isMirror(storedTopicConfigs(next, name))) continue;
-    throw new Refusal(
-      "INVALID_REGISTRATION",
-      `${node} cannot register while topic ${name} is a mirror, because it runs Kafka ` +
-        "or an older release: upgrade it, or run odradek mirror promote or failover",
     );
   }
 }

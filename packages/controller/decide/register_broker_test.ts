@@ -1,6 +1,6 @@
 // Brokers that start, and those that must not.
 
-import { nodeId, type Uuid, ZERO_UUID } from "@odradek/base";
+import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { CONFIG_RESOURCE, METADATA_VERSION, SUPPORTED_FEATURES } from "@odradek/metadata";
 import { registeredFeatures } from "@odradek/metadata/compatibility";
 import { COPY_SOURCE_KEY, MIRROR_KEY } from "@odradek/metadata/copies";
@@ -17,13 +17,9 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, CLUSTER_ID, refuses } from "../testing/circumstances.ts";
+import { decideRegisterBroker } from "../testing/decisions.ts";
 import { KEEPS_ELIGIBLE } from "../testing/eligible.ts";
-import {
-  checkBrokerEpoch,
-  decideRegisterBroker,
-  type RegistrationCircumstances,
-} from "./register_broker.ts";
-import { decideRegisterController } from "./register_controller.ts";
+import { checkBrokerEpoch, type RegistrationCircumstances } from "./register_broker.ts";
 
 const test = suite("decideRegisterBroker");
 
@@ -261,8 +257,6 @@ test("an older release cannot register while a topic is a mirror", () => {
   ]);
   const register = (draft = {}) => decideRegisterBroker(image, registration(draft), given());
   refuses(register, "INVALID_REGISTRATION", /topic t is a mirror/);
-  const older = { controllerId: nodeId(9), incarnationId: ZERO_UUID, endpoints: [], features: [] };
-  refuses(() => decideRegisterController(image, older), "INVALID_REGISTRATION", /Controller 9/);
   assert.is(register({ features: registeredFeatures() }).records.length, 1);
 });
 

@@ -8,10 +8,8 @@ import {
   type EndpointImage,
   type RegisteredFeature,
 } from "@odradek/metadata";
-import { EXTENSIONS_FEATURE, MIRROR_LEVEL } from "@odradek/metadata/compatibility";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataDecision } from "./decision.ts";
-import { checkMirrors } from "./register_broker.ts";
 
 export interface ControllerRegistrationCommand {
   readonly controllerId: NodeId;
@@ -30,8 +28,7 @@ export function decideRegisterController(
   if (next.controllers.get(controllerId)?.incarnationId === incarnationId) {
     return { records: [], reply: undefined };
   }
-  const level = features.find(({ name }) => name === EXTENSIONS_FEATURE)?.maxSupportedVersion ?? 0;
-  if (level < MIRROR_LEVEL) checkMirrors(next, `Controller ${controllerId}`);
+  // An old release registers too. It can vote and lead anyway, and `oldNodesProblem` must see it.
   const identity = { controllerId, incarnationId, zkMigrationReady: false };
   return { records: [{ type, ...identity, endPoints: endpoints, features }], reply: undefined };
 }

@@ -5,8 +5,7 @@ import { brokerRecord, imageOf, topicRecords } from "@odradek/metadata/testing/i
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
-import { decideAlterConfigs } from "./alter_configs.ts";
-import { decideCreateTopics } from "./create_topics.ts";
+import { decideAlterConfigs, decideCreateTopics } from "../testing/decisions.ts";
 
 const test = suite("Unicode spaces in configs");
 

@@ -2,19 +2,19 @@
 
 import type { NodeId } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
-import { MAINTENANCE_KEY, maintenanceBrokers } from "@odradek/metadata/maintenance";
+import { MAINTENANCE_KEY, maintenanceBrokers, parseBrokerIds } from "@odradek/metadata/maintenance";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { CORDON_KEY } from "./cordoned.ts";
-import type { Circumstances, MetadataDecision } from "./decision.ts";
+import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { recordsWithoutContent } from "./leaders.ts";
 
 /** Refuses with BROKER_ID_NOT_REGISTERED, and with INVALID_REQUEST one that lives. */
-export function decideUnregisterBroker(
+export function* decideUnregisterBroker(
   next: ClusterImage,
   brokerId: number,
   { config }: Pick<Circumstances, "config">,
-): MetadataDecision<undefined> {
+): SlicedDecision<undefined> {
   const broker = next.brokers.get(brokerId as NodeId);
   if (broker === undefined) {
     const why = `Broker ID ${brokerId} is not currently registered`;
@@ -26,7 +26,7 @@ export function decideUnregisterBroker(
   }
   return {
     records: [
-      ...recordsWithoutContent({ image: next, config }, broker.id),
+      ...yield* recordsWithoutContent({ image: next, config }, broker.id),
       ...clearedMarks(next, brokerId),
       { type: "UnregisterBrokerRecord", brokerId, brokerEpoch: BigInt(broker.epoch) },
     ],
@@ -41,9 +41,11 @@ function clearedMarks(image: ClusterImage, id: number): MetadataRecordDraft[] {
   if (image.configs.get(configKey(CONFIG_RESOURCE.broker, `${id}`))?.has(CORDON_KEY) === true) {
     records.push({ ...record, resourceName: `${id}`, name: CORDON_KEY, value: null });
   }
-  const inMaintenance = maintenanceBrokers(image);
-  if (inMaintenance.includes(id)) {
-    const value = inMaintenance.filter((other) => other !== id).join(",");
+  if (maintenanceBrokers(image).includes(id)) {
+    // Entries that this release cannot parse stay.
+    const list = image.configs.get(configKey(CONFIG_RESOURCE.broker, ""))?.get(MAINTENANCE_KEY);
+    const entries = (list ?? "").split(",");
+    const value = entries.filter((entry) => !parseBrokerIds(entry).includes(id)).join(",");
     records.push({ ...record, resourceName: "", name: MAINTENANCE_KEY, value });
   }
   return records;

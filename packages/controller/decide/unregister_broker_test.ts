@@ -5,7 +5,7 @@ import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/t
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, refuses } from "../testing/circumstances.ts";
-import { decideUnregisterBroker } from "./unregister_broker.ts";
+import { decideUnregisterBroker } from "../testing/decisions.ts";
 
 const test = suite("decideUnregisterBroker");
 

@@ -3,9 +3,9 @@
 
 import type { NodeId, Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
+import type { PartitionSummary } from "@odradek/metadata/topic_index";
 import { isDynamic, type State } from "@odradek/raft";
 import { observersOf } from "../quorum/led.ts";
-import { partitionCounts } from "./partition_counts.ts";
 
 const GAUGES = [
   "state",
@@ -46,6 +46,8 @@ const GAUGES = [
   "diskStalls",
   /** Votes that this node withheld because its log was restored or lost. */
   "withheldVotes",
+  /** Values of extension state that this node cannot decode. */
+  "unreadableStates",
 ] as const;
 
 export type QuorumGauge = (typeof GAUGES)[number];
@@ -69,6 +71,8 @@ export interface ToldOfQuorum {
   readonly state: State;
   /** The metadata that this node has applied. */
   readonly image: ClusterImage;
+  /** Undefined on a node without the controller role, which does not export these counts. */
+  readonly partitions: PartitionSummary | undefined;
   readonly endOffset: number;
   readonly isActive: boolean;
   /** Whether the node adds itself as a voter (`controller.quorum.auto.join.enable`). */
@@ -78,6 +82,7 @@ export interface ToldOfQuorum {
   readonly lastFailoverMs: number;
   readonly diskStalls: number;
   readonly withheldVotes: number;
+  readonly unreadableStates: number;
 }
 
 const NOBODY = -1;
@@ -110,7 +115,7 @@ export class QuorumGauges {
       image.endOffset >= highWatermark && !isJoining;
     const observers = observersOf(state).length;
     const brokers = [...image.brokers.values()];
-    const { partitions, offline, notPreferred } = partitionCounts(image);
+    const { partitions = 0, offline = 0, notPreferred = 0 } = told.partitions ?? {};
     const values: Readonly<Record<QuorumGauge, number>> = {
       state: QUORUM_STATES.indexOf(stateName(state, voters.has(self))),
       leaderId,
@@ -139,6 +144,7 @@ export class QuorumGauges {
       lastFailoverMs: told.lastFailoverMs,
       diskStalls: told.diskStalls,
       withheldVotes: told.withheldVotes,
+      unreadableStates: told.unreadableStates,
     };
     for (const [i, gauge] of GAUGES.entries()) this.#cells[i] = values[gauge];
   }
@@ -152,7 +158,9 @@ export class QuorumGauges {
 }
 
 function hasLiveLeader({ role }: State): boolean {
-  return role.name === "leader" || (role.name === "follower" && role.isHeard);
+  if (role.name !== "follower") return role.name === "leader";
+  // While it installs a snapshot, a follower has no timeout, and neither fetches nor votes.
+  return role.isHeard && role.download?.isInstalling !== true;
 }
 
 function stateName({ role, votedFor }: State, isVoter: boolean): QuorumStateName {

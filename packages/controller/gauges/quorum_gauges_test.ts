@@ -1,7 +1,9 @@
 // What a replica of the quorum tells of itself, by way of the memory.
 
 import { epoch, nodeId, offset, ZERO_UUID } from "@odradek/base";
+import { runSteps } from "@odradek/base/steps";
 import { EMPTY_IMAGE } from "@odradek/metadata";
+import { partitionSummary } from "@odradek/metadata/topic_index";
 import { initialState, LogView, type State, VoterSet } from "@odradek/raft";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -18,6 +20,7 @@ const counts = {
   lastFailoverMs: 0,
   diskStalls: 0,
   withheldVotes: 0,
+  unreadableStates: 0,
 };
 const epochs = [{ epoch: epoch(3), startOffset: offset(0) }];
 const initial = initialState({
@@ -52,7 +55,8 @@ function follower(changes: Partial<State> = {}): State {
 
 function told(state: State, appliedEndOffset = 7, gauges = new QuorumGauges()): QuorumGauges {
   const image = { ...EMPTY_IMAGE, endOffset: appliedEndOffset };
-  gauges.tell({ self, state, image, endOffset: 9, isActive: false, ...counts });
+  const partitions = undefined;
+  gauges.tell({ self, state, image, partitions, endOffset: 9, isActive: false, ...counts });
   return new QuorumGauges(gauges.memory);
 }
 
@@ -91,7 +95,9 @@ test("QuorumGauges count partitions that nobody leads, and that another leads", 
     }));
     const topic = { id: ZERO_UUID, name: "a", partitions };
     const image = { ...EMPTY_IMAGE, topics: EMPTY_IMAGE.topics.with(ZERO_UUID, topic) };
-    gauges.tell({ self, state: follower(), image, endOffset: 9, isActive: true, ...counts });
+    const summary = { partitions: runSteps(partitionSummary(image)) };
+    const state = follower();
+    gauges.tell({ self, state, image, ...summary, endOffset: 9, isActive: true, ...counts });
     const names = ["partitions", "offlinePartitions", "notPreferredPartitions"] as const;
     return names.map((name) => gauges.value(name));
   };
@@ -112,6 +118,11 @@ test("a follower that still names a dead leader reports it as silent", () => {
   const gauges = told(follower({ role: { ...role, isHeard: false } as State["role"] }));
   assert.equal([gauges.value("leaderId"), gauges.value("isLeaderSilent")], [leaderId, 1]);
   assert.is(told(follower()).value("isLeaderSilent"), 0);
+});
+
+test("a follower that installs a snapshot does not count its leader as heard", () => {
+  const role = { ...follower().role, download: { isInstalling: true } } as State["role"];
+  assert.is(told(follower({ role })).value("isLeaderSilent"), 1);
 });
 
 test.run();

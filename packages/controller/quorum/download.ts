@@ -1,11 +1,11 @@
 // Receives a snapshot of the leader in slices (KIP-630). `install` checks the whole snapshot before
 // it writes it beside the log, so that a damaged one never gets there. `quorum.ts` calls it.
 
-import { Fault, type Files } from "@odradek/base";
-import { type ClusterImage, snapshotState } from "@odradek/metadata";
+import { type Clock, Fault, type Files } from "@odradek/base";
+import { runInSlices } from "@odradek/base/async/slices";
+import type { ClusterImage } from "@odradek/metadata";
 import type { LogPrefix } from "@odradek/raft";
-import { decodeCheckpointControl } from "../checkpoint_file.ts";
-import type { LoadedSnapshot } from "../snapshots/load.ts";
+import { decodeSnapshot, type LoadedSnapshot, type SnapshotPorts } from "../snapshots/load.ts";
 import { snapshotFileName } from "../snapshots/stored.ts";
 
 /** No cluster has so much metadata. */
@@ -13,11 +13,13 @@ const BYTES_MAX = 2 ** 30;
 
 export class Download {
   readonly #files: Files;
+  readonly #clock: Clock;
   readonly #directory: string;
   #slices: Uint8Array[] = [];
   #length = 0;
 
-  constructor(files: Files, directory: string) {
+  constructor({ files, clock }: SnapshotPorts, directory: string) {
+    this.#clock = clock;
     this.#files = files;
     this.#directory = directory;
   }
@@ -45,9 +47,8 @@ export class Download {
   ): Promise<LoadedSnapshot> {
     const bytes = joined(this.#slices, this.#length);
     this.forget();
-    const control = decodeCheckpointControl(bytes);
     const snapshot = { bytes, endOffset, epoch };
-    const loaded = { ...snapshot, control, state: snapshotState(snapshot) };
+    const loaded = await runInSlices(decodeSnapshot(snapshot), this.#clock);
     await check(loaded.state.image);
     const path = `${this.#directory}/${snapshotFileName(snapshot)}`;
     await this.#files.writeWhole(`${path}.part`, bytes);

@@ -33,6 +33,8 @@ export class MajorityContact {
   readonly #silenceMsMax: number;
   readonly #clock: Clock;
   #steppedAtMs = 0;
+  /** The time before the last event, if it was too long for a leader; otherwise 0. */
+  pauseMs = 0;
   /** By `replicaText`. */
   readonly #heard = new Map<string, Heard>();
   /** The epoch in which they have heard that. */
@@ -79,10 +81,24 @@ export class MajorityContact {
   step(raft: Raft, event: Event): RaftEffects {
     const nowMs = this.#clock.monotonic();
     const isLate = nowMs - this.#steppedAtMs > this.#silenceMsMax;
+    this.pauseMs = isLate ? nowMs - this.#steppedAtMs : 0;
     this.#steppedAtMs = nowMs;
     const { role, voters } = raft.state;
     const stoodStill = isLate && role.name === "leader" && majority(voters.size) > 1;
     const first = stoodStill ? raft.step({ type: "resign" }, nowMs) : [];
     return [...first, ...raft.step(event, nowMs)];
   }
+}
+
+/** Why a step has ended a leadership. Undefined if that was requested. */
+export function resignationReason(
+  before: State,
+  after: State,
+  { event, pauseMs }: { readonly event: Event; readonly pauseMs: number },
+): string | undefined {
+  if (event.type === "resign" || after.voters.get(before.leaderId) === undefined) return undefined;
+  if (after.isDiskStalled) return "the disk of the metadata log is stalled";
+  if (pauseMs > 0) return `this node was paused or cut off for ${Math.round(pauseMs)} ms`;
+  if (after.epoch > before.epoch) return `another voter has begun epoch ${after.epoch}`;
+  return "a majority of the voters has not fetched in time";
 }

@@ -15,6 +15,7 @@ import {
   unreachable,
   type Uuid,
 } from "@odradek/base";
+import { atMost, type Gate } from "@odradek/base/async/at_most";
 import type { PartitionLog } from "@odradek/log";
 import type { Logger } from "@odradek/network";
 import { buildBatch, type RecordDraft } from "@odradek/protocol/records/builder";
@@ -39,7 +40,7 @@ import { leaderChangeBatch, votersAmong, votersBatch } from "./control_batches.t
 import { type AnswerPayload, Conversations, type RaftAnswer } from "./conversations.ts";
 import { Download } from "./download.ts";
 import { HistoryGuard, type HistoryGuardOptions } from "./history/history_guard.ts";
-import { MajorityContact } from "./majority_contact.ts";
+import { MajorityContact, resignationReason } from "./majority_contact.ts";
 import { CommitFeed } from "./log/commit_feed.ts";
 import { viewOf } from "./log/log_view.ts";
 import { LogWriter } from "./log/log_writer.ts";
@@ -84,6 +85,8 @@ export class Quorum {
   readonly history: HistoryGuard;
   /** Tells whether a majority still follows this node as its leader. */
   readonly contact: MajorityContact;
+  /** Runs decisions and voter changes one at a time, so that none appends while another decides. */
+  readonly exclusively: Gate = atMost(1);
   /** The leader that this node followed last, and when it last responded, in monotonic ms. */
   lastFollowed: { readonly id: NodeId; readonly heardMs: number } | undefined;
   /** Ends when the effects of all steps are carried out, one step after the other. */
@@ -100,11 +103,13 @@ export class Quorum {
     const { log, nodeId, directoryId, timing, logger, files, clock } = options;
     this.#options = options;
     this.#log = log;
-    this.#download = new Download(files, log.directory);
+    this.#download = new Download({ files, clock }, log.directory);
     this.#alarm = new Alarm(clock, () => this.#step({ type: "elapsed" }));
     this.#feed = new CommitFeed({
       ...options,
       ledEpoch: (highWatermark) => this.#ledEpoch(highWatermark),
+      failed: (error) => this.#fail(error),
+      disk: { watch: (name, operation) => this.disk.watch(name, operation) },
     });
     this.disk = new StallWatch({
       directory: log.directory,
@@ -136,6 +141,15 @@ export class Quorum {
   /** The state of the core. */
   get state(): State {
     return this.#raft.state;
+  }
+
+  /**
+   * The state after the timeouts that are due. A process that was paused can read a request before
+   * its timers fire, and `state` then still shows it as the leader.
+   */
+  currentState(): State {
+    this.#step({ type: "elapsed" });
+    return this.state;
   }
 
   /** The offset of the next record. */
@@ -192,10 +206,13 @@ export class Quorum {
 
   /** Adds, removes or changes a voter. Resolves with the end offset of its record. */
   async changeVoters(change: VoterChangeEvent["change"]): Promise<number> {
-    while (this.rolling !== undefined) await this.rolling;
-    if (this.#isStopped) throw new Refusal("BROKER_NOT_AVAILABLE");
-    const changed = this.#conversations.changeVoters(change);
-    this.#changing = this.#work.then(() => void (this.#changing = undefined));
+    const { changed } = await this.exclusively(async () => {
+      while (this.rolling !== undefined) await this.rolling;
+      if (this.#isStopped) throw new Refusal("BROKER_NOT_AVAILABLE");
+      const changed = this.#conversations.changeVoters(change);
+      this.#changing = this.#work.then(() => void (this.#changing = undefined));
+      return { changed };
+    });
     return await changed;
   }
 
@@ -238,8 +255,7 @@ export class Quorum {
    * lead by now, so that no stale state is returned.
    */
   whenCurrent(endOffset: number): Promise<void> {
-    this.#step({ type: "elapsed" });
-    if (this.contact.isFollowed(this.state)) return this.whenCommitted(endOffset);
+    if (this.contact.isFollowed(this.currentState())) return this.whenCommitted(endOffset);
     return Promise.reject(new Refusal("NOT_CONTROLLER"));
   }
 
@@ -251,19 +267,27 @@ export class Quorum {
     this.#end();
     this.#alarm.cancel();
     await this.#work;
+    await this.#feed.idle();
     await this.#options.mark.close();
     await this.#log.close();
   }
 
   #step(event: Event, payload?: AnswerPayload): readonly Effect[] {
     if (this.#isStopped) return [];
+    const before = this.state;
     const effects = this.contact.step(this.#raft, event);
+    if (before.role.name === "leader" && this.state.role.name !== "leader") {
+      const why = resignationReason(before, this.state, { event, pauseMs: this.contact.pauseMs });
+      if (why !== undefined) this.#options.logger.info(`No longer the quorum leader: ${why}`);
+    }
     const { nodeId: id, directoryId } = this.#options;
     const { state } = this;
     this.hasBeenVoter ||= state.voters.has({ id, directoryId }) && hasCommittedVoters(state);
     if (event.type === "answered" && event.from === this.leaderId) {
       this.lastFollowed = { id: event.from, heardMs: this.#options.clock.monotonic() };
     }
+    // The `became` effect may be queued behind the stalled operation, such as storing a new epoch.
+    if (state.isDiskStalled && state.role.name !== "leader") this.#feed.resign();
     // A proposal has no effects that must wait: `propose` appends its records at once.
     if (effects.length > 0) this.#work = this.#work.then(() => this.#carryOut(effects, payload));
     return effects;
@@ -303,7 +327,7 @@ export class Quorum {
         return this.#conversations.votersChanged(effect);
       case "commitTo":
         this.history.committed();
-        return await this.#feed.deliver(effect.offset);
+        return this.#feed.commitTo(effect.offset);
       case "became":
         return effect.role === "leader" ? undefined : this.#feed.resign();
       case "wakeAt":
@@ -357,6 +381,7 @@ export class Quorum {
     const installed = this.#installed;
     assert(installed?.endOffset === endOffset, "The log is reset to the installed snapshot");
     this.#installed = undefined;
+    await this.#feed.idle();
     await this.#log.truncateFully(endOffset);
     this.#log.assignEpoch(epoch, endOffset);
     this.#feed.restore(installed);
@@ -389,6 +414,6 @@ export class Quorum {
     this.#isStopped = true;
     this.#writer.stop();
     this.#conversations.stop();
-    this.#feed.resign();
+    this.#feed.stop();
   }
 }

@@ -12,6 +12,7 @@ import {
   nodeId,
   type Random,
 } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import {
   dialAny,
   isRefusedByPeer,
@@ -245,7 +246,12 @@ export class ReplicaLinks {
     const address = to === NO_NODE ? this.#somebody() : this.addressOf(to);
     if (address === undefined) throw this.#noAddress(to);
     try {
-      const peer = await this.#inTime(this.#peer(to, address, use), timeoutMs);
+      // Connecting may take longer than the caller can wait.
+      const connecting = this.#peer(to, address, use);
+      const peer = await withTimeout(connecting, { clock: this.#options.clock, timeoutMs });
+      if (peer === undefined) {
+        throw new NoAnswer(`no connection within ${timeoutMs} ms`, { isGone: false });
+      }
       if (call.fallback !== undefined && !peer.supports(api, version)) return call.fallback;
       const leftMs = Math.max(1, beganMs + timeoutMs - clock.monotonic());
       const answer = await peer.ask(api, { version, body }, { timeoutMs: leftMs });
@@ -265,16 +271,6 @@ export class ReplicaLinks {
       const isGone = error instanceof NoAnswer ? error.isGone : !isLate && !isRejection(error);
       throw new NoAnswer(`No response from node ${to}: ${error.message}`, { isGone, cause: error });
     }
-  }
-
-  /** An attempt to connect may take longer than whoever asks can wait. */
-  #inTime(connecting: Promise<NodePeer>, timeoutMs: number): Promise<NodePeer> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#options.clock.schedule(timeoutMs, () => {
-        reject(new NoAnswer(`no connection within ${timeoutMs} ms`, { isGone: false }));
-      });
-      connecting.then(resolve, reject).finally(() => timer.cancel());
-    });
   }
 
   #learnFrom(answer: unknown): void {

@@ -2,6 +2,7 @@
 // look at is looked at here, and whoever asks hears of it once the new voters have committed it.
 
 import { type Address, type Clock, type Uuid, ZERO_UUID } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { KRAFT_VERSION } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import {
@@ -194,13 +195,8 @@ export class VoterChanges {
 
   async #whenCommitted(endOffset: number): Promise<void> {
     const { quorum, clock, timeoutMs } = this.#options;
-    const { promise, reject } = Promise.withResolvers<never>();
-    const timer = clock.schedule(timeoutMs, () => reject(new Refusal("REQUEST_TIMED_OUT")));
-    try {
-      await Promise.race([quorum.whenCommitted(endOffset), promise]);
-    } finally {
-      timer.cancel();
-    }
+    const isCommitted = await within(clock, timeoutMs, quorum.whenCommitted(endOffset));
+    if (!isCommitted) throw new Refusal("REQUEST_TIMED_OUT");
   }
 
   async #versionsOf(voter: ReplicaKey, address: Address): Promise<KraftVersions> {

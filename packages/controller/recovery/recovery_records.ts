@@ -1,6 +1,7 @@
 // The metadata records with which a recovered quorum begins. The surviving log may lack the last
 // committed records, and the brokers of the lost controllers may have lost their data. Pure.
 
+import { runSteps } from "@odradek/base/steps";
 import {
   applyBatch,
   type ClusterImage,
@@ -14,7 +15,7 @@ import {
   encodeMetadataRecord,
   type MetadataRecordDraft,
 } from "@odradek/protocol/schemas/metadata/mod";
-import { decideFenceBroker } from "../decide/fence_broker.ts";
+import { decideFenceBrokers } from "../decide/fence_broker.ts";
 import { type ReplicaLoss, SurvivingReplicas } from "./surviving_replicas.ts";
 
 /** An upper limit for the elections, of the quorum or of a partition, in the lost records. */
@@ -42,7 +43,7 @@ export function recoveryRecords(
   // in them, only those would remain eligible to lead, although they may come back empty.
   for (const id of loss.lost) {
     const broker = next.brokers.get(id);
-    if (broker !== undefined) add(decideFenceBroker(next, broker, { config }).records);
+    if (broker !== undefined) add(runSteps(decideFenceBrokers(next, [broker], { config })).records);
   }
   add(new SurvivingReplicas(next, loss).records());
   // A producer id that was issued twice would make brokers drop records as duplicates.

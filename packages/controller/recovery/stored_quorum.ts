@@ -74,9 +74,9 @@ export class StoredQuorum implements AsyncDisposable {
 
   /** Like a start, it cuts a torn tail off the log. The caller must hold the directory's lock. */
   static async open(options: StoredQuorumOptions): Promise<StoredQuorum> {
-    const { node, files, warn } = options;
+    const { node, files, clock, warn } = options;
     const directory = `${node.metadataLogDir}/${METADATA_TOPIC}-0`;
-    const newest = await loadNewestSnapshot(files, directory, warn);
+    const newest = await loadNewestSnapshot({ files, clock }, directory, warn);
     const request = { directory, config: node.config, wasClean: false, snapshot: newest };
     const log = await openMetadataLog(request, options);
     const { metadataLogDir } = node;

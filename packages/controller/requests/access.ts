@@ -15,8 +15,9 @@ import type { Quorum } from "../quorum/quorum.ts";
 
 export interface ControllerAccess {
   readonly config: ResolvedConfig;
-  readonly controller: Pick<Controller, "image">;
+  readonly controller: Pick<Controller, "image" | "prepareWith">;
   readonly quorum: Pick<Quorum, "epoch" | "hasDelivered">;
+  readonly isController: boolean;
   readonly logger: Logger;
   /** Counters of the thread. */
   readonly counters: ThreadCounters | undefined;
@@ -33,5 +34,7 @@ export function controllerHooks(access: ControllerAccess): Hooks {
     // that was committed before.
     isLoaded: () => (isLoaded ||= quorum.hasDelivered && controller.image.epoch === quorum.epoch),
   });
+  // Without that role, this thread forwards requests and authorizes none.
+  if (access.isController) controller.prepareWith((image) => authorizer.prepare(image));
   return accessHooks(authorizer, { lines: logger.access, counters });
 }

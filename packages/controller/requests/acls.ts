@@ -1,6 +1,8 @@
 // CreateAcls and DeleteAcls: from brokers that forward them, or from tools that ask the controller
 // itself.
 
+import type { Steps } from "@odradek/base/steps";
+import type { ClusterImage } from "@odradek/metadata";
 import { AclIndex } from "@odradek/metadata/access/acl_index";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
@@ -23,7 +25,12 @@ export function aclEndpoints(
   hooks: Hooks,
   config: ResolvedConfig,
 ): Endpoint[] {
-  const index = new AclIndex();
+  let index = new AclIndex();
+  /** The first decision after a failover must index all ACLs. */
+  function* indexOf({ acls }: ClusterImage): Steps<AclIndex> {
+    if (!index.isNear(acls)) index = yield* AclIndex.build(acls);
+    return index;
+  }
   const check = (context: RequestContext): void => {
     if (!hooks.authorize(context, "Alter", CLUSTER)) {
       throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
@@ -36,9 +43,9 @@ export function aclEndpoints(
     endpoint(CreateAcls, {
       async handle({ creations }, context) {
         check(context);
-        const results = await controller.decide((next, given) =>
-          decideCreateAcls(next, { creations, index }, given),
-        );
+        const results = await controller.decide(function* (next, given) {
+          return yield* decideCreateAcls(next, { creations, index: yield* indexOf(next) }, given);
+        });
         return { results };
       },
       refuse: ({ creations }, { code: errorCode, message: errorMessage }) => ({
@@ -48,9 +55,9 @@ export function aclEndpoints(
     endpoint(DeleteAcls, {
       async handle({ filters }, context) {
         check(context);
-        const filterResults = await controller.decide((next) =>
-          decideDeleteAcls(next, { filters, index }),
-        );
+        const filterResults = await controller.decide(function* (next) {
+          return yield* decideDeleteAcls(next, { filters, index: yield* indexOf(next) });
+        });
         return { filterResults };
       },
       refuse: ({ filters }, refusal) => ({

@@ -7,7 +7,7 @@ import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Fencing } from "../sessions/fencing.ts";
 import type { Controller } from "../controller.ts";
-import { decideBrokerHeartbeat } from "../decide/broker_heartbeat.ts";
+import { decideBrokerHeartbeat, steadyReply } from "../decide/broker_heartbeat.ts";
 
 export function brokerHeartbeatEndpoint(
   controller: Controller,
@@ -22,9 +22,14 @@ export function brokerHeartbeatEndpoint(
       const key = { id: request.brokerId as NodeId, epoch: safeInteger(request.brokerEpoch) };
       const readEndOffset = safeInteger(request.currentMetadataOffset) + 1;
       const responded = sessions.arrived(key, context, readEndOffset);
-      const reply = await controller.decide((next, given) =>
+      // A queued fencing must come first, or the broker would believe that it has a new session.
+      const steady = sessions.isBeingFenced(key.id)
+        ? undefined
+        : controller.replyAtOnce((next) => steadyReply(next, request));
+      const replying = steady ?? controller.decide((next, given) =>
         decideBrokerHeartbeat(next, request, { ...given, sessions })
-      ).finally(responded);
+      );
+      const reply = await replying.finally(responded);
       if (reply.shouldShutDown) sessions.left(key);
       if (request.wantShutDown) sessions.leaves(key);
       return { errorCode: errors.NONE.code, ...reply };

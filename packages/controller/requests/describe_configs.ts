@@ -38,6 +38,9 @@ export function describeConfigsEndpoint(node: ConfiguredNode, hooks: Hooks): End
             "DescribeConfigs",
             type === "Cluster" ? CLUSTER : { type, name },
           ),
+        isVisible: (type, name) =>
+          hooks.allows(context, "Describe", { type, name }) &&
+          hooks.allows(context, "DescribeConfigs", { type, name }),
       });
       return { results: request.resources.map(describe) };
     },

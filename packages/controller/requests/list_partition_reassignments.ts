@@ -1,10 +1,16 @@
 // ListPartitionReassignments: which replicas are on their way, on the active controller.
 
-import type { PartitionImage } from "@odradek/metadata";
+import type { Clock } from "@odradek/base";
+import { runInSlices } from "@odradek/base/async/slices";
+import { mapInSteps, type Steps } from "@odradek/base/steps";
+import type { ClusterImage, PartitionImage } from "@odradek/metadata";
+import { candidateTopics } from "@odradek/metadata/topic_index";
 import { CLUSTER, type Endpoint, endpoint, type Hooks } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
   ListPartitionReassignments,
+  type ListPartitionReassignmentsRequest,
+  type ListPartitionReassignmentsResponse,
 } from "@odradek/protocol/messages/list_partition_reassignments";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Controller } from "../controller.ts";
@@ -12,32 +18,19 @@ import type { Controller } from "../controller.ts";
 export function listPartitionReassignmentsEndpoint(
   controller: Controller,
   hooks: Hooks,
+  clock: Clock,
 ): Endpoint {
   return endpoint(ListPartitionReassignments, {
     handle({ topics }, context) {
       if (!hooks.authorize(context, "Describe", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      if (!controller.isActive) throw new Refusal("NOT_CONTROLLER");
-      const isAsked = (name: string, partition: number): boolean =>
-        topics === null ||
-        topics.some((one) => one.name === name && one.partitionIndexes.includes(partition));
-      const moving = [...controller.image.topics.values()].map(({ name, partitions }) => ({
-        name,
-        partitions: partitions
-          .filter((one) => isMoving(one) && isAsked(name, one.partition))
-          .map(({ partition, replicas, adding, removing }) => ({
-            partitionIndex: partition,
-            replicas: [...replicas],
-            addingReplicas: [...adding],
-            removingReplicas: [...removing],
-          })),
-      }));
-      return {
-        errorCode: errors.NONE.code,
-        errorMessage: null,
-        topics: moving.filter(({ partitions }) => partitions.length > 0),
-      };
+      // A deposed leader would report a reassignment that its successor began as complete.
+      const current = controller.replyAtOnce((image) => image);
+      if (current === undefined) throw new Refusal("NOT_CONTROLLER");
+      return current
+        .then((image) => runInSlices(reassignments(image, topics), clock))
+        .then((moving) => ({ errorCode: errors.NONE.code, errorMessage: null, topics: moving }));
     },
     // As Kafka does, it names what was asked for, and tells nothing of it.
     refuse: ({ topics }, { code, message }) => ({
@@ -54,6 +47,27 @@ export function listPartitionReassignmentsEndpoint(
       })),
     }),
   });
+}
+
+function* reassignments(
+  image: ClusterImage,
+  filter: ListPartitionReassignmentsRequest["topics"],
+): Steps<ListPartitionReassignmentsResponse["topics"]> {
+  const requested = filter && Map.groupBy(filter, ({ name }) => name);
+  const topics = yield* candidateTopics(image, ({ reassigning }) => reassigning > 0);
+  const all = yield* mapInSteps(topics, ({ name, partitions }) => {
+    const indexes = new Set(requested?.get(name)?.flatMap((one) => one.partitionIndexes));
+    const moving = partitions
+      .filter((one) => isMoving(one) && (requested === null || indexes.has(one.partition)))
+      .map(({ partition, replicas, adding, removing }) => ({
+        partitionIndex: partition,
+        replicas: [...replicas],
+        addingReplicas: [...adding],
+        removingReplicas: [...removing],
+      }));
+    return { name, partitions: moving };
+  });
+  return all.filter(({ partitions }) => partitions.length > 0);
 }
 
 function isMoving({ adding, removing }: PartitionImage): boolean {

@@ -9,7 +9,8 @@ const test = suite("requests/list_partition_reassignments");
 
 test("ListPartitionReassignments names what it refuses to tell", () => {
   const hooks = { authorize: () => false };
-  const { handle, refuse } = listPartitionReassignmentsEndpoint({} as never, hooks as never);
+  const none = {} as never;
+  const { handle, refuse } = listPartitionReassignmentsEndpoint(none, hooks as never, none);
   const request = { timeoutMs: 1000, topics: [{ name: "t", partitionIndexes: [3] }] };
   assert.throws(
     () => handle(request, {} as never),

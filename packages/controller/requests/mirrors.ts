@@ -24,8 +24,8 @@ export function alterMirrorEndpoint(controller: Controller, hooks: Hooks): Endpo
         throw new Refusal("TOPIC_AUTHORIZATION_FAILED", `Delete on topic ${name} is required`);
       }
       const { decideAlterMirror } = await loadMirrorDecisions();
-      return await controller.decide((next, given) => {
-        return { records: decideAlterMirror(next, request, given), reply: {} };
+      return await controller.decide(function* (next, given) {
+        return { records: yield* decideAlterMirror(next, request, given), reply: {} };
       });
     },
     refuse,
@@ -39,8 +39,8 @@ export function updateMirrorEndpoint(controller: Controller, hooks: Hooks): Endp
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
       const { decideUpdateMirror } = await loadMirrorDecisions();
-      return await controller.decide((next, given) => {
-        return { records: decideUpdateMirror(next, request, given), reply: {} };
+      return await controller.decide(function* (next, given) {
+        return { records: yield* decideUpdateMirror(next, request, given), reply: {} };
       });
     },
     refuse,

@@ -1,6 +1,6 @@
 // Every API that a controller serves: the one list. ApiVersions is made from it.
 
-import type { Bug, NodeId } from "@odradek/base";
+import type { Bug, Clock, NodeId } from "@odradek/base";
 import { finalizedFeatures, SUPPORTED_FEATURES } from "@odradek/metadata";
 import { configuredResources } from "@odradek/metadata/access/configured_resources";
 import type { Loggers, Lookup, ResolvedConfig } from "@odradek/metadata/configs/mod";
@@ -74,6 +74,7 @@ import { voteEndpoint } from "./vote.ts";
 
 export interface ControllerServices {
   readonly controller: Controller;
+  readonly clock: Clock;
   readonly changes: PartitionChanges;
   /** Absent: hosts can only be named by their address. */
   readonly lookup: Lookup | undefined;
@@ -118,7 +119,7 @@ function publicEndpoints(services: ControllerServices): Endpoint[] {
     ...delegationTokenEndpoints({ ...services, isForwarded: false }),
     ...[...ofBrokers(services, hooks), ...ofReplicas].map((one) => tellingOfOutsiders(one, lines)),
     describeClusterEndpoint(quorum, hooks),
-    describeAclsEndpoint(config, quorum, hooks),
+    describeAclsEndpoint({ config, clock: services.largeRequests.clock }, quorum, hooks),
     describeConfigsEndpoint({ nodeId, config, loggers, image: quorum.image }, hooks),
     nodeReportEndpoint(services.tellReport, hooks, () => configuredResources(quorum.image())),
     ...SASL_ENDPOINTS,
@@ -188,7 +189,7 @@ function ofClients(services: ControllerServices, isForwarded = false): Endpoint[
     unregisterBrokerEndpoint(controller, hooks),
     unregisterControllerEndpoint(controller, quorum, hooks),
     alterPartitionReassignmentsEndpoint(controller, hooks),
-    listPartitionReassignmentsEndpoint(controller, hooks),
+    listPartitionReassignmentsEndpoint(controller, hooks, services.clock),
     describeQuorumEndpoint(quorum, hooks),
     addRaftVoterEndpoint(quorum, hooks),
     removeRaftVoterEndpoint(quorum, hooks),

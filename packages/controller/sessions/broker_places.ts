@@ -11,6 +11,7 @@ import {
   sleep,
   type Transport,
 } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { VERSION } from "@odradek/base/version";
 import {
   type BrokerImage,
@@ -101,9 +102,9 @@ export class BrokerPlaces {
 
   async #seek(broker: BrokerImage, sought: Sought): Promise<void> {
     const { signal } = this.#stopping;
-    for (let pauseMs = FIRST_PAUSE_MS; sought.place === undefined; pauseMs *= 2) {
-      await sleep(this.#options.clock, Math.min(pauseMs, PAUSE_MS_MAX), signal)
-        .catch(() => undefined);
+    for (let retries = 0; sought.place === undefined; retries++) {
+      const backoffMs = exponentialBackoff(retries, FIRST_PAUSE_MS, PAUSE_MS_MAX);
+      await sleep(this.#options.clock, backoffMs, signal).catch(() => undefined);
       if (signal.aborted || this.#sought.get(broker.id) !== sought) return;
       sought.place = await this.#find(broker);
     }

@@ -5,6 +5,7 @@ import {
   type Address,
   addressText,
   type Clock,
+  type NodeId,
   reason,
   sleep,
   type Timer,
@@ -14,7 +15,7 @@ import {
 } from "@odradek/base";
 import { connectWithin, type Logger, type RequestContext } from "@odradek/network";
 import type { Controller } from "../controller.ts";
-import { decideFenceBroker } from "../decide/fence_broker.ts";
+import { decideFenceBrokers } from "../decide/fence_broker.ts";
 import type { BrokerPlaces, BrokerPlace } from "./broker_places.ts";
 import {
   BrokerSessions,
@@ -33,6 +34,12 @@ export interface FencingOptions {
   readonly logger: Logger;
 }
 
+interface ExpiredSession extends SessionKey {
+  readonly why: string;
+  /** The last contact, in monotonic ms. */
+  readonly sinceMs: number;
+}
+
 /** How often and at which intervals somebody is looked for. */
 const PROBES = 3;
 const PROBE_MS = 100;
@@ -46,6 +53,10 @@ export class Fencing {
   readonly #sessions: BrokerSessions;
   /** Of connections that heartbeats have come on: told once when they end. */
   readonly #watched = new Map<AbortSignal, number>();
+  /** Brokers whose fencing is not committed yet, once for each decision. */
+  readonly #beingFenced: NodeId[] = [];
+  /** The sessions whose own decision has not begun, and that have had no heartbeat since. */
+  readonly #queued = new Set<ExpiredSession>();
   readonly #stopping = new AbortController();
   #connections = 0;
   #lastFailoverMs = 0;
@@ -96,6 +107,8 @@ export class Fencing {
   ): () => void {
     const isRegistered = this.#options.controller.image.brokers.get(key.id)?.epoch === key.epoch;
     if (!this.#isActive || !isRegistered) return () => undefined;
+    // After a short network outage, a large cluster would go on fencing live brokers for minutes.
+    for (const one of this.#queued) if (one.id === key.id) this.#queued.delete(one);
     const connection = this.#renew(key, signal, { readEndOffset, isWaiting: true });
     return () => {
       this.#sessions.responded(key, { connection, nowMs: this.#now() });
@@ -148,6 +161,10 @@ export class Fencing {
 
   isAlive(key: SessionKey): boolean {
     return this.#sessions.isAlive(key, this.#now());
+  }
+
+  isBeingFenced(id: NodeId): boolean {
+    return this.#beingFenced.includes(id);
   }
 
   isOver(key: SessionKey): boolean {
@@ -234,20 +251,33 @@ export class Fencing {
     }
   }
 
+  /**
+   * A decision also fences the brokers that are queued after it, as when a zone is lost. They keep
+   * their own decisions, because an older heartbeat in the queue may unfence them in between.
+   */
   async #fence(key: SessionKey, why: string): Promise<void> {
     const { controller, clock, logger } = this.#options;
-    const sinceMs = this.#sessions.silentSinceMs(key) ?? clock.monotonic();
+    const own = { ...key, why, sinceMs: this.#sessions.silentSinceMs(key) ?? clock.monotonic() };
     this.#sessions.ended(key);
+    this.#beingFenced.push(key.id);
+    this.#queued.add(own);
     try {
-      const isFenced = await controller.decide((next, given) =>
-        decideFenceBroker(next, key, given)
-      );
-      if (!isFenced) return;
-      this.#lastFailoverMs = clock.monotonic() - sinceMs;
-      logger.info(`Broker ${key.id} is fenced: ${why}`);
+      let expired: readonly ExpiredSession[] = [];
+      const fenced = await controller.decide((next, given) => {
+        expired = [...this.#queued];
+        this.#queued.delete(own);
+        return decideFenceBrokers(next, expired, given);
+      });
+      for (const one of expired.filter(({ id }) => fenced.includes(id))) {
+        this.#lastFailoverMs = clock.monotonic() - one.sinceMs;
+        logger.info(`Broker ${one.id} is fenced: ${one.why}`);
+      }
     } catch (error) {
-      // Whoever is the active controller next grants it a session, and sees for itself.
+      // The next active controller gives the broker a new session, which expires in turn.
       logger.warn({ err: error }, `Broker ${key.id} could not be fenced: ${reason(error)}`);
+    } finally {
+      this.#queued.delete(own);
+      this.#beingFenced.splice(this.#beingFenced.indexOf(key.id), 1);
     }
   }
 }

@@ -2,6 +2,7 @@
 // gone from where it has reached them before.
 
 import { type Address, nodeId, seededRandom, type Transport, Unreached } from "@odradek/base";
+import { runSteps, type Steps } from "@odradek/base/steps";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
@@ -53,10 +54,10 @@ class Bench {
     const controller = {
       image: this.#image,
       isActive: true,
-      decide: (decision: (next: ClusterImage, given: object) => { records: object[] }) => {
-        const { records: [first] } = decision(this.#image, { config: configOf({}) });
-        this.fenced.push((first as { brokerId: number }).brokerId);
-        return Promise.resolve(true);
+      decide: (decision: (next: ClusterImage, given: object) => Steps<{ reply: number[] }>) => {
+        const { reply } = runSteps(decision(this.#image, { config: configOf({}) }));
+        this.fenced.push(...reply);
+        return Promise.resolve(reply);
       },
     } as unknown as Controller;
     const transport = this.#named(this.network.transport("controller"));

@@ -1,11 +1,14 @@
 // What a node begins with: the newest snapshot that can be read, and the state of the metadata that
 // it holds. The log goes on where it ends.
 
-import { type Files, reason } from "@odradek/base";
-import { type MetadataSnapshot, type MetadataState, snapshotState } from "@odradek/metadata";
+import { type Clock, type Files, reason } from "@odradek/base";
+import { runInSlices } from "@odradek/base/async/slices";
+import type { Steps } from "@odradek/base/steps";
+import { type MetadataSnapshot, type MetadataState, snapshotStateInSteps } from "@odradek/metadata";
+import { partitionSummary } from "@odradek/metadata/topic_index";
 import type { ControlRecord } from "@odradek/protocol/schemas/control/mod";
 import { decodeCheckpointControl } from "../checkpoint_file.ts";
-import { removeLeftovers, type StoredSnapshot, storedSnapshots } from "./stored.ts";
+import { removeLeftovers, storedSnapshots } from "./stored.ts";
 
 export interface LoadedSnapshot extends MetadataSnapshot {
   readonly state: MetadataState;
@@ -13,16 +16,23 @@ export interface LoadedSnapshot extends MetadataSnapshot {
   readonly control: readonly ControlRecord[];
 }
 
+export interface SnapshotPorts {
+  readonly files: Files;
+  readonly clock: Clock;
+}
+
 /** Undefined if there is none. `warn`: of each that cannot be read, and why. */
 export async function loadNewestSnapshot(
-  files: Files,
+  { files, clock }: SnapshotPorts,
   directory: string,
   warn: (message: string) => void,
 ): Promise<LoadedSnapshot | undefined> {
   await removeLeftovers(files, directory);
   for (const stored of (await storedSnapshots(files, directory)).reverse()) {
     try {
-      return await load(files, stored);
+      const { path, endOffset, epoch } = stored;
+      const bytes = await files.readWhole(path) ?? new Uint8Array(0);
+      return await runInSlices(decodeSnapshot({ bytes, endOffset, epoch }), clock);
     } catch (error) {
       warn(`Cannot use snapshot "${stored.path}", using the previous one: ${reason(error)}`);
     }
@@ -30,10 +40,10 @@ export async function loadNewestSnapshot(
   return undefined;
 }
 
-async function load(files: Files, stored: StoredSnapshot): Promise<LoadedSnapshot> {
-  const { path, endOffset, epoch } = stored;
-  const bytes = await files.readWhole(path) ?? new Uint8Array(0);
-  const control = decodeCheckpointControl(bytes);
-  const snapshot = { bytes, endOffset, epoch };
-  return { ...snapshot, control, state: snapshotState(snapshot) };
+/** Also builds the index of topics. Throws Malformed, or Fault "corrupt" for a contradiction. */
+export function* decodeSnapshot(snapshot: MetadataSnapshot): Steps<LoadedSnapshot> {
+  const control = decodeCheckpointControl(snapshot.bytes);
+  const state = yield* snapshotStateInSteps(snapshot);
+  yield* partitionSummary(state.image);
+  return { ...snapshot, control, state };
 }

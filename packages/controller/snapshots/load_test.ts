@@ -70,7 +70,7 @@ test("loadNewestSnapshot takes the newest that can be read", async () => {
     }
     const warnings: string[] = [];
     const warn = (message: string): void => void warnings.push(message);
-    const loaded = await world.settle(loadNewestSnapshot(files, directory, warn));
+    const loaded = await world.settle(loadNewestSnapshot(world, directory, warn));
     const message = Object.keys(contents).join(", ");
     assert.is(loaded?.state.image.features.get("f"), level, message);
     assert.is(warnings.length, wanted.length, message);

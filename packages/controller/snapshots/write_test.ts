@@ -32,9 +32,9 @@ function write(world: SnapshotDisk, what: SnapshotDraft, given: Given = {}): Pro
 
 async function load(world: SnapshotDisk): Promise<[LoadedSnapshot | undefined, string[]]> {
   const warnings: string[] = [];
-  const { files, directory } = world;
+  const { directory } = world;
   const warn = (message: string): void => void warnings.push(message);
-  return [await world.settle(loadNewestSnapshot(files, directory, warn)), warnings];
+  return [await world.settle(loadNewestSnapshot(world, directory, warn)), warnings];
 }
 
 test("writeSnapshot leaves what loadNewestSnapshot gives back", async () => {

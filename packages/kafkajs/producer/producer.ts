@@ -1,6 +1,6 @@
 // The producer, as programs for kafkajs use it: an object of functions that need no `this`.
 
-import { sleep } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { afterRetries, retryTimeMs } from "../connection/retrying.ts";
 import type { KafkaSession } from "../connection/session.ts";
 import { KafkaJSError, KafkaJSNonRetriableError } from "../errors/errors.ts";
@@ -135,11 +135,7 @@ class OpenProducer {
   /** Waits for what is on its way, but not for ever: programs have to end without brokers, too. */
   async close(): Promise<void> {
     const { clock, settings } = this.#session.cluster;
-    const waited = new AbortController();
-    const waitMs = Math.min(settings.requestTimeoutMs, CLOSE_MS_MAX);
-    const late = sleep(clock, waitMs, waited.signal).catch(() => undefined);
-    await Promise.race([this.#finish(), late]);
-    waited.abort();
+    await within(clock, Math.min(settings.requestTimeoutMs, CLOSE_MS_MAX), this.#finish());
     this.#senders.close();
   }
 

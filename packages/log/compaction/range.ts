@@ -1,5 +1,5 @@
-// Which part of a log is compacted next, and whether it is worth it (storage format §11): whole
-// segments that are committed, from the first record that was not compacted yet on.
+// Selects the next range of a log to compact, and decides whether it is worth compacting: whole,
+// committed segments, starting at the first dirty offset.
 
 import type { Segment } from "../segments/segment.ts";
 

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import type { DirectoryEntry, Files } from "@odradek/base";
-import { syncWholeNow } from "../native/sync.ts";
+import { syncWholeNow } from "@odradek/native/files/sync";
 import { DiskFile } from "./data_file.ts";
 import { errorCode, onDisk } from "./errors.ts";
 import { diskContext, diskFiles, type DiskOptions } from "./files.ts";

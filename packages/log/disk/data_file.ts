@@ -4,15 +4,18 @@
 import { close, closeSync, ftruncateSync, openSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import { promisify } from "node:util";
-import { assert, type Clock, type DataFile, Fault, type Lease } from "@odradek/base";
-import type { Kernel } from "../native/kernel.ts";
-import { currentSize } from "../native/size.ts";
-import { syncContent, syncContentNow } from "../native/sync.ts";
+import { assert, type Clock, type DataFile, Fault, type Lease, reason } from "@odradek/base";
+import type { Kernel } from "@odradek/native/files/kernel";
+import { probeFileInMemory } from "@odradek/native/files/page_cache";
+import { currentSize } from "@odradek/native/files/size";
+import { syncContent, syncContentNow } from "@odradek/native/files/sync";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
 import { FileEvictions, wholeUnits } from "./eviction.ts";
 import { readAll, readAllSync, readOver, type ReadSource } from "./read_all.ts";
+import type { ReplacementRate } from "./replacement_rate.ts";
 import { type Residency, wholeBlocks } from "./residency.ts";
+import type { UnsyncedFiles } from "./unsynced_files.ts";
 import type { BeforeTruncate, BeforeUnmap, WindowPool } from "./windows.ts";
 import { endLeasesAbove, Window, windowFor } from "./windows.ts";
 import { writeAll, writeAllAsync } from "./write_all.ts";
@@ -21,11 +24,15 @@ const closeAsync = promisify(close);
 
 /** A write of this size takes several times as long as handing it to another thread. */
 const SLOW_WRITE_BYTES = 128 * 1024;
+/** A smaller read is cheap to copy, so it never displaces another file's window. */
+const DISPLACING_READ_BYTES = 32 * 1024;
 
 /** What all files of a thread share. */
 export interface DiskContext {
   readonly windows: WindowPool;
+  readonly replacements: ReplacementRate;
   readonly descriptors: DescriptorPool;
+  readonly unsynced: UnsyncedFiles;
   readonly residency: Residency;
   readonly beforeUnmap: BeforeUnmap;
   readonly beforeTruncate: BeforeTruncate;
@@ -34,6 +41,8 @@ export interface DiskContext {
   readonly bulk: <T>(work: () => Promise<T>) => Promise<T>;
   /** Told how long each sync took, with its wait for a turn. */
   readonly synced: (path: string, ms: number) => void;
+  /** As `DiskOptions.lostWrite`. */
+  readonly lostWrite: ((path: string, fault: Fault) => void) | undefined;
   readonly kernel: Kernel;
   /** The thread has nothing to do but wait for the disk: that is cheapest. */
   readonly mayWait: boolean;
@@ -57,6 +66,10 @@ export class DiskFile implements DataFile, Reopenable {
   /** Resumes `close` after the last of those operations. */
   #resumeClose: (() => void) | undefined;
   #isUnsynced = false;
+  /** An error from closing the descriptor early. The kernel reports it only once. */
+  #lostWrite: Fault | undefined;
+  /** The last background sync that has begun. It may have received such an error. */
+  #lateSync: Promise<void> | undefined;
   /** The parts that the file has behind `size`. They keep the descriptor open. */
   #staged: readonly Uint8Array[] | "in progress" | undefined;
   /** Undefined until the first eviction. */
@@ -92,7 +105,11 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
+    if (this.#lostWrite !== undefined) throw this.#lostWrite;
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
     if (this.#staged === undefined || !this.#takeStaged(parts, position)) {
+      // An empty write takes over the unsynced bytes of another thread, which exist already.
+      if (length > 0) this.#checkSyncQueue();
       // Otherwise the truncated bytes would become zeros, and nothing would report the loss.
       this.#checkSize();
       const fd = this.#descriptor();
@@ -104,8 +121,17 @@ export class DiskFile implements DataFile, Reopenable {
         throw error;
       }
     }
-    const length = parts.reduce((sum, part) => sum + part.length, 0);
     this.#size = Math.max(this.#size, position + length);
+  }
+
+  /** Throws Fault "process", as for any other shortage of descriptors. */
+  #checkSyncQueue(): void {
+    if (this.#isUnsynced || !this.#context.unsynced.isOverloaded(this.path)) return;
+    throw new Fault(
+      "process",
+      `Cannot write "${this.path}": too many open files wait for a sync of its stalled disk. ` +
+        "Check the disk, and raise the open file limit (ulimit -n)",
+    );
   }
 
   isWriteSlow(length: number): boolean {
@@ -114,6 +140,7 @@ export class DiskFile implements DataFile, Reopenable {
 
   async stage(parts: readonly Uint8Array[]): Promise<void> {
     this.unstage();
+    this.#checkSyncQueue();
     this.#checkSize();
     const fd = this.#descriptor();
     this.#staged = "in progress";
@@ -152,11 +179,15 @@ export class DiskFile implements DataFile, Reopenable {
     onDisk("truncate", this.path, () => ftruncateSync(fd, this.#size));
   }
 
+  get areMappingsScarce(): boolean {
+    return this.#context.windows.isFull;
+  }
+
   view(position: number, length: number): Lease {
     const { path, size } = this;
     const isWithin = position >= 0 && position + length <= size;
     assert(isWithin, "A view lies within the file", { path, position, length, size });
-    const window = this.#window(position, length);
+    const window = this.#window(position, length, length >= DISPLACING_READ_BYTES);
     if (window === undefined) return this.#copied(position, length);
     return window.lease(position, length, this);
   }
@@ -200,7 +231,8 @@ export class DiskFile implements DataFile, Reopenable {
     if (window !== undefined && isMappingInMemory !== undefined) {
       return isMappingInMemory(window.address + position - window.base, length);
     }
-    return isFileInMemory?.(this.#descriptor(), position, length) ?? false;
+    const inspect = isFileInMemory ?? (isMappingInMemory && probeFileInMemory);
+    return inspect?.(this.#descriptor(), position, length) ?? false;
   }
 
   async warm(position: number, length: number): Promise<void> {
@@ -219,7 +251,7 @@ export class DiskFile implements DataFile, Reopenable {
   /** False: it is not mapped, or cannot be read that way. */
   async #populate(position: number, length: number): Promise<boolean> {
     const { populate } = this.#context.kernel;
-    const window = populate && this.#window(position, length);
+    const window = populate && this.#window(position, length, length >= DISPLACING_READ_BYTES);
     if (populate === undefined || window === undefined) return false;
     const lease = window.lease(position, length);
     try {
@@ -263,7 +295,9 @@ export class DiskFile implements DataFile, Reopenable {
     const fd = this.#descriptor();
     // What is written meanwhile is for the next one.
     this.#markUnsynced(false);
-    const { mayWait, bulk, clock, synced } = this.#context;
+    const { mayWait, bulk, clock, synced, unsynced } = this.#context;
+    // The descriptor stays open until the sync has its result.
+    unsynced.release(this);
     const beganMs = clock.monotonic();
     if (mayWait) onDisk("sync", this.path, () => syncContentNow(fd));
     else {
@@ -271,6 +305,8 @@ export class DiskFile implements DataFile, Reopenable {
       await this.#waitFor(() => bulk(sync));
     }
     if (this.#evictions !== undefined) await this.#evictions.checkWrites();
+    if (this.#lateSync !== undefined) await this.#lateSync;
+    if (this.#lostWrite !== undefined) throw this.#lostWrite;
     synced(this.path, clock.monotonic() - beganMs);
   }
 
@@ -303,6 +339,7 @@ export class DiskFile implements DataFile, Reopenable {
     this.#windows = NONE;
     const fd = this.#fd;
     this.#context.descriptors.closed(this);
+    this.#context.unsynced.release(this);
     if (fd === undefined) return;
     try {
       this.unstage();
@@ -313,11 +350,55 @@ export class DiskFile implements DataFile, Reopenable {
     }
   }
 
-  /** Its descriptor, without waiting. Windows stay: they need none. */
+  /** Closes only the descriptor; windows need none. The next write or sync reports a failure. */
   closeNow(): void {
-    this.#context.descriptors.closed(this);
-    if (this.#fd !== undefined) closeSync(this.#fd);
+    const { descriptors, unsynced, mayWait } = this.#context;
+    const fd = this.#fd;
+    descriptors.closed(this);
+    if (fd === undefined) return;
     this.#fd = undefined;
+    if (this.#isUnsynced && !unsynced.pin(this, fd)) {
+      const sync = (): Promise<void> => (this.#lateSync = this.#syncAndClose(fd));
+      if (!mayWait && unsynced.syncLater(this.path, sync)) {
+        this.#isUnsynced = false;
+        return;
+      }
+      // With a full queue, this slows the writers down to the disk's pace.
+      this.#keepError("sync", () => this.#syncNow(fd));
+    }
+    this.#keepError("close", () => closeSync(fd));
+  }
+
+  async #syncAndClose(fd: number): Promise<void> {
+    const { clock, synced } = this.#context;
+    const beganMs = clock.monotonic();
+    await syncContent(fd).then(
+      () => synced(this.path, clock.monotonic() - beganMs),
+      (cause: unknown) => this.#lose("sync", cause),
+    );
+    this.#keepError("close", () => closeSync(fd));
+  }
+
+  #syncNow(fd: number): void {
+    const { clock, synced } = this.#context;
+    const beganMs = clock.monotonic();
+    this.#isUnsynced = false;
+    syncContentNow(fd);
+    synced(this.path, clock.monotonic() - beganMs);
+  }
+
+  #keepError(verb: string, call: () => void): void {
+    try {
+      call();
+    } catch (cause) {
+      this.#lose(verb, cause);
+    }
+  }
+
+  #lose(verb: string, cause: unknown): void {
+    const message = `Cannot ${verb} "${this.path}": ${reason(cause)}`;
+    this.#lostWrite ??= new Fault("disk", message, { cause });
+    this.#context.lostWrite?.(this.path, this.#lostWrite);
   }
 
   #markUnsynced(isUnsynced: boolean): void {
@@ -360,8 +441,8 @@ export class DiskFile implements DataFile, Reopenable {
     }
   }
 
-  /** Undefined: the bytes are more than one holds, or the system maps no more. */
-  #window(position: number, length: number): Window | undefined {
+  /** Returns undefined if the range is too long for a window, or no window is available. */
+  #window(position: number, length: number, mayDisplace = false): Window | undefined {
     for (const known of this.#windows) {
       if (known.retired || !known.holds(position, length)) continue;
       this.#context.windows.used(known);
@@ -369,10 +450,12 @@ export class DiskFile implements DataFile, Reopenable {
     }
     const extent = windowFor(position, length);
     if (extent === undefined) return undefined;
+    const { windows, replacements } = this.#context;
+    if (windows.isFull && !(mayDisplace && replacements.take())) return undefined;
     const window = Window.open(this.#descriptor(), extent, this.#context.beforeUnmap);
     if (window === undefined) return undefined;
     this.#windows = [...this.#windows.filter((one) => !one.retired), window];
-    this.#context.windows.add(window, this);
+    windows.add(window, this);
     return window;
   }
 
@@ -380,6 +463,6 @@ export class DiskFile implements DataFile, Reopenable {
   #copied(position: number, length: number): Lease {
     const bytes = new Uint8Array(length);
     this.readSync(bytes, position);
-    return { bytes, release: () => undefined };
+    return { bytes, isBuffered: true, release: () => undefined };
   }
 }

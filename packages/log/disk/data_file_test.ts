@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { type DataFile, Fault, type Files, sleep } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { kernel } from "@odradek/native/files/kernel";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { kernel } from "../native/kernel.ts";
 import { inTemporaryDirectory, until } from "../testing/temporary.ts";
 import { diskFiles } from "./files.ts";
 

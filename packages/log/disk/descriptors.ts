@@ -1,16 +1,5 @@
-// The descriptors of one thread's files: at most so many are open. Files are opened when they are
-// used; where that makes too many, those go that were not used since somebody looked last.
-//
-// Those with bytes that are not synced go last, for the system may forget that it could not write:
-//
-// 1. A file is written, and its descriptor is closed.
-// 2. The system writes its pages, and the disk fails. Whoever opens the file next is told by his
-//    first sync, if nobody was before (Linux since 4.17).
-// 3. But nobody has it open or mapped, memory is short, and the inode goes, and the error with it.
-// 4. It is opened and synced: all is well, and the bytes are not there.
-//
-// They go all the same where there are more of them than descriptors: to sync each before would
-// cost every write a sync of another file.
+// Limits the open files of one thread. Files are opened on use, and those that were not used
+// recently are closed first. Unsynced files are closed last: see `unsynced_files.ts`.
 
 /** A file that may be opened again whenever it is used. */
 export interface Reopenable {
@@ -28,6 +17,8 @@ type Row = Set<Reopenable>;
 export class DescriptorPool {
   readonly #synced: Row = new Set();
   readonly #unsynced: Row = new Set();
+  /** The end of each row's last search. A new iterator would first scan the deleted entries. */
+  readonly #cursors = new Map<Row, Iterator<Reopenable, undefined>>();
   readonly #countMax: () => number;
 
   /** `countMax`: a function if the limit changes over time. */
@@ -76,12 +67,14 @@ export class DescriptorPool {
     return this.count < count;
   }
 
-  /** Whoever was used gets a second chance, at the end of the row. */
+  /** A file that was used gets a second chance, at the end of the row. */
   #trimRow(row: Row): void {
     const countMax = this.#countMax();
-    let left = 2 * row.size;
-    for (const file of row) {
-      if (this.count < countMax || left-- === 0) return;
+    // An unused iterator would retain every table that its set has outgrown.
+    if (this.count < countMax) this.#cursors.delete(row);
+    for (let left = 2 * row.size; left > 0 && this.count >= countMax; left--) {
+      const file = this.#next(row);
+      if (file === undefined) return;
       if (file.isBusy) continue;
       if (!file.wasUsed) {
         file.closeNow();
@@ -91,6 +84,14 @@ export class DescriptorPool {
       row.delete(file);
       row.add(file);
     }
+  }
+
+  #next(row: Row): Reopenable | undefined {
+    const file = this.#cursors.get(row)?.next().value;
+    if (file !== undefined) return file;
+    const cursor = row.values();
+    this.#cursors.set(row, cursor);
+    return cursor.next().value;
   }
 
   #rowOf(file: Reopenable): Row {

@@ -1,7 +1,7 @@
 // The steps of `DiskFile.evict`.
 
 import { type ByteRange, Fault } from "@odradek/base";
-import type { EvictionCalls } from "../native/eviction.ts";
+import type { EvictionCalls } from "@odradek/native/files/eviction";
 import type { Window } from "./windows.ts";
 
 /** The largest folio with 4 KB pages. The kernel evicts only whole folios. */

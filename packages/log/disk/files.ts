@@ -11,16 +11,18 @@ import {
   type FileLock,
   type Files,
 } from "@odradek/base";
-import { atMost } from "../native/at_most.ts";
-import { type Kernel, kernel } from "../native/kernel.ts";
-import { tryLock } from "../native/lock.ts";
-import { birthTimeOf, mountOf } from "../native/mount.ts";
-import { syncWhole } from "../native/sync.ts";
+import { atMost } from "@odradek/base/async/at_most";
+import { type Kernel, kernel } from "@odradek/native/files/kernel";
+import { tryLock } from "@odradek/native/files/lock";
+import { birthTimeOf, mountOf } from "@odradek/native/files/mount";
+import { syncWhole } from "@odradek/native/files/sync";
 import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
+import { ReplacementRate } from "./replacement_rate.ts";
 import { Residency } from "./residency.ts";
 import { checkSize, readFileUpTo } from "./size_limit.ts";
+import { UnsyncedFiles } from "./unsynced_files.ts";
 import { type BeforeTruncate, type BeforeUnmap, WindowPool, WINDOWS_MAX } from "./windows.ts";
 
 export interface DiskOptions {
@@ -31,12 +33,19 @@ export interface DiskOptions {
   readonly windows?: WindowPool;
   /** Open files that this thread keeps at a time. */
   readonly descriptorsMax?: number | (() => number);
+  /** Unsynced files that this thread may keep without a descriptor. Further ones are synced. */
+  readonly pinsMax?: () => number;
   /** Bulk operations (fsync) of this thread under way at a time. */
   readonly bulkMax?: number;
   /** What it can do, if not all that this one can. */
   readonly kernel?: Kernel;
   /** Told of each sync of a file, in ms. */
   readonly synced?: (path: string, ms: number) => void;
+  /**
+   * Receives the error of a sync or close that no caller waits for. The file reports it too, but
+   * not if it is reopened or has moved to another thread.
+   */
+  readonly lostWrite?: DiskContext["lostWrite"];
   /** Where other threads may have views of this one's windows: makes them let go. */
   readonly beforeUnmap?: BeforeUnmap;
   /** Needed if files move between threads: a previous owner may still have leases. */
@@ -45,6 +54,8 @@ export interface DiskOptions {
 
 /** Where nobody says how many the system lets the process have. */
 const DESCRIPTORS_MAX = 256;
+/** The default for `pinsMax`. */
+const PINS_MAX = 256;
 /** The default for `bulkMax`. */
 const BULK_MAX = 8;
 /** Of Linux; a container has that of the machine on which it runs, as it has its page cache. */
@@ -104,12 +115,15 @@ export function diskContext(options: DiskOptions): DiskContext {
   return {
     windows: options.windows ?? new WindowPool(options.windowsMax ?? WINDOWS_MAX),
     descriptors: new DescriptorPool(options.descriptorsMax ?? DESCRIPTORS_MAX),
+    unsynced: new UnsyncedFiles(options.pinsMax ?? (() => PINS_MAX), options.clock),
+    replacements: new ReplacementRate(options.clock),
     residency: new Residency(options.clock),
     beforeUnmap: options.beforeUnmap ?? (() => Promise.resolve()),
     beforeTruncate: options.beforeTruncate ?? (() => Promise.resolve()),
     clock: options.clock,
     bulk: atMost(options.bulkMax ?? BULK_MAX),
     synced: options.synced ?? (() => undefined),
+    lostWrite: options.lostWrite,
     kernel: options.kernel ?? kernel,
     mayWait: false,
   };

@@ -10,6 +10,9 @@ import { ForeignWindows } from "./foreign_windows.ts";
 
 const test = suite("ForeignWindows");
 
+/** A read of this size displaces the window of another file. */
+const LARGE_BYTES = 32 * 1024;
+
 interface Sides {
   readonly directory: string;
   /** The owner's, which keeps one window. */
@@ -55,12 +58,12 @@ test("ForeignWindows.letGo takes the views of a window their bytes when its owne
   withSides(async ({ directory, files, foreign, gone }) => {
     const a = await files.open(join(directory, "a"), { create: true });
     const b = await files.open(join(directory, "b"), { create: true });
-    for (const file of [a, b]) file.write([new Uint8Array(100).fill(7)], 0);
+    for (const file of [a, b]) file.write([new Uint8Array(LARGE_BYTES).fill(7)], 0);
     const lease = a.view(0, 10);
     const view = foreign.view(lease.place as MappedPlace);
     const { window } = lease.place as MappedPlace;
     lease.release();
-    b.view(0, 10).release();
+    b.view(0, LARGE_BYTES).release();
     await until(() => lease.bytes[0] === 0, "the owner's view shows zeros");
     await until(() => view[0] === 0, "the other one shows zeros");
     assert.equal(gone, [window]);
@@ -80,8 +83,8 @@ test("ForeignWindows keeps so many, and all that are read", () =>
       Array.from({ length: 4 }, (_, i) => files.open(join(directory, `${i}`), { create: true })),
     );
     const leases = opened.map((file, i) => {
-      file.write([new Uint8Array(10).fill(i + 1)], 0);
-      return file.view(0, 10);
+      file.write([new Uint8Array(LARGE_BYTES).fill(i + 1)], 0);
+      return file.view(0, LARGE_BYTES);
     });
     const places = leases.map(({ place }) => place as MappedPlace);
     const views = places.slice(0, 3).map((place) => foreign.view(place));

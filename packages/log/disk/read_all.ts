@@ -4,7 +4,7 @@ import { read, readSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Fault } from "@odradek/base";
-import { tryRead } from "../native/read.ts";
+import { tryRead } from "@odradek/native/files/read";
 import { diskFault, onDisk, onDiskAsync } from "./errors.ts";
 
 const readAsync = promisify(read);

@@ -5,10 +5,10 @@ import { truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type DataFile, Fault, sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { type Kernel, kernel } from "@odradek/native/files/kernel";
+import { PAGE_BYTES } from "@odradek/native/files/mapping";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type Kernel, kernel } from "../native/kernel.ts";
-import { PAGE_BYTES } from "../native/mapping.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import { diskFiles } from "./files.ts";
 

@@ -13,19 +13,19 @@ import {
   revokeLease,
   sleep,
 } from "@odradek/base";
-import { map, type Mapping, PAGE_BYTES, unmap } from "../native/mapping.ts";
-import { sendFile } from "../native/page_cache.ts";
+import { map, type Mapping, PAGE_BYTES, unmap } from "@odradek/native/files/mapping";
+import { sendFile } from "@odradek/native/files/page_cache";
 
 const STRIDE_BYTES = 64 * 1024 * 1024;
 const OVERLAP_BYTES = 4 * 1024 * 1024;
 
-/** That one thread keeps: less would be mapped again and again by one that reads many files. */
+/** The windows that one thread keeps. Reads from further files are copied. */
 export const WINDOWS_MAX = 1024;
 /**
- * That all threads keep, their own and those of others: half of `vm.max_map_count` (65530 by
+ * That all threads keep, their own and those of others: a quarter of `vm.max_map_count` (65530 by
  * default), for the engine maps memory too.
  */
-const WINDOWS_MAX_OF_ALL = 32_768;
+const WINDOWS_MAX_OF_ALL = 16_384;
 
 /** How many windows of its own, and as many of others, each of so many threads may keep. */
 export function windowShare(threads: number): number {
@@ -205,6 +205,11 @@ export class WindowPool {
 
   constructor(countMax: number) {
     this.#countMax = countMax;
+  }
+
+  /** Whether another window would displace one. */
+  get isFull(): boolean {
+    return this.#windows.size >= this.#countMax;
   }
 
   /** More than it may keep are there for as long as all of them are leased. */

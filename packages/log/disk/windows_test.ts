@@ -2,10 +2,10 @@
 
 import { closeSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { PAGE_BYTES } from "@odradek/native/files/mapping";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { PAGE_BYTES } from "../native/mapping.ts";
 import { inTemporaryDirectory, until } from "../testing/temporary.ts";
 import { type BeforeUnmap, Window, windowFor, WindowPool, windowShare } from "./windows.ts";
 
@@ -32,8 +32,8 @@ test("windowFor begins at a multiple of 64 MB and reaches a little into the next
 test("windowShare leaves room for the engine's mappings, however many threads there are", () => {
   for (const threads of [1, 4, 16, 60, 255]) {
     const share = windowShare(threads);
-    assert.ok(share <= 1024 && share >= 64, `${threads}`);
-    assert.ok(2 * share * threads <= 32_768, `${threads}`);
+    assert.ok(share <= 1024 && share >= 32, `${threads}`);
+    assert.ok(2 * share * threads <= 16_384, `${threads}`);
   }
 });
 

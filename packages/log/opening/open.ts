@@ -14,6 +14,7 @@ import {
   type Survey,
   surveyLog,
   type SurveyRequest,
+  surveySmallLog,
   surveyWholeLog,
 } from "./survey.ts";
 
@@ -43,7 +44,7 @@ export interface OpenContext {
   readonly files: Files;
   readonly clock: Clock;
   readonly jobs: Jobs;
-  /** Receives a log line for each log that needed recovery. */
+  /** Receives a log line for each log that needed recovery, except for many small, intact ones. */
   readonly note?: (line: string) => void;
 }
 
@@ -66,12 +67,20 @@ export async function surveyDirectory(
     topicId: request.topicId,
     isTiered: config.tiering !== undefined,
   };
-  const isJob = !wasClean || request.isOneOfMany === true;
+  const isOneOfMany = request.isOneOfMany === true;
+  const noted = (survey: Survey | undefined): Survey | undefined => {
+    const line = survey && recoveryText(directory, survey);
+    if (line !== undefined) note?.(line);
+    return survey;
+  };
+  if (!wasClean && isOneOfMany) {
+    const small = await jobs.run(surveySmallLog, order);
+    // Thousands of lines for small, intact logs would hide those of the truncated ones.
+    if (small !== "large") return small?.recovered?.bytesTruncated ? noted(small) : small;
+  }
   const job = wasClean ? surveyWholeLog : surveyLog;
-  const survey = isJob ? await jobs.run(job, order) : await job.run(order, files, clock);
-  const told = survey && recoveryText(directory, survey);
-  if (told !== undefined) note?.(told);
-  return survey;
+  const isJob = !wasClean || isOneOfMany;
+  return noted(isJob ? await jobs.run(job, order) : await job.run(order, files, clock));
 }
 
 /** Undefined: there was nothing to recover. Most logs are like that, and would hide the others. */

@@ -14,6 +14,7 @@ import { repairTransactions } from "../producers/transaction_repair.ts";
 import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts";
 import { removeRollMarks, rollMarksAmong } from "./roll_marks.ts";
 import { repairIndexes } from "../segments/index_repair.ts";
+import { segmentFileName } from "../segments/parts.ts";
 import type { SegmentState } from "../segments/segment.ts";
 import {
   removeLeftovers,
@@ -56,8 +57,39 @@ export const surveyWholeLog: typeof surveyLog = {
   isBrief: true,
 };
 
+/**
+ * Like `surveyLog` after a crash, but batched with other logs. It returns "large" instead of
+ * reading much, so that long recoveries stay spread over the workers.
+ */
+export const surveySmallLog: Job<SurveyRequest, Survey | undefined | "large"> = {
+  module: import.meta.url,
+  name: "surveySmallLog",
+  isBrief: true,
+  run: (request, files) => surveyUnless(request, files, isLarge),
+};
+
+/** Recovery reads this much in about the time that the rest of a survey takes. */
+const SMALL_LOG_BYTES_MAX = 512 * 1024;
+
+function isLarge(entries: readonly DirectoryEntry[], request: SurveyRequest): "large" | undefined {
+  const offsets = segmentOffsetsAmong(entries);
+  const first = offsets.findLast((offset) => offset <= request.recoveryPoint) ?? 0;
+  const firstName = segmentFileName(first, "log");
+  const read = entries.filter(({ name }) => name.endsWith(".log") && name >= firstName);
+  return read.reduce((sum, { size }) => sum + size, 0) > SMALL_LOG_BYTES_MAX ? "large" : undefined;
+}
+
 /** Undefined if there is no such directory. Fault "disk" or "corrupt" if it cannot be used. */
-async function survey(request: SurveyRequest, files: Files): Promise<Survey | undefined> {
+function survey(request: SurveyRequest, files: Files): Promise<Survey | undefined> {
+  return surveyUnless<never>(request, files, () => undefined);
+}
+
+/** Returns the result of `decline` without recovering anything, unless that is undefined. */
+async function surveyUnless<Declined>(
+  request: SurveyRequest,
+  files: Files,
+  decline: (entries: readonly DirectoryEntry[], request: SurveyRequest) => Declined | undefined,
+): Promise<Survey | Declined | undefined> {
   const { directory, wasClean, recoveryPoint } = request;
   const topicId = await topicIdOf(request, files);
   if (request.topicId !== undefined && topicId !== undefined && topicId !== request.topicId) {
@@ -65,6 +97,8 @@ async function survey(request: SurveyRequest, files: Files): Promise<Survey | un
   }
   const entries = await removeLeftovers(files, directory);
   if (entries.length === 0 && await files.list(directory) === undefined) return undefined;
+  const declined = decline(entries, request);
+  if (declined !== undefined) return declined;
   if (wasClean || segmentOffsetsAmong(entries).length === 0) {
     const whole = await surveyWhole(request, files, entries);
     const { segments: { states, endOffset } } = whole;

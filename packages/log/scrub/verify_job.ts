@@ -1,5 +1,6 @@
 // Verifies one closed segment, as a job: the size, CRC, offsets and leader epoch of each batch, and
-// the indexes. It changes no file. `broker/scrubbing/` schedules it and acts on the result.
+// the indexes. It changes no file. `broker/features/scrubbing/` schedules it and acts on the
+// result.
 
 import { type Clock, Fault, type Files, type Job } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";

@@ -334,7 +334,7 @@ export class Segment extends SegmentParts {
 
   /**
    * Opens a `.log` file that another thread has written but not synced. The kernel may forget a
-   * writeback error of a file that is not open (`disk/descriptors.ts`).
+   * writeback error of a file that is not open (`disk/unsynced_files.ts`).
    */
   holdUnsynced(): void {
     try {

@@ -2,7 +2,7 @@
 // occupy the process's thread pool, and fails them once the directory is declared hung.
 
 import { Fault } from "@odradek/base";
-import { atMost, type Gate } from "../native/at_most.ts";
+import { atMost, type Gate } from "@odradek/base/async/at_most";
 import {
   DirectoryOperations,
   type OperationClass,

@@ -5,7 +5,7 @@
 // switches generations whenever the previous one is empty. An operation that remains in the
 // previous generation has therefore been in flight at least since that switch.
 
-import type { Gate } from "../native/at_most.ts";
+import type { Gate } from "@odradek/base/async/at_most";
 import { GATE_CELLS, sharedGate } from "./shared_gate.ts";
 
 /**

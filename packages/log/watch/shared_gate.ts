@@ -5,7 +5,7 @@
 // wake another, and operations that hang in one gate never stop the others. In return, the total
 // can exceed the limit by one for each additional gate.
 
-import type { Gate } from "../native/at_most.ts";
+import type { Gate } from "@odradek/base/async/at_most";
 
 const [IN_FLIGHT, BUSY_GATES] = [0, 1];
 export const GATE_CELLS = 2;

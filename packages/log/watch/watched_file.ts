@@ -64,6 +64,10 @@ export class WatchedFile implements DataFile {
     if (!this.#watch.guard.operations.isHung) this.#file.unstage();
   }
 
+  get areMappingsScarce(): boolean {
+    return this.#file.areMappingsScarce === true;
+  }
+
   view(position: number, length: number): Lease {
     this.#watch.guard.check();
     return this.#file.view(position, length);

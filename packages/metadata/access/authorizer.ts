@@ -10,7 +10,7 @@ import {
   type AccessResourceType,
 } from "@odradek/protocol/acls";
 import type { AclIndex } from "./acl_index.ts";
-import { type AclImage, ANY_NAME, ANY_PRINCIPAL } from "./acls.ts";
+import { type AclImage, ANY_HOST, ANY_NAME, ANY_PRINCIPAL } from "./acls.ts";
 import { type AclAttempt, isAbout, isDenial, stronger } from "./resource_acls.ts";
 
 export interface AccessRules {
@@ -72,6 +72,32 @@ export function decideForSome(
     }
   }
   return false;
+}
+
+/**
+ * Whether a principal may perform an operation on every present and future resource of a type, from
+ * every host. Only an ACL on all resources counts, since any new ACL can end a default permission.
+ */
+export function decideForAll(
+  rules: AccessRules,
+  question: Pick<AccessQuestion, "principal" | "operation"> & { readonly type: AccessResourceType },
+): boolean {
+  const { principal, operation, type } = question;
+  if (isSuperUser(rules, principal)) return true;
+  let isAllowed = false;
+  for (const name of [`${principal.type}:${principal.name}`, ANY_PRINCIPAL]) {
+    for (const acl of rules.acls.ofPrincipal(name)) {
+      if (acl.resourceType !== ACL_RESOURCE_TYPES[type]) continue;
+      if (!isAbout(acl, ACL_OPERATIONS[operation])) continue;
+      if (isDenial(acl)) return false;
+      const isOnAll =
+        acl.resourceName === ANY_NAME ||
+        (type === "Cluster" && acl.resourceName === "kafka-cluster");
+      isAllowed ||=
+        isOnAll && acl.patternType === ACL_PATTERN_TYPES.Literal && acl.host === ANY_HOST;
+    }
+  }
+  return isAllowed;
 }
 
 /** A name that an ACL covers, and as few others as possible. */

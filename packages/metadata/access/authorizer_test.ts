@@ -15,7 +15,13 @@ import { type AclText, aclsOf } from "../testing/acls.ts";
 import { uuidOf } from "../testing/image_of.ts";
 import { AclIndex } from "./acl_index.ts";
 import { type AclImage, aclText } from "./acls.ts";
-import { type AccessQuestion, type AccessRules, decide, decideForSome } from "./authorizer.ts";
+import {
+  type AccessQuestion,
+  type AccessRules,
+  decide,
+  decideForAll,
+  decideForSome,
+} from "./authorizer.ts";
 
 const test = suite("authorizer");
 
@@ -43,6 +49,30 @@ test("decisions for one principal object follow its host and the current ACLs", 
   assert.equal(["::1", "::2", "0::1"].map(isAllowed), [true, false, true]);
   rules.acls.follow(aclsOf());
   assert.not.ok(isAllowed("0::1"));
+});
+
+test("decideForAll needs a permission on all resources, and no denial on any", () => {
+  const all = "Allow User:bob Read Topic *";
+  const table: [acls: AclText[], isAllowed: boolean][] = [
+    [[], false],
+    [[all], true],
+    [["Allow User:* All Topic *"], true],
+    [["Allow User:alice Read Topic *", "Allow User:bob Read Group *"], false],
+    [["Allow User:bob Read Topic t", "Allow User:bob Read Topic t*"], false],
+    [["Allow User:bob DescribeConfigs Topic *"], false],
+    [["Allow User:bob Read Topic * 10.0.0.9"], false],
+    [[all, "Deny User:bob Describe Topic t*"], false],
+    [[all, "Deny User:* All Topic t 10.0.0.9"], false],
+    [[all, "Deny User:alice All Topic t", "Deny User:bob Write Topic t"], true],
+  ];
+  const request = { ...questionOf("bob Describe Topic t"), type: "Topic" } as const;
+  for (const [acls, isAllowed] of table) {
+    const rules = rulesOf(aclsOf(...acls), { isOpenWithoutAcls: true });
+    assert.is(decideForAll(rules, request), isAllowed, acls.join());
+  }
+  assert.ok(decideForAll(rulesOf(aclsOf(), { superUsers: new Set(["User:bob"]) }), request));
+  const onCluster = rulesOf(aclsOf("Allow User:bob Describe Cluster kafka-cluster"));
+  assert.ok(decideForAll(onCluster, { ...request, type: "Cluster" }));
 });
 
 test("decide lets denials win, and takes principals, names, prefixes and hosts as they are", () => {
@@ -162,9 +192,15 @@ test("decide agrees with a model that looks at all ACLs, while they come and go"
   const change = fc.tuple(fc.nat(12), fc.option(acl));
   const changes = fc.array(change, { maxLength: 25 });
   const asked = fc.array(question, { minLength: 1, maxLength: 12 });
+  // A resource with many ACLs indexes the later ones by principal and host.
+  const crowd = ["a", "ab", "abc", "b", "*"].flatMap((resource) =>
+    Array.from({ length: 16 }, (_, i): AclText => `Allow User:x${i} Read Topic ${resource}`),
+  );
+  const crowded = PersistentMap.from([...aclsOf(...crowd)].map(([id, one]) => [`x${id}`, one]));
+  const start = fc.record({ isOpenWithoutAcls: fc.boolean(), isCrowded: fc.boolean() });
   fc.assert(
-    fc.property(changes, asked, fc.boolean(), (all, questions, isOpenWithoutAcls) => {
-      let acls = PersistentMap.empty<AclImage>();
+    fc.property(changes, asked, start, (all, questions, { isOpenWithoutAcls, isCrowded }) => {
+      let acls = isCrowded ? crowded : PersistentMap.empty<AclImage>();
       const rules = rulesOf(acls, { isOpenWithoutAcls });
       for (const [number, draft] of all) {
         const id = uuidOf(number);

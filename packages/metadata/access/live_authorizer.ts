@@ -1,5 +1,6 @@
 // The authorizer of a node, as its configuration says, over the newest ACLs of the image.
 
+import type { Steps } from "@odradek/base/steps";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { ResolvedConfig } from "../configs/resolved_config.ts";
 import type { ClusterImage } from "../image.ts";
@@ -10,6 +11,7 @@ import {
   type AccessQuestion,
   type AccessRules,
   decide,
+  decideForAll,
   decideForSome,
   isSuperUser,
 } from "./authorizer.ts";
@@ -27,7 +29,9 @@ export interface LiveAuthorizerOptions {
 
 export class LiveAuthorizer {
   readonly #options: LiveAuthorizerOptions;
-  readonly #rules: AccessRules;
+  #rules: AccessRules;
+  /** The result of `prepare`, until its image is the current one. */
+  #prepared: { readonly endOffset: number; readonly acls: AclIndex } | undefined;
 
   constructor(options: LiveAuthorizerOptions) {
     const { config } = options;
@@ -49,6 +53,11 @@ export class LiveAuthorizer {
     return decideForSome(this.#rulesFor(question), question);
   }
 
+  /** Whether a principal may perform an operation on all resources of a type. */
+  decideForAll(question: Parameters<typeof decideForAll>[1]): boolean {
+    return decideForAll(this.#rulesFor(question), question);
+  }
+
   /** Whether an ACL that applies to a principal names a host. */
   hasHostRules(principal: AccessQuestion["principal"]): boolean {
     const rules = this.#rulesFor({ principal });
@@ -60,9 +69,36 @@ export class LiveAuthorizer {
 
   /** Another number when its decisions may have changed. */
   revision(): number {
-    const { acls } = this.#rules;
-    acls.follow(this.#options.image().acls);
-    return acls.revision;
+    return this.index().revision;
+  }
+
+  /** The index of the current image's ACLs. */
+  index(): AclIndex {
+    const image = this.#options.image();
+    const index = this.#indexFor(image);
+    index.follow(image.acls);
+    return index;
+  }
+
+  /**
+   * Indexes the ACLs of an image that is about to become the current one, if they differ so much
+   * that the next decision would stall the thread. Decisions use the current ACLs meanwhile.
+   */
+  *prepare({ acls, endOffset }: ClusterImage): Steps {
+    const current = this.#options.image();
+    const index = this.#indexFor(current);
+    if (index.isNear(current.acls)) index.follow(current.acls);
+    if (!index.isNear(acls)) this.#prepared = { endOffset, acls: yield* AclIndex.build(acls) };
+  }
+
+  #indexFor({ endOffset }: ClusterImage): AclIndex {
+    if (this.#prepared !== undefined && endOffset >= this.#prepared.endOffset) {
+      const { acls } = this.#prepared;
+      acls.revision = this.#rules.acls.revision + 1;
+      this.#rules = { ...this.#rules, acls };
+      this.#prepared = undefined;
+    }
+    return this.#rules.acls;
   }
 
   /** The reason of a decision, as Kafka logs it. */
@@ -71,13 +107,11 @@ export class LiveAuthorizer {
   }
 
   #rulesFor(question: Pick<AccessQuestion, "principal">): AccessRules {
-    const { image, isLoaded } = this.#options;
-    const rules = this.#rules;
-    if (!isLoaded()) {
-      if (isSuperUser(rules, question.principal)) return rules;
+    if (!this.#options.isLoaded()) {
+      if (isSuperUser(this.#rules, question.principal)) return this.#rules;
       throw new Refusal("UNKNOWN_SERVER_ERROR", "The ACLs are not loaded yet");
     }
-    rules.acls.follow(image().acls);
-    return rules;
+    this.index();
+    return this.#rules;
   }
 }

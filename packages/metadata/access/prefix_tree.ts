@@ -3,7 +3,7 @@
 // its parent's, and siblings differ in their first character.
 
 export class PrefixTree<V> {
-  readonly #root: Node<V> = { part: "", value: undefined, children: new Map() };
+  readonly #root: Node<V> = { part: "", value: undefined, children: undefined };
 
   /** The values of all keys with which a text begins, of the shortest key first. */
   along(text: string): V[] {
@@ -12,7 +12,7 @@ export class PrefixTree<V> {
     for (let at = 0; node !== undefined && text.startsWith(node.part, at); ) {
       if (node.value !== undefined) found.push(node.value);
       at += node.part.length;
-      node = node.children.get(text.charCodeAt(at));
+      node = node.children?.get(text.charCodeAt(at));
     }
     return found;
   }
@@ -25,9 +25,10 @@ export class PrefixTree<V> {
     let node = this.#root;
     for (let at = 0; at < key.length; ) {
       const first = key.charCodeAt(at);
+      node.children ??= new Map();
       const child = node.children.get(first);
       if (child === undefined) {
-        node.children.set(first, { part: key.slice(at), value, children: new Map() });
+        node.children.set(first, { part: key.slice(at), value, children: undefined });
         return;
       }
       const length = commonLength(child.part, key, at);
@@ -45,11 +46,11 @@ export class PrefixTree<V> {
     last.value = undefined;
     for (let i = path.length - 1; i > 0; i--) {
       const [parent, node] = [path[i - 1] as Node<V>, path[i] as Node<V>];
-      if (node.value !== undefined || node.children.size > 1) return;
-      const [only] = node.children.values();
+      if (node.value !== undefined || (node.children?.size ?? 0) > 1) return;
+      const [only] = node.children?.values() ?? [];
       const first = node.part.charCodeAt(0);
-      if (only === undefined) parent.children.delete(first);
-      else parent.children.set(first, { ...only, part: node.part + only.part });
+      if (only === undefined) parent.children?.delete(first);
+      else parent.children?.set(first, { ...only, part: node.part + only.part });
     }
   }
 
@@ -57,7 +58,7 @@ export class PrefixTree<V> {
   #path(key: string): Node<V>[] | undefined {
     const path = [this.#root];
     for (let at = 0; at < key.length; ) {
-      const node = path.at(-1)?.children.get(key.charCodeAt(at));
+      const node = path.at(-1)?.children?.get(key.charCodeAt(at));
       if (node === undefined || !key.startsWith(node.part, at)) return undefined;
       path.push(node);
       at += node.part.length;
@@ -70,8 +71,8 @@ interface Node<V> {
   readonly part: string;
   /** Undefined: the node is only a place where keys part. */
   value: V | undefined;
-  /** Nodes by the first character of their part. */
-  readonly children: Map<number, Node<V>>;
+  /** Nodes by the first character of their part. A leaf has no map, which saves memory. */
+  children: Map<number, Node<V>> | undefined;
 }
 
 function commonLength(part: string, key: string, at: number): number {

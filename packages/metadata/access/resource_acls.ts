@@ -20,95 +20,138 @@ export interface AclAttempt {
   readonly operation: number;
 }
 
+/** So many ACLs of a resource are kept in a plain list, which takes a tenth of the memory. */
+const LISTED_MAX = 16;
+
 export class ResourceAcls {
-  readonly #byPrincipal = new Map<string, PrincipalAcls>();
+  #listed: readonly AclImage[] = [];
+  /** The ACLs that the list had no capacity for. */
+  #byPrincipal: Map<string, PrincipalAcls> | undefined;
 
   get isEmpty(): boolean {
-    return this.#byPrincipal.size === 0;
+    return this.#listed.length === 0 && (this.#byPrincipal?.size ?? 0) === 0;
   }
 
   add(acl: AclImage): void {
-    const known = this.#byPrincipal.get(acl.principal);
-    if (known !== undefined) return known.add(acl);
-    const acls = new PrincipalAcls();
+    if (this.#listed.length < LISTED_MAX) {
+      // Unlike push, concat allocates no spare capacity.
+      this.#listed = this.#listed.concat(acl);
+      return;
+    }
+    this.#byPrincipal ??= new Map();
+    const acls = this.#byPrincipal.get(acl.principal) ?? new PrincipalAcls();
     acls.add(acl);
     this.#byPrincipal.set(acl.principal, acls);
   }
 
   remove(acl: AclImage): void {
-    const acls = this.#byPrincipal.get(acl.principal);
+    this.#listed = without(this.#listed, acl);
+    const acls = this.#byPrincipal?.get(acl.principal);
     acls?.remove(acl);
-    if (acls?.isEmpty === true) this.#byPrincipal.delete(acl.principal);
+    if (acls?.isEmpty === true) this.#byPrincipal?.delete(acl.principal);
   }
 
   /** Whether there is an ACL with the same principal, host, operation and permission. */
   has(acl: Omit<AclImage, "id">): boolean {
-    return this.#byPrincipal.get(acl.principal)?.has(acl) ?? false;
+    const isSame = (one: AclImage): boolean =>
+      one.principal === acl.principal &&
+      one.host === acl.host &&
+      one.operation === acl.operation &&
+      one.permissionType === acl.permissionType;
+    if (this.#listed.some(isSame)) return true;
+    return this.#byPrincipal?.get(acl.principal)?.near(hostText(acl.host)).some(isSame) ?? false;
   }
 
-  /** The ACL that decides about an attempt. Undefined: none is about it. */
+  /** The ACL that decides an attempt; undefined if none applies. */
   find(attempt: AclAttempt): AclImage | undefined {
+    const found = strongest(this.#listed, attempt);
+    if (this.#byPrincipal === undefined) return found;
     const own = this.#byPrincipal.get(attempt.principal)?.find(attempt);
-    return stronger(own, this.#byPrincipal.get(ANY_PRINCIPAL)?.find(attempt));
+    const anyone = this.#byPrincipal.get(ANY_PRINCIPAL)?.find(attempt);
+    return stronger(found, stronger(own, anyone));
+  }
+
+  *[Symbol.iterator](): Generator<AclImage> {
+    yield* this.#listed;
+    for (const acls of this.#byPrincipal?.values() ?? []) yield* acls;
   }
 }
 
 class PrincipalAcls {
-  /** ACLs by address, or by `*`. */
-  readonly #byHost = new Map<string, AclImage[]>();
-  readonly #byNetwork: { readonly network: IpNetwork; readonly acl: AclImage }[] = [];
+  /** The ACLs for all hosts, and those for networks. */
+  #broad: readonly AclImage[] = [];
+  #byHost: Map<string, readonly AclImage[]> | undefined;
 
   get isEmpty(): boolean {
-    return this.#byHost.size + this.#byNetwork.length === 0;
+    return this.#broad.length === 0 && (this.#byHost?.size ?? 0) === 0;
   }
 
   add(acl: AclImage): void {
-    const network = parseIpNetwork(acl.host);
-    if (network !== undefined) return void this.#byNetwork.push({ network, acl });
+    const host = hostsOf(acl);
+    if (typeof host !== "string" || host === ANY_HOST) {
+      this.#broad = this.#broad.concat(acl);
+      return;
+    }
+    this.#byHost ??= new Map();
+    this.#byHost.set(host, (this.#byHost.get(host) ?? []).concat(acl));
+  }
+
+  remove(acl: AclImage): void {
+    this.#broad = without(this.#broad, acl);
     const host = hostText(acl.host);
-    const acls = this.#byHost.get(host);
-    if (acls === undefined) this.#byHost.set(host, [acl]);
-    else acls.push(acl);
+    const left = without(this.#byHost?.get(host) ?? [], acl);
+    if (left.length === 0) this.#byHost?.delete(host);
+    else this.#byHost?.set(host, left);
   }
 
-  remove({ id, host: text }: AclImage): void {
-    const at = this.#byNetwork.findIndex(({ acl }) => acl.id === id);
-    if (at >= 0) return void this.#byNetwork.splice(at, 1);
-    const host = hostText(text);
-    const acls = (this.#byHost.get(host) ?? []).filter((acl) => acl.id !== id);
-    if (acls.length === 0) this.#byHost.delete(host);
-    else this.#byHost.set(host, acls);
+  /** The ACLs that may cover a host. */
+  near(host: string): readonly AclImage[] {
+    return this.#byHost?.get(host)?.concat(this.#broad) ?? this.#broad;
   }
 
-  has({ host, operation, permissionType }: Omit<AclImage, "id">): boolean {
-    const isSame = (one: AclImage): boolean =>
-      one.host === host && one.operation === operation && one.permissionType === permissionType;
-    return (
-      (this.#byHost.get(hostText(host))?.some(isSame) ?? false) ||
-      this.#byNetwork.some(({ acl }) => isSame(acl))
-    );
+  find(attempt: AclAttempt): AclImage | undefined {
+    return strongest(this.near(attempt.host), attempt);
   }
 
-  find({ host, operation }: AclAttempt): AclImage | undefined {
-    const everywhere = strongest(this.#byHost.get(ANY_HOST), operation);
-    const found = stronger(everywhere, strongest(this.#byHost.get(host), operation));
-    if (this.#byNetwork.length === 0) return found;
-    const address = parseIpAddress(host);
-    if (address === undefined) return found;
-    const around = this.#byNetwork.filter(({ network }) => isInNetwork(network, address));
-    return stronger(
-      found,
-      strongest(
-        around.map(({ acl }) => acl),
-        operation,
-      ),
-    );
+  *[Symbol.iterator](): Generator<AclImage> {
+    yield* this.#broad;
+    for (const acls of this.#byHost?.values() ?? []) yield* acls;
   }
 }
 
-function strongest(acls: readonly AclImage[] | undefined, operation: number): AclImage | undefined {
+function without(acls: readonly AclImage[], acl: AclImage): readonly AclImage[] {
+  const at = acls.indexOf(acl);
+  return at < 0 ? acls : acls.toSpliced(at, 1);
+}
+
+const parsedHosts = new WeakMap<AclImage, string | IpNetwork>();
+
+/** The network that an ACL covers, or its host as `hostText` writes it. */
+function hostsOf(acl: AclImage): string | IpNetwork {
+  if (acl.host === ANY_HOST) return ANY_HOST;
+  let hosts = parsedHosts.get(acl);
+  if (hosts === undefined) {
+    hosts = parseIpNetwork(acl.host) ?? hostText(acl.host);
+    parsedHosts.set(acl, hosts);
+  }
+  return hosts;
+}
+
+function strongest(acls: readonly AclImage[], attempt: AclAttempt): AclImage | undefined {
+  const { principal, host, operation } = attempt;
   let found: AclImage | undefined;
-  for (const acl of acls ?? []) if (isAbout(acl, operation)) found = stronger(found, acl);
+  let address: ReturnType<typeof parseIpAddress>;
+  for (const acl of acls) {
+    if (acl.principal !== principal && acl.principal !== ANY_PRINCIPAL) continue;
+    if (!isAbout(acl, operation)) continue;
+    const hosts = hostsOf(acl);
+    if (typeof hosts === "string") {
+      if (hosts === ANY_HOST || hosts === host) found = stronger(found, acl);
+      continue;
+    }
+    address ??= parseIpAddress(host);
+    if (address !== undefined && isInNetwork(hosts, address)) found = stronger(found, acl);
+  }
   return found;
 }
 

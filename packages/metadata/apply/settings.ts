@@ -8,10 +8,18 @@ import type {
 } from "@odradek/protocol/schemas/metadata/mod";
 import { METADATA_VERSION, SUPPORTED_FEATURES } from "../features.ts";
 import { type ClusterImage, configKey } from "../image.ts";
+import type { Edit } from "../persistent_map.ts";
 
-export function applyConfig(image: ClusterImage, record: ConfigRecord): ClusterImage {
+/** The configs that were copied last. Further records of that edit change them in place. */
+let lastCopy: { readonly edit: Edit; readonly values: Map<string, string> } | undefined;
+
+/** Consecutive records of one resource share a copy, since the cluster can have many keys. */
+export function applyConfig(image: ClusterImage, record: ConfigRecord, edit?: Edit): ClusterImage {
   const key = configKey(record.resourceType, record.resourceName);
-  const values = new Map(image.configs.get(key));
+  const before = image.configs.get(key);
+  const own = lastCopy?.edit === edit && lastCopy?.values === before ? lastCopy?.values : undefined;
+  const values = own ?? new Map(before);
+  lastCopy = edit && { edit, values };
   if (record.value === null) values.delete(record.name);
   else values.set(record.name, record.value);
   const configs = values.size === 0 ? image.configs.without(key) : image.configs.with(key, values);

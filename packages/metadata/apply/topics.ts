@@ -18,6 +18,7 @@ import {
   type TopicImage,
   topicNamed,
 } from "../image.ts";
+import type { Edit } from "../persistent_map.ts";
 import { sharedList, sharedPartition } from "./alike.ts";
 import { contradiction } from "./contradiction.ts";
 
@@ -26,42 +27,60 @@ export type PartitionChangeDraft = Extract<
   { readonly type: "PartitionChangeRecord" }
 >;
 
-export function applyTopic(image: ClusterImage, { name, topicId }: TopicRecord): ClusterImage {
+export function applyTopic(
+  image: ClusterImage,
+  { name, topicId }: TopicRecord,
+  edit?: Edit,
+): ClusterImage {
   if (image.topicIds.has(name) || image.topics.has(topicId)) {
     throw contradiction(`A topic named ${name} or with id ${topicId} already exists`);
   }
   const topic: TopicImage = { id: topicId, name, partitions: [] };
   return {
     ...image,
-    topics: image.topics.with(topicId, topic),
-    topicIds: image.topicIds.with(name, topicId),
+    topics: image.topics.with(topicId, topic, edit),
+    topicIds: image.topicIds.with(name, topicId, edit),
   };
 }
 
-/** Made or changed. */
+/** A record that creates or changes a partition. */
 export type OfPartition = Extract<
   MetadataRecord,
   { readonly type: "PartitionRecord" | "PartitionChangeRecord" }
 >;
 
-/** In order, and all of one topic: for that many the lists of an image are copied once. */
+/** A topic whose partition list is a private copy. */
+interface TopicDraft extends TopicImage {
+  readonly partitions: PartitionImage[];
+}
+
+/** Applies the records in order, and copies the partition list of each topic only once. */
 export function applyPartitions(
   image: ClusterImage,
   records: readonly OfPartition[],
+  edit?: Edit,
 ): ClusterImage {
-  const [first] = records;
-  if (first === undefined) return image;
-  const topic = topicOf(image, first.topicId);
-  const partitions = [...topic.partitions];
-  const next = { ...topic, partitions };
+  const drafts = new Map<Uuid, TopicDraft>();
+  let hasGrown = false;
   for (const record of records) {
-    partitions[record.partitionId] = record.type === "PartitionRecord"
-      ? newPartition(next, record)
-      : partitionAfter(next, record);
+    let draft = drafts.get(record.topicId);
+    if (draft === undefined) {
+      const { id, name, partitions } = topicOf(image, record.topicId);
+      draft = { id, name, partitions: partitions.slice() };
+      drafts.set(id, draft);
+    }
+    hasGrown ||= record.type === "PartitionRecord";
+    draft.partitions[record.partitionId] = record.type === "PartitionRecord"
+      ? newPartition(draft, record)
+      : partitionAfter(draft, record);
   }
-  // No longer than it is: a list that has grown has room for more.
-  const whole = { ...topic, partitions: partitions.slice() };
-  return { ...image, topics: image.topics.with(topic.id, whole) };
+  let { topics } = image;
+  for (const { id, name, partitions } of drafts.values()) {
+    // A list that has grown has spare capacity, and its copy has none.
+    const topic = { id, name, partitions: hasGrown ? partitions.slice() : partitions };
+    topics = topics.with(id, topic, edit);
+  }
+  return { ...image, topics };
 }
 
 function newPartition(topic: TopicImage, record: PartitionRecord): PartitionImage {
@@ -105,7 +124,7 @@ export function changedPartition(
   const hasLeader = leader !== NO_LEADER_CHANGE;
   const replicas = sharedList((record.replicas ?? before.replicas) as NodeId[], before.replicas);
   return sharedPartition({
-    ...before,
+    partition: before.partition,
     replicas,
     isr: sharedList((record.isr ?? before.isr) as NodeId[], replicas),
     adding: sharedList((record.addingReplicas ?? before.adding) as NodeId[]),
@@ -147,16 +166,20 @@ const RECOVERING = 1;
 const NO_CHANGE = -1;
 /** In a change record: the leader stays. */
 const NO_LEADER_CHANGE = -2;
+const CLEARED_ELR = { eligibleLeaderReplicas: [], lastKnownElr: [] };
 
 function withoutElr(image: ClusterImage, topic: TopicImage): ClusterImage {
-  const partitions = topic.partitions.map((before): PartitionImage => {
-    const { eligibleLeaderReplicas: elr, lastKnownElr, partitionEpoch } = before;
-    if (elr.length === 0 && lastKnownElr.length === 0) return before;
-    const cleared = { eligibleLeaderReplicas: [], lastKnownElr: [] };
-    return { ...before, ...cleared, partitionEpoch: partitionEpoch + 1 };
-  });
-  if (partitions.every((one, i) => one === topic.partitions[i])) return image;
+  if (!topic.partitions.some(hasElr)) return image;
+  const partitions = topic.partitions.map((before) =>
+    hasElr(before)
+      ? changedPartition(before, { topicId: topic.id, ...CLEARED_ELR })
+      : before
+  );
   return { ...image, topics: image.topics.with(topic.id, { ...topic, partitions }) };
+}
+
+function hasElr({ eligibleLeaderReplicas, lastKnownElr }: PartitionImage): boolean {
+  return eligibleLeaderReplicas.length + lastKnownElr.length > 0;
 }
 
 function topicOf(image: ClusterImage, id: Uuid): TopicImage {

@@ -2,7 +2,7 @@
 // brokers of a small cluster in which every partition has one replica.
 
 import type { TopicPartition } from "@odradek/base";
-import type { Steps } from "@odradek/base/steps";
+import { forEachInSteps, sortSteps, type Steps } from "@odradek/base/steps";
 import { type PlanHost, isLagging, ReplicaLayout, type PlanSlot } from "./layout.ts";
 import { placeReplicas } from "./replicas.ts";
 import type {
@@ -31,10 +31,16 @@ export function* planDirectories(
   const hasGoal = options.goals?.includes("disks") ?? true;
   const isIncoming = ({ source }: PlanSlot): boolean => !source.replicas.includes(host.id);
   if (!hasGoal && !host.slots.values().some(isIncoming)) return [];
-  const located = locate(directories);
-  const slots = [...host.slots].sort((a, b) => a.index - b.index);
-  const partitions = slots.flatMap((slot) => asPartition(slot, host, located));
-  const kept = new Set(partitions.map(keyOf));
+  const located = yield* locate(directories);
+  const slots = yield* sortSteps([...host.slots], (a, b) => a.index - b.index);
+  const partitions: BalancePartition[] = [];
+  const kept = new Set<string>();
+  yield* forEachInSteps(slots, (slot) => {
+    for (const partition of asPartition(slot, host, located)) {
+      partitions.push(partition);
+      kept.add(keyOf(partition));
+    }
+  });
   const cordoned = directories.flatMap(({ isCordoned }, i) => (isCordoned ? [i] : []));
   const local: BalanceOptions = {
     ...options,
@@ -56,14 +62,14 @@ export function* planDirectories(
 }
 
 /** The replicas of a broker that are still in its cordoned directories after these moves. */
-export function strandedReplicas(
+export function* strandedReplicas(
   { directories }: BalanceBroker,
   host: PlanHost,
   moves: readonly DirectoryMove[],
-): StrandedReplica[] {
+): Steps<StrandedReplica[]> {
   // A broker whose directories are all cordoned is emptied by a drain.
   if (host.isCordoned || !directories.some(({ isCordoned }) => isCordoned)) return [];
-  const located = locate(directories);
+  const located = yield* locate(directories);
   const moved = new Set(moves.map(keyOf));
   return [...host.slots].flatMap(({ source: { topic, partition }, isSelected }) => {
     const key = keyOf({ topic, partition });
@@ -79,14 +85,14 @@ interface Location {
 }
 
 /** A replica that is being moved counts in its destination. */
-function locate(directories: readonly BalanceDirectory[]): Map<string, Location> {
+function* locate(directories: readonly BalanceDirectory[]): Steps<Map<string, Location>> {
   const located = new Map<string, Location>();
   for (const [directory, { replicas }] of directories.entries()) {
-    for (const replica of replicas) {
+    yield* forEachInSteps(replicas, (replica) => {
       const { isFuture } = replica;
       const key = keyOf(replica);
       if (isFuture || !located.has(key)) located.set(key, { directory, isFuture });
-    }
+    });
   }
   return located;
 }

@@ -4,12 +4,13 @@
 // band, so that normal growth does not cause the next move. Every move narrows the gap between two
 // brokers and respects the earlier goals, which is why repeated planning ends.
 
-import type { Steps } from "@odradek/base/steps";
+import { sortSteps, type Steps, WorkMeter } from "@odradek/base/steps";
 import {
   bySize,
   countOfTopic,
   type PlanHost,
   isMovable,
+  slotsWhere,
   type ReplicaLayout,
   lowest,
   type PlanSlot,
@@ -50,6 +51,7 @@ export class EvenOut {
   readonly #earlier: readonly Measure[];
   /** The brokers that were outside the band at the start. */
   readonly #triggers: ReadonlySet<PlanHost>;
+  readonly #meter = new WorkMeter();
 
   constructor(layout: ReplicaLayout, { measure, earlier }: Measures) {
     this.#layout = layout;
@@ -64,7 +66,7 @@ export class EvenOut {
       while (
         !this.#layout.isExhausted &&
         this.#measure.isOutside(host) &&
-        (this.#swapWithPartner(host) || this.#tradeBack(host))
+        ((yield* this.#swapWithPartner(host)) || (yield* this.#tradeBack(host)))
       ) {
         yield;
       }
@@ -83,10 +85,10 @@ export class EvenOut {
       const partners = uneven.includes(from) ? open : uneven;
       const destinations = partners.filter((to) => this.#maxWeight(from, to, pass) > 0);
       if (destinations.length > 0 && !queues.has(from)) {
-        queues.set(from, this.#candidates(from).reverse());
+        queues.set(from, (yield* this.#candidates(from)).reverse());
       }
       const queue = destinations.length > 0 ? (queues.get(from) as PlanSlot[]) : [];
-      if (!this.#moveNext(queue, { from, destinations }, pass)) sources.delete(from);
+      if (!(yield* this.#moveNext(queue, { from, destinations }, pass))) sources.delete(from);
       yield;
     }
   }
@@ -108,26 +110,28 @@ export class EvenOut {
   }
 
   /** The replicas that can reduce a broker's load: the heaviest first, then the cheapest. */
-  #candidates(host: PlanHost): PlanSlot[] {
+  *#candidates(host: PlanHost, to?: PlanHost): Steps<PlanSlot[]> {
     const measure = this.#measure;
-    return [...host.slots]
-      .filter((slot) => measure.weight(slot) > 0 && isMovable(slot))
-      .sort(
-        (a, b) =>
-          measure.weight(b) - measure.weight(a) ||
-          a.source.sizeBytes - b.source.sizeBytes ||
-          a.index - b.index,
-      );
+    const isCandidate = (slot: PlanSlot): boolean =>
+      measure.weight(slot) > 0 && isMovable(slot) && (!to || this.#layout.permits(slot, host, to));
+    return yield* sortSteps(
+      yield* slotsWhere(host, isCandidate),
+      (a, b) =>
+        measure.weight(b) - measure.weight(a) ||
+        a.source.sizeBytes - b.source.sizeBytes ||
+        a.index - b.index,
+    );
   }
 
   /** Takes replicas from the end of the queue until one has moved. Returns false if none has. */
-  #moveNext(
+  *#moveNext(
     queue: PlanSlot[],
     { from, destinations }: { readonly from: PlanHost; readonly destinations: readonly PlanHost[] },
     pass: Pass,
-  ): boolean {
+  ): Steps<boolean> {
     const measure = this.#measure;
     for (let slot = queue.pop(); slot !== undefined; slot = queue.pop()) {
+      if (this.#meter.isDue(destinations.length)) yield;
       const maxOfTopic = countOfTopic(slot, from) - pass.topicLead;
       if (maxOfTopic < 0) continue;
       let best: PlanHost | undefined;
@@ -148,25 +152,29 @@ export class EvenOut {
     return this.#earlier.every((other) => other.tolerates(other.weight(slot), from, to));
   }
 
-  #swapWithPartner(host: PlanHost): boolean {
+  *#swapWithPartner(host: PlanHost): Steps<boolean> {
     const measure = this.#measure;
     const sign = Math.sign(measure.deviation(host));
     const gapTo = (other: PlanHost): number =>
       sign * (measure.deviation(host) - measure.deviation(other));
-    return this.#layout.open
+    const partners = this.#layout.open
       .filter((other) => gapTo(other) > measure.band)
       .sort((a, b) => gapTo(b) - gapTo(a))
-      .slice(0, SWAP.partners)
-      .some((other) => (sign > 0 ? this.#swap(host, other) : this.#swap(other, host)));
+      .slice(0, SWAP.partners);
+    for (const other of partners) {
+      if (yield* sign > 0 ? this.#swap(host, other) : this.#swap(other, host)) return true;
+    }
+    return false;
   }
 
   /** Exchanges a heavy replica for a lighter one, where no single move is possible. */
-  #swap(high: PlanHost, low: PlanHost): boolean {
+  *#swap(high: PlanHost, low: PlanHost): Steps<boolean> {
     const [layout, measure] = [this.#layout, this.#measure];
     const gap = measure.deviation(high) - measure.deviation(low);
-    const heavy = this.#candidates(high).filter((slot) => layout.permits(slot, high, low));
-    const light = [...low.slots].filter((one) => isMovable(one) && layout.permits(one, low, high));
+    const heavy = yield* this.#candidates(high, low);
+    const light = yield* slotsWhere(low, (one) => isMovable(one) && layout.permits(one, low, high));
     for (const given of heavy.slice(0, SWAP.candidates)) {
+      yield;
       const taken = lowest(light, (slot) => {
         const gain = measure.weight(given) - measure.weight(slot);
         if (gain < SWAP.minGain * measure.band || gain > SWAP.gapFraction * gap) return Infinity;
@@ -187,19 +195,19 @@ export class EvenOut {
    * An earlier goal may have filled a broker with a few large replicas. This cancels the move of
    * one of them in favour of several small ones, which copies about as much.
    */
-  #tradeBack(low: PlanHost): boolean {
+  *#tradeBack(low: PlanHost): Steps<boolean> {
     if (this.#earlier.length === 0 || this.#measure.deviation(low) > 0) return false;
     const layout = this.#layout;
-    const incoming = [...low.slots].filter(
+    const incoming = yield* slotsWhere(
+      low,
       (slot) => !slot.source.replicas.includes(low.id) && isMovable(slot),
     );
     const offers = new Map<PlanHost, PlanSlot[]>();
-    for (const taken of incoming.sort(bySize)) {
+    for (const taken of yield* sortSteps(incoming, bySize)) {
+      yield;
       for (const high of layout.open.filter(({ id }) => taken.source.replicas.includes(id))) {
         if (this.#measure.deviation(high) <= 0 || !layout.permits(taken, low, high)) continue;
-        const offered =
-          offers.get(high) ??
-          this.#candidates(high).filter((slot) => layout.permits(slot, high, low));
+        const offered = offers.get(high) ?? (yield* this.#candidates(high, low));
         offers.set(high, offered);
         const given = this.#tradeFor(taken, offered, { high, low });
         if (given.length === 0) continue;

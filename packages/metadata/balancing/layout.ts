@@ -48,7 +48,7 @@ export function fillLimitOf({ maxDiskUsage = DEFAULT_MAX_DISK_USAGE }: BalanceOp
 
 export class ReplicaLayout {
   readonly hosts: PlanHost[] = [];
-  readonly open: readonly PlanHost[];
+  readonly open: PlanHost[] = [];
   readonly slots: PlanSlot[] = [];
   readonly tolerance: number;
   readonly maxDiskUsage: number;
@@ -61,19 +61,21 @@ export class ReplicaLayout {
   readonly #byId = new Map<number, PlanHost>();
   readonly #draining: ReadonlySet<number>;
 
-  private constructor(brokers: readonly BalanceBroker[], options: BalanceOptions) {
+  private constructor(options: BalanceOptions) {
     this.tolerance = options.tolerance ?? DEFAULT_TOLERANCE;
     this.maxDiskUsage = options.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE;
     this.fillLimit = fillLimitOf(options);
     this.isFillLimitStrict = options.isFillLimitStrict ?? false;
     this.#movesLeft = options.maxMoves ?? Infinity;
     this.#draining = new Set(options.drain);
-    for (const broker of brokers.toSorted((a, b) => a.id - b.id)) this.#addHost(broker);
-    this.open = this.hosts.filter(({ isOpen }) => isOpen);
   }
 
   static *of({ brokers, partitions }: BalanceInput, options: BalanceOptions): Steps<ReplicaLayout> {
-    const layout = new ReplicaLayout(brokers, options);
+    const layout = new ReplicaLayout(options);
+    for (const broker of brokers.toSorted((a, b) => a.id - b.id)) {
+      layout.#addHost(broker);
+      yield;
+    }
     const topics = options.topics === undefined ? undefined : new Set(options.topics);
     yield* forEachInSteps(partitions, (source) => {
       const isSelected = topics?.has(source.topic) ?? true;
@@ -119,7 +121,7 @@ export class ReplicaLayout {
   /** Whether a replica may move for the sake of balance: rack spread and disk space permit it. */
   permits(slot: PlanSlot, from: PlanHost, to: PlanHost): boolean {
     if (slot.hosts.includes(to) || !this.hasSpace(slot, to)) return false;
-    return from.rack === to.rack || countInRack(slot, to) < countInRack(slot, from);
+    return keepsRackSpread(slot, from, to);
   }
 
   #account(slot: PlanSlot, host: PlanHost, sign: 1 | -1): void {
@@ -155,9 +157,17 @@ export class ReplicaLayout {
       countByTopic: new Map(),
     };
     this.hosts.push(host);
+    if (host.isOpen) this.open.push(host);
     this.#byId.set(id, host);
     return host;
   }
+}
+
+/** The replicas of a broker that meet a condition. */
+export function* slotsWhere(host: PlanHost, test: (slot: PlanSlot) => boolean): Steps<PlanSlot[]> {
+  const slots: PlanSlot[] = [];
+  yield* forEachInSteps(host.slots, (slot) => void (test(slot) && slots.push(slot)));
+  return slots;
 }
 
 export function usedBytes({ otherBytes, bytes }: PlanHost): number {
@@ -169,6 +179,10 @@ export function countInRack({ hosts }: PlanSlot, { rack }: PlanHost): number {
   let count = 0;
   for (const host of hosts) if (host.rack === rack) count++;
   return count;
+}
+
+export function keepsRackSpread(slot: PlanSlot, from: PlanHost, to: PlanHost): boolean {
+  return from.rack === to.rack || countInRack(slot, to) < countInRack(slot, from);
 }
 
 /** The replicas of the partition's topic that a broker has. */

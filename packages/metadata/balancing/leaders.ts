@@ -35,10 +35,7 @@ export class Leaders {
   /** `mayReorder` must accept only partitions whose replicas are all on open brokers. */
   static *of(layout: ReplicaLayout, mayReorder: (slot: PlanSlot) => boolean): Steps<Leaders> {
     const leaders = new Leaders(layout);
-    // A typed array sorts without calling back, which keeps this step short.
-    const keys = Int32Array.from(layout.slots.keys()).map((index) => Math.imul(index, SCATTER));
-    yield;
-    yield* forEachInSteps(keys.sort(), (key) => {
+    yield* forEachInSteps(yield* scatteredKeys(layout.slots.length), (key) => {
       const slot = layout.slots[Math.imul(key, SCATTER_INVERSE)] as PlanSlot;
       if (!slot.isSelected) return;
       leaders.#account(slot, 1);
@@ -64,7 +61,7 @@ export class Leaders {
   }
 
   /** Exchanges the leadership of busy and quiet partitions, which keeps the counts. */
-  evenTraffic(): void {
+  *evenTraffic(): Steps {
     const mean = this.#mean(({ bytesPerSecond }) => bytesPerSecond);
     const { slack, minBand } = MEASURES.traffic;
     const band = Math.max(minBand, slack * this.#tolerance * mean);
@@ -85,6 +82,7 @@ export class Leaders {
           const gap = high.bytesPerSecond - low.bytesPerSecond;
           if (gap <= band || !(isOutside(high) || isOutside(low))) continue;
           if (this.#swap(high, low, { min: minGain, max: 0.75 * gap })) hasSwapped = true;
+          yield;
         }
       }
     }
@@ -123,11 +121,12 @@ export class Leaders {
   }
 
   #offer(slot: PlanSlot, isOffered: boolean): void {
-    const [leader, ...followers] = slot.hosts.map((host) => this.#leaders.get(host) as Leader);
-    const { handovers } = leader as Leader;
-    for (const follower of followers) {
-      const slots = handovers.get(follower) ?? new Set();
-      handovers.set(follower, slots);
+    const { hosts } = slot;
+    const { handovers } = this.#leaders.get(hosts[0] as PlanHost) as Leader;
+    for (let i = 1; i < hosts.length; i++) {
+      const follower = this.#leaders.get(hosts[i] as PlanHost) as Leader;
+      let slots = handovers.get(follower);
+      if (slots === undefined) handovers.set(follower, (slots = new Set()));
       if (isOffered) slots.add(slot);
       else slots.delete(slot);
     }
@@ -137,6 +136,25 @@ export class Leaders {
     const all = [...this.#leaders.values()];
     return all.reduce((sum, leader) => sum + amountOf(leader), 0) / Math.max(1, all.length);
   }
+}
+
+/** The hashes of the indexes below `count`, in ascending order. */
+function* scatteredKeys(count: number): Steps<Int32Array> {
+  // The hashes are evenly spread, so each bucket is a small part of them.
+  const buckets = Array.from({ length: 256 }, (): number[] => []);
+  for (let index = 0; index < count; index++) {
+    const key = Math.imul(index, SCATTER);
+    buckets[(key >> 24) + 128]?.push(key);
+    if (index % 1024 === 1023) yield;
+  }
+  const keys = new Int32Array(count);
+  let length = 0;
+  for (const bucket of buckets.filter((one) => one.length > 0)) {
+    keys.set(bucket, length);
+    keys.subarray(length, (length += bucket.length)).sort();
+    yield;
+  }
+  return keys;
 }
 
 /**

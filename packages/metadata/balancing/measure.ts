@@ -31,17 +31,20 @@ const GUARDED = 0.75;
 export class Measure {
   /** The deviation from its share that a broker may have. */
   band = 0;
+  readonly kind: MeasureKind;
   readonly #weights: Float64Array;
   readonly #loads: Float64Array;
   #shares: Float64Array = new Float64Array(0);
 
-  private constructor({ slots, hosts }: ReplicaLayout) {
+  private constructor({ slots, hosts }: ReplicaLayout, kind: MeasureKind) {
+    this.kind = kind;
     this.#weights = new Float64Array(slots.length);
     this.#loads = new Float64Array(hosts.length);
   }
 
-  static *of(layout: ReplicaLayout, { weightOf, slack, minBand }: MeasureKind): Steps<Measure> {
-    const measure = new Measure(layout);
+  static *of(layout: ReplicaLayout, kind: MeasureKind): Steps<Measure> {
+    const { weightOf, slack, minBand } = kind;
+    const measure = new Measure(layout, kind);
     let [sum, count] = [0, 0];
     yield* forEachInSteps(layout.slots, (slot) => {
       if (!slot.isSelected) return;
@@ -51,13 +54,17 @@ export class Measure {
     const weightByCount = new Map<number, number>();
     let total = 0;
     yield* forEachInSteps(layout.slots, (slot) => {
-      const open = slot.hosts.filter(({ isOpen }) => isOpen);
       const counts = slot.isSelected && weightOf(slot) * count >= NEGLIGIBLE * sum;
       const weight = counts ? weightOf(slot) : 0;
       measure.#weights[slot.index] = weight;
-      for (const host of open) measure.#add(host, weight);
-      weightByCount.set(open.length, (weightByCount.get(open.length) ?? 0) + weight);
-      total += weight * open.length;
+      let open = 0;
+      for (const host of slot.hosts) {
+        if (!host.isOpen) continue;
+        measure.#add(host, weight);
+        open++;
+      }
+      weightByCount.set(open, (weightByCount.get(open) ?? 0) + weight);
+      total += weight * open;
     });
     measure.#shares = sharesOf(layout, weightByCount);
     const mean = total / Math.max(1, layout.open.length);

@@ -12,6 +12,7 @@ import {
   type ReplicaLayout,
   lowest,
   type PlanSlot,
+  slotsWhere,
   usedBytes,
 } from "./layout.ts";
 import type { UnplaceablePartition } from "./types.ts";
@@ -90,14 +91,15 @@ export class ReplicaPlacer {
     for (const from of layout.open) {
       if (usedBytes(from) <= layout.maxDiskUsage * from.totalBytes) continue;
       const excess = (): number => usedBytes(from) - layout.fillLimit * from.totalBytes;
-      const slots = [...from.slots].filter((one) => isMovable(one) && one.source.sizeBytes > 0);
+      const movable = yield* slotsWhere(from, (one) => isMovable(one) && one.source.sizeBytes > 0);
+      const slots = yield* sortSteps(movable, bySize);
       const relieve = (slot: PlanSlot): void => {
         if (layout.isExhausted) return;
         const to = this.#bestHost(slot, (host) => layout.permits(slot, from, host));
         if (to !== undefined) layout.move(slot, from, to);
       };
       // The largest replicas that do not exceed the excess, then the smallest of the others.
-      yield* forEachInSteps(slots.sort(bySize), (slot) => {
+      yield* forEachInSteps(slots, (slot) => {
         if (slot.source.sizeBytes <= excess()) relieve(slot);
       });
       yield* forEachInSteps(slots.reverse(), (slot) => {

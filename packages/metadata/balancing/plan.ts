@@ -41,7 +41,7 @@ export function* planBalanceInSteps(
     const local = yield* planDirectories(broker, host, options);
     directoryMoves.push(local);
     if (options.goals?.includes("disks") ?? true) {
-      stranded.push(strandedReplicas(broker, host, local));
+      stranded.push(yield* strandedReplicas(broker, host, local));
     }
   }
   const moves: PartitionMove[] = [];
@@ -75,7 +75,7 @@ function* placePartitions(
     const unplaceable = yield* placeReplicas(layout, options);
     yield* placeLeaders(layout, layout.isExhausted ? [] : goals);
     if (!mayCopy || round === MAX_ROUNDS || layout.isExhausted) return unplaceable;
-    if (!hasUnevenLeaders(layout)) return unplaceable;
+    if (!(yield* hasUnevenLeaders(layout))) return unplaceable;
     const earlier: Measure[] = [];
     for (const name of MEASURED_GOALS.filter((one) => goals.includes(one))) {
       earlier.push(yield* Measure.of(layout, MEASURES[name]));
@@ -93,8 +93,10 @@ function* placeLeaders(layout: ReplicaLayout, goals: readonly GoalName[]): Steps
     return yield* moved.evenCounts();
   }
   const leaders = yield* Leaders.of(layout, isMovable);
-  if (hasUnevenLeaders(layout) || layout.slots.some(isChanged)) yield* leaders.evenCounts();
-  if (goals.includes("traffic")) leaders.evenTraffic();
+  let isDue = yield* hasUnevenLeaders(layout);
+  yield* forEachInSteps(layout.slots, (slot) => void (isDue ||= isChanged(slot)));
+  if (isDue) yield* leaders.evenCounts();
+  if (goals.includes("traffic")) yield* leaders.evenTraffic();
 }
 
 function moveOf({ source, hosts }: PlanSlot): PartitionMove {

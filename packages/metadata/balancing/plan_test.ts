@@ -3,7 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { applied, broker, bytesOf, MB, striped, topic, withDisks } from "../testing/balancing.ts";
-import { planBalance } from "./plan.ts";
+import { planBalance, planBalanceInSteps } from "./plan.ts";
 import type { BalanceInput, BalancePlan, BrokerLoad } from "./types.ts";
 import { brokerSpace } from "./volumes.ts";
 
@@ -261,6 +261,31 @@ test("directories on one volume do not count its space twice", () => {
   const first = { path: "/a", isCordoned: false, totalBytes: 1000, usableBytes: 400, replicas };
   const space = brokerSpace([first, { ...first, path: "/b", replicas: [] }]);
   assert.equal(space, { totalBytes: 1000, usedBytes: 600 });
+});
+
+test("planning work grows with the partitions, and each step does little of it", () => {
+  const workOf = (count: number) => {
+    let reads = 0;
+    // Partitions with one replica on two brokers make replicas move for the sake of leaders.
+    const partitions = [
+      ...topic("single", { count, replicas: (p) => [1 + (p % 2)], sizeBytes: () => MB }),
+      ...topic("wide", { count, replicas: striped(6, 3), sizeBytes: (p) => (1 + (p % 7)) * MB }),
+    ].map(({ sizeBytes, ...partition }) => ({
+      ...partition,
+      get sizeBytes() {
+        reads++;
+        return sizeBytes;
+      },
+    }));
+    const steps = planBalanceInSteps({ brokers: inRacks("abcabca"), partitions }, {});
+    let [longest, before] = [0, 0];
+    while (steps.next().done !== true)
+      [longest, before] = [Math.max(longest, reads - before), reads];
+    return { reads, longest };
+  };
+  const [few, many] = [workOf(200), workOf(2000)];
+  assert.ok(many.reads < 20 * few.reads, `${few.reads} and ${many.reads} reads`);
+  assert.ok(many.longest < 2 * few.longest, `${few.longest} and ${many.longest} in one step`);
 });
 
 test.run();

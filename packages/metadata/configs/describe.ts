@@ -3,7 +3,9 @@
 // answer.
 
 import { COPY_SOURCE_KEY, copySourceOf } from "../copies.ts";
-import { isHiddenKey } from "../guards/kept_keys.ts";
+import { isHiddenKey } from "../extensions/keys.ts";
+import { listState, type Visibility } from "../extensions/listing.ts";
+import type { ClusterImage } from "../image.ts";
 import {
   BROKER_CONFIGS,
   brokerDefinition,
@@ -109,6 +111,18 @@ export function describeCopySource(
   if (value === undefined || !keys?.includes(COPY_SOURCE_KEY)) return [];
   const key = { name: COPY_SOURCE_KEY, type: TYPES.string, readOnly: true, sensitive: false };
   return [{ ...key, value, source: CONFIG_SOURCES.topic, synonyms: [], documentation: null }];
+}
+
+/** Only requests that name a listing key get its entries: see extensions/listing.ts. */
+export function describeExtensionState(
+  image: ClusterImage,
+  keys: readonly string[] | null,
+  isVisible: Visibility,
+): DescribedConfig[] {
+  const traits = { type: TYPES.string, readOnly: true, sensitive: false, documentation: null };
+  const source = CONFIG_SOURCES.cluster;
+  const entries = listState(image, keys, isVisible);
+  return entries.map((entry) => ({ ...entry, ...traits, source, synonyms: [] }));
 }
 
 /** All keys of a group, sorted by name. `overrides`: the values that are set for the group. */

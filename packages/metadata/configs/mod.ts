@@ -10,13 +10,12 @@ export * from "./altering/new_values.ts";
 export * from "./altering/resources.ts";
 export * from "./catalogue.ts";
 export { problemOfPasswordKey } from "./credentials/checks.ts";
-export {
-  type ConfigDefinition,
-  type ConfigType,
-  type ConfigValue,
-  type Importance,
-  NO_LIMIT,
-  type Scope,
+export type {
+  ConfigDefinition,
+  ConfigType,
+  ConfigValue,
+  Importance,
+  Scope,
 } from "./definition.ts";
 export * from "./describe.ts";
 export * from "./describing/describe_resources.ts";
@@ -32,7 +31,7 @@ export type { QuorumConfig } from "./node/quorum.ts";
 export type { Roles } from "./node/roles.ts";
 export { setupLimits } from "./node/setup_limits.ts";
 export * from "./node_config.ts";
-export { allowed, HIDDEN, parseConfig, type ParsedConfig, textOf } from "./parse.ts";
+export { HIDDEN, parseConfig, type ParsedConfig, textOf } from "./parse.ts";
 export { referencePage } from "./reference.ts";
 export { isRefusedWhenSet } from "./resolve.ts";
 export * from "./resolved_config.ts";
@@ -53,7 +52,7 @@ export {
   type TlsChange,
   withAlteredTls,
 } from "./security/altered_tls.ts";
-export { BadMappingRule, type PrincipalMapping } from "./security/mapping_rules.ts";
+export type { PrincipalMapping } from "./security/mapping_rules.ts";
 export * from "./security/node_routes.ts";
 export * from "./security/node_tls.ts";
 export { readUsableLogins } from "./security/stored_settings.ts";

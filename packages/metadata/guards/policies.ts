@@ -3,9 +3,10 @@
 import { matchesAny } from "../configs/key_pattern.ts";
 import type { ResolvedConfig } from "../configs/resolved_config.ts";
 import { parseTopicPolicy, policyNumber, type TopicPolicy } from "../configs/topic_policies.ts";
+import { EXTENSION_STATE } from "../extensions/table.ts";
 import { canonicalTopicValue, isUnchanged, type TopicChange } from "./state_topics.ts";
 
-export const POLICIES_KEY = "odradek.topic.policies";
+export const POLICIES_KEY = EXTENSION_STATE.topicPolicies.key;
 
 const parsed = new WeakMap<ResolvedConfig, readonly TopicPolicy[]>();
 

@@ -1,43 +1,37 @@
 // The ledger of key prefixes whose objects must be deleted. The controller adds to it when a tiered
 // topic is deleted or its tiering is disabled. Nothing else permits a sweep: a topic that is merely
 // missing from an image may be missing because the image is old.
-//
-// An entry is a hidden cluster-wide config, so older releases and Kafka can replay it:
-//   odradek.tiered.sweep.<first tiering id> = <topic id>/<tiering id>,<topic id>/<tiering id>,…
 
-import { isUuid, type Uuid } from "@odradek/base";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import { SWEEP_KEY_PREFIX } from "../guards/kept_keys.ts";
-import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../image.ts";
+import type { RetiredPrefix } from "../extensions/formats.ts";
+import { readStates, stateRecord } from "../extensions/stored.ts";
+import { EXTENSION_STATE } from "../extensions/table.ts";
+import type { ClusterImage } from "../image.ts";
 
-export interface RetiredPrefix {
-  readonly topicId: Uuid;
-  readonly tieringId: string;
-}
+export type { RetiredPrefix };
+
+const { sweep } = EXTENSION_STATE;
 
 /** A config value has at most 32,767 bytes, and a prefix takes 46. */
 const PREFIXES_PER_ENTRY = 100;
 
-/** The entries by config key. Malformed prefixes are left out, as they could match live objects. */
-export function sweepLedger({ configs }: ClusterImage): Map<string, RetiredPrefix[]> {
-  const ledger = new Map<string, RetiredPrefix[]>();
-  for (const [key, value] of configs.get(configKey(CONFIG_RESOURCE.broker, "")) ?? []) {
-    if (key.startsWith(SWEEP_KEY_PREFIX)) ledger.set(key, value.split(",").flatMap(parsePrefix));
+/** The entries by config key. An unreadable entry is neither swept nor completed. */
+export function sweepLedger(image: ClusterImage): Map<string, readonly RetiredPrefix[]> {
+  const ledger = new Map<string, readonly RetiredPrefix[]>();
+  for (const [name, entry] of readStates(image, sweep)) {
+    if (entry.ok) ledger.set(sweep.key + name, entry.value);
   }
   return ledger;
 }
 
-function parsePrefix(text: string): RetiredPrefix[] {
-  const [topicId = "", tieringId = ""] = text.split("/");
-  return isUuid(topicId) && isUuid(tieringId) ? [{ topicId, tieringId }] : [];
-}
-
-export function sweepRecords(prefixes: readonly RetiredPrefix[]): MetadataRecordDraft[] {
+export function sweepRecords(
+  image: ClusterImage,
+  prefixes: readonly RetiredPrefix[],
+): MetadataRecordDraft[] {
   const records: MetadataRecordDraft[] = [];
   for (let at = 0; at < prefixes.length; at += PREFIXES_PER_ENTRY) {
-    const some = prefixes.slice(at, at + PREFIXES_PER_ENTRY);
-    const value = some.map(({ topicId, tieringId }) => `${topicId}/${tieringId}`).join(",");
-    records.push(entryRecord(SWEEP_KEY_PREFIX + some[0]?.tieringId, value));
+    const value = prefixes.slice(at, at + PREFIXES_PER_ENTRY);
+    records.push(stateRecord(image, sweep, { name: value[0]?.tieringId ?? "", value }));
   }
   return records;
 }
@@ -48,11 +42,6 @@ export function completedSweepRecords(
   keys: readonly string[],
 ): MetadataRecordDraft[] {
   return Array.from(new Set(keys).intersection(sweepLedger(image)), (key) =>
-    entryRecord(key, null),
+    stateRecord(image, sweep, { name: key.slice(sweep.key.length), value: null }),
   );
-}
-
-function entryRecord(name: string, value: string | null): MetadataRecordDraft {
-  const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: "" };
-  return { type: "ConfigRecord", ...resource, name, value };
 }

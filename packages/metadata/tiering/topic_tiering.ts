@@ -4,10 +4,11 @@
 import { isTieredConfig } from "../compatibility.ts";
 import type { ResolvedConfig } from "../configs/resolved_config.ts";
 import { topicSetting } from "../configs/topic_config.ts";
+import { EXTENSION_STATE } from "../extensions/table.ts";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../image.ts";
 
-/** A stored topic config that clients cannot describe, and can set only if it was dropped. */
-export const TIERING_ID_KEY = "odradek.tiering.id";
+/** A stored topic config that clients cannot describe, and can set only to repair it. */
+export const TIERING_ID_KEY = EXTENSION_STATE.tieringId.key;
 
 /** The value of `local.retention.*` that stands for the total retention. */
 export const SAME_AS_TOTAL = -2;
@@ -29,11 +30,19 @@ export interface TopicTiering {
 
 /** Undefined unless Odradek tiers the topic with these stored configs. */
 export function tieringIdOf(configs: Configs | undefined): string | undefined {
-  return isTieredConfig(configs) ? configs?.get(TIERING_ID_KEY) : undefined;
+  if (!isTieredConfig(configs)) return undefined;
+  const { key, codec, version } = EXTENSION_STATE.tieringId;
+  const id = codec.decode(configs?.get(key) ?? "", version);
+  return id.ok ? id.value : undefined;
 }
 
 /** Whether a Kafka plugin has written the topic's remote segments, which Odradek cannot read. */
 export function isTieredByKafka(configs: Configs | undefined): boolean {
+  return isTieredConfig(configs) && !configs?.has(TIERING_ID_KEY);
+}
+
+/** Whether the topic is tiered, but its tiering id is missing or unreadable. */
+export function hasUnknownTier(configs: Configs | undefined): boolean {
   return isTieredConfig(configs) && tieringIdOf(configs) === undefined;
 }
 

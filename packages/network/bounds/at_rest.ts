@@ -3,7 +3,7 @@
 
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import type { Clock, Timer } from "@odradek/base";
+import { type Clock, systemClock, type Timer } from "@odradek/base";
 
 /** V8 heap sizes, in bytes. */
 export interface Heap {
@@ -23,6 +23,8 @@ export interface AtRestOptions {
    * takes a fraction of a ms. Returns false if it could not run this time.
    */
   readonly collect?: (what: "all" | "young") => boolean;
+  /** Starts a full collection that V8 runs in short steps. */
+  readonly beginCollection?: () => void;
   /** Returns the C library's free memory to the OS. */
   readonly trim?: () => void;
   /**
@@ -71,8 +73,13 @@ const YOUNG_BYTES = 256 * 1024;
 const TRIM_AFTER_LOOKS: readonly number[] = [1, 5];
 /** While the node is busy, threads that serve no clients return free memory at this interval. */
 const BUSY_TRIM_LOOKS = 30;
-/** Of more, the pause would be long: V8 does it in steps. */
-const USED_BYTES_MAX = 96 * 1024 * 1024;
+/** A larger heap is collected incrementally, because the pause would be too long. */
+const USED_BYTES_MAX = 48 * 1024 * 1024;
+/** The first collection frees the garbage, and the second the pages that it has left sparse. */
+const INCREMENTAL_ROUNDS = 2;
+/** A large heap is collected again when it has grown by this part. */
+const LARGE_GAIN_PART = 1 / 8;
+const PRESSURE_BYTES_MIN = 256 * 1024 * 1024;
 
 /** Collects garbage whenever the thread is idle. Cancel it, or its timer keeps the thread alive. */
 export function collectAtRest(options: AtRestOptions): Timer {
@@ -93,6 +100,7 @@ export function collectAtRest(options: AtRestOptions): Timer {
   /** They have ended since the last collection. */
   let areHelpersGone = false;
   let busyLooks = 0;
+  const large = largeHeapCollector(options.beginCollection ?? beginCollection);
   const look = (): void => {
     const now = heap();
     const grown = now.used - before.used;
@@ -114,18 +122,17 @@ export function collectAtRest(options: AtRestOptions): Timer {
       ? gain >= PRACTISED_GAIN_BYTES_MIN
       : gain >= gainMin || areHelpersGone;
     if (isQuiet && hasRested && isWorthIt && now.used <= USED_BYTES_MAX && collect("all")) {
-      hasWorked = false;
+      [hasWorked, areHelpersGone] = [false, false];
       looksSince = 0;
-      areHelpersGone = false;
       // What it took was no work: else a thread with little to do would collect again and again.
       busy();
       kept = heap();
       before = kept;
       left = kept.used;
     } else if (isQuiet) {
-      looksSince++;
+      looksSince = hasRested && now.used > USED_BYTES_MAX && large(now) ? 0 : looksSince + 1;
       if (TRIM_AFTER_LOOKS.includes(looksSince)) trim?.();
-      if (now.used - left >= YOUNG_BYTES && collect("young")) {
+      if (isYoungCollectionDue(now, left) && collect("young")) {
         before = heap();
         left = before.used;
       }
@@ -136,9 +143,56 @@ export function collectAtRest(options: AtRestOptions): Timer {
   return { cancel: () => timer.cancel() };
 }
 
+/**
+ * A requested young collection first completes an incremental one that is in progress, in a single
+ * pause. On a large heap that takes up to seconds.
+ */
+function isYoungCollectionDue({ used }: Heap, leftBytes: number): boolean {
+  return used <= USED_BYTES_MAX && used - leftBytes >= YOUNG_BYTES;
+}
+
+/** Returns a function that a quiet thread calls at each look. That returns whether it collects. */
+function largeHeapCollector(begin: () => void): (now: Heap) => boolean {
+  let leastUsed = 0;
+  let rounds = 0;
+  return ({ used }) => {
+    // A slow collection may end after the last round.
+    leastUsed = rounds > 0 ? used : Math.min(leastUsed, used);
+    if (rounds === 0 && used > leastUsed * (1 + LARGE_GAIN_PART)) rounds = INCREMENTAL_ROUNDS + 1;
+    if (rounds === 0 || --rounds === 0) return false;
+    begin();
+    return true;
+  };
+}
+
+/**
+ * V8 has no call for this, but reacts so to a large allocation outside its heap. The buffer is
+ * never touched, so it takes no memory.
+ */
+export function beginCollection(): void {
+  try {
+    new ArrayBuffer(Math.max(PRESSURE_BYTES_MIN, 2 * ownHeap().used)).transfer(0);
+  } catch (error) {
+    // The kernel has refused the address space. V8 still collects when the heap grows.
+    if (!(error instanceof RangeError)) throw error;
+  }
+}
+
+/** The lowest readings of this thread's heap usage in the current and the previous period. */
+const floors = { current: 0, previous: 0, sinceMs: 0 };
+const FLOOR_PERIOD_MS = 10_000;
+
 export function ownHeap(): Heap {
   const { used_heap_size: used, total_heap_size: total } = getHeapStatistics();
+  const nowMs = systemClock.monotonic();
+  if (nowMs - floors.sinceMs < FLOOR_PERIOD_MS) floors.current = Math.min(floors.current, used);
+  else Object.assign(floors, { current: used, previous: floors.current, sinceMs: nowMs });
   return { used, total };
+}
+
+/** The lowest heap usage that `ownHeap` has returned lately. `collectAtRest` keeps calling it. */
+export function recentHeapFloor(): number {
+  return Math.min(floors.current, floors.previous);
 }
 
 /**

@@ -15,7 +15,8 @@ const REST_LOOKS = 5;
 function bench(left: Heap) {
   const clock = new SimulatedClock();
   const done = { collected: 0, young: 0, trimmed: 0 };
-  const state = { heap: { used: 0, total: 0 } as Heap, busy: 0, isHelped: false, answered: 0 };
+  const heap: Heap = { used: 0, total: 0 };
+  const state = { heap, busy: 0, isHelped: false, answered: 0, begun: 0 };
   /** The part of the time that collections took since the thread was last asked for its work. */
   let collecting = 0;
   const timer = collectAtRest({
@@ -35,6 +36,7 @@ function bench(left: Heap) {
       state.heap = left;
       return true;
     },
+    beginCollection: () => void (state.begun += 1),
     trim: () => void done.trimmed++,
     hasHelpers: () => state.isHelped,
     answered: () => state.answered,
@@ -145,6 +147,17 @@ test("collectAtRest does not take a thread that works for one at rest", async ()
   await look(40 * MB, 50 * MB, 0.05);
   assert.is(await look(40 * MB, 50 * MB, 0.05), 0, "as much as before, but of other things");
   assert.is(await look(40 * MB, 50 * MB), 1);
+});
+
+test("collectAtRest collects a large heap incrementally, twice, when it has grown", async () => {
+  const { look, done, state } = bench({ used: 0, total: 0 });
+  const begunAt = async (mb: number): Promise<number> => {
+    for (let i = 0; i < 10; i++) await look(mb * MB, 200 * MB);
+    return state.begun;
+  };
+  assert.equal([await begunAt(100), await begunAt(64), await begunAt(70)], [2, 2, 2]);
+  assert.equal([await begunAt(80), done.collected], [4, 0]);
+  assert.is(done.young, 0, "a young collection would complete the marking in one pause");
 });
 
 test("collectAtRest leaves large heaps to V8, and ends when it is cancelled", async () => {

@@ -27,12 +27,12 @@ export type ReleaseCharge = () => void;
 
 export class LargeRequests {
   readonly #bounds: ThreadBounds;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #garbage = new RequestGarbage();
 
   constructor(bounds: ThreadBounds, clock: Clock) {
     this.#bounds = bounds;
-    this.#clock = clock;
+    this.clock = clock;
   }
 
   /** Undefined: there is no capacity now. */
@@ -46,11 +46,11 @@ export class LargeRequests {
       node.releaseElements(charge);
       charge = 0;
     };
-    const timer = this.#clock.schedule(CHARGE_MS_MAX, release);
+    const timer = this.clock.schedule(CHARGE_MS_MAX, release);
     if (elements < COLLECTED_ELEMENTS_MIN) return release;
     // The response is encoded in this turn, and is garbage in the next.
     return () =>
-      this.#clock.soon(() => {
+      this.clock.soon(() => {
         this.#garbage.collect();
         release();
       });
@@ -64,7 +64,7 @@ export class LargeRequests {
     // The caller drops the decoded request, but many can arrive in one turn.
     if (elements >= COLLECTED_ELEMENTS_MIN) queueMicrotask(() => this.#garbage.collect());
     for (;;) {
-      await sleep(this.#clock, POLL_MS);
+      await sleep(this.clock, POLL_MS);
       const release = this.tryAdmit(request);
       if (release !== undefined) return release;
     }

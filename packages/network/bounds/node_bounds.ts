@@ -23,6 +23,8 @@ export const BOUNDS = [
   "group.consumer.max.size",
   "group.share.max.size",
   "group.streams.max.size",
+  "odradek.producer.states.max",
+  "odradek.transactional.ids.max",
   "connection_creation_rate",
   "request_elements",
   "large_requests",
@@ -56,9 +58,11 @@ const INT_MAX = 2 ** 31 - 1;
 
 // The memory: int32 gauges, then int64 counters, then the rows of addresses.
 const [REQUEST_KIB, REQUEST_KIB_MAX, CONNECTIONS, CONNECTIONS_MAX] = [0, 1, 2, 3];
-const [FETCH_SESSIONS, ELEMENTS, LISTENERS] = [4, 5, 6];
+const [FETCH_SESSIONS, FOLLOWER_SESSIONS, ELEMENTS, LISTENERS] = [4, 5, 6, 7];
 const LISTENERS_MAX = 60;
-const GAUGES = LISTENERS + LISTENERS_MAX;
+const PRODUCER_STATES = LISTENERS + LISTENERS_MAX;
+const PRODUCER_STATES_MAX = PRODUCER_STATES + 1;
+const GAUGES = PRODUCER_STATES_MAX + 1;
 /** Addresses are counted in several rows of cells, each by another hash; the least counts. */
 const ROWS = 4;
 const CELLS = 4096;
@@ -115,6 +119,24 @@ export class NodeBounds {
     return Atomics.add(this.#gauges, REQUEST_KIB, kib) + kib;
   }
 
+  /** Pairs of a producer id and a replica. */
+  get producerStates(): number {
+    return this.#gauge(PRODUCER_STATES);
+  }
+
+  addProducerStates(change: number): void {
+    Atomics.add(this.#gauges, PRODUCER_STATES, change);
+  }
+
+  /** 0: there is no limit. */
+  get producerStatesMax(): number {
+    return this.#gauge(PRODUCER_STATES_MAX);
+  }
+
+  set producerStatesMax(max: number) {
+    Atomics.store(this.#gauges, PRODUCER_STATES_MAX, max);
+  }
+
   get connectionsMax(): number {
     return this.#gauge(CONNECTIONS_MAX);
   }
@@ -135,12 +157,12 @@ export class NodeBounds {
   }
 
   get fetchSessions(): number {
-    return this.#gauge(FETCH_SESSIONS);
+    return this.#gauge(FETCH_SESSIONS) + this.#gauge(FOLLOWER_SESSIONS);
   }
 
-  /** Counts one more fetch session; false: there are `max` already. */
-  takeFetchSession(max: number): boolean {
-    return this.#take(FETCH_SESSIONS, 1, max);
+  /** Counts one more fetch session; false if there are `max` of its kind already. */
+  takeFetchSession(max: number, isFollower = false): boolean {
+    return this.#take(isFollower ? FOLLOWER_SESSIONS : FETCH_SESSIONS, 1, max);
   }
 
   /** Counts the elements of a large request in flight; false: the total would exceed `max`. */
@@ -152,8 +174,8 @@ export class NodeBounds {
     Atomics.sub(this.#gauges, ELEMENTS, count);
   }
 
-  endFetchSession(): void {
-    Atomics.sub(this.#gauges, FETCH_SESSIONS, 1);
+  endFetchSession(isFollower: boolean): void {
+    Atomics.sub(this.#gauges, isFollower ? FOLLOWER_SESSIONS : FETCH_SESSIONS, 1);
   }
 
   /**

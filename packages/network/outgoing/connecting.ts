@@ -11,6 +11,7 @@ import {
   type Transport,
   Unreached,
 } from "@odradek/base";
+import { exponentialBackoff, withJitter } from "@odradek/base/async/backoff";
 
 export interface SetupLimits {
   /** `socket.connection.setup.timeout.ms`: the timeout of the first attempt. */
@@ -58,11 +59,8 @@ export function setupTimeoutMs(
   random: Random,
 ): number {
   if (mostMs <= firstMs) return firstMs;
-  const grown = Math.min(mostMs, firstMs * 2 ** Math.min(failures, DOUBLINGS_MAX));
-  return Math.min(mostMs, grown * (0.8 + random.below(401) / 1000));
+  return Math.min(mostMs, withJitter(exponentialBackoff(failures, firstMs, mostMs), random));
 }
-
-const DOUBLINGS_MAX = 30;
 
 export interface Attempt {
   readonly transport: Pick<Transport, "connect">;

@@ -16,7 +16,7 @@ interface Request {
     /** Set when the request has been decoded. */
     readonly row: number;
   };
-  readonly context: QuotaContext;
+  readonly context: QuotaContext & { readonly slicedMs?: number };
 }
 
 interface Outcome {
@@ -39,7 +39,10 @@ export function throttled<Done extends Outcome>(
   const outcome = carryOut();
   const workedMs = quotas.timeMs - beganMs;
   if (!(outcome instanceof Promise)) return withThrottle(quotas, request, { outcome, workedMs });
-  return outcome.then((settled) => withThrottle(quotas, request, { outcome: settled, workedMs }));
+  return outcome.then((settled) => {
+    const totalMs = workedMs + (request.context.slicedMs ?? 0);
+    return withThrottle(quotas, request, { outcome: settled, workedMs: totalMs });
+  });
 }
 
 function withThrottle<Done extends Outcome>(

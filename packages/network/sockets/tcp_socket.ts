@@ -1,7 +1,7 @@
 // A connection of the system as the port `Socket`: TCP, or TLS on top of it. All sockets of a
 // thread are read into one buffer: what outlives the call that hands the bytes on must be copied.
 
-import { writeSync } from "node:fs";
+import { readSync, writeSync } from "node:fs";
 import type net from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type Address, assert, type Lease, type Receiver, type Socket } from "@odradek/base";
@@ -25,6 +25,8 @@ export interface SocketTuning {
 
 /** The native calls that sockets use, as far as they are available. */
 export interface SocketCalls {
+  /** Returns the descriptor of a listener's pending connection, if it has one. */
+  readonly acceptPending?: ((listenerFd: number) => number | undefined) | undefined;
   readonly duplicate?: Duplicate | undefined;
   readonly tuning?: SocketTuning | undefined;
   readonly tls?: (() => TlsEngines | undefined) | undefined;
@@ -32,6 +34,9 @@ export interface SocketCalls {
 
 /** Early enough that the TCP window is still small: shrinking a buffer below it drops segments. */
 const LIMITED_AFTER_BYTES = 64 * 1024;
+
+/** Enough for the requests with which clients begin. */
+const FIRST_READ_BYTES = 4096;
 
 const NOTHING = new Uint8Array(0);
 
@@ -94,6 +99,8 @@ export function adopt(
     allowHalfOpen: true,
   };
   const socket = new SlicedStream(options as net.SocketConstructorOpts);
+  // Node has set this only on the sockets that it has accepted itself.
+  if ("fd" in open) socket.setNoDelay(true);
   return made.attach(socket, { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 });
 }
 
@@ -201,6 +208,23 @@ export class TcpSocket implements Socket {
     this.#receiver.received(bytes);
     // Node reads on after a pause in the turn in which it was told to resume.
     return !this.#isPaused;
+  }
+
+  /**
+   * Reads what the client of a new connection has sent already. On a busy thread, that request
+   * would otherwise wait behind another one of every established connection.
+   */
+  readFirst(): void {
+    const isReading = this.#receiver !== undefined && !this.#isPaused && !this.#isClosing;
+    if (!isReading || this.#cover !== undefined || this.#buffer === undefined) return;
+    let length: number;
+    try {
+      length = readSync(this.#fd, this.#buffer, 0, FIRST_READ_BYTES, null);
+    } catch {
+      // Nothing has arrived yet, or the stream will report that the connection has ended.
+      return;
+    }
+    if (length > 0) this.#read(this.#buffer.subarray(0, length));
   }
 
   #countUntilLimit(length: number): void {

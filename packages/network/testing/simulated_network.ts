@@ -63,6 +63,7 @@ export class SimulatedNetwork {
   #links: Link[] = [];
   #isSevered: Severed = () => false;
   #isUnplugged: (owner: string) => boolean = () => false;
+  #isUnpluggedRefused = false;
   /** What has been on severed ways when it should have arrived, in order. */
   #held: Held[] = [];
   /** Sockets between two owners, by handle. One stays here if its process dies meanwhile. */
@@ -147,8 +148,12 @@ export class SimulatedNetwork {
     for (const one of held) this.#pass(one);
   }
 
-  /** Their connections end, and they have no others until this is called again: all hear so. */
-  unplug(isUnplugged: (owner: string) => boolean): void {
+  /**
+   * Cuts their connections, and fails new ones until the next call: as unreachable, or with
+   * `isRefused` like a firewall that responds with a reset.
+   */
+  unplug(isUnplugged: (owner: string) => boolean, { isRefused = false } = {}): void {
+    this.#isUnpluggedRefused = isRefused;
     this.#isUnplugged = isUnplugged;
     this.cut((owners) => owners.some(isUnplugged));
   }
@@ -182,6 +187,7 @@ export class SimulatedNetwork {
     await new Promise<void>((resolve) => this.#clock.schedule(this.#latency(), resolve));
     const asked = this.#listening(address);
     if (this.#isUnplugged(owner) || this.#isUnplugged(asked.owner)) {
+      if (this.#isUnpluggedRefused) throw new Unreached(address, "refused");
       throw new Unreached(address, "other", { text: "unreachable" });
     }
     if (this.#isSevered(owner, asked.owner) || this.#isSevered(asked.owner, owner)) {

@@ -1,8 +1,8 @@
 // Receives client metrics from the reactors. The store and its decoder load at the first push.
 
 import { setImmediate } from "node:timers/promises";
-import type { ReceiveMetrics } from "@odradek/broker/telemetry/receiver";
-import { atMost } from "@odradek/log/native/at_most";
+import type { ReceiveMetrics } from "@odradek/broker/features/telemetry/receiver";
+import { atMost } from "@odradek/base/async/at_most";
 import type { ClientMetricsOptions, ClientMetricsStore } from "./store.ts";
 
 export function metricsReceiver(

@@ -2,7 +2,7 @@
 // metric is the value of a label, so a client cannot define a family, or conflict with another's.
 
 import { hash } from "node:crypto";
-import type { MetricsPush } from "@odradek/broker/telemetry/receiver";
+import type { MetricsPush } from "@odradek/broker/features/telemetry/receiver";
 import type { PushedMetric } from "@odradek/protocol/messages/odradek/client_metrics_report";
 import { labelText } from "../metrics/family.ts";
 import type { Attribute, OtlpSeries, SeriesSink } from "./otlp.ts";

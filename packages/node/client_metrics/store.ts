@@ -2,7 +2,7 @@
 // an address, gets only a share of the limit, so that one client cannot displace the others.
 
 import { type Clock, reason, type Timer } from "@odradek/base";
-import type { MetricsPush, PushSender } from "@odradek/broker/telemetry/receiver";
+import type { MetricsPush, PushSender } from "@odradek/broker/features/telemetry/receiver";
 import { type LineWriter, RareLines } from "@odradek/network/bounds/rare_lines";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { PushingClient } from "@odradek/protocol/messages/odradek/client_metrics_report";

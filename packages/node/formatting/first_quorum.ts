@@ -12,7 +12,7 @@ import {
   systemRandom,
   ZERO_UUID,
 } from "@odradek/base";
-import { systemGss } from "@odradek/log/native/gss/system";
+import { systemGss } from "@odradek/native/gss/system";
 import {
   type NodeConfig,
   type ResolvedConfig,

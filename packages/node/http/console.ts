@@ -3,7 +3,7 @@
 import { addressText } from "@odradek/base";
 import { createConsole } from "@odradek/console";
 import type { AppContext, HttpApp } from "@odradek/http";
-import { runInBackground } from "@odradek/log/native/process/background";
+import { runInBackground } from "@odradek/native/process/background";
 import {
   isLoopback,
   isWildcard,

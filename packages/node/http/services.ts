@@ -7,6 +7,7 @@ import {
   readConsoleListener,
   readHttpListener,
 } from "@odradek/metadata/configs/mod";
+import { heapBytes } from "../hosts.ts";
 
 export interface ServiceDefinition {
   /** Also the name of its thread and its logger. */
@@ -15,12 +16,12 @@ export interface ServiceDefinition {
   readonly listener: (node: NodeConfig) => HttpListener | undefined;
   /** The port is bound at startup in both cases. */
   readonly start: "with the node" | "at first connection";
-  /** The thread is restarted if its heap exceeds this, or a third of the node's memory. */
-  readonly heapMb: number;
 }
 
 export interface ConfiguredService extends Omit<ServiceDefinition, "listener"> {
   readonly listener: HttpListener;
+  /** The thread is restarted if its heap exceeds this, or a third of the node's memory. */
+  readonly heapMb: number;
 }
 
 export const REGISTRY = "registry";
@@ -30,15 +31,15 @@ const SERVICES: readonly ServiceDefinition[] = [
     name: REGISTRY,
     listener: (node) => readHttpListener(node, "odradek.schema.registry"),
     start: "with the node",
-    heapMb: 2048,
   },
-  { name: "console", listener: readConsoleListener, start: "at first connection", heapMb: 512 },
+  { name: "console", listener: readConsoleListener, start: "at first connection" },
 ];
 
 /** Throws Fault "configuration". */
 export function configuredServices(node: NodeConfig): ConfiguredService[] {
+  const heapMb = Math.floor(heapBytes(node) / 2 ** 20);
   return SERVICES.flatMap((service) => {
     const listener = service.listener(node);
-    return listener === undefined ? [] : [{ ...service, listener }];
+    return listener === undefined ? [] : [{ ...service, listener, heapMb }];
   });
 }

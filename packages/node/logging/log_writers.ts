@@ -1,7 +1,7 @@
 // The writers of a node's log on its main thread: one for the server log on disk, one for the
 // output if that is a file or a terminal, and one for the audit file.
 
-import { exitImmediately } from "@odradek/log/native/process/exit";
+import { exitImmediately } from "@odradek/native/process/exit";
 import type { KeptLog, QueueWriter } from "@odradek/network";
 
 export class LogWriters {

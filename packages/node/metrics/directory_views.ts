@@ -1,21 +1,46 @@
-// Describes the log directories for metrics, with the free space of their volumes.
+// Describes the log directories for metrics, with the free space of their volumes. A scrape must
+// not hang with a volume, because the alert for that depends on it.
 
 import { statfs } from "node:fs/promises";
+import type { Clock } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import { isFull, isOffline, type LogDirectory, reserveBytesOf } from "@odradek/broker";
 import type { DirectoryView } from "./families/traffic.ts";
 
-export async function directoryViews(
+type Space = Readonly<Record<"bavail" | "blocks" | "bsize", number>>;
+
+const TIMEOUT_MS = 3000;
+const NO_SPACE: Space = { bavail: 0, blocks: 0, bsize: 0 };
+
+/** Returns the function that reads the current views. */
+export function directoryViews(
   directories: readonly LogDirectory[],
-): Promise<readonly DirectoryView[]> {
-  return await Promise.all(directories.map(async (directory) => {
-    const space = await statfs(directory.path).catch(() => undefined);
+  clock: Clock,
+  readSpace: (path: string) => Promise<Space> = statfs,
+): () => Promise<readonly DirectoryView[]> {
+  // One call per directory at a time, since each one that hangs occupies a thread of the pool.
+  const calls = new Map<string, Promise<Space | undefined>>();
+  const spaceOf = (path: string): Promise<Space | undefined> => {
+    let call = calls.get(path);
+    if (call === undefined) {
+      const reading = readSpace(path)
+        .catch(() => NO_SPACE)
+        .finally(() => calls.delete(path));
+      call = withTimeout(reading, { clock, timeoutMs: TIMEOUT_MS });
+      calls.set(path, call);
+    }
+    return call;
+  };
+  const viewOf = async (directory: LogDirectory): Promise<DirectoryView> => {
+    const space = await spaceOf(directory.path);
     return {
       path: directory.path,
       isOffline: isOffline(directory),
       isFull: isFull(directory),
       reserveBytes: reserveBytesOf(directory),
-      freeBytes: (space?.bavail ?? 0) * (space?.bsize ?? 0),
-      sizeBytes: (space?.blocks ?? 0) * (space?.bsize ?? 0),
+      freeBytes: space && space.bavail * space.bsize,
+      sizeBytes: space && space.blocks * space.bsize,
     };
-  }));
+  };
+  return () => Promise.all(directories.map(viewOf));
 }

@@ -19,6 +19,9 @@ export interface Rows {
   readonly values: ArrayLike<number>;
 }
 
+/** Series that are generated while the response is written, with the text of their labels. */
+export type Series = Generator<readonly [labels: string, value: number], void, undefined>;
+
 /** All series with one name. */
 export interface Family {
   readonly name: string;
@@ -27,14 +30,23 @@ export interface Family {
   readonly samples: readonly Sample[];
   /** Series that `withoutDetails` leaves out. */
   readonly rows?: Rows;
+  /** Series whose text would be too large to keep. Each call must generate the same ones. */
+  readonly series?: () => Series;
   /** Whether `withoutDetails` leaves out the whole family, which has many series. */
   readonly isDetailed?: boolean;
+}
+
+export interface ScrapeScope {
+  /** False: what `withoutDetails` leaves out need not be computed. */
+  readonly hasDetails: boolean;
+  /** Whether to measure consumer lag. Default: `hasDetails`. */
+  readonly hasLags?: boolean;
 }
 
 /** The families without those series that grow with the number of topics and groups. */
 export function withoutDetails(families: readonly Family[]): Family[] {
   return families.filter(({ isDetailed }) => isDetailed !== true)
-    .map(({ rows: _, ...family }) => family);
+    .map(({ rows: _rows, series: _series, ...family }) => family);
 }
 
 /** The text of a label, with its value escaped. */

@@ -1,6 +1,7 @@
 // Collects the figures that reactors report of their partitions, for one scrape of the metrics.
 
 import type { Clock, Uuid } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import {
   type FigureName,
   FIGURES,
@@ -47,19 +48,16 @@ export class FigureReader {
     for (const reactor of this.#reactors.slice(this.#known.length)) {
       this.#known.push({ reactor, mark: -1, rows: NO_ROWS, last: undefined });
     }
-    const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
-    const timer = this.#clock.schedule(timeoutMs, () => resolve(undefined));
-    await Promise.all(this.#known.map((known) => this.#ask(known, timeout)));
-    timer.cancel();
+    await Promise.all(this.#known.map((known) => this.#ask(known, timeoutMs)));
     return new Figures(this.#known.flatMap(({ rows, last }) =>
       last === undefined ? [] : [{ rows, last }]
     ));
   }
 
-  async #ask(known: Known, timeout: Promise<undefined>): Promise<void> {
+  async #ask(known: Known, timeoutMs: number): Promise<void> {
     // A reactor that is stopping does not answer.
     const answer = known.reactor.figures(known.mark).catch(() => undefined);
-    const told = await Promise.race([answer, timeout]);
+    const told = await withTimeout(answer, { clock: this.#clock, timeoutMs });
     if (told === undefined) return;
     if (told.partitions !== undefined) known.rows = rowsOf(told.partitions);
     else if (told.mark !== known.mark) return;

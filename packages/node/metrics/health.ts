@@ -10,6 +10,8 @@ export interface Health {
   /** `ok`, or another state, such as `starting`. */
   readonly status: string;
   readonly reasons: readonly string[];
+  /** Problems that must not fail a probe. */
+  readonly warnings?: readonly string[];
 }
 
 /** Time in which a broker should apply new metadata. */
@@ -100,6 +102,15 @@ export function replicaHealth(ready: Health, reason: () => string | undefined): 
   return why === undefined ? ready : health("starting", [`broker: ${why}`]);
 }
 
+/**
+ * A broker without a quorum still serves its partitions. It stays ready, or a lost quorum would
+ * remove every broker from its load balancer.
+ */
+export function withQuorumWarning(ready: Health, gauges: Pick<QuorumGauges, "value">): Health {
+  if (!ready.isWell || gauges.value("isLeaderSilent") === 0) return ready;
+  return { ...ready, warnings: ["no active controller responds, so its metadata may be stale"] };
+}
+
 /** Whether a restart would harm partitions. A node that is not ready may not know, and says no. */
 export function partitionHealth(ready: Health, troubles: () => readonly string[]): Health {
   return ready.isWell ? health("partitions", troubles()) : ready;
@@ -117,11 +128,11 @@ export interface Answering {
   readonly addresses: readonly string[];
 }
 
-export function healthAnswer({ isWell, status, reasons }: Health, who: Answering): HttpAnswer {
+export function healthAnswer({ isWell, ...body }: Health, who: Answering): HttpAnswer {
   return {
     status: isWell ? 200 : 503,
     contentType: "application/json",
-    text: `${JSON.stringify({ status, reasons, ...who })}\n`,
+    text: `${JSON.stringify({ ...body, ...who })}\n`,
   };
 }
 

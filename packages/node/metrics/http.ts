@@ -8,6 +8,7 @@ import type {
   ServerOptions,
   ServerResponse,
 } from "node:http";
+import { setImmediate } from "node:timers/promises";
 import { type Address, addressText, Fault, reason } from "@odradek/base";
 import { type HttpTls, limitConnections } from "@odradek/http/server/connections";
 import { listenOn } from "@odradek/network/transport";
@@ -15,11 +16,13 @@ import { listenOn } from "@odradek/network/transport";
 /** An import would load Node's HTTP client as well, which adds 50 ms to each start. */
 const { createServer } = process.getBuiltinModule("node:http");
 
+/** Bytes in UTF-8, or a function that generates text as fast as the client reads it. */
+export type BodyPart = Uint8Array | (() => Iterable<string>);
+
 export interface HttpAnswer {
   readonly status: number;
   readonly contentType: string;
-  /** The body: a text, or parts of one in UTF-8. */
-  readonly text: string | readonly Uint8Array[];
+  readonly text: string | readonly BodyPart[];
   /** Called when the socket no longer refers to the parts. */
   readonly release?: () => void;
 }
@@ -112,19 +115,50 @@ async function answer(
   const { status, contentType, text, release } = await pageOf(request, site);
   if (response.closed) return release?.();
   if (release !== undefined) response.once("close", release);
-  const parts = typeof text === "string" ? [Buffer.from(text)] : text;
+  const parts: readonly BodyPart[] = typeof text === "string" ? [Buffer.from(text)] : text;
   const hasBody = Number(request.headers["content-length"] ?? 0) > 0 ||
     request.headers["transfer-encoding"] !== undefined;
   response.writeHead(status, {
     "content-type": contentType,
-    "content-length": parts.reduce((sum, part) => sum + part.length, 0),
+    ...(parts.every((part) => typeof part !== "function") &&
+      { "content-length": parts.reduce((sum, part) => sum + part.length, 0) }),
     // The body of a request is not read, so that the connection cannot be reused.
     ...(hasBody && { connection: "close" }),
     ...(status === 401 && { "www-authenticate": "Bearer" }),
   });
-  response.cork();
-  if (request.method !== "HEAD") for (const part of parts) response.write(part);
-  response.end();
+  try {
+    if (request.method !== "HEAD") await writeBody(response, parts);
+    response.end();
+  } catch (error) {
+    // The status has been sent, so only a broken connection tells the client of the error.
+    response.destroy(error as Error);
+  }
+}
+
+/** Returns early if the client disconnects. */
+async function writeBody(response: ServerResponse, parts: readonly BodyPart[]): Promise<void> {
+  for (const part of parts) {
+    if (typeof part !== "function") {
+      response.write(part);
+      continue;
+    }
+    for (const chunk of part()) {
+      if (response.destroyed) return;
+      if (!response.write(chunk)) await drained(response);
+      // A socket that is written at once drains before the event loop polls.
+      await setImmediate();
+    }
+  }
+}
+
+function drained(response: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      response.off("drain", done).off("close", done);
+      resolve();
+    };
+    response.on("drain", done).on("close", done);
+  });
 }
 
 async function pageOf(

@@ -96,11 +96,12 @@ function refuseOwnPort(address: Address, taken: readonly number[]): void {
 }
 
 function pagesOf(metrics: Told, who: Answering): Pages {
-  const families = kept(() => metrics.families());
   const textOf = texts();
   return {
-    "/metrics": kept(async () => textOf(await families())),
-    "/public_metrics": kept(async () => textOf(withoutDetails(await families()))),
+    "/metrics": kept(async () => textOf(await metrics.families())),
+    "/public_metrics": kept(async () =>
+      textOf(withoutDetails(await metrics.families({ hasDetails: false })))
+    ),
     "/client_metrics": () => ({
       status: 200,
       contentType: "text/plain; version=0.0.4; charset=utf-8",
@@ -109,7 +110,7 @@ function pagesOf(metrics: Told, who: Answering): Pages {
     "/livez": () => healthAnswer(metrics.liveness, who),
     "/readyz": () => healthAnswer(metrics.readiness, who),
     // It goes through all partitions.
-    "/health/partitions": kept(() => Promise.resolve(healthAnswer(metrics.partitions, who))),
+    "/health/partitions": kept(async () => healthAnswer(await metrics.partitions(), who)),
   };
 }
 
@@ -119,18 +120,19 @@ function texts(): (families: readonly Family[]) => Promise<HttpAnswer> {
   return async (families) => {
     const { CONTENT_TYPE, MetricsText } = await import("./metrics.ts");
     making ??= new MetricsText();
-    return { status: 200, contentType: CONTENT_TYPE, text: await making.of(families) };
+    return { status: 200, contentType: CONTENT_TYPE, text: await making.body(families) };
   };
 }
 
-/** Makes an answer at most once a second. It may be large, and is not kept for longer. */
+/** Requests share a response while it is computed, and for a second afterwards. */
 function kept<Made>(make: () => Promise<Made>): () => Promise<Made> {
   let last: Promise<Made> | undefined;
   return () => {
     if (last === undefined) {
       last = make();
       // The timer must not keep a stopping node alive.
-      setTimeout(() => (last = undefined), KEPT_MS).unref();
+      const expire = (): void => void setTimeout(() => (last = undefined), KEPT_MS).unref();
+      last.then(expire, expire);
     }
     return last;
   };

@@ -10,7 +10,7 @@ import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import pino from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { gauge } from "./family.ts";
+import { gauge, type ScrapeScope, type Series } from "./family.ts";
 import { listenForMetrics, type MetricsPlace } from "./listener.ts";
 
 const test = suite("metrics listener");
@@ -33,7 +33,7 @@ function told() {
       ]);
     },
     liveness: { isWell: true, status: "ok", reasons: [] },
-    partitions: { isWell: true, status: "ok", reasons: [] },
+    partitions: async () => ({ isWell: true, status: "ok", reasons: [] }),
     readiness: { isWell: false, status: "starting", reasons: ["not yet"] },
   };
 }
@@ -88,6 +88,35 @@ test("listenForMetrics serves its pages, made once a second at most", () =>
       { status: "starting", reasons: ["not yet"], node: 7, addresses: ["a:1"] },
     ]);
   }));
+
+test("listenForMetrics generates series only as fast as a client reads them", async () => {
+  const scopes: unknown[] = [];
+  const ended = Promise.withResolvers<number>();
+  let seriesCount = 1200;
+  function* series(): Series {
+    let i = 0;
+    try {
+      for (; i < seriesCount; i++) yield [`i="${i}"`, i];
+    } finally {
+      if (seriesCount > 1200) ended.resolve(i);
+    }
+  }
+  const families = async (scope?: ScrapeScope) => {
+    scopes.push(scope);
+    return [{ ...gauge("long", "A long one.", 0), samples: [], series }];
+  };
+  await using stack = new AsyncDisposableStack();
+  const listening = await listenForMetrics({ ...told(), families }, place());
+  stack.defer(() => listening?.close());
+  const base = `http://127.0.0.1:${listening?.address.port}`;
+  const lines = (await (await fetch(`${base}/metrics`)).text()).split("\n");
+  assert.equal([lines.length, lines.at(-2)], [1203, 'long{i="1199"} 1199']);
+  seriesCount = Number.POSITIVE_INFINITY;
+  await (await fetch(`${base}/metrics`)).body?.cancel();
+  assert.ok(await ended.promise > 0, "generation stops when the client disconnects");
+  assert.is(await (await fetch(`${base}/public_metrics`)).text(), "");
+  assert.equal(scopes.at(-1), { hasDetails: false });
+});
 
 test("listenForMetrics says what else it would not do", () =>
   serving(async (base) => {

@@ -2,7 +2,8 @@
 
 import { setImmediate } from "node:timers/promises";
 import { type Metric, Registry } from "prom-client";
-import type { Family, Rows } from "./family.ts";
+import type { Family, Rows, Series } from "./family.ts";
+import type { BodyPart } from "./http.ts";
 
 export const CONTENT_TYPE = Registry.PROMETHEUS_CONTENT_TYPE;
 
@@ -25,17 +26,35 @@ export class MetricsText {
   #told = new Map<string, Told>();
   #forgetting: NodeJS.Timeout | undefined;
 
-  /** The text, as parts in UTF-8. Families without series are left out. */
+  /** The whole text in memory, as parts in UTF-8. */
   async of(families: readonly Family[]): Promise<Uint8Array[]> {
+    const parts: Uint8Array[] = [];
+    for (const part of await this.body(families)) {
+      if (typeof part !== "function") {
+        parts.push(part);
+        continue;
+      }
+      for (const lines of part()) {
+        parts.push(Buffer.from(lines));
+        await setImmediate();
+      }
+    }
+    return parts;
+  }
+
+  /** The text as the body of a response. Families without series are left out. */
+  async body(families: readonly Family[]): Promise<BodyPart[]> {
     this.#forgetLater();
     const registry = new Registry();
-    const parts: Uint8Array[] = [];
+    const parts: BodyPart[] = [];
     for (const family of families) {
-      const { name, samples, rows } = family;
-      if (samples.length + (rows?.labels.length ?? 0) === 0) continue;
+      const { name, samples, rows, series } = family;
+      const hasSeries = series !== undefined && series().next().done !== true;
+      if (!hasSeries && samples.length + (rows?.labels.length ?? 0) === 0) continue;
       registry.registerMetric(metricOf(family));
       const text = await registry.getSingleMetricAsString(name);
       parts.push(Buffer.from(`${parts.length > 0 ? "\n" : ""}${text.trimEnd()}\n`));
+      if (hasSeries) parts.push(() => chunksOf(name, series()));
       if (rows === undefined) continue;
       parts.push(...this.#partsOf(name, rows));
       // Other work gets its turn after each family with many series.
@@ -82,6 +101,17 @@ function isSame(before: Rows, now: Rows, from: number): boolean {
     if (before.values[i] !== now.values[i] || before.labels[i] !== now.labels[i]) return false;
   }
   return true;
+}
+
+function* chunksOf(name: string, series: Series): Generator<string> {
+  let [lines, count] = ["", 0];
+  for (const [labels, value] of series) {
+    lines += `${name}{${labels}} ${value}\n`;
+    if (++count % TOGETHER > 0) continue;
+    yield lines;
+    lines = "";
+  }
+  if (lines !== "") yield lines;
 }
 
 /** Makes lines without the library, which would take ten times as long. */

@@ -4,6 +4,7 @@
 import type { Worker } from "node:worker_threads";
 import { systemClock, type Timer, type Uuid } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
+import type { GroupCount } from "@odradek/broker";
 import type { QuorumGauges } from "@odradek/controller";
 import { type ClusterImage, CONFIG_RESOURCE, configKey, type TopicImage } from "@odradek/metadata";
 import {
@@ -28,7 +29,7 @@ import {
   type TlsStatuses,
 } from "./families/certificates.ts";
 import { boundFamilies, connectionFamilies, type ListeningThread } from "./families/connections.ts";
-import { groupFamilies } from "./families/groups.ts";
+import { groupFamilies, lagFamilies } from "./families/groups.ts";
 import {
   type Hosted,
   hostedPartitions,
@@ -49,9 +50,10 @@ import { sharePartitionFamilies } from "./families/share/partitions.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
 import { pageCacheFamilies } from "./families/page_cache.ts";
 import { transactionFamilies } from "./families/transactions.ts";
-import type { Family } from "./family.ts";
+import type { Family, ScrapeScope } from "./family.ts";
 import { type FigureReader, Figures } from "./figures.ts";
-import type { GroupLags } from "./group_lags.ts";
+import type { LagTable } from "./groups/group_lags.ts";
+import type { RecentResult } from "./groups/recent_result.ts";
 import {
   type Health,
   liveness,
@@ -59,7 +61,9 @@ import {
   partitionHealth,
   readiness,
   replicaHealth,
+  withQuorumWarning,
 } from "./health.ts";
+import { inSlices } from "./in_slices.ts";
 import { Rates } from "./rates.ts";
 import type { CatchingUp } from "./replicas/catching_up.ts";
 import { RequestHistory } from "./traffic/history.ts";
@@ -77,7 +81,9 @@ export interface ToldParts {
   readonly broker: ToldBroker;
   readonly figures: Pick<FigureReader, "read">;
   readonly directories: () => Promise<readonly DirectoryView[]>;
-  readonly groups: Pick<GroupLags, "read">;
+  readonly groupCounts: Pick<RecentResult<readonly GroupCount[]>, "read">;
+  /** Undefined if `odradek.group.lag.metrics` is false. */
+  readonly groupLags: Pick<RecentResult<readonly LagTable[]>, "read"> | undefined;
   readonly catchingUp: Pick<CatchingUp, "isOver" | "reason">;
   readonly traffic: (windowMs: number) => Promise<TrafficReport>;
 }
@@ -170,7 +176,7 @@ export class NodeMetrics {
   }
 
   get readiness(): Health {
-    return this.#lookReady();
+    return withQuorumWarning(this.#lookReady(), this.#options.gauges);
   }
 
   #lookReady(): Health {
@@ -202,12 +208,10 @@ export class NodeMetrics {
   }
 
   /** Whether this node can be stopped without harm to partitions. */
-  get partitions(): Health {
+  async partitions(): Promise<Health> {
     const image = this.#parts?.broker.image;
-    return partitionHealth(
-      this.readiness,
-      () => image === undefined ? [] : partitionTroubles(this.#hosted(image, new Figures([]))),
-    );
+    const hosted = image === undefined ? [] : await this.#hosted(image, new Figures([]));
+    return partitionHealth(this.readiness, () => partitionTroubles(hosted));
   }
 
   /** Measures the broker's traffic. Undefined if the node is only a controller. */
@@ -216,7 +220,7 @@ export class NodeMetrics {
   }
 
   /** The current metrics, without those that a busy thread does not answer for in time. */
-  async families(): Promise<Family[]> {
+  async families(scope: ScrapeScope = { hasDetails: true }): Promise<Family[]> {
     const { counters, bounds, gauges, node, worker } = this.#options;
     const nowMs = systemClock.monotonic();
     for (const one of counters.values()) one.watch();
@@ -248,11 +252,11 @@ export class NodeMetrics {
         nowMs,
       }),
       ...syncFamilies(this.#syncs(), this.#syncWindows, nowMs),
-      ...await diskFamilies(),
+      ...diskFamilies(),
       ...auditFamilies(this.audit),
       ...this.clientMetrics?.families() ?? [],
       ...this.#watchdog === undefined ? [] : stallFamilies(this.#watchdog.stalls),
-      ...await this.#brokerFamilies(),
+      ...await this.#brokerFamilies(scope),
       ...(await Promise.all(this.#optional.map((part) => part.families()))).flat(),
       ...processFamilies(this.#descriptorsMax),
       ...await threadFamilies(threads, read),
@@ -281,23 +285,23 @@ export class NodeMetrics {
     return all;
   }
 
-  async #brokerFamilies(): Promise<Family[]> {
+  async #brokerFamilies({ hasDetails, hasLags = hasDetails }: ScrapeScope): Promise<Family[]> {
     if (this.#parts === undefined) return [];
     const { broker: { image }, ...parts } = this.#parts;
-    const [figures, disks, groups] = await Promise.all([
+    const [figures, disks, groups, lags = []] = await Promise.all([
       parts.figures.read(),
       parts.directories(),
-      parts.groups.read(),
+      parts.groupCounts.read(),
+      hasLags ? parts.groupLags?.read() : undefined,
     ]);
-    const withLags = this.#options.node.config.value("odradek.group.lag.metrics");
-    const hosted = this.#hosted(image, figures);
+    const hosted = await this.#hosted(image, figures);
     return [
       ...brokerFamilies({
         image,
         appliedEndOffset: this.#options.appliedEndOffset(),
         state: this.progress.state,
       }),
-      ...partitionFamilies(hosted, { isServing: this.#state === "running" }),
+      ...partitionFamilies(hosted, { isServing: this.#state === "running", hasDetails }),
       ...transactionFamilies({
         hosted,
         figures,
@@ -309,14 +313,15 @@ export class NodeMetrics {
       ...compactionFamilies(figures),
       ...scrubbingFamilies(figures),
       ...pageCacheFamilies(figures),
-      ...trafficFamilies(hosted, figures),
+      ...trafficFamilies(hasDetails ? hosted : [], figures),
       ...lossFamilies(figures),
       ...directoryFamilies(disks),
-      ...groupFamilies(groups, { withLags }),
+      ...groups === undefined ? [] : groupFamilies(groups),
+      ...lagFamilies(lags),
     ];
   }
 
-  #hosted(image: ClusterImage, figures: Figures): Hosted[] {
+  #hosted(image: ClusterImage, figures: Figures): Promise<Hosted[]> {
     const { nodeId } = this.#options.node;
     this.#config.follow(image);
     const { current } = this.#config;
@@ -324,7 +329,7 @@ export class NodeMetrics {
       const overrides = image.configs.get(configKey(CONFIG_RESOURCE.topic, name)) ?? new Map();
       return topicSetting("min.insync.replicas", overrides, current);
     };
-    return hostedPartitions({ image, nodeId, inSyncMin, figures });
+    return inSlices(systemClock, hostedPartitions({ image, nodeId, inSyncMin, figures }));
   }
 
   #look(): void {

@@ -1,6 +1,6 @@
 // The metrics of mirroring. A node loads this module only if it has `odradek.mirror.links`.
 
-import type { LinkReport } from "@odradek/broker/mirroring/service";
+import type { LinkReport } from "@odradek/broker/features/mirroring/service";
 import { MIRROR_STATES } from "@odradek/protocol/messages/odradek/mirrors";
 import type { Family, Sample } from "../metrics/family.ts";
 import { briefly } from "../supervision.ts";

@@ -69,6 +69,25 @@ test("a whole directory of Kafka has no problems, and is left as it is", async (
   });
 });
 
+test("an index entry may cover several batches, but must match one", async () => {
+  await inTemporaryDirectory(async (folder) => {
+    const root = unpackGolden("clean", folder);
+    const segment = join(root, "indexed-0", "0".repeat(20));
+    mkdirSync(join(root, "indexed-0"));
+    const batches = [0, 1, 2].map((baseOffset) => buildBatch([{}], { baseOffset, timestamp: 1 }));
+    writeFileSync(`${segment}.log`, Buffer.concat(batches));
+    writeFileSync(`${segment}.timeindex`, "");
+    const problemsWith = async (offset: number) => {
+      const position = batches[0]?.length ?? 0;
+      writeFileSync(`${segment}.index`, Uint8Array.of(0, 0, 0, offset, 0, 0, 0, position));
+      const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
+      return replicas.flatMap(({ problems }) => problems).filter((one) => one.includes("index"));
+    };
+    assert.equal(await problemsWith(2), []);
+    assert.equal(await problemsWith(3), ["The index has offset 3 where the log has 1"]);
+  });
+});
+
 test("a torn directory of Kafka tells where its logs end", async () => {
   await inTemporaryDirectory(async (folder) => {
     const root = unpackGolden("torn", folder);

@@ -2,6 +2,7 @@
 // are small enough for any connection.
 
 import { type Clock, reason, type Timer } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import type { TellReport } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import type {
@@ -161,11 +162,7 @@ class Report {
     this.#coming ??= this.#parts.next();
     // It may fail while no request waits for it.
     this.#coming.catch(() => undefined);
-    let timer: Timer | undefined;
-    const late = new Promise<undefined>((resolve) => {
-      timer = this.#clock.schedule(waitMs, () => resolve(undefined));
-    });
-    const result = await Promise.race([this.#coming, late]).finally(() => timer?.cancel());
+    const result = await withTimeout(this.#coming, { clock: this.#clock, timeoutMs: waitMs });
     if (result === undefined) return undefined;
     this.#coming = undefined;
     this.#isOver = result.done === true;

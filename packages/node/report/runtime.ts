@@ -4,11 +4,12 @@
 import { performance } from "node:perf_hooks";
 import type { Worker } from "node:worker_threads";
 import { type HeapInfo, getHeapStatistics } from "node:v8";
-import { type Clock, type Jobs, sleep } from "@odradek/base";
+import type { Clock, Jobs } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import { VERSION } from "@odradek/base/version";
 import { redactArguments } from "@odradek/metadata/configs/redaction/command_line";
 import { quantileMs, type ThreadCounters } from "@odradek/network";
-import type { Health } from "../metrics/health.ts";
+import type { NodeMetrics } from "../metrics/node_metrics.ts";
 import { processReport } from "./inspection/process_report.ts";
 import { jsonFile, type ReportPart, textFile } from "./report_file.ts";
 
@@ -19,18 +20,15 @@ export interface RuntimeFacts {
   readonly counters: ReadonlyMap<string, ThreadCounters>;
   /** Undefined: the main thread. */
   readonly worker: (thread: string) => Worker | undefined;
-  readonly health: Readonly<Record<"liveness" | "readiness" | "partitions", Health>>;
+  readonly health: Pick<NodeMetrics, "liveness" | "readiness" | "partitions">;
 }
 
 const THREAD_MS_MAX = 1000;
 
 export async function* runtimeFiles(facts: RuntimeFacts): AsyncGenerator<ReportPart> {
-  const {
-    counters,
-    health: { liveness, readiness, partitions },
-    clock,
-  } = facts;
-  yield jsonFile("health.json", { liveness, readiness, partitions });
+  const { counters, health, clock } = facts;
+  const { liveness, readiness } = health;
+  yield jsonFile("health.json", { liveness, readiness, partitions: await health.partitions() });
   yield jsonFile("runtime.json", {
     version: VERSION,
     node: process.version,
@@ -46,17 +44,17 @@ export async function* runtimeFiles(facts: RuntimeFacts): AsyncGenerator<ReportP
     threads: await Promise.all([...counters].map(([name, one]) => threadOf(facts, name, one))),
   });
   // Other threads are not asked for their part of it: one that hangs would hold up this one.
-  const late = sleep(clock, 5 * THREAD_MS_MAX).then(() => undefined);
-  const report = await Promise.race([facts.jobs.run(processReport, undefined), late]);
+  const job = facts.jobs.run(processReport, undefined);
+  const report = await withTimeout(job, { clock, timeoutMs: 5 * THREAD_MS_MAX });
   if (report !== undefined) yield textFile("process-report.json", report);
 }
 
 async function threadOf({ clock, worker }: RuntimeFacts, name: string, counters: ThreadCounters) {
   const { lags, beatAtMs, bugs } = counters;
   const thread = worker(name);
-  const late = sleep(clock, THREAD_MS_MAX).then(() => undefined);
-  const asked = <T>(answer: Promise<T> | undefined): Promise<T | undefined> =>
-    Promise.race([answer?.catch(() => undefined), late]);
+  const asked = async <T>(response: Promise<T> | undefined): Promise<T | undefined> =>
+    response &&
+    (await withTimeout(response, { clock, timeoutMs: THREAD_MS_MAX }).catch(() => undefined));
   const [heap, processor] =
     name === "main"
       ? [getHeapStatistics(), process.cpuUsage()]

@@ -3,13 +3,16 @@
 import { lookup } from "node:dns/promises";
 import type { Worker } from "node:worker_threads";
 import { type Clock, type Files, type Jobs, reason, sleep } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { ThreadCounters } from "@odradek/network";
+import { SAMPLED_METRICS } from "@odradek/operations/diagnosis/facts/samples";
 import { CLIENT_METRICS_FILE } from "@odradek/protocol/messages/odradek/client_metrics_report";
 import { HISTORY_FILE } from "@odradek/protocol/messages/odradek/history_report";
 import type { ReportSection } from "@odradek/protocol/messages/odradek/node_report";
 import { TRAFFIC_FILE, TRAFFIC_WINDOW_MS } from "@odradek/protocol/messages/odradek/traffic_report";
 import { directoriesOf } from "../formatting/identities.ts";
+import type { Family } from "../metrics/family.ts";
 import type { NodeMetrics } from "../metrics/node_metrics.ts";
 import { keptLogs } from "./kept_log.ts";
 import { metadataFiles } from "./metadata.ts";
@@ -17,7 +20,7 @@ import { partitionFiles } from "./partition.ts";
 import type { ReportPart } from "./report_file.ts";
 import { runtimeFiles } from "./runtime.ts";
 import { secretsOf, withoutSecrets } from "./secrets.ts";
-import { storageFiles } from "./storage.ts";
+import { directoriesFile, storageFiles } from "./storage.ts";
 import { systemFiles } from "./system.ts";
 import { heapSnapshots, threadProfiles } from "./threads.ts";
 
@@ -52,8 +55,10 @@ const MAKERS: Readonly<Record<ReportSection, Make>> = {
   },
   storage: (reporting) =>
     storageFiles({ ...reporting, directories: directoriesOf(reporting.node) }),
+  directories: ({ files, node }) => directoriesFile(files, directoriesOf(node)),
   metadata: ({ jobs, node }) => metadataFiles(jobs, node.metadataLogDir),
-  metrics: twoSamples,
+  metrics: ({ metrics, clock }) => twoSamples(clock, () => metrics.families()),
+  "health-metrics": ({ metrics, clock }) => twoSamples(clock, () => healthFamilies(metrics)),
   traffic: trafficFile,
   history: historyFile,
   "client-metrics": clientMetricsFile,
@@ -71,14 +76,27 @@ export function sectionOf(
 }
 
 /** Rates are in the difference. */
-async function* twoSamples({ metrics, clock }: ReportingNode): AsyncGenerator<ReportPart> {
+async function* twoSamples(
+  clock: Clock,
+  read: () => Promise<Family[]>,
+): AsyncGenerator<ReportPart> {
   // Its library is loaded by those who want metrics.
   const { MetricsText } = await import("../metrics/metrics.ts");
   for (const name of ["first.txt", "second.txt"]) {
     if (name !== "first.txt") await sleep(clock, SAMPLES_MS);
-    const parts = await new MetricsText().of(await metrics.families());
+    const parts = await new MetricsText().of(await read());
     yield { name, bytes: Buffer.concat(parts) };
   }
+}
+
+/** Omits the series of topics, partitions and groups, but for non-zero ones that rules use. */
+async function healthFamilies(metrics: ReportingNode["metrics"]): Promise<Family[]> {
+  const families = await metrics.families({ hasDetails: true, hasLags: false });
+  return families.map(({ rows, series: _, ...family }) => {
+    if (rows === undefined || !SAMPLED_METRICS.includes(family.name)) return family;
+    const labels = rows.labels.filter((_, i) => rows.values[i] !== 0);
+    return { ...family, rows: { labels, values: Array.from(rows.values).filter(Boolean) } };
+  });
 }
 
 async function* trafficFile({ metrics, windowMs }: ReportingNode): AsyncGenerator<ReportPart> {
@@ -101,12 +119,12 @@ async function* clientMetricsFile(reporting: ReportingNode): AsyncGenerator<Repo
 async function namesOf({ node, clock }: ReportingNode): Promise<readonly object[]> {
   return await Promise.all(
     node.advertised.map(async ({ name: listener, host: name, port }) => {
-      const late = sleep(clock, LOOKUP_MS_MAX).then(() => ({ error: "no answer" }));
+      const timeout = { clock, timeoutMs: LOOKUP_MS_MAX, orElse: () => ({ error: "timed out" }) };
       const found = lookup(name, { all: true }).then(
         (all) => ({ addresses: all.map(({ address }) => address) }),
         (error: unknown) => ({ error: reason(error) }),
       );
-      return { listener, name, port, ...(await Promise.race([found, late])) };
+      return { listener, name, port, ...(await withTimeout(found, timeout)) };
     }),
   );
 }

@@ -49,11 +49,7 @@ const INSPECTION_MS_MAX = 30_000;
 export async function* storageFiles(disks: InspectedDisks): AsyncGenerator<ReportPart> {
   const { files, jobs, clock, directories } = disks;
   const untilMs = clock.monotonic() + INSPECTION_MS_MAX;
-  const found = await Promise.all(directories.map((path) => findIn(files, path)));
-  yield jsonFile(
-    "directories.json",
-    found.map((one) => ({ ...one, replicas: one.replicas.length })),
-  );
+  const found = yield* directoriesFile(files, directories);
   for (const [i, { path, replicas }] of found.entries()) {
     for (const name of COPIED) {
       const bytes = await files.readWhole(`${path}/${name}`, COPY_BYTES_MAX).catch(() => undefined);
@@ -66,6 +62,19 @@ export async function* storageFiles(disks: InspectedDisks): AsyncGenerator<Repor
       yield textFile(`${i}/${name}`, text);
     }
   }
+}
+
+/** Yields only `directories.json`, which opens no log, and returns the listings. */
+export async function* directoriesFile(
+  files: Files,
+  directories: readonly string[],
+): AsyncGenerator<ReportPart, FoundDirectory[]> {
+  const found = await Promise.all(directories.map((path) => findIn(files, path)));
+  yield jsonFile(
+    "directories.json",
+    found.map((one) => ({ ...one, replicas: one.replicas.length })),
+  );
+  return found;
 }
 
 interface Inspecting extends Pick<InspectedDisks, "jobs" | "clock"> {
@@ -90,9 +99,9 @@ async function findIn(files: Files, path: string): Promise<FoundDirectory> {
   try {
     const entries = await files.list(path);
     if (entries === undefined) return { path, error: "It does not exist", replicas: [] };
-    const replicas = entries.filter(
-      ({ kind, name }) => kind === "directory" && parsePartitionDirectory(name) !== undefined,
-    );
+    const isReplica = ({ kind, name }: (typeof entries)[number]): boolean =>
+      kind === "directory" && parsePartitionDirectory(name) !== undefined;
+    const replicas = entries.filter(isReplica);
     return {
       path,
       ...(await files.space(path)),
@@ -103,7 +112,7 @@ async function findIn(files: Files, path: string): Promise<FoundDirectory> {
         .filter(({ kind }) => kind === "file")
         .map(({ name, size, modifiedMs }) => ({ name, size, modifiedMs })),
       others: entries
-        .filter((one) => one.kind !== "file" && !replicas.includes(one))
+        .filter((one) => one.kind !== "file" && !isReplica(one))
         .map(({ name }) => name),
       replicas: replicas.map(({ name }) => name).filter((name) => name !== `${METADATA_TOPIC}-0`),
     };

@@ -6,6 +6,7 @@ import { getHeapSnapshot, startCpuProfile } from "node:v8";
 import type { Worker } from "node:worker_threads";
 import { createGzip } from "node:zlib";
 import { type Clock, reason, sleep } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import { type ReportPart, textFile } from "./report_file.ts";
 
 export interface ReportedThreads {
@@ -24,9 +25,12 @@ export async function* threadProfiles(threads: ReportedThreads): AsyncGenerator<
   const { clock, names } = threads;
   const profiles = names.map(async (name): Promise<ReportPart> => {
     try {
-      const running = await inTime(clock, startProfile(threads, name));
+      const running = await responseOf(clock, startProfile(threads, name));
       await sleep(clock, PROFILE_MS);
-      return textFile(`${name}.cpuprofile`, await inTime(clock, Promise.resolve(running.stop())));
+      return textFile(
+        `${name}.cpuprofile`,
+        await responseOf(clock, Promise.resolve(running.stop())),
+      );
     } catch (error) {
       return textFile(`${name}.txt`, `Cannot take a CPU profile: ${reason(error)}\n`);
     }
@@ -51,7 +55,7 @@ export async function* heapSnapshots(threads: ReportedThreads): AsyncGenerator<R
       snapshot =
         name === "main"
           ? getHeapSnapshot()
-          : await inTime(clock, there(worker(name), name).getHeapSnapshot(), 6 * ANSWER_MS_MAX);
+          : await responseOf(clock, there(worker(name), name).getHeapSnapshot(), 6 * ANSWER_MS_MAX);
     } catch (error) {
       yield textFile(`${name}.txt`, `Cannot take a heap snapshot: ${reason(error)}\n`);
       continue;
@@ -73,10 +77,9 @@ function there(worker: Worker | undefined, name: string): Worker {
   return worker;
 }
 
-async function inTime<T>(clock: Clock, answer: Promise<T>, ms = ANSWER_MS_MAX): Promise<T> {
-  const late = sleep(clock, ms).then(() => {
-    throw new Error(`no response within ${ms / 1000} s`);
-  });
-  late.catch(() => undefined);
-  return await Promise.race([answer, late]);
+function responseOf<T>(clock: Clock, call: Promise<T>, timeoutMs = ANSWER_MS_MAX): Promise<T> {
+  const orElse = (): never => {
+    throw new Error(`no response within ${timeoutMs / 1000} s`);
+  };
+  return withTimeout(call, { clock, timeoutMs, orElse });
 }

@@ -1,6 +1,6 @@
 // Checks the Kerberos library and the node's keytabs before it formats or registers anything.
 
-import { systemGss } from "@odradek/log/native/gss/system";
+import { systemGss } from "@odradek/native/gss/system";
 import { type NodeConfig, readLogins, routeToControllers } from "@odradek/metadata/configs/mod";
 
 /** Throws Fault "configuration". It does not contact the KDC. */
@@ -20,5 +20,5 @@ export async function checkKeytabs(node: NodeConfig): Promise<void> {
     if ("keytab" in credentials) await gss.checkKeytab(credentials);
   }
   if (ofListeners.length === 0) return;
-  (await import("@odradek/log/native/gss/environment")).checkReplayCache();
+  (await import("@odradek/native/gss/environment")).checkReplayCache();
 }

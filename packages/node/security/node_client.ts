@@ -2,7 +2,7 @@
 
 import { systemClock, systemRandom } from "@odradek/base";
 import type { Cluster, ClusterSettings } from "@odradek/client";
-import { systemGss } from "@odradek/log/native/gss/system";
+import { systemGss } from "@odradek/native/gss/system";
 import type { ResolvedConfig, RouteKeys } from "@odradek/metadata/configs/mod";
 import { nodeRoute, type RoutePorts } from "@odradek/network";
 

@@ -3,7 +3,7 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, systemClock as clock } from "@odradek/base";
 import { openPinned } from "@odradek/log/disk/pinned_file";
-import { runInBackground } from "@odradek/log/native/process/background";
+import { runInBackground } from "@odradek/native/process/background";
 import { createLogger, portCalls, RareLines } from "@odradek/network";
 import type { Notice } from "@odradek/tiered/calls";
 import { openObjects } from "@odradek/tiered/objects/open";

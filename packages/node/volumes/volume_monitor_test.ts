@@ -3,7 +3,7 @@
 import { seededRandom, ZERO_UUID } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { isFull, online, reserveBytesOf, unusableDirectory } from "@odradek/broker";
-import { scratchVolumeOf } from "@odradek/broker/partitions/writing/free_space";
+import { scratchVolumeOf } from "@odradek/broker/directories/free_space";
 import { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

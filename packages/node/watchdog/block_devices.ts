@@ -2,7 +2,7 @@
 // synchronous: sysfs never waits for the device, and the thread pool may be occupied.
 
 import { readFileSync } from "node:fs";
-import { mountOf } from "@odradek/log/native/mount";
+import { mountOf } from "@odradek/native/files/mount";
 import type { DeviceActivity } from "./directory_progress.ts";
 
 /** Fields of /sys/dev/block/MAJOR:MINOR/stat. */

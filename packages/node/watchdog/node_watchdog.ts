@@ -1,7 +1,7 @@
 // Connects the watchdog to the parts of a node.
 
 import { type Broker, isOffline } from "@odradek/broker";
-import { takeOffline } from "@odradek/broker/partitions/log_directories";
+import { takeOffline } from "@odradek/broker/directories/log_directories";
 import { DirectoryOperations } from "@odradek/log/watch/directory_operations";
 import type { DiskWatch } from "@odradek/log/watch/disk_watch";
 import type { NodeParts } from "../parts.ts";

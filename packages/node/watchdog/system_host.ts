@@ -1,8 +1,8 @@
 // What the watchdog of a node that runs as a process needs from the operating system.
 
 import { ringProgress } from "@odradek/broker/reactors/ring/ring";
-import { disconnectClients } from "@odradek/log/native/process/disconnect";
-import { exitImmediately } from "@odradek/log/native/process/exit";
+import { disconnectClients } from "@odradek/native/process/disconnect";
+import { exitImmediately } from "@odradek/native/process/exit";
 import type { WatchdogHost } from "../parts.ts";
 import type { Places } from "../places.ts";
 import type { ReactorRings } from "../reactor_ways.ts";

@@ -77,6 +77,7 @@ function changeOfActions(actions: readonly ApplyAction[]) {
   const all = <K extends keyof Requests>(kind: K): Requests[K][] =>
     actions.flatMap(({ requests }): readonly Requests[K][] => requests[kind] ?? []);
   return {
+    createTopic: all("createTopic"),
     addPartitions: all("addPartitions"),
     deleteTopic: all("deleteTopic"),
     alterConfig: all("alterConfig"),

@@ -14,6 +14,7 @@ import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
 import { assessProtection } from "./protected_topics.ts";
 import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
 import { assessRecordDeletions, assessWrites, compactionObstacles } from "./records.ts";
+import { assessRollback } from "./rollback.ts";
 import type { TopicTransition } from "./tightening.ts";
 import { assessUntiering } from "./remote_records.ts";
 
@@ -47,6 +48,7 @@ export async function assessChange(
       findings,
     );
     await assessUntiering(cluster, transitions, findings);
+    await assessRollback(cluster, { ...change, transitions }, findings);
     if (missingPermissions.length === 0) await assessWrites(cluster, writeRecord, findings);
     if (isPreview) {
       await assessDeletions(cluster, deleteTopic, findings);

@@ -4,6 +4,7 @@ import type {
   Acl,
   ConfigChange,
   NewPartitions,
+  NewTopic,
   RecordsToDelete,
   ScramMechanism,
 } from "@odradek/client";
@@ -22,6 +23,7 @@ export interface ManualWrite {
 
 /** The requests that would be sent together. */
 export interface ProposedChange {
+  readonly createTopic?: readonly Pick<NewTopic, "name" | "configs">[];
   readonly addPartitions?: readonly NewPartitions[];
   readonly deleteTopic?: readonly string[];
   readonly deleteRecords?: readonly RecordsToDelete[];
@@ -35,7 +37,7 @@ export interface ProposedChange {
 }
 
 export interface Consequence {
-  readonly kind: "lockout" | "data-loss" | "ineffective-acl";
+  readonly kind: "lockout" | "data-loss" | "ineffective-acl" | "blocks-rollback";
   /** Whether it is probably an accident. Commands then reject it unless a flag allows it. */
   readonly needsOverride: boolean;
   /** One or more sentences, without the final period. */

@@ -11,16 +11,21 @@ import type { TopicTransition } from "./tightening.ts";
 
 export const TIERING_KEY = "remote.storage.enable";
 
+export function isTieringOn(value: string | null): boolean {
+  return canonicalTopicValue(TIERING_KEY, value) === "true";
+}
+
 export async function assessUntiering(
   cluster: Cluster,
   transitions: readonly TopicTransition[],
   { consequences }: ChangeFindings,
 ): Promise<void> {
-  const isOn = (text: string | null) => canonicalTopicValue(TIERING_KEY, text) === "true";
   const disabled = new Map(
     transitions.flatMap(({ topic, configs }) => {
       const one = configs.get(TIERING_KEY);
-      return one && isOn(one.before) && !isOn(one.after) ? [[topic, one] as const] : [];
+      return one && isTieringOn(one.before) && !isTieringOn(one.after)
+        ? [[topic, one] as const]
+        : [];
     }),
   );
   if (disabled.size === 0) return;

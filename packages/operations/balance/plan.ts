@@ -1,8 +1,9 @@
 // Plans the balancing of a cluster, or the draining of a broker, from a snapshot.
 
 import type { TopicPartition } from "@odradek/base";
+import { runSteps, type Steps } from "@odradek/base/steps";
 import { fillLimitOf } from "@odradek/metadata/balancing/layout";
-import { planBalance } from "@odradek/metadata/balancing/plan";
+import { planBalance, planBalanceInSteps } from "@odradek/metadata/balancing/plan";
 import {
   type BalanceInput,
   type BalanceOptions,
@@ -52,8 +53,15 @@ export function planDrain(snapshot: ClusterSnapshot, brokerId: number): BalanceP
 }
 
 export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptions): RebalancePlan {
+  return runSteps(planRebalanceInSteps(snapshot, options));
+}
+
+export function* planRebalanceInSteps(
+  snapshot: ClusterSnapshot,
+  options: RebalanceOptions,
+): Steps<RebalancePlan> {
   const { goals = GOALS } = options;
-  const planned = planBalance(balanceInputOf(snapshot, options.rates), options);
+  const planned = yield* planBalanceInSteps(balanceInputOf(snapshot, options.rates), options);
   const inFlight = goals.includes("disks") ? directoryMovesInFlight(snapshot) : [];
   const plan = { ...planned, directoryMoves: [...inFlight, ...planned.directoryMoves] };
   const topics = options.topics && new Set(options.topics);
@@ -62,7 +70,7 @@ export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptio
   const mayLead = new Set(snapshot.brokers.filter(isAvailable).map(({ id }) => id));
   const elections = selected
     .filter(() => goals.includes("leaders"))
-    .filter((one) => !moved.has(partitionName(one)) && lacksPreferredLeader(one, mayLead))
+    .filter((one) => lacksPreferredLeader(one, mayLead) && !moved.has(partitionName(one)))
     .map(({ topic, partition }) => ({ topic, partition }));
   const bytesToCopy = bytesOf(plan.moves) + bytesOf(plan.directoryMoves);
   const directoryThrottles = goals.includes("disks") ? (options.directoryThrottles ?? []) : [];
@@ -114,6 +122,7 @@ export function directoryThrottleSteps(brokers: readonly number[]): string[] {
 
 export function directoryMovesInFlight({ brokers }: ClusterSnapshot): DirectoryMove[] {
   return brokers.flatMap(({ id: broker, logDirs }) => {
+    if (!logDirs.some(({ replicas }) => replicas.some(({ isFuture }) => isFuture))) return [];
     const replicas = logDirs.flatMap(({ path, replicas }) =>
       replicas.map((replica) => ({ ...replica, path })),
     );
@@ -133,6 +142,8 @@ export function balanceInputOf(
 ): BalanceInput {
   // A dead broker stays in the ISR until it is fenced.
   const down = new Set(brokers.filter(({ state }) => state !== "live").map(({ id }) => id));
+  const withoutDown = (ids: readonly number[]) =>
+    down.size === 0 ? ids : ids.filter((id) => !down.has(id));
   return {
     brokers: brokers.map((broker) => ({
       id: broker.id,
@@ -143,8 +154,8 @@ export function balanceInputOf(
     partitions: partitions.map((one) => ({
       topic: one.topic,
       partition: one.partition,
-      replicas: targetReplicas(one),
-      isr: one.leader === null ? [] : one.isr.filter((id) => !down.has(id)),
+      replicas: one.removing.length === 0 ? one.replicas : targetReplicas(one),
+      isr: one.leader === null ? [] : withoutDown(one.isr),
       isReassigning: isReassigning(one),
       sizeBytes: one.sizeBytes,
       copyBytes: one.copyBytes,

@@ -1,6 +1,7 @@
 // The operation behind `odradek balance`: reads the cluster, plans, and executes the plan.
 
 import { type TopicPartition, unlessAborted } from "@odradek/base";
+import type { Steps } from "@odradek/base/steps";
 import type { DirectoryMove } from "@odradek/metadata/balancing/types";
 import { permissionObstacles } from "../assessment/permissions.ts";
 import { NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
@@ -27,29 +28,58 @@ import {
   directoryThrottleSteps,
   movePermissions,
   planRebalance,
+  planRebalanceInSteps,
   type RebalanceOptions,
   type RebalancePlan,
 } from "./plan.ts";
 import { electPreferred } from "./requests.ts";
 import { readDirectoryThrottles, Throttles } from "./throttles.ts";
 
+const SLICE_MS = 20;
+
 export async function readRebalancePlan(
-  { cluster, signal }: OperationContext,
+  context: OperationContext,
   options: RebalanceOptions & PreviewOptions,
 ): Promise<RebalancePlan> {
+  const { cluster, signal, showActivity } = context;
+  showActivity?.("reading throttles and measuring traffic");
   const { isThrottled } = await unlessAborted(Throttles.read(cluster, options.topics), signal);
   const hasTraffic = options.goals?.includes("traffic") ?? true;
   const busy = hasTraffic ? (await measureTraffic(cluster, { signal })).partitions : [];
   const rates = new Map(busy.map((one) => [partitionName(one), one.bytesInRate ?? 0]));
+  showActivity?.("reading partitions and their sizes");
   const snapshot = await readSnapshot(cluster, { signal });
   if (snapshot.quorum === null) return planRebalance(snapshot, options);
   const directoryThrottles = await readDirectoryThrottles(cluster, liveBrokerIds(snapshot));
-  const plan = planRebalance(snapshot, { ...options, rates, isThrottled, directoryThrottles });
+  showActivity?.(`planning for ${snapshot.partitions.length} partitions`);
+  const steps = planRebalanceInSteps(snapshot, {
+    ...options,
+    rates,
+    isThrottled,
+    directoryThrottles,
+  });
+  const plan = await runInterruptibly(steps, context);
   if (plan.steps.length === 0) return plan;
   const topics = options.topics && new Set(options.topics);
   const selected = snapshot.partitions.filter(({ topic }) => topics?.has(topic) ?? true);
   const missing = await permissionObstacles(cluster, movePermissions(plan.moves, selected));
   return withMissingPermissions(plan, missing, options);
+}
+
+/** Lets the thread show progress, notice an interruption, and serve the console's other users. */
+async function runInterruptibly<T>(
+  steps: Steps<T>,
+  { cluster, signal }: OperationContext,
+): Promise<T> {
+  const { clock } = cluster;
+  for (let sliceEndMs = clock.monotonic() + SLICE_MS; ; ) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (clock.monotonic() < sliceEndMs) continue;
+    await new Promise<void>((resolve) => clock.soon(resolve));
+    signal.throwIfAborted();
+    sliceEndMs = clock.monotonic() + SLICE_MS;
+  }
 }
 
 export async function executeRebalance(

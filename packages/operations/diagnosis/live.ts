@@ -1,11 +1,16 @@
-// Diagnoses a running cluster without writing a report: the same steps collect the files in
-// memory, and the same rules judge them. A step that fails leaves its files out.
+// Collects the facts of a running cluster without writing a report: the same steps save their files
+// in memory. A step that fails is recorded in the manifest, where the health rules find it.
 
-import { addressText, reason, unlessAborted } from "@odradek/base";
+import { addressText, Fault, reason, unlessAborted } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import type { Cluster } from "@odradek/client";
+import { isQuorumLost, type Way } from "../doctor/way.ts";
+import { type ClusterAccess, readAccess } from "../snapshot/access.ts";
+import type { ListTopics } from "../topic_metadata.ts";
 import { clusterSteps } from "./collect/cluster_steps.ts";
 import { configSteps } from "./collect/config_steps.ts";
+import { directorySteps } from "./collect/directory_steps.ts";
+import { featureSteps } from "./collect/feature_steps.ts";
 import { groupSteps } from "./collect/group_steps.ts";
 import { document } from "./collect/lines.ts";
 import { type LiveCluster, reachCluster } from "./collect/live_cluster.ts";
@@ -16,95 +21,66 @@ import { topicSteps } from "./collect/topic_steps.ts";
 import { contentInMemory } from "./facts/content.ts";
 import { type ReportFacts, readFacts } from "./facts/facts.ts";
 import { MANIFEST, type Manifest, type ManifestFile } from "./facts/manifest.ts";
-import type { ReportFinding, Rule } from "./finding.ts";
-import { offline, underMinIsr, underReplicated } from "./partitions.ts";
-import { quorum, unreachable } from "./reach.ts";
-import { RULES } from "./rules.ts";
-import { unchecked } from "./unchecked.ts";
 
-const AVAILABILITY_RULES: readonly Rule[] = [
-  unreachable,
-  quorum,
-  offline,
-  underMinIsr,
-  underReplicated,
-  unchecked,
-];
-/** The steps that those rules need, as `section/name`. */
-const AVAILABILITY_STEPS = [
-  "cluster/nodes",
-  "cluster/quorum",
-  "config/topics",
-  "topics/partitions",
-  "topics/reassignments",
-];
-
-const CONFIGS = { withAcls: false, isBrief: true };
-
-/** Checks nodes, the quorum and replication. It needs only metadata, so it can run often. */
-export async function checkAvailability(cluster: Cluster): Promise<ReportFinding[]> {
-  const facts = await collectFacts(cluster, (live) =>
-    [...clusterSteps(live), ...configSteps(live, CONFIGS), ...topicSteps(live)].filter(
-      ({ section, name }) => AVAILABILITY_STEPS.includes(`${section}/${name}`),
-    ),
-  );
-  return [...AVAILABILITY_RULES.flatMap((rule) => rule(facts)), ...failedSteps(facts, "topics/")];
+export interface CollectOptions {
+  /** Also reads logs, and two samples of groups and metrics, which takes ten seconds. */
+  readonly isDeep?: boolean | undefined;
+  /** The bootstrap servers to check, as `host:port,…`. Default: the connected broker. */
+  readonly servers?: string;
+  /** The topic that a client wants to use. */
+  readonly topic?: string | undefined;
+  readonly listTopics?: ListTopics;
+  /** Selects steps whose facts the caller already has. */
+  readonly skips?: (step: ReportStep) => boolean;
 }
 
-/**
- * Applies all other rules. It takes about ten seconds, because it compares two samples of groups
- * and metrics. Unlike a report, it does not make nodes inspect their segments.
- */
-export async function checkInDepth(cluster: Cluster): Promise<ReportFinding[]> {
-  const facts = await collectFacts(cluster, (live) => [
+/** Unlike a report, these do not make nodes inspect their segments. */
+function stepsOf(live: LiveCluster, { isDeep, skips }: CollectOptions): ReportStep[] {
+  if (!live.isReached) return clusterSteps(live);
+  const hasQuorum = live.way === undefined || mayForward(live.way);
+  return [
     ...clusterSteps(live),
-    ...configSteps(live, CONFIGS),
+    ...configSteps(live, { withAcls: false }),
     ...topicSteps(live),
-    ...groupSteps(live, cluster.clock),
+    ...featureSteps(live),
+    ...directorySteps(live),
+    ...groupSteps(live, live.cluster.clock),
     ...metricSteps(live),
     ...nodeSteps(live, ["log", "system"]),
-  ]);
-  const rules = Object.values(RULES).filter((rule) => !AVAILABILITY_RULES.includes(rule));
-  return [...rules.flatMap((rule) => rule(facts)), ...failedSteps(facts, "groups/")];
+  ]
+    .filter((step) => (isDeep || step.state !== undefined) && !skips?.(step))
+    .flatMap((step) => (hasQuorum || !step.state?.isForwarded ? step : withoutQuorum(step, live)));
 }
 
-/** A report lists its missing files. Here they become a finding. */
-function failedSteps({ manifest }: ReportFacts, folder: string): ReportFinding[] {
-  const failed = manifest.files.find(({ file }) => file === folder);
-  if (failed === undefined) return [];
-  const [subject, fault] = [folder.slice(0, -1), `not checked: ${failed.error}`];
-  const remedy = `check ${failed.source} with odradek doctor`;
-  return [{ severity: "warning", subject, fault, sinceMs: null, remedy, files: [] }];
+/** If other brokers reach the quorum, `no-quorum` does not explain why the step is missing. */
+function withoutQuorum(step: ReportStep, { way }: LiveCluster): ReportStep[] {
+  if (!way?.nodes.some(({ hasQuorum }) => hasQuorum)) return [];
+  const error = new Fault("network", "The bootstrap server reaches no active controller");
+  return [{ ...step, collect: () => Promise.reject(error) }];
 }
 
-async function collectFacts(
+/** If every broker has reached a controller, the bootstrap server's failure was transient. */
+function mayForward({ nodes, controllerTrouble }: Way): boolean {
+  const probes = nodes.flatMap(({ hasQuorum }) => hasQuorum ?? []);
+  return !isQuorumLost(controllerTrouble) || (probes.length > 0 && !probes.includes(false));
+}
+
+export async function collectFacts(
   cluster: Cluster,
-  stepsOf: (live: LiveCluster) => readonly ReportStep[],
+  options: CollectOptions = {},
 ): Promise<ReportFacts> {
   const { clock } = cluster;
+  const { topic, listTopics, isDeep = false } = options;
   const [createdMs, beganMs] = [clock.now(), clock.monotonic()];
-  const servers = addressText((await cluster.persist(() => cluster.link("any"))).address);
-  const contents = new Map<string, Buffer>();
-  const files: ManifestFile[] = [];
-  const run = async (step: ReportStep): Promise<void> => {
-    const save: Save = async (file, content, source = step.source) => {
-      const bytes = await bytesOf(content);
-      contents.set(file, bytes);
-      files.push({ file, source, bytes: bytes.length, tookMs: 0, error: null });
-    };
-    const timeout = new AbortController();
-    const timer = clock.schedule(step.limitMs, () => timeout.abort());
-    const { signal } = timeout;
-    try {
-      await unlessAborted(step.collect(save, signal, ignore), signal);
-    } catch (thrown) {
-      const error = signal.aborted ? `no response within ${step.limitMs / 1000} s` : reason(thrown);
-      files.push({ file: step.folder, source: step.source, bytes: 0, tookMs: 0, error });
-    } finally {
-      timer.cancel();
-    }
-  };
-  await Promise.all(stepsOf(await reachCluster(cluster, servers)).map(run));
+  const servers =
+    options.servers ?? addressText((await cluster.persist(() => cluster.link("any"))).address);
+  const live = await reachCluster(cluster, servers, {
+    topic,
+    listTopics,
+    isBrief: true,
+    withControllers: isDeep,
+  });
+  const { contents, files } = await runSteps(cluster, stepsOf(live, options));
   const manifest: Manifest = {
     version: 1,
     odradek: VERSION,
@@ -118,7 +94,47 @@ async function collectFacts(
   return await readFacts(contentInMemory(contents));
 }
 
-function ignore(): void {}
+async function runSteps(cluster: Cluster, steps: readonly ReportStep[]) {
+  let access: Promise<ClusterAccess> | undefined;
+  const contents = new Map<string, Buffer>();
+  const files: ManifestFile[] = [];
+  const run = async (step: ReportStep): Promise<void> => {
+    const save: Save = async (file, content, source = step.source) => {
+      const bytes = await bytesOf(content);
+      contents.set(file, bytes);
+      files.push({ file, source, bytes: bytes.length, tookMs: 0, error: null });
+    };
+    const timeout = new AbortController();
+    const timer = cluster.clock.schedule(step.limitMs, () => timeout.abort());
+    const { signal } = timeout;
+    const miss = (file: string, thrown: unknown): void => {
+      const { source, state, limitMs } = step;
+      const error = signal.aborted ? `no response within ${limitMs / 1000} s` : reason(thrown);
+      files.push({
+        file,
+        source,
+        bytes: 0,
+        tookMs: 0,
+        error,
+        ...(state && { subjects: state.subjects }),
+      });
+    };
+    try {
+      for (const operation of step.state?.needs ?? []) {
+        access ??= readAccess(cluster);
+        const may = await unlessAborted(access, signal);
+        if (!may(operation)) throw new Error(`this user lacks ${operation} on the cluster`);
+      }
+      await unlessAborted(step.collect(save, signal, miss), signal);
+    } catch (thrown) {
+      miss(step.folder, thrown);
+    } finally {
+      timer.cancel();
+    }
+  };
+  await Promise.all(steps.map(run));
+  return { contents, files };
+}
 
 async function bytesOf(content: FileContent): Promise<Buffer> {
   if (typeof content === "string") return Buffer.from(content);

@@ -1,6 +1,6 @@
 // One address, as a client of this machine finds it: how far one gets, and what is told there.
 
-import { type Address, reason, systemClock } from "@odradek/base";
+import { type Address, type Clock, reason, systemClock } from "@odradek/base";
 import { Link, type LinkOptions } from "@odradek/client/cluster/link";
 import { BrokerRefused, isTurnedAway, throwIfRefused } from "@odradek/client/refused";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
@@ -8,6 +8,7 @@ import { RequestTimeout } from "@odradek/network/outgoing/peer_faults";
 import { errors } from "@odradek/protocol/errors";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
+import { accessAt } from "../snapshot/access.ts";
 import { checkQuorum } from "../snapshot/reachability.ts";
 
 /** Where the way to an address ends. */
@@ -51,6 +52,8 @@ const HOST_CODES = ["ENOTFOUND", "EAI_AGAIN", "EAI_NONAME"];
 
 export interface VisitSettings extends NodeRoute, Pick<LinkOptions, "expected"> {
   readonly clientId: string;
+  /** Default: the system clock. */
+  readonly clock?: Clock;
   /** The timeout of each request, and of connecting. */
   readonly requestTimeoutMs: number;
 }
@@ -90,8 +93,13 @@ export async function controllerTrouble(
 ): Promise<string | undefined> {
   try {
     const link = await openLink(address, settings);
-    await checkQuorum(link).finally(() => link.close());
-    return undefined;
+    try {
+      if (!(await accessAt(link))("Describe")) return CONTROLLERS_DENIED;
+      await checkQuorum(link);
+      return undefined;
+    } finally {
+      link.close();
+    }
   } catch (error) {
     const isDenied =
       error instanceof BrokerRefused && error.error === "CLUSTER_AUTHORIZATION_FAILED";
@@ -101,7 +109,7 @@ export async function controllerTrouble(
 
 export function openLink(
   address: Address,
-  { transport, sasl, clientId, requestTimeoutMs, expected }: VisitSettings,
+  { transport, sasl, clientId, requestTimeoutMs, expected, clock = systemClock }: VisitSettings,
   connected = (): unknown => undefined,
 ): Promise<Link> {
   return Link.open(address, {
@@ -114,7 +122,7 @@ export function openLink(
     },
     sasl,
     expected,
-    clock: systemClock,
+    clock,
     clientId,
     connectTimeoutMs: requestTimeoutMs,
     requestTimeoutMs,

@@ -3,17 +3,9 @@
 
 import { parseAddresses } from "@odradek/client";
 import {
-  bootstrapFindings,
-  controllerFinding,
-  type Finding,
-  nodeFindings,
-  notChecked,
-  type NodeVisit,
-  topicFindings,
-} from "./findings.ts";
-import {
   CONTROLLERS_DENIED,
   controllerTrouble,
+  type KnownNode,
   type Visit,
   visit,
   type VisitSettings,
@@ -23,6 +15,13 @@ import { type WantedTopics, wantedTopics } from "./wanted_topics.ts";
 /** Limit of each answer. A slower node is no use to a client either. */
 export const ANSWER_MS_MAX = 5000;
 
+export interface NodeVisit {
+  readonly node: KnownNode;
+  readonly visit: Visit;
+  /** Whether this broker reaches an active controller. Absent if that was not checked. */
+  readonly hasQuorum?: boolean;
+}
+
 export interface Way {
   readonly bootstraps: readonly Visit[];
   /** Nodes of the cluster that a bootstrap has told of; empty: none has. */
@@ -31,6 +30,8 @@ export interface Way {
   readonly controllerTrouble?: string | undefined;
   /** Absent: there was no broker to ask. */
   readonly wanted?: WantedTopics | undefined;
+  /** The topic that `wanted` is about, if the user has named one. */
+  readonly topic?: string | undefined;
 }
 
 export interface WayOptions {
@@ -47,12 +48,19 @@ export async function goTheWay(servers: string, { settings, topic }: WayOptions)
   const known = reached.told.nodes.toSorted((a, b) => a.id - b.id);
   const [trouble, ...nodes] = await Promise.all([
     controllerTrouble(reached.address, settings),
-    ...known.map(async (node) => ({ node, visit: await visit(node, settings, node.id) })),
+    ...known.map((node) => visitNode(node, settings)),
   ]);
   const good = nodes.find(({ visit: { deadEnd, isMeant } }) => isMeant && deadEnd === undefined);
   const wanted =
     good && !isQuorumLost(trouble) ? await wantedTopics(good.node, settings, topic) : undefined;
-  return { bootstraps, nodes, controllerTrouble: trouble, wanted };
+  return { bootstraps, nodes, controllerTrouble: trouble, wanted, topic };
+}
+
+async function visitNode(node: KnownNode, settings: VisitSettings): Promise<NodeVisit> {
+  const found = { node, visit: await visit(node, settings, node.id) };
+  if (found.visit.deadEnd !== undefined || !found.visit.isMeant) return found;
+  const trouble = await controllerTrouble(node, settings);
+  return trouble === CONTROLLERS_DENIED ? found : { ...found, hasQuorum: trouble === undefined };
 }
 
 export function isQuorumLost(trouble: Way["controllerTrouble"]): boolean {
@@ -62,18 +70,4 @@ export function isQuorumLost(trouble: Way["controllerTrouble"]): boolean {
 /** The bootstrap that has told of the cluster. */
 export function reachedOf(bootstraps: readonly Visit[]): Visit | undefined {
   return bootstraps.find(({ told }) => told !== undefined);
-}
-
-export function wayFindings(way: Way, topic?: string): Finding[] {
-  const findings = bootstrapFindings(way.bootstraps);
-  const reached = reachedOf(way.bootstraps);
-  if (reached === undefined) return findings;
-  return [
-    ...findings,
-    controllerFinding(way.controllerTrouble),
-    ...nodeFindings(way.nodes, reached),
-    ...(way.wanted === undefined
-      ? [notChecked(topic === undefined ? "new topics" : `topic ${topic}`, "no response")]
-      : topicFindings(way.wanted, topic)),
-  ];
 }

@@ -3,15 +3,15 @@
 import { clusterFindings, downtimeFindings, ZOOKEEPER } from "./cluster_rules.ts";
 import { configFindings } from "./config_rules.ts";
 import type { MigrationFacts } from "./facts.ts";
-import { isBlocker, type MigrationFinding, mergedFindings } from "./finding.ts";
-import { healthFindings } from "./health_rules.ts";
+import { isError, type Finding, mergedFindings } from "../health/finding.ts";
+import { healthFindings } from "./health.ts";
 import { type MigrationNode, withoutDetails } from "./nodes.ts";
 
 export interface MigrationCheck {
   readonly clusterId: string | null;
   readonly nodes: readonly MigrationNode[];
-  readonly blockers: readonly MigrationFinding[];
-  readonly warnings: readonly MigrationFinding[];
+  readonly blockers: readonly Finding[];
+  readonly warnings: readonly Finding[];
 }
 
 /** `facts`: null for a cluster that uses ZooKeeper. */
@@ -26,7 +26,7 @@ export function checkMigration(facts: MigrationFacts | null): MigrationCheck {
   return {
     clusterId: facts.snapshot.clusterId,
     nodes: facts.nodes.map(withoutDetails),
-    blockers: findings.filter(isBlocker),
-    warnings: findings.filter((finding) => !isBlocker(finding)),
+    blockers: findings.filter(isError),
+    warnings: findings.filter((finding) => !isError(finding)),
   };
 }

@@ -186,10 +186,10 @@ test("an unhealthy cluster blocks", () => {
   });
   expectLines(linesOf({ snapshot, ...withNode2({ software: null }) }, "blockers"), [
     /^node-down .*Broker 2 is fenced/,
-    /^voter-lag .*node 2$/,
+    /^voter-lag .*controller 2: it has not caught up/,
+    /^offline-log-dir .*node 1: log directory \/data failed/,
     /^under-replicated .*\(orders-0\)/,
     /^reassignment .*\(orders-1\)/,
-    /^offline-log-dir .*\/data of broker 1/,
   ]);
   expectLines(linesOf({ snapshot: snapshotWith({ quorum: null }) }, "blockers"), [/^no-quorum/]);
 });

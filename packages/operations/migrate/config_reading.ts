@@ -24,6 +24,10 @@ export interface ConfigReading {
   /** Each prevents the start. */
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
+  /** The errors of optional keys: plugins and features that Odradek lacks. */
+  readonly unsupported?: readonly string[];
+  /** The configuration without those plugins and features; absent if it is still invalid. */
+  readonly node?: NodeConfig;
 }
 
 /** The image's start script for Strimzi sets this key, which makes a node reject Cruise Control. */
@@ -32,6 +36,7 @@ const STRIMZI_OVERRIDE = "odradek.state.listener=:8443";
 /** `hasSecrets`: false for a configuration from DescribeConfigs, which omits JAAS entries. */
 export function readConfiguration(sources: NodeConfigSources, hasSecrets: boolean): ConfigReading {
   const errors: string[] = [];
+  const unsupported: string[] = [];
   const settings = new Map<string, string>();
   const overrides = [...sources.overrides];
   const reset = new Set<string>();
@@ -45,10 +50,8 @@ export function readConfiguration(sources: NodeConfigSources, hasSecrets: boolea
         if (isFromStrimzi(settings)) overrides.push(STRIMZI_OVERRIDE);
       }
       const { node, warnings } = readNodeConfig({ ...sources, overrides });
-      if (hasSecrets) {
-        return { settings, errors, warnings: [...warnings, ...checkSecurity(node).map(shown)] };
-      }
-      return { settings, errors, warnings };
+      const ofSecurity = hasSecrets ? checkSecurity(node).map(shown) : [];
+      return { settings, errors, unsupported, node, warnings: [...warnings, ...ofSecurity] };
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       const { message } = error;
@@ -56,7 +59,10 @@ export function readConfiguration(sources: NodeConfigSources, hasSecrets: boolea
       const key = [...settings.keys()].find(
         (name) => isOptional(name) && !reset.has(name) && message.includes(` ${name}`),
       );
-      if (key === undefined) return { settings, errors: [...new Set(errors)], warnings: [] };
+      if (key === undefined) {
+        return { settings, errors: [...new Set(errors)], unsupported, warnings: [] };
+      }
+      unsupported.push(shown(message));
       reset.add(key);
       overrides.push(`${key}=${defaultOf(key) ?? ""}`);
     }

@@ -7,7 +7,8 @@ import { KRAFT_VERSION } from "@odradek/metadata/features";
 import { nodeNames } from "../texts.ts";
 import { type ConfigReading, defaultOf, readConfiguration } from "./config_reading.ts";
 import type { MigrationFacts, NodeFile } from "./facts.ts";
-import type { MigrationFinding } from "./finding.ts";
+import type { Finding } from "../health/finding.ts";
+import { migrationFinding } from "./codes.ts";
 import type { InspectedNode, NodeDetails } from "./nodes.ts";
 
 interface NodeReading extends ConfigReading {
@@ -18,15 +19,15 @@ interface NodeReading extends ConfigReading {
 }
 
 const VOTERS = "controller.quorum.voters";
-const REPLICATION_FACTOR_KEYS: ReadonlyMap<string, string> = new Map([
+export const REPLICATION_FACTOR_KEYS: ReadonlyMap<string, string> = new Map([
   ["__consumer_offsets", "offsets.topic.replication.factor"],
   ["__transaction_state", "transaction.state.log.replication.factor"],
   ["__share_group_state", "share.coordinator.state.topic.replication.factor"],
 ]);
 
 /** A file replaces the static configuration of its running node, since Odradek will read it. */
-export function configFindings(facts: MigrationFacts): MigrationFinding[] {
-  const files = facts.files.map(readFile);
+export function configFindings(facts: MigrationFacts): Finding[] {
+  const files = facts.files.map(readNodeFile);
   const kafkaNodes = facts.nodes.filter(({ software }) => software === "kafka");
   const readings = [
     ...files,
@@ -41,13 +42,32 @@ export function configFindings(facts: MigrationFacts): MigrationFinding[] {
   ];
 }
 
-function readFile(file: NodeFile): NodeReading {
+/** The findings of one file with which Odradek will start. */
+export function odradekFileFindings(file: NodeFile, facts: MigrationFacts): Finding[] {
+  const reading = readNodeFile(file);
+  if (reading.id !== undefined && !facts.nodes.some(({ id }) => id === reading.id)) {
+    const message = `Cannot check ${file.path}: there is no node ${reading.id}`;
+    const remedy = "Check the file and --bootstrap-server";
+    return [migrationFinding("rejected-config", { message, remedy })];
+  }
+  return [
+    ...readingFindings(reading, facts),
+    ...directoryFindings(file, reading.id, facts),
+    ...uncheckedFindings([reading], facts),
+  ];
+}
+
+function readNodeFile(file: NodeFile): NodeReading {
   const reading =
     "problem" in file
       ? { settings: new Map<string, string>(), errors: [file.problem], warnings: [] }
       : readConfiguration(file.sources, true);
-  const text = (reading.settings.get("node.id") ?? reading.settings.get("broker.id"))?.trim() ?? "";
-  return { ...reading, id: /^\d+$/.test(text) ? Number(text) : undefined, path: file.path };
+  return { ...reading, id: nodeIdIn(reading.settings), path: file.path };
+}
+
+export function nodeIdIn(settings: ReadonlyMap<string, string>): number | undefined {
+  const text = (settings.get("node.id") ?? settings.get("broker.id"))?.trim() ?? "";
+  return /^\d+$/.test(text) ? Number(text) : undefined;
 }
 
 function readRunning({ id, details }: InspectedNode): NodeReading {
@@ -63,7 +83,7 @@ function readRunning({ id, details }: InspectedNode): NodeReading {
   return { ...readConfiguration(sources, false), id, path: undefined };
 }
 
-function readingFindings(reading: NodeReading, facts: MigrationFacts): MigrationFinding[] {
+function readingFindings(reading: NodeReading, facts: MigrationFacts): Finding[] {
   const { id, path, settings, errors, warnings } = reading;
   const node = facts.nodes.find((one) => one.id === id);
   const nodes = id === undefined ? [] : [id];
@@ -73,40 +93,42 @@ function readingFindings(reading: NodeReading, facts: MigrationFacts): Migration
       : `Change ${path}`;
   const isStale = (facts.features.get(KRAFT_VERSION) ?? 0) > 0 && !!settings.get(VOTERS)?.trim();
   const others = warnings.filter((message) => !isStale || !message.startsWith(VOTERS));
-  const findings: MigrationFinding[] = [
-    ...errors.map((message) => ({ code: "rejected-config" as const, nodes, message, remedy })),
-    ...others.map((message) => ({
-      code: "node-config" as const,
-      nodes,
-      message,
-      remedy: "Check that you do not depend on this",
-    })),
+  const findings: Finding[] = [
+    ...errors.map((message) => migrationFinding("rejected-config", { nodes, message, remedy })),
+    ...others.map((message) =>
+      migrationFinding("node-config", {
+        nodes,
+        message,
+        remedy: "Check that you do not depend on this",
+      }),
+    ),
   ];
   if (isStale) {
-    findings.push({
-      code: "stale-voters",
-      nodes,
-      message: `${VOTERS} is set, but the voters are dynamic (${KRAFT_VERSION}=1)`,
-      remedy: "Replace the key with controller.quorum.bootstrap.servers",
-    });
+    findings.push(
+      migrationFinding("stale-voters", {
+        nodes,
+        message: `${VOTERS} is set, but the voters are dynamic (${KRAFT_VERSION}=1)`,
+        remedy: "Replace the key with controller.quorum.bootstrap.servers",
+      }),
+    );
   }
   if (node?.software !== "kafka" || node.details === undefined) return findings;
   const changes = changedDefaults(node.details, settings);
   if (changes.length === 0) return findings;
   const message = `Odradek has other defaults: ${changes.join(", ")}`;
   const keep = "To keep Kafka's values, set them in server.properties";
-  return [...findings, { code: "changed-default", nodes, message, remedy: keep }];
+  return [...findings, migrationFinding("changed-default", { nodes, message, remedy: keep })];
 }
 
 /** Unlike Kafka, Odradek formats a missing directory, and would start without the node's data. */
-function directoryFindings(
+export function directoryFindings(
   file: NodeFile,
   id: number | undefined,
   { nodes, snapshot }: MigrationFacts,
-): MigrationFinding[] {
+): Finding[] {
   if ("problem" in file || id === undefined || !nodes.some((node) => node.id === id)) return [];
   const expected = `node ${id} of cluster ${snapshot.clusterId}`;
-  return (file.directories ?? []).flatMap(({ path, meta }): MigrationFinding[] => {
+  return (file.directories ?? []).flatMap(({ path, meta }): Finding[] => {
     const owner =
       typeof meta === "string"
         ? undefined
@@ -115,7 +137,7 @@ function directoryFindings(
     const found = owner === undefined ? `is not formatted (${meta})` : `belongs to ${owner}`;
     const message = `Directory ${path} should hold the data of ${expected}, but ${found}`;
     const remedy = `Check ${file.path}, and run the command on that node, as Kafka's user`;
-    return [{ code: "wrong-directory", nodes: [id], message, remedy }];
+    return [migrationFinding("wrong-directory", { nodes: [id], message, remedy })];
   });
 }
 
@@ -140,25 +162,22 @@ function changedDefaults(
   });
 }
 
-function dynamicFindings(id: number, details: NodeDetails | undefined): MigrationFinding[] {
-  return [...(details?.dynamicConfigs ?? [])].flatMap(([name, text]): MigrationFinding[] => {
+function dynamicFindings(id: number, details: NodeDetails | undefined): Finding[] {
+  return [...(details?.dynamicConfigs ?? [])].flatMap(([name, text]): Finding[] => {
     try {
       resolveConfig([[{ name, text, origin: "dynamic config" }]]);
       return [];
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       const remedy = "Change or delete it with `odradek configs --alter`";
-      return [{ code: "rejected-config", nodes: [id], message: error.message, remedy }];
+      return [migrationFinding("rejected-config", { nodes: [id], message: error.message, remedy })];
     }
   });
 }
 
-function growthFindings(
-  readings: readonly NodeReading[],
-  facts: MigrationFacts,
-): MigrationFinding[] {
+function growthFindings(readings: readonly NodeReading[], facts: MigrationFacts): Finding[] {
   const brokers = facts.nodes.filter(({ roles }) => roles.includes("broker")).map(({ id }) => id);
-  return [...REPLICATION_FACTOR_KEYS].flatMap(([topic, key]): MigrationFinding[] => {
+  return [...REPLICATION_FACTOR_KEYS].flatMap(([topic, key]): Finding[] => {
     const target = Math.min(Number(defaultOf(key)), brokers.length);
     const small = facts.snapshot.partitions.find(
       (partition) => partition.topic === topic && partition.replicas.length < target,
@@ -171,16 +190,13 @@ function growthFindings(
     const growth = `${topic} will grow from ${factor} to ${target} replicas`;
     const message = `${growth} once all brokers run Odradek`;
     const remedy = `To prevent that, set ${key}=${factor}`;
-    return [{ code: "internal-topic-growth", nodes, message, remedy }];
+    return [migrationFinding("internal-topic-growth", { nodes, message, remedy })];
   });
 }
 
-function uncheckedFindings(
-  readings: readonly NodeReading[],
-  { nodes }: MigrationFacts,
-): MigrationFinding[] {
-  const finding = (ids: number[], message: string, remedy: string): MigrationFinding[] =>
-    ids.length === 0 ? [] : [{ code: "not-checked", nodes: ids, message, remedy }];
+function uncheckedFindings(readings: readonly NodeReading[], { nodes }: MigrationFacts): Finding[] {
+  const finding = (ids: number[], message: string, remedy: string): Finding[] =>
+    ids.length === 0 ? [] : [migrationFinding("not-checked", { nodes: ids, message, remedy })];
   const withoutFile = readings.filter(({ path }) => path === undefined);
   const strangers = readings.flatMap(({ id, path }) => {
     if (id === undefined || nodes.some((node) => node.id === id)) return [];

@@ -3,7 +3,13 @@
 import type { Cluster, ConfigResource } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import { CONFIG_SOURCES, type NodeConfigSources } from "@odradek/metadata/configs/mod";
+import type { ListedState } from "@odradek/metadata/extensions/listing";
 import { METADATA_VERSION } from "@odradek/metadata/features";
+import { ifAvailable } from "../assessment/reads.ts";
+import type { ReportFacts } from "../diagnosis/facts/facts.ts";
+import { collectFacts } from "../diagnosis/live.ts";
+import { isInSnapshot } from "../diagnosis/snapshot_facts.ts";
+import { listExtensionState } from "../snapshot/extension_state.ts";
 import { readSnapshot } from "../snapshot/read.ts";
 import type { ClusterSnapshot } from "../snapshot/snapshot.ts";
 import { type ClusterConnections, type InspectedNode, inspectNodes } from "./nodes.ts";
@@ -30,12 +36,16 @@ export type ResourceConfigs = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 export interface MigrationFacts {
   readonly snapshot: ClusterSnapshot;
+  /** What the health rules need besides the snapshot. */
+  readonly health: ReportFacts;
   /** The finalized feature levels. */
   readonly features: ReadonlyMap<string, number>;
   readonly nodes: readonly InspectedNode[];
   readonly topicConfigs: ResourceConfigs;
   /** Empty unless all brokers run Odradek. */
   readonly groupConfigs: ResourceConfigs;
+  /** Null if no broker lists it, and undefined if a request failed. */
+  readonly extensionState: readonly ListedState[] | null | undefined;
   readonly files: readonly NodeFile[];
 }
 
@@ -51,8 +61,14 @@ export async function readMigrationFacts(
   if (!features.has(METADATA_VERSION)) return null;
   const topics = (await brokers.admin.listTopics()).map(({ name }) => name);
   const topicConfigs = await readConfigs(brokers, "topic", topics);
+  // This comes first: without a quorum, reading the snapshot blocks a connection.
+  const health = await collectFacts(brokers, { skips: isInSnapshot });
   const snapshot = await readSnapshot(brokers);
   const nodes = await inspectNodes(connections, snapshot);
+  const ownBrokers = nodes
+    .filter(({ roles, software }) => roles.includes("broker") && software === "odradek")
+    .map(({ id }) => id);
+  const extensionState = await ifAvailable(brokers, listExtensionState(brokers, ownBrokers, "all"));
   // Kafka before 4.1 cannot list the groups that have configs.
   const isAllOdradek = nodes.every(
     ({ roles, software }) => !roles.includes("broker") || software === "odradek",
@@ -60,7 +76,7 @@ export async function readMigrationFacts(
   const groups = isAllOdradek ? await brokers.admin.listConfigResources(["group"]) : [];
   const names = groups.map(({ name }) => name);
   const groupConfigs = await readConfigs(brokers, "group", names);
-  return { snapshot, features, nodes, topicConfigs, groupConfigs, files };
+  return { snapshot, health, features, nodes, topicConfigs, groupConfigs, extensionState, files };
 }
 
 async function readConfigs(
@@ -77,6 +93,8 @@ async function readConfigs(
       if (outcome instanceof BrokerRefused) {
         // The topic was deleted meanwhile.
         if (outcome.error === "UNKNOWN_TOPIC_OR_PARTITION") continue;
+        // The snapshot reports this, as the blocker `hidden-topics`.
+        if (outcome.error === "TOPIC_AUTHORIZATION_FAILED") continue;
         throw outcome;
       }
       const own = outcome.filter(({ source }) => source === CONFIG_SOURCES[type]);

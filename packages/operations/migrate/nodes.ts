@@ -11,6 +11,7 @@ import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import type { NodeRole } from "@odradek/protocol/node_apis";
 import { ifResponding } from "../snapshot/read.ts";
 import { brokerOf, type ClusterSnapshot, voterOf } from "../snapshot/snapshot.ts";
+import { isOdradekConfig } from "../snapshot/software.ts";
 
 export type Software = "kafka" | "odradek";
 
@@ -47,9 +48,6 @@ export interface ClusterConnections {
   readonly controllers?: Cluster | undefined;
 }
 
-/** Kafka also lists this key if its file has it, but as sensitive, like every unknown key. */
-const ODRADEK_KEY = "odradek.reactors";
-
 /** All brokers and controllers, by id. Requires DescribeConfigs on the cluster. */
 export async function inspectNodes(
   { brokers, controllers }: ClusterConnections,
@@ -79,6 +77,11 @@ export async function inspectNodes(
     return { id, roles, isActiveController: quorum?.leaderId === id, ...(found ?? unknown) };
   };
   return await Promise.all([...ids].sort((a, b) => a - b).map(inspect));
+}
+
+/** The keys that are set on a node, statically or dynamically. */
+export function effectiveConfigs(details: NodeDetails | undefined): Map<string, string> {
+  return new Map(details && [...details.staticConfigs, ...details.dynamicConfigs]);
 }
 
 export function withoutDetails({ details: _, ...node }: InspectedNode): MigrationNode {
@@ -125,7 +128,7 @@ async function describeNode(
         return typeof value?.value === "string" ? [[name, value.value] as const] : [];
       }),
     );
-  const isOdradek = entries.some(({ name, isSensitive }) => name === ODRADEK_KEY && !isSensitive);
+  const isOdradek = isOdradekConfig(entries);
   const [, newest = 0] = link.offer.supportedFeatures.get(METADATA_VERSION) ?? [];
   return {
     software: isOdradek ? "odradek" : "kafka",

@@ -8,12 +8,20 @@ import {
 } from "@odradek/metadata/features";
 import { canStop } from "../health/can_stop.ts";
 import { checkMigration } from "./check.ts";
-import { OLDEST_RELEASE, unknownControllers, ZOOKEEPER } from "./cluster_rules.ts";
+import {
+  downtimeFindings,
+  OLDEST_RELEASE,
+  unknownControllers,
+  ZOOKEEPER,
+} from "./cluster_rules.ts";
+import { MIGRATION_SUBJECT } from "./codes.ts";
+import { odradekFileFindings } from "./config_rules.ts";
 import type { MigrationFacts } from "./facts.ts";
-import { isBlocker, type MigrationFinding } from "./finding.ts";
-import { healthFindings } from "./health_rules.ts";
+import { isError, type Finding } from "../health/finding.ts";
+import { healthFindings, isHealthy } from "./health.ts";
 import { type MigrationNode, releaseOf, type Software, withoutDetails } from "./nodes.ts";
-import { rollbackFindings } from "./rollback_rules.ts";
+import { rollbackFindings } from "./rollback/rules.ts";
+import { checkKafkaFile } from "./rollback/settings.ts";
 
 export interface MigrationStatus {
   readonly clusterId: string | null;
@@ -23,12 +31,18 @@ export interface MigrationStatus {
   readonly isComplete: boolean;
   /** Null if the migration is complete, or the software of the next node is unknown. */
   readonly next: number | null;
-  /** Whether `next` can stop now; of a complete migration, whether the cluster is healthy. */
+  /** Whether `next` can stop now; of a complete migration, whether no blocker remains. */
   readonly isSafe: boolean;
+  /** False if a health check fails or cannot run, even one that blocks no step, as of backups. */
+  readonly isHealthy: boolean;
   /** Why it is not safe. */
   readonly reasons: readonly string[];
-  /** The warnings that concern the next node, or the rollback. */
-  readonly warnings: readonly MigrationFinding[];
+  /** The reasons that have a code and a remedy. The others are the cost of stopping `next`. */
+  readonly blockers: readonly Finding[];
+  /** The costs of stopping `next` that waiting does not remove, with their remedies. */
+  readonly downtime: readonly Finding[];
+  /** The warnings about the next node, a given file, the rollback or the cluster's health. */
+  readonly warnings: readonly Finding[];
   /** The oldest Kafka release known to support the finalized feature levels, such as "4.1". */
   readonly rollbackRelease: string | null;
 }
@@ -37,16 +51,27 @@ export interface MigrationStatus {
 export function migrationStatus(facts: MigrationFacts | null, target: Software): MigrationStatus {
   if (facts === null) {
     const unknown = { clusterId: null, nodes: [], next: null, warnings: [], rollbackRelease: null };
-    return { ...unknown, target, isComplete: false, isSafe: false, reasons: [ZOOKEEPER.message] };
+    const causes = { reasons: [ZOOKEEPER.message], blockers: [ZOOKEEPER], downtime: [] };
+    return { ...unknown, ...causes, target, isComplete: false, isSafe: false, isHealthy: false };
   }
   const { snapshot, nodes } = facts;
   const pending = inReplacementOrder(nodes, target).find(({ software }) => software !== target);
   const next = pending?.software ? pending.id : null;
-  const relevant = findingsFor(facts, target, pending).filter(
+  const ofStep = findingsFor(facts, target, pending).filter(
     (finding) => finding.nodes.length === 0 || (next !== null && finding.nodes.includes(next)),
   );
-  const reasons = new Set(relevant.filter(isBlocker).map(({ message }) => message));
-  for (const { message } of next === null ? [] : canStop(snapshot, next).reasons) {
+  // A given file counts even if its node is not next.
+  const ofFiles = facts.files.flatMap((file) =>
+    target === "kafka" ? checkKafkaFile(file, facts).findings : odradekFileFindings(file, facts),
+  );
+  const isNew = ({ message, remedy }: Finding): boolean =>
+    !ofStep.some((one) => one.message === message && one.remedy === remedy);
+  const relevant = [...ofStep, ...ofFiles.filter(isNew)];
+  const blockers = relevant.filter(isError);
+  const reasons = new Set(blockers.map(({ message }) => message));
+  // Missing permissions are already reported, as the blocker `hidden-topics`.
+  const unknown = (snapshot.unknown ?? []).filter(({ cause }) => cause !== "permission");
+  for (const { message } of next === null ? [] : canStop({ ...snapshot, unknown }, next).reasons) {
     reasons.add(message);
   }
   return {
@@ -57,8 +82,11 @@ export function migrationStatus(facts: MigrationFacts | null, target: Software):
     isComplete: pending === undefined && snapshot.quorum !== null,
     next,
     isSafe: reasons.size === 0,
+    isHealthy: isHealthy(facts),
     reasons: [...reasons],
-    warnings: relevant.filter((finding) => !isBlocker(finding)),
+    blockers,
+    downtime: downtimeFindings({ ...facts, nodes: nodes.filter(({ id }) => id === next) }),
+    warnings: relevant.filter((finding) => !isError(finding)),
     rollbackRelease: oldestRelease(facts.features),
   };
 }
@@ -68,18 +96,22 @@ function findingsFor(
   facts: MigrationFacts,
   target: Software,
   pending: MigrationNode | undefined,
-): MigrationFinding[] {
+): Finding[] {
   if (pending === undefined) return healthFindings(facts);
   if (target === "kafka") {
     const unknown = pending.software === null ? unknownControllers(facts.nodes) : [];
-    return [...unknown, ...healthFindings(facts), ...rollbackFindings(facts)];
+    // The rollback rules report unreadable state as a blocker.
+    const health = healthFindings(facts).filter(({ code }) => code !== "unreadable-state");
+    return [...unknown, ...health, ...rollbackFindings(facts)];
   }
   const { blockers, warnings } = checkMigration(facts);
   // Downtime is a reason already, and the reminder to pass files would repeat at every step.
-  const ofNodes = warnings.filter(
-    ({ code, nodes }) => nodes.length > 0 && code !== "downtime" && code !== "not-checked",
+  const repeated = warnings.filter(
+    ({ code, subject, nodes }) =>
+      subject !== MIGRATION_SUBJECT ||
+      (nodes.length > 0 && code !== "downtime" && code !== "not-checked"),
   );
-  return [...blockers, ...ofNodes];
+  return [...blockers, ...repeated];
 }
 
 /**

@@ -3,6 +3,7 @@
 import { freshLevels, metadataVersionNamed } from "@odradek/metadata/features";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { HEALTHY } from "../diagnosis/testing/healthy.ts";
 import { factsWith, nodeWith } from "../testing/migration_facts.ts";
 import { partitionWith, snapshotWith } from "../testing/snapshots.ts";
 import type { InspectedNode, Software } from "./nodes.ts";
@@ -43,7 +44,10 @@ test("it is unsafe until the replaced node is in sync, also after the last one",
     "odradek",
   );
   assert.equal([half.next, half.isSafe, half.reasons.length], [3, false, 2]);
-  assert.match(half.reasons.join("\n"), /out of sync.*\n.*below min\.insync\.replicas/);
+  assert.match(
+    half.reasons.join("\n"),
+    /node 2 fell out of the ISR.*\n.*below min\.insync\.replicas/,
+  );
   const nodes = running("odradek", "odradek", "odradek");
   const done = migrationStatus(factsWith({ snapshot, nodes }), "odradek");
   assert.equal([done.isComplete, done.isSafe], [true, false]);
@@ -143,6 +147,16 @@ test("a rollback waits until continuous balancing is off and has finished", () =
   assert.match(reasonsWith({}), /^Continuous balancing is on/);
   assert.match(reasonsWith({ ...off, "odradek.balancing.state": "t:0" }), "unfinished moves");
   assert.is(reasonsWith(off), "");
+});
+
+test("an error or an unknown result that blocks no step is safe but not healthy", () => {
+  const nodes = running("odradek", "odradek", "odradek");
+  assert.is(migrationStatus(factsWith({ nodes }), "odradek").isHealthy, true);
+  for (const source of ["point 1", null]) {
+    const health = { ...HEALTHY, restores: [{ topic: "t", source }] };
+    const status = migrationStatus(factsWith({ nodes, health }), "odradek");
+    assert.equal([status.isComplete, status.isSafe, status.isHealthy], [true, true, false]);
+  }
 });
 
 test.run();

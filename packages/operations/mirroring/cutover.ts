@@ -14,7 +14,7 @@ import {
   waitUntil,
 } from "../operation.ts";
 import { counted, durationText, placeName } from "../texts.ts";
-import { partitionProblems, topicSummaries } from "./health.ts";
+import { failoverRemedy, partitionProblems, resyncRemedy, topicSummaries } from "./health.ts";
 import { alterLink, describeLink, findingsOf, sendToAll } from "./requests.ts";
 import { rewindGroups } from "./rewind.ts";
 
@@ -35,6 +35,9 @@ const QUIET_MS = 5000;
 const ACL_WARNING =
   "ACLs that already fence clients at the source were copied too. Prefixed, wildcard, group and " +
   "transactional id ACLs follow the source until the whole link is cut over";
+const PRODUCER_REMEDY =
+  "Before a producer that used this cluster before the link writes there, " +
+  "restart it, with a new transactional.id if it has one: its writes could fail or hang";
 const CONFIRMATION_TIMEOUT_MS = 30_000;
 
 export async function planPromotion(
@@ -43,7 +46,7 @@ export async function planPromotion(
 ): Promise<CutoverPlan> {
   const plan = await planCutover(context, request);
   if (plan.steps.length === 0) return plan;
-  const obstacles = [...plan.obstacles, ...lossesOf(plan.partitions)];
+  const obstacles = [...plan.obstacles, ...lossesOf(plan.link, plan.partitions)];
   const found = obstacles.length > 0 ? { obstacles, warnings: [] } : await flush(context, request);
   const checks = [
     `Check that the source gets no record for ${durationText(QUIET_MS)}`,
@@ -93,7 +96,7 @@ function confirmedPartitions(context: OperationContext, plan: CutoverPlan): Prom
     if (grown.length > 0) {
       throw notPromoted([`The source still writes to ${named(grown)}: stop its producers`]);
     }
-    losses = lossesOf(partitions);
+    losses = lossesOf(plan.link, partitions);
     const isFresh = partitions.every(({ lagMs }) => lagMs < elapsedMs);
     return losses.length === 0 && isFresh ? partitions : undefined;
   };
@@ -118,6 +121,18 @@ export async function planFailover(
   const warnings = [...plan.warnings, ...partitionProblems(plan.partitions), ...missing];
   if (plan.partitions.some(({ state }) => state === "paused" || state === "mirroring")) {
     warnings.push("The source may be available: promote, on a running link, would lose nothing");
+  }
+  const halted = haltedTopics(plan.partitions);
+  if (halted.length > 0) {
+    const risk = "The source may be available, with records that a halted mirror lacks";
+    warnings.push(`${risk}. ${resyncRemedy(plan.link, halted)}`);
+  }
+  const unreported = plan.partitions.filter(({ highWatermark }) => highWatermark < 0);
+  if (unreported.length > 0) {
+    warnings.push(
+      `Cannot check ${named(unreported)} for open transactions or shared producer ids. ` +
+        `Open transactions are aborted, whatever their outcome. ${PRODUCER_REMEDY}`,
+    );
   }
   return { ...plan, warnings: open.length > 0 ? [...warnings, aborts] : warnings };
 }
@@ -180,18 +195,24 @@ function collisions(partitions: Partitions): string[] {
   const ids = [...new Set(shared.flatMap(({ sharedProducerIds }) => sharedProducerIds))];
   return [
     `This cluster may also have issued ${counted("producer id", ids.map(String))} of ` +
-      `${named(shared)}. Before a producer that used this cluster before the link writes there, ` +
-      "restart it, with a new transactional.id if it has one: its writes could fail or hang",
+      `${named(shared)}. ${PRODUCER_REMEDY}`,
   ];
 }
 
-function lossesOf(partitions: Partitions): string[] {
+function haltedTopics(partitions: Partitions): string[] {
+  return partitions.filter(({ state }) => state === "halted").map(({ topic }) => topic);
+}
+
+function lossesOf(link: string, partitions: Partitions): string[] {
   if (partitions.some(({ state }) => state === "paused")) return ["The link is paused: resume it"];
   const running = partitions.filter(({ state }) => state === "mirroring");
+  const halted = haltedTopics(partitions);
+  const choices = [resyncRemedy(link, halted), failoverRemedy(link, halted)];
   const behind = running.filter((one) => one.highWatermark !== one.sourceEndOffset);
   const open = running.filter(({ openTransactions }) => openTransactions > 0);
   return [
     ...partitionProblems(partitions).map((problem) => `The link does not copy ${problem}`),
+    ...(halted.length > 0 ? [`A halted mirror cannot be promoted. ${choices.join(". ")}`] : []),
     ...(behind.length > 0 ? [`The mirror lags in ${named(behind)}: stop the producers`] : []),
     ...(open.length > 0 ? [`Transactions are open in ${named(open)}: wait until they end`] : []),
   ];

@@ -60,6 +60,25 @@ export function linkHealth(link: LinkStatus): LinkHealth {
   return health(lagMs > LAG_MS_MAX ? "lagging" : "ok", `lags by ${durationText(lagMs)}`);
 }
 
+/** The next step for mirrors that their source can no longer complete. */
+export function failoverRemedy(link: string, topics: readonly string[]): string {
+  const flags = [...new Set(topics)].map((topic) => `--topic ${topic}`).join(" ");
+  const command = `odradek mirror failover --link ${link} ${flags}`;
+  return (
+    "To keep the copied records and accept writes, permanently without the records that only " +
+    `the source has, run: ${command}`
+  );
+}
+
+/** The alternative to a failover of halted mirrors. The command takes one topic. */
+export function resyncRemedy(link: string, topics: readonly string[]): string {
+  const topic = new Set(topics).size === 1 ? topics[0] : "TOPIC";
+  return (
+    "To copy a topic that the source still has again, losing the records and group offsets that " +
+    `only this cluster has, run: odradek mirror resync --link ${link} --topic ${topic}`
+  );
+}
+
 /** One line for each cause, such as `2 partitions (a-0, a-1): The source has deleted the topic`. */
 export function partitionProblems(partitions: readonly MirrorPartitionStatus[]): string[] {
   const failing = partitions.filter(({ problem }) => problem !== null);

@@ -2,6 +2,9 @@
 
 import { unlessAborted, type Uuid, ZERO_UUID } from "@odradek/base";
 import { OFFSET_TIMES, unwrap } from "@odradek/client";
+import { rollbackNotice } from "@odradek/metadata/extensions/messages";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
+import { isLostLink, lostLinkMessage } from "@odradek/metadata/mirroring/state";
 import {
   CheckMirror,
   type LinkSettings,
@@ -10,6 +13,7 @@ import {
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted } from "../texts.ts";
+import { failoverRemedy } from "./health.ts";
 import { describeLink, describeLinks, findingsOf, send, sendToAll } from "./requests.ts";
 
 export interface LinkPlan extends OperationPlan {
@@ -62,7 +66,7 @@ export async function planLink(
 ): Promise<LinkPlan> {
   const { cluster, signal } = context;
   const links = await unlessAborted(describeLinks(cluster), signal);
-  const existing = links.find(({ name }) => name === link);
+  const existing = links.find((one) => one.name === link && !isLostLink(one));
   const before = existing?.settings ?? DEFAULT_SETTINGS;
   const overrides = new Map(
     [...before.topicConfigs, ...(given.topicConfigs ?? [])].map((one) => [one.name, one]),
@@ -82,6 +86,7 @@ export async function planLink(
     ...(kept.length > 0 ? [`It still mirrors ${counted("topic", kept)}, ${KEPT_TEXT}`] : []),
     ...(given.topicConfigs && stalled.length > 0 ? [STALLED_TEXT] : []),
     ...(existing?.isClosed ? ["The link was cut over, and copies new topics and ACLs again"] : []),
+    ...(existing ? [] : [rollbackNotice(EXTENSION_STATE.link.rollback, [link])]),
   ];
   const mixed = `The brokers reach different sources (${ids.join(", ")}): compare their configs`;
   const selected = topics.length === 0 ? "no topic yet" : counted("topic", topics);
@@ -119,13 +124,14 @@ export async function planDeletion(
   context: OperationContext,
   link: string,
 ): Promise<OperationPlan> {
-  const { partitions } = await describeLink(context, link);
+  const { partitions, problems } = await describeLink(context, link);
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
   const obstacle = `It still mirrors ${counted("topic", topics)}: first run promote or failover`;
   return {
     clusterId: context.cluster.view.clusterId,
     steps: [`Delete link ${link}, and keep its topics, ACLs and quotas`],
-    warnings: [],
+    // Nothing reports these once the link is gone.
+    warnings: [...new Set(problems.map(({ message }) => message))],
     obstacles: topics.length === 0 ? [] : [obstacle],
   };
 }
@@ -145,17 +151,22 @@ export async function planResync(
   const source = check.topics.find(({ name }) => name === topic) ?? null;
   const own = check.problems.filter((one) => one.topic === topic || one.topic === "");
   const obstacles = [...findingsOf(own).obstacles];
+  if (isLostLink({ settings })) obstacles.push(lostLinkMessage(link));
   if (isPaused) obstacles.push(`Link ${link} is paused: resume it first`);
+  const isMirrored = partitions.some((one) => one.topic === topic);
   if (source === null && obstacles.length === 0) {
-    obstacles.push(`The source has no topic ${topic} that link ${link} selects`);
+    const remedy = isMirrored
+      ? "If the source has it, correct the link's --topics and --exclude-topics, and repeat " +
+        `the resync, which loses what only this cluster has. ${failoverRemedy(link, [topic])}`
+      : "Check the name, and the link's --topics and --exclude-topics";
+    obstacles.push(`The source has no topic ${topic} that link ${link} selects. ${remedy}`);
   }
   const topics = await unlessAborted(cluster.admin.listTopics(), signal);
   const local = topics.find(({ name }) => name === topic);
   if (local !== undefined && promotedTopics.includes(topic) && !discardWrites) {
     obstacles.push(`Topic ${topic} was promoted: to lose all writes since, add --discard-writes`);
   }
-  const isCopy =
-    local?.topicId === source?.topicId || partitions.some((one) => one.topic === topic);
+  const isCopy = local?.topicId === source?.topicId || isMirrored;
   if (topic === SCHEMAS_TOPIC && local !== undefined && !isCopy && (await hasSchemas(context))) {
     const risk = "This cluster has its own schemas, whose ids would then mean the source's";
     obstacles.push(`${risk}: exclude ${topic}, or first delete it with odradek topics`);

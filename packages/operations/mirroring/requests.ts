@@ -43,9 +43,9 @@ export function readLinks(cluster: Cluster): Promise<readonly LinkStatus[] | und
       const value = result?.configs.find(({ name }) => name === LINKS_KEY)?.value;
       return typeof value === "string" ? { node } : undefined;
     });
-    const target = await Promise.any(reads).catch(({ errors }: AggregateError) =>
-      Promise.reject(errors[0]),
-    );
+    // One broker that implements mirroring is enough, but "none does" needs every response.
+    const capable = reads.map(async (read) => (await read) ?? Promise.reject());
+    const target = await Promise.any(capable).catch(async () => void (await Promise.all(reads)));
     return target && (await attempt({ cluster, target }, DescribeMirrors, {})).links;
   });
 }

@@ -2,10 +2,12 @@
 // unclean election. Their consumers would skip new records. A failure here is only a warning.
 
 import { keyOf, reason } from "@odradek/base";
+import type { Cluster } from "@odradek/client";
 import type { MirrorPartitionStatus } from "@odradek/protocol/messages/odradek/mirrors";
 import { ifAvailable } from "../assessment/reads.ts";
 import { groupsAt } from "../groups/committed.ts";
 import { writeGroupOffsets } from "../groups/kinds.ts";
+import { sampleEndOffsets } from "../groups/log_offsets.ts";
 import type { OperationContext } from "../operation.ts";
 import { counted, placeName } from "../texts.ts";
 
@@ -23,7 +25,11 @@ export async function rewindGroups(
     warn("The offsets of some groups could not be checked");
   }
   const partitions = await readPartitions();
-  const ends = new Map(partitions.map((one) => [keyOf(one), one.highWatermark]));
+  const ends = await endOffsetsOf(cluster, partitions);
+  const unknown = partitions.filter((one) => (ends.get(keyOf(one)) ?? -1) < 0).map(placeName);
+  if (unknown.length > 0) {
+    warn(`Cannot check the groups of ${counted("partition", unknown)}: the end offset is unknown`);
+  }
   const resetting = byNode
     .flatMap((groups) => groups ?? [])
     .map(async (group) => {
@@ -41,4 +47,16 @@ export async function rewindGroups(
     });
   await Promise.all(resetting);
   return partitions;
+}
+
+/** By `keyOf`. ListOffsets supplies those that the link does not report, as when it is lost. */
+async function endOffsetsOf(
+  cluster: Cluster,
+  partitions: readonly MirrorPartitionStatus[],
+): Promise<Map<string, number>> {
+  const reported = new Map(partitions.map((one) => [keyOf(one), one.highWatermark]));
+  const unreported = partitions.filter(({ highWatermark }) => highWatermark < 0);
+  if (unreported.length === 0) return reported;
+  const topics = (await ifAvailable(cluster, cluster.admin.listTopics())) ?? [];
+  return new Map([...reported, ...(await sampleEndOffsets(cluster, unreported, { topics }))]);
 }

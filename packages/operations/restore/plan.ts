@@ -3,6 +3,9 @@
 
 import { unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
+import { isTieredConfig } from "@odradek/metadata/compatibility";
+import { rollbackNotice } from "@odradek/metadata/extensions/messages";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { mirrorOf } from "@odradek/metadata/mirroring/state";
 import type { BackedUpGroup, BackedUpPartition } from "@odradek/protocol/schemas/backup";
@@ -58,7 +61,11 @@ export async function findRestoreWork(
   const hasGroups = isCluster || withOffsets === true;
   const groups = hasGroups ? await planGroups(cluster, { ...point, topics }, findings) : [];
   if (isCluster) findings.obstacles.unshift(...(await clusterObstacles(cluster, request, all)));
-  findings.warnings.push(...contentWarnings(request, topics), ...ageWarnings(request, all));
+  findings.warnings.push(
+    ...contentWarnings(request, topics),
+    ...ageWarnings(request, all),
+    ...rollbackWarnings(topics),
+  );
   const plan = {
     ...findings,
     steps: [...stepsOf({ topics, groups, settings })],
@@ -129,6 +136,18 @@ function* ageWarnings({ source: { image } }: RestoreRequest, topics: readonly To
   const halted = mirrors.filter((name) => mirrorOf(image, name)?.haltReason !== undefined);
   if (halted.length === 0) return;
   yield `Mirroring had halted for ${counted("topic", halted)}, possibly long before the point`;
+}
+
+function* rollbackWarnings(topics: readonly TopicRestore[]): Generator<string> {
+  const { copySource, tieringId } = EXTENSION_STATE;
+  const names = topics.map(({ name }) => name);
+  if (names.length > 0) yield rollbackNotice(copySource.rollback, names);
+  const tiered = topics
+    .filter(({ creation }) =>
+      isTieredConfig(new Map(creation.configs.map(({ name, value }) => [name, value ?? ""]))),
+    )
+    .map(({ name }) => name);
+  if (tiered.length > 0) yield rollbackNotice(tieringId.rollback, tiered);
 }
 
 function* stepsOf({ topics, groups, settings }: Omit<RestoreWork, "plan">): Generator<string> {

@@ -9,7 +9,7 @@ import type { AclImage } from "@odradek/metadata/access/acls";
 import type { ScramUserRecord } from "@odradek/metadata/access/scram_users";
 import { brokerDefinition, topicDefinition } from "@odradek/metadata/configs/catalogue";
 import { KRAFT_VERSION } from "@odradek/metadata/features";
-import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
+import { isHiddenKey } from "@odradek/metadata/extensions/keys";
 import type { ClientQuotaImage } from "@odradek/metadata/quotas/client_quotas";
 import { AlterClientQuotas } from "@odradek/protocol/messages/alter_client_quotas";
 import { CreateAcls } from "@odradek/protocol/messages/create_acls";

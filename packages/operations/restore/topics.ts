@@ -6,7 +6,7 @@ import { BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client";
 import { isTieredConfig, storedTopicConfigs } from "@odradek/metadata";
 import { ignoredTopicConfigs } from "@odradek/metadata/compatibility";
 import { topicDefinition } from "@odradek/metadata/configs/catalogue";
-import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
+import { isHiddenKey } from "@odradek/metadata/extensions/keys";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { CreateCopy } from "@odradek/protocol/messages/odradek/copies";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";

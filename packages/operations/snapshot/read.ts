@@ -1,7 +1,8 @@
 // Reads a snapshot of a cluster through Kafka's APIs. A dead broker or a lost quorum delays it by a
 // few seconds at most, and is part of the result.
 
-import { Fault, keyOf, unlessAborted, ZERO_UUID } from "@odradek/base";
+import { unlessAborted, ZERO_UUID } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import {
   type Cluster,
   type DescribedNode,
@@ -14,6 +15,8 @@ import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { BrokerRefused, mayRetry } from "@odradek/client/refused";
 import { MAINTENANCE_KEY, parseBrokerIds } from "@odradek/metadata/maintenance";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
+import { PartitionLookup } from "../partition_lookup.ts";
+import type { ListTopics } from "../topic_metadata.ts";
 import { findHiddenConfigs, findHiddenTopics } from "./hidden_topics.ts";
 import { RESPONSE_TIMEOUT_MS } from "./reachability.ts";
 import type {
@@ -28,24 +31,34 @@ import { NO_QUORUM, unresponsiveBroker } from "./unknown.ts";
 export interface ReadSnapshotOptions {
   /** Whether to list the replicas of each log directory. Default: true. */
   readonly withSizes?: boolean;
+  readonly listTopics?: ListTopics;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The default of `controller.quorum.fetch.timeout.ms`. */
-const VOTER_LAG_MS_MAX = 2000;
+export const VOTER_LAG_MS_MAX = 2000;
 const TOPICS_PER_REQUEST = 500;
+const NONE: readonly number[] = [];
 const MIN_ISR = "min.insync.replicas";
 
 /** Requires Describe and DescribeConfigs on the cluster. Topics without them are `unknown`. */
 export function readSnapshot(
   cluster: Cluster,
-  { withSizes = true, signal }: ReadSnapshotOptions = {},
+  {
+    withSizes = true,
+    listTopics = () => cluster.admin.listTopics(),
+    signal,
+  }: ReadSnapshotOptions = {},
 ): Promise<ClusterSnapshot> {
-  const reading = read(cluster, withSizes);
+  const reading = read(cluster, withSizes, listTopics);
   return signal === undefined ? reading : unlessAborted(reading, signal);
 }
 
-async function read(cluster: Cluster, withSizes: boolean): Promise<ClusterSnapshot> {
+async function read(
+  cluster: Cluster,
+  withSizes: boolean,
+  listTopics: ListTopics,
+): Promise<ClusterSnapshot> {
   const { admin } = cluster;
   const { clusterId, nodes } = await admin.describeCluster({ includeFenced: true });
   // The cached metadata may lack a broker that has just been unfenced.
@@ -60,7 +73,7 @@ async function read(cluster: Cluster, withSizes: boolean): Promise<ClusterSnapsh
         isInMaintenance: maintenance.includes(node.id),
       })),
   );
-  const topics = await admin.listTopics();
+  const topics = await listTopics();
   const hiddenTopics = await findHiddenTopics(cluster, topics);
   const hiddenConfigs = await findHiddenConfigs(cluster, topics);
   const minIsr = await readMinIsr(cluster, topics, hiddenConfigs[0]?.names ?? []);
@@ -125,13 +138,7 @@ export async function ifResponding<T>(
   call: Promise<T>,
   timeoutMs = RESPONSE_TIMEOUT_MS,
 ): Promise<T | undefined> {
-  const { promise: timeout, reject } = Promise.withResolvers<never>();
-  const timer = clock.schedule(timeoutMs, () => reject(new Fault("network", "Timeout")));
-  try {
-    return await Promise.race([call, timeout]).catch(unlessRetriable);
-  } finally {
-    timer.cancel();
-  }
+  return await withTimeout(call, { clock, timeoutMs }).catch(unlessRetriable);
 }
 
 function unlessRetriable(error: unknown): undefined {
@@ -171,35 +178,38 @@ function partitionsOf(
   topics: readonly TopicView[],
   { brokers, minIsr, reassignments }: PartitionSources,
 ): PartitionSnapshot[] {
-  const sizes = new Map<string, number>();
-  const tiered = new Map<string, { readonly copyBytes: number }>();
-  for (const replica of brokers.flatMap(({ logDirs }) => logDirs.flatMap((dir) => dir.replicas))) {
-    const key = keyOf(replica);
-    sizes.set(key, Math.max(sizes.get(key) ?? 0, replica.sizeBytes));
-    if (replica.tiering?.isLeader) tiered.set(key, { copyBytes: replica.tiering.copyBytes });
+  const sizes = new PartitionLookup<number>();
+  const tiered = new PartitionLookup<{ readonly copyBytes: number }>();
+  for (const { replicas } of brokers.flatMap(({ logDirs }) => logDirs)) {
+    for (const one of replicas) {
+      sizes.set(one, Math.max(sizes.get(one) ?? 0, one.sizeBytes));
+      if (one.tiering?.isLeader) tiered.set(one, { copyBytes: one.tiering.copyBytes });
+    }
   }
-  const moving = new Map(reassignments.map((one) => [keyOf(one), one]));
+  const moving = PartitionLookup.of(reassignments);
   return topics.flatMap(({ name: topic, isInternal, partitions }) => {
     const configured = minIsr.get(topic);
     if (configured === undefined) return [];
-    return partitions.map(({ partition, leader, inSyncReplicas, offlineReplicas, ...rest }) => {
-      const key = keyOf({ topic, partition });
-      const { replicas = rest.replicas, adding = [], removing = [] } = moving.get(key) ?? {};
-      return {
-        topic,
-        partition,
-        isInternal,
-        leader: leader ?? null,
-        replicas,
-        isr: inSyncReplicas,
-        offlineReplicas,
-        adding,
-        removing,
-        minInSyncReplicas: Math.min(configured, Math.max(1, replicas.length - adding.length)),
-        sizeBytes: sizes.get(key) ?? 0,
-        ...tiered.get(key),
-      };
-    });
+    return partitions.map(
+      ({ partition, leader, inSyncReplicas, offlineReplicas, replicas: listed }) => {
+        const key = { topic, partition };
+        const { replicas = listed, adding = NONE, removing = NONE } = moving.get(key) ?? {};
+        return {
+          topic,
+          partition,
+          isInternal,
+          leader: leader ?? null,
+          replicas,
+          isr: inSyncReplicas,
+          offlineReplicas,
+          adding,
+          removing,
+          minInSyncReplicas: Math.min(configured, Math.max(1, replicas.length - adding.length)),
+          sizeBytes: sizes.get(key) ?? 0,
+          ...tiered.get(key),
+        };
+      },
+    );
   });
 }
 

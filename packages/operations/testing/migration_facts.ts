@@ -1,6 +1,7 @@
 // Builds the facts of a migration for tests of its pure checks.
 
 import { freshLevels } from "@odradek/metadata/features";
+import { HEALTHY } from "../diagnosis/testing/healthy.ts";
 import type { MigrationFacts, NodeFile } from "../migrate/facts.ts";
 import type { InspectedNode, NodeDetails } from "../migrate/nodes.ts";
 import { partitionWith, snapshotWith } from "./snapshots.ts";
@@ -57,10 +58,12 @@ export function fileWith(id: number, configs: Configs = {}): NodeFile {
 export function factsWith(fields: Partial<MigrationFacts> = {}): MigrationFacts {
   return {
     snapshot: snapshotWith({ partitions: [partitionWith([1, 2, 3])] }),
+    health: HEALTHY,
     features: freshLevels(),
     nodes: [1, 2, 3].map((id) => nodeWith(id)),
     topicConfigs: new Map(),
     groupConfigs: new Map(),
+    extensionState: null,
     files: [],
     ...fields,
   };

@@ -1,7 +1,8 @@
-// Judges the state of tiered partitions, for `tiered status`, `doctor`, reports and the console.
+// Judges the state of tiered partitions, for `tiered status`, the console and the health rule.
 
 import { keyOf, type TopicPartition } from "@odradek/base";
 import type { DescribedLogDir, DescribedTiering } from "@odradek/client";
+import { type Finding, finding } from "../health/finding.ts";
 import { counted, placeName } from "../texts.ts";
 
 export type TieringState =
@@ -14,28 +15,30 @@ export interface TieredPartitionReport extends TopicPartition, DescribedTiering 
   readonly localBytes: number;
 }
 
-export interface TieringProblem {
-  readonly fault: string;
-  readonly remedy: string;
-}
-
 /** The threshold of the alert TieredUploadsLagging. */
 const LAG_MINUTES_MAX = 15;
 
-const PROBLEMS: Partial<Record<TieringState, TieringProblem>> = {
+const PROBLEMS: Partial<Record<TieringState, Pick<Finding, "severity" | "message" | "remedy">>> = {
   "halted": {
-    fault: "uploads and deletions are halted",
+    severity: "error",
+    message: "uploads and deletions are halted",
     remedy: "see the leader's log, and docs/recover/tiered_storage.md",
   },
   "failing": {
-    fault: "tiered storage fails",
+    severity: "error",
+    message: "tiered storage fails",
     remedy: "check the store and the rsm.config.* settings, and see docs/recover/tiered_storage.md",
   },
   "lagging": {
-    fault: `uploads are over ${LAG_MINUTES_MAX} minutes behind`,
+    severity: "warning",
+    message: `uploads are over ${LAG_MINUTES_MAX} minutes behind`,
     remedy: "check the store's throughput and remote.log.manager.copy.max.bytes.per.second",
   },
-  "no-leader": { fault: "no leader reports the uploads", remedy: "restore the partition's leader" },
+  "no-leader": {
+    severity: "unknown",
+    message: "no leader reports the uploads",
+    remedy: "restore the partition's leader",
+  },
 };
 
 /** Takes the log directories by broker id. The result is sorted by topic and partition. */
@@ -66,14 +69,19 @@ function stateOf(tiering: DescribedTiering): TieringState {
 }
 
 /** One problem for each unhealthy state, with the cause of its first partition. */
-export function tieringProblems(partitions: readonly TieredPartitionReport[]): TieringProblem[] {
-  return Object.entries(PROBLEMS).flatMap(([state, { fault, remedy }]) => {
+export function tieringProblems(partitions: readonly TieredPartitionReport[]): Finding[] {
+  return Object.entries(PROBLEMS).flatMap(([state, problem]) => {
     const affected = partitions.filter((one) => one.state === state);
     const [first] = affected;
     if (first === undefined) return [];
     const cause = first.haltReason ?? first.storeError;
     const detail = cause === null ? "" : `; broker ${first.broker} reports: ${cause}`;
     const names = counted("partition", affected.map(placeName));
-    return [{ fault: `${fault} for ${names}${detail}`, remedy }];
+    return finding("tiering", {
+      ...problem,
+      subject: "tiered storage",
+      message: `${problem.message} for ${names}${detail}`,
+      files: [...new Set(affected.map(({ broker }) => `topics/log-dirs-${broker}.json`))],
+    });
   });
 }

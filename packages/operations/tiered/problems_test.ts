@@ -5,7 +5,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { planDecommission } from "../decommission/plan.ts";
 import { checkMigration } from "../migrate/check.ts";
-import { rollbackFindings } from "../migrate/rollback_rules.ts";
+import { rollbackFindings } from "../migrate/rollback/rules.ts";
 import { factsWith } from "../testing/migration_facts.ts";
 import { brokerWith, partitionWith, snapshotWith, tieredLogDirs } from "../testing/snapshots.ts";
 import { type TieringState, tieredPartitions, tieringProblems } from "./problems.ts";
@@ -28,7 +28,7 @@ test("the leader's report decides the state, and only stuck uploads are a proble
     const brokers = { 1: follower, 2: tieredLogDirs(fields), 3: follower };
     const partitions = tieredPartitions(Object.entries(brokers));
     assert.equal([partitions.length, partitions[0]?.state], [1, state]);
-    assert.match(tieringProblems(partitions)[0]?.fault ?? "", expected);
+    assert.match(tieringProblems(partitions)[0]?.message ?? "", expected);
   }
 });
 

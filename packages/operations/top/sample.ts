@@ -1,10 +1,11 @@
 // What `odradek top` shows: the brokers, topics, partitions, groups and clients of a cluster, with
 // their rates over one window.
 
-import { keyOf, unlessAborted } from "@odradek/base";
+import { unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import type { ClientTraffic } from "@odradek/protocol/messages/odradek/traffic_report";
 import { type GroupRow, GroupLagMeter } from "../groups/lag_meter.ts";
+import { PartitionLookup } from "../partition_lookup.ts";
 import { findHiddenTopics } from "../snapshot/hidden_topics.ts";
 import { ReachabilityProbe } from "../snapshot/reachability.ts";
 import type { Unknown } from "../snapshot/unknown.ts";
@@ -111,24 +112,27 @@ function brokerRows({ brokers, topics }: ClusterTraffic): BrokerRow[] {
 }
 
 function topicRows(traffic: ClusterTraffic): Pick<TopSample, "topics" | "partitions"> {
-  const busy = new Map(traffic.partitions.map((one) => [keyOf(one), one]));
-  const brokers = new Map(traffic.brokers.map((one) => [one.id, one]));
+  const busy = PartitionLookup.of(traffic.partitions);
+  const idleRates = new Map<number | null, TrafficRates>(
+    traffic.brokers.map((one) => [one.id, idleOn(one)]),
+  );
   const topics: TopicRow[] = [];
   const partitions: PartitionRow[] = [];
   for (const { name: topic, isInternal, partitions: all } of traffic.topics) {
     const rows = all.map(({ partition, leader = null }) => {
-      const rates = busy.get(keyOf({ topic, partition })) ?? idleOn(brokers.get(leader ?? -1));
-      return { ...rates, topic, partition, leader };
+      const rates = busy.get({ topic, partition }) ?? idleRates.get(leader) ?? idleOn(undefined);
+      const { recordsInRate, bytesInRate, bytesOutRate } = rates;
+      const share = null as number | null;
+      return { recordsInRate, bytesInRate, bytesOutRate, topic, partition, leader, share };
     });
     const total = sumOfRates(rows);
     const isShown = (rates: TrafficRates): boolean => !isInternal || Boolean(rates.recordsInRate);
     if (isShown(total)) topics.push({ topic, partitions: all.length, ...total });
     for (const row of rows.filter((one) => isShown(one) || one.leader === null)) {
-      const isKnown = total.recordsInRate && row.recordsInRate !== null;
-      partitions.push({
-        ...row,
-        share: isKnown ? (row.recordsInRate ?? 0) / total.recordsInRate : null,
-      });
+      if (total.recordsInRate && row.recordsInRate !== null) {
+        row.share = row.recordsInRate / total.recordsInRate;
+      }
+      partitions.push(row);
     }
   }
   return { topics, partitions };

@@ -12,6 +12,7 @@ import {
 } from "@odradek/protocol/messages/odradek/traffic_report";
 import { accessAt } from "../snapshot/access.ts";
 import { ifResponding } from "../snapshot/read.ts";
+import type { ListTopics } from "../topic_metadata.ts";
 import { measureByOffsets } from "./by_offsets.ts";
 import { type BrokerReading, type PartitionRates, type TrafficRates, sumOfRates } from "./rates.ts";
 
@@ -63,9 +64,11 @@ export class TrafficMeter implements Disposable {
   readonly #lane: Lane;
   /** By broker id: the reason why it has no counters, or null once it has reported some. */
   readonly #lacks = new Map<number, string | null>();
+  readonly #listTopics: ListTopics;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, listTopics: ListTopics = () => cluster.admin.listTopics()) {
     this.#cluster = cluster;
+    this.#listTopics = listTopics;
     this.#lane = cluster.newLane("fetches");
   }
 
@@ -81,7 +84,7 @@ export class TrafficMeter implements Disposable {
   async #measure(windowMs: number, signal: AbortSignal | undefined): Promise<ClusterTraffic> {
     const cluster = this.#cluster;
     const { clusterId, nodes } = await cluster.admin.describeCluster({ includeFenced: true });
-    const topics = await cluster.admin.listTopics();
+    const topics = await this.#listTopics();
     // The cached metadata may lack a broker that has just been unfenced.
     cluster.invalidate();
     const read = async ({ id: node }: DescribedNode): Promise<BrokerReading> =>

@@ -9,6 +9,7 @@
 import { reason } from "@odradek/base";
 import type { ZstdOptions } from "node:zlib";
 import { Malformed } from "../wire/malformed.ts";
+import { withoutUnverifiedSizes } from "./decoding/zstd_frames.ts";
 import {
   gzipLength,
   LZ4_RATIO_MAX,
@@ -54,7 +55,19 @@ export function decompressUpTo(
   bytes: Uint8Array,
   bytesMax: number,
 ): Uint8Array | undefined {
-  return decompressWith(inflate, { codec, bytes, bytesMax });
+  return decompressWith(inflateStored, { codec, bytes, bytesMax });
+}
+
+/** Also reads the zstd frames that only older versions of the library accept. */
+function inflateStored(codec: number, bytes: Uint8Array, bytesMax: number): Uint8Array {
+  try {
+    return inflate(codec, bytes, bytesMax);
+  } catch (error) {
+    const isCorrupt = (error as NodeJS.ErrnoException).code === "ZSTD_error_corruption_detected";
+    const corrected = isCorrupt ? withoutUnverifiedSizes(bytes) : undefined;
+    if (corrected === undefined) throw error;
+    return inflate(codec, corrected, bytesMax);
+  }
 }
 
 /** Like `decompressUpTo`, with another decoder. */

@@ -4,6 +4,7 @@
 import type { Transform } from "node:stream";
 import { Malformed } from "../wire/malformed.ts";
 import { codecName, type CompressOptions, unreadable, zstdOptions } from "./compression.ts";
+import { withoutUnverifiedSizes } from "./decoding/zstd_frames.ts";
 import { lz4Blocks, lz4Header, snappyBlocks, snappyLength, xerialHeader } from "./framing.ts";
 import { asBuffer, lz4, plain, snappy, zlib } from "./libraries.ts";
 
@@ -18,7 +19,7 @@ const LZ4_WINDOW_BYTES = 64 * 1024;
 export async function* unpack(
   codec: number,
   bytes: Uint8Array,
-  decode: typeof blocksOf = blocksOf,
+  decode: typeof blocksOf = storedBlocksOf,
 ): AsyncGenerator<Uint8Array> {
   try {
     for await (const block of decode(codec, bytes)) {
@@ -29,6 +30,12 @@ export async function* unpack(
   } catch (error) {
     throw unreadable(codec, error);
   }
+}
+
+/** Also reads the zstd frames that only older versions of the library accept. */
+function storedBlocksOf(codec: number, bytes: Uint8Array): ReturnType<typeof blocksOf> {
+  const corrected = codecName(codec) === "zstd" ? withoutUnverifiedSizes(bytes) : undefined;
+  return blocksOf(codec, corrected ?? bytes);
 }
 
 /** The output of the codec's library, in blocks of any size. */

@@ -16,6 +16,8 @@ export interface AnySchema {
   readonly name: string;
   readonly versions: VersionBounds;
   readonly type: Type<unknown, never> & { readonly shape: Shape };
+  /** As `SchemaDefinition.isFrequent`. */
+  readonly isFrequent: boolean;
   /** Whether a version has compact lengths and tagged fields (KIP-482). */
   isFlexible(version: number): boolean;
   /** The codec of a version. Throws Bug for an unknown one: check a peer's version before. */
@@ -75,6 +77,7 @@ export function schema<S extends Shape>(
     versions,
     type,
     codec,
+    isFrequent: definition.isFrequent === true,
     isFlexible: (version) => version >= flexibleSince,
     read: (reader, version) => codec(version).read(reader),
     decode: (bytes, version) => codec(version).read(new Reader(bytes)),

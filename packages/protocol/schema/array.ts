@@ -25,6 +25,18 @@ export interface ArrayType<Read, Write> extends Type<Read[], readonly Write[]> {
   readonly element: Type<Read, Write>;
 }
 
+/** Elements that are already encoded. Codecs that are not generated accept it as an array. */
+export class EncodedArray {
+  readonly length: number;
+  /** The elements back to back, without their count. The bytes must not change. */
+  readonly parts: readonly Uint8Array[];
+
+  constructor(length: number, parts: readonly Uint8Array[]) {
+    this.length = length;
+    this.parts = parts;
+  }
+}
+
 /** The default of all arrays. It is frozen, since all messages share it. */
 const NONE = Object.freeze([]) as unknown as never[];
 
@@ -74,6 +86,10 @@ function arrayCodec<Read, Write>(
     write(writer, value) {
       if (value === null) return lengths.write(writer, -1);
       lengths.write(writer, value.length);
+      if (value instanceof EncodedArray) {
+        for (const part of value.parts) writer.refer(part);
+        return;
+      }
       for (const one of value) {
         if (one === null) throw new Unsupported("An element may not be null");
         element.write(writer, one);

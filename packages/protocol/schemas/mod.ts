@@ -21,7 +21,6 @@ import {
 import { encodeMetadataRecord, metadataRecords } from "./metadata/mod.ts";
 import { DefaultPrincipal } from "./principal.ts";
 import { QuorumState } from "./quorum_state.ts";
-import { encodeRemoteLogRecord, remoteLogRecords } from "./remote_log/mod.ts";
 import { shareRecords } from "./share/mod.ts";
 import { AbortedTxn, ProducerSnapshot } from "./storage/mod.ts";
 import { transactionRecords } from "./transaction/mod.ts";
@@ -44,7 +43,6 @@ export const storedSchemas: ReadonlyMap<string, Stored> = new Map(
     ...[ProducerSnapshot, AbortedTxn].map(behindVersion),
     ...[...groupRecords, ...transactionRecords, ...shareRecords].flatMap(keyAndValue),
     ...[...metadataRecords.values()].map(framed),
-    ...remoteLogRecords.map(framedRemote),
   ].map((one) => [one.schema.name, one]),
 );
 
@@ -72,12 +70,5 @@ function framed(schema: AnySchema): Stored {
     schema,
     encodeStored: (draft, version) =>
       encodeMetadataRecord({ ...draft, type: schema.name } as never, version),
-  };
-}
-
-function framedRemote({ type, schema }: (typeof remoteLogRecords)[number]): Stored {
-  return {
-    schema,
-    encodeStored: (draft, version) => encodeRemoteLogRecord({ ...draft, type } as never, version),
   };
 }

@@ -14,6 +14,7 @@
 // |            | waited                   |                                              |
 
 import { epoch, NO_NODE } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { isUnderWay, NO_ASKS } from "../asks.ts";
 import type { AnsweredEvent, UnansweredEvent } from "../events.ts";
 import { isElected, isLost } from "../quorum.ts";
@@ -73,7 +74,7 @@ function decided(turn: Turn, role: Candidate): Transition | undefined {
 
 function backOff(turn: Turn, role: Candidate): void {
   const lost = countLost(turn);
-  const most = Math.min(turn.config.electionBackoffMaxMs, BACKOFF_MS * 2 ** lost);
+  const most = exponentialBackoff(lost, BACKOFF_MS, turn.config.electionBackoffMaxMs);
   const backoffUntilMs = turn.now + turn.random(BACKOFF_MS, most);
   turn.change({ role: { ...role, asks: NO_ASKS, backoffUntilMs } });
 }

@@ -147,9 +147,17 @@ function soon(turn: Turn): Ask {
   return { correlation: undefined, dueAtMs: turn.now + turn.config.retryBackoffMs };
 }
 
+/**
+ * A follower sends no request while it loads a snapshot, which can outlast the fetch timeout. If it
+ * campaigned then, it would discard the snapshot and download it again, forever.
+ */
+export function followerTimeoutAtMs(role: Follower): number {
+  return role.download?.isInstalling === true ? Infinity : role.campaignAtMs;
+}
+
 export function followerElapsed(turn: Turn, role: Follower): Transition | undefined {
   const { epoch } = turn.state;
-  if (turn.now >= role.campaignAtMs) {
+  if (turn.now >= followerTimeoutAtMs(role)) {
     return turn.mayCampaign ? { to: "prospective" } : { to: "unattached", epoch };
   }
   if ((role.fetch?.dueAtMs ?? Infinity) > turn.now) return undefined;

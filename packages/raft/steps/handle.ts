@@ -173,7 +173,8 @@ function snapshotInstalled(
 ): void {
   if (!role.download?.isInstalling) return;
   installed(turn, event);
-  giveUpDownload(turn, role);
+  const campaignAtMs = Math.max(role.campaignAtMs, turn.now + turn.config.fetchTimeoutMs);
+  giveUpDownload(turn, { ...role, campaignAtMs });
 }
 
 function unanswered(turn: Turn, event: UnansweredEvent): undefined {

@@ -2,6 +2,7 @@
 
 import { earliest } from "../asks.ts";
 import type { Turn } from "../turn.ts";
+import { followerTimeoutAtMs } from "../roles/follower.ts";
 import { checkQuorumAtMs } from "../roles/leader.ts";
 
 /** Infinity: never. */
@@ -16,7 +17,7 @@ export function wakeAtMs(turn: Turn): number {
     case "candidate":
       return Math.min(role.backoffUntilMs ?? role.electionAtMs, earliest(role.asks));
     case "follower":
-      return Math.min(role.campaignAtMs, role.fetch?.dueAtMs ?? Infinity);
+      return Math.min(followerTimeoutAtMs(role), role.fetch?.dueAtMs ?? Infinity);
     case "leader": {
       const waiting = role.waiting.map(({ untilMs }) => untilMs);
       return Math.min(checkQuorumAtMs(turn), earliest(role.asks), ...waiting);

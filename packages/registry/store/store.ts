@@ -3,6 +3,7 @@
 // partition's leader enforces that, so two nodes can never both act on the same state.
 
 import { type Clock, type Random, randomUuid, sleep, unlessAborted } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { Turns } from "@odradek/base/turns";
 import type { Logger } from "@odradek/network";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
@@ -197,15 +198,12 @@ export class SchemaStore {
     for (;;) {
       const leftMs = deadlineMs - clock.monotonic();
       if (leftMs <= 0) throw unavailable(this.#outage?.error);
-      const timeout = Promise.withResolvers<never>();
-      // The last retry may have only an instant, so the outage's cause is the better report.
-      const timer = clock.schedule(leftMs, () => timeout.reject(unavailable(this.#outage?.error)));
       try {
-        return await Promise.race([this.#catchUpOnce(), timeout.promise]);
+        if (await within(clock, leftMs, this.#catchUpOnce())) return;
+        // The last retry may have only an instant, so the outage's cause is the better report.
+        throw unavailable(this.#outage?.error);
       } catch (error) {
         await this.#backOff(error, deadlineMs);
-      } finally {
-        timer.cancel();
       }
     }
   }

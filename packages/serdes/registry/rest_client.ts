@@ -2,6 +2,7 @@
 // responses to exceptions.
 
 import { Fault, reason, sleep, systemClock, unlessAborted } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { SchemaRegistryError, RegistryUnavailable } from "../errors.ts";
 import type { RegistryAuth, SchemaRegistryOptions } from "./options.ts";
 import { type RegistryRequest, sendRequest } from "./transport.ts";
@@ -68,7 +69,7 @@ export class RestClient {
           { cause },
         );
       }
-      await sleep(systemClock, Math.min(BACKOFF_MS.first * 2 ** round, BACKOFF_MS.max));
+      await sleep(systemClock, exponentialBackoff(round, BACKOFF_MS.first, BACKOFF_MS.max));
     }
   }
 

@@ -4,8 +4,9 @@
 // from whatever is committed, which also settles an unknown outcome.
 
 import { reason, sleep } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { TransactionError } from "@odradek/client";
-import { backoffMs, commitFailureOf, within } from "@odradek/client/internal";
+import { backoffMs, commitFailureOf } from "@odradek/client/internal";
 import type { ActiveTask, TaskCommit } from "./active_task.ts";
 import type { InstanceContext } from "./options.ts";
 import type { TransactionBudget } from "./budget.ts";

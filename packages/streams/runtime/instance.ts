@@ -4,6 +4,7 @@
 //               ▲── restore ◀── changelogs
 
 import { onAbort, reason, unlessAborted } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import {
   BrokerRefused,
   Fault,
@@ -11,7 +12,7 @@ import {
   type Rebalance,
   TransactionError,
 } from "@odradek/client";
-import { Membership, tellRebalance, within } from "@odradek/client/internal";
+import { Membership, tellRebalance } from "@odradek/client/internal";
 import type { StateQuery } from "../engine/query.ts";
 import { TaskProtocol } from "../group/task_protocol.ts";
 import { type TaskSpec, verifyTopics } from "../group/topics.ts";

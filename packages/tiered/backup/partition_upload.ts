@@ -1,10 +1,10 @@
 // Builds the manifest of one partition for one point. Its objects have a term of their own and are
 // never overwritten, so uploads of the same partition need no fencing. The partition's leader
-// decides what is added: see packages/broker/backup/log_upload.ts.
+// decides what is added: see packages/broker/features/backup/log_upload.ts.
 
 import { type Clock, Fault } from "@odradek/base";
 import type { PinnedFile } from "@odradek/log/disk/pinned_file";
-import { atMost } from "@odradek/log/native/at_most";
+import { atMost } from "@odradek/base/async/at_most";
 import type { SegmentRange } from "@odradek/log/tier/backup_source";
 import type { ObjectRef } from "@odradek/protocol/schemas/backup";
 import { StorageError } from "../failure.ts";

@@ -7,8 +7,8 @@ import { dirname, join, resolve } from "node:path";
 import { assert } from "@odradek/base";
 import { diskFault, errorCode } from "@odradek/log/disk/errors";
 import { readInto } from "@odradek/log/disk/pinned_file";
-import { atMost } from "@odradek/log/native/at_most";
-import { syncContent, syncWhole } from "@odradek/log/native/sync";
+import { atMost } from "@odradek/base/async/at_most";
+import { syncContent, syncWhole } from "@odradek/native/files/sync";
 import { missingObject, StorageError, truncatedObject } from "../failure.ts";
 import type { ListedObject, ListingPage, MultipartUpload, Objects } from "./objects.ts";
 

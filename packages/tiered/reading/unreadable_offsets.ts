@@ -13,7 +13,7 @@ interface Failures {
 }
 
 /** Per partition. Retention removes the lowest offsets first, so the highest are kept. */
-const OFFSETS_MAX = 16;
+export const OFFSETS_MAX = 16;
 
 export class UnreadableOffsets {
   readonly #check: OffsetCheck;

@@ -3,7 +3,7 @@
 
 import { type Clock, sleep } from "@odradek/base";
 import type { EpochEntry } from "@odradek/log";
-import { atMost, type Gate } from "@odradek/log/native/at_most";
+import { atMost, type Gate } from "@odradek/base/async/at_most";
 import type { LeadRequest, LocalLogEnd, RetentionRequest } from "../contract.ts";
 import type { TopicCounters } from "../counters.ts";
 import { hasKind, StorageError } from "../failure.ts";
@@ -15,7 +15,7 @@ import { cancellable } from "../objects/intercepted.ts";
 import { copyUnlistedSegment } from "../repair/unlisted_segment.ts";
 import type { Tuning } from "../tuning.ts";
 import { FencedManifest } from "./fenced_manifest.ts";
-import { deleteObjects, type SweepBasis, sweepPartition } from "./sweeps.ts";
+import { deleteObjects, type SweepBasis, sweepPartition, type VerifyOffset } from "./sweeps.ts";
 import type { LocalSegment, Uploader } from "./uploader.ts";
 
 export interface PartitionWriterOptions extends StoredLog {
@@ -28,6 +28,7 @@ export interface PartitionWriterOptions extends StoredLog {
   /** Limits the copies of unlisted segments, each of which buffers three parts. */
   readonly recoveries: Gate;
   readonly counters: TopicCounters;
+  readonly verifyOffset: VerifyOffset;
   /** Receives the errors of background work. */
   readonly report: (error: unknown) => void;
 }
@@ -60,6 +61,7 @@ export class PartitionWriter {
   #upload: Upload | undefined;
   #sweepOffsetMax = NO_SWEEP;
   #isSweeping = false;
+  #hasListed = false;
   /** As `LeadRequest.localStartOffset`. */
   #localStartOffset = 0;
 
@@ -240,16 +242,18 @@ export class PartitionWriter {
 
   /** Rejects only when the term ends. */
   async #sweepUntilClean(): Promise<void> {
-    const { clock, tuning, sweeps, counters, report } = this.#options;
+    const { clock, tuning, sweeps, counters, report, verifyOffset } = this.#options;
     const { signal } = this.#ended;
     this.#isSweeping = true;
     while (this.#sweepOffsetMax !== NO_SWEEP) {
       // The basis precedes the delay, so every object outlives its last manifest by that time.
       const basis = await this.#turn(async () => this.#takeSweepBasis());
       const lag = { ...this.#deleteLag };
-      await sleep(clock, tuning.deleteDelayMs, signal);
+      const isFirst = basis.offsetMax === Number.POSITIVE_INFINITY && !this.#hasListed;
+      const delay = sleep(clock, tuning.deleteDelayMs, signal);
+      await Promise.all([delay, isFirst && this.#findMissing(basis)]);
       try {
-        const deleted = await sweeps(() => sweepPartition(this.#log, basis));
+        const deleted = await sweeps(() => sweepPartition(this.#log, basis, verifyOffset));
         counters.deleteRequests += deleted;
         this.#addDeleteLag(-lag.bytes, -lag.segments);
       } catch (error) {
@@ -261,6 +265,14 @@ export class PartitionWriter {
       }
     }
     this.#isSweeping = false;
+  }
+
+  /** A new leader reports lost objects at once. If this fails, its first sweep finds them. */
+  async #findMissing(basis: SweepBasis): Promise<void> {
+    const { sweeps, verifyOffset, report } = this.#options;
+    this.#hasListed = true;
+    const dryRun = { ...basis, isDryRun: true };
+    await sweeps(() => sweepPartition(this.#log, dryRun, verifyOffset)).catch(report);
   }
 
   #takeSweepBasis(): SweepBasis {

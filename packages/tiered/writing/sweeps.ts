@@ -1,11 +1,13 @@
 // Deletes objects that no manifest can name again. Sweeps find them by listing, so an interrupted
-// upload or deletion needs no record of its own.
+// upload or deletion needs no record of its own. A complete listing also reveals missing objects.
 
+import { hasKind } from "../failure.ts";
 import { DATA_FOLDER, type DataName, dataName, parseDataKey, type Term } from "../format/keys.ts";
-import { type ManifestEntry, keysOf, type LogManifest } from "../format/manifest.ts";
-import { walkEntries } from "../format/manifest_tree.ts";
+import { type ManifestEntry, keysOf, type LogManifest, totalsOf } from "../format/manifest.ts";
+import { type LoadPage, walkEntries, walkSegments } from "../format/manifest_tree.ts";
 import { readPage, type StoredLog } from "../format/stored_log.ts";
 import { listPages, type Objects } from "../objects/objects.ts";
+import { OFFSETS_MAX } from "../reading/unreadable_offsets.ts";
 
 /** The state of a writer between two changes of its manifest. */
 export interface SweepBasis {
@@ -18,12 +20,32 @@ export interface SweepBasis {
   readonly uploadName: string | undefined;
   /** Objects that begin after this offset need no check. */
   readonly offsetMax: number;
+  /** Only reports missing objects, and deletes nothing. */
+  readonly isDryRun?: boolean;
 }
 
+/**
+ * Verifies the objects at an offset against the newest manifest, and records a failure. The basis
+ * of a sweep cannot prove a loss, because a successor may have expired the objects since.
+ */
+export type VerifyOffset = (prefix: string, offset: number) => Promise<unknown>;
+
 const PARALLEL_DELETES = 8;
+/** The "log" and the "index" object. */
+const OBJECTS_PER_SEGMENT = 2;
 
 /** Deletes the expired and orphaned objects of a partition. Returns the number of segments. */
-export async function sweepPartition(log: StoredLog, basis: SweepBasis): Promise<number> {
+export async function sweepPartition(
+  log: StoredLog,
+  basis: SweepBasis,
+  verifyOffset: VerifyOffset,
+): Promise<number> {
+  const loadPage: LoadPage = (page) =>
+    readPage(log, page).catch(async (error: unknown) => {
+      if (hasKind(error, "missing", "corrupt")) await verifyOffset(log.prefix, page.startOffset);
+      throw error;
+    });
+  const objectCounts = new Map<string, number>();
   let segments = 0;
   for await (const page of listPages(log.objects, log.prefix + DATA_FOLDER)) {
     const named = page.flatMap(({ key }) => {
@@ -32,13 +54,43 @@ export async function sweepPartition(log: StoredLog, basis: SweepBasis): Promise
     });
     const inRange = named.filter(({ startOffset }) => startOffset <= basis.offsetMax);
     const candidates = inRange.filter((name) => isDecided(name, basis));
-    const live = await liveKeys(log, basis.manifest, candidates);
+    const live = await liveKeys({ prefix: log.prefix, loadPage }, basis.manifest, candidates);
+    for (const name of candidates.filter(({ key }) => live.has(key)).map(dataName)) {
+      objectCounts.set(name, (objectCounts.get(name) ?? 0) + 1);
+    }
     const garbage = candidates.map(({ key }) => key).filter((key) => !live.has(key));
-    await deleteObjects(log.objects, garbage);
+    if (basis.isDryRun !== true) await deleteObjects(log.objects, garbage);
     segments += garbage.filter((key) => key.endsWith(".log")).length;
     if (inRange.length < named.length) break;
   }
+  if (basis.offsetMax === Number.POSITIVE_INFINITY) {
+    const offsets = await incompleteOffsets(log, basis.manifest, objectCounts);
+    for (const offset of offsets.slice(-OFFSETS_MAX)) await verifyOffset(log.prefix, offset);
+  }
   return segments;
+}
+
+/**
+ * The start offsets of the entries that lack an object, given the number of listed objects by
+ * entry name. It sends no request if all segments are complete.
+ */
+async function incompleteOffsets(
+  log: StoredLog,
+  manifest: LogManifest,
+  objectCounts: ReadonlyMap<string, number>,
+): Promise<number[]> {
+  const complete = [...objectCounts.values()].filter((count) => count === OBJECTS_PER_SEGMENT);
+  if (complete.length === totalsOf(manifest.entries).segmentCount) return [];
+  const offsets: number[] = [];
+  const loadPage: LoadPage = async (page) => {
+    if (objectCounts.has(page.name)) return await readPage(log, page);
+    offsets.push(page.startOffset);
+    return [];
+  };
+  for await (const { name, startOffset } of walkSegments(manifest, loadPage, () => true)) {
+    if (objectCounts.get(name) !== OBJECTS_PER_SEGMENT) offsets.push(startOffset);
+  }
+  return offsets;
 }
 
 /** Whether an object is garbage unless the manifest of the basis names it. */
@@ -51,7 +103,7 @@ function isDecided(name: DataName, basis: SweepBasis): boolean {
 
 /** The keys that the manifest names within the offsets of the candidates. */
 async function liveKeys(
-  log: StoredLog,
+  { prefix, loadPage }: { readonly prefix: string; readonly loadPage: LoadPage },
   { entries }: LogManifest,
   candidates: readonly DataName[],
 ): Promise<Set<string>> {
@@ -60,8 +112,8 @@ async function liveKeys(
   const overlaps = (entry: ManifestEntry): boolean =>
     entry.endOffset > min && entry.startOffset <= max;
   const live = new Set<string>();
-  for await (const entry of walkEntries(entries, (page) => readPage(log, page), overlaps)) {
-    for (const key of keysOf(log.prefix, entry)) live.add(key);
+  for await (const entry of walkEntries(entries, loadPage, overlaps)) {
+    for (const key of keysOf(prefix, entry)) live.add(key);
   }
   return live;
 }

@@ -3,7 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import type { PinnedFile } from "@odradek/log/disk/pinned_file";
-import { atMost } from "@odradek/log/native/at_most";
+import { atMost } from "@odradek/base/async/at_most";
 import type { RemoteLeadership, UploadRequest } from "../contract.ts";
 import { StorageError } from "../failure.ts";
 import { encodeFrame } from "../format/frame.ts";

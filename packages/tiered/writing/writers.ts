@@ -1,6 +1,6 @@
 // The writers of a node, one for each partition that it leads, and the source of their terms.
 
-import { atMost } from "@odradek/log/native/at_most";
+import { atMost } from "@odradek/base/async/at_most";
 import type { LeadRequest, RemoteLeadership } from "../contract.ts";
 import type { StorageCounters } from "../counters.ts";
 import { StorageError } from "../failure.ts";
@@ -17,6 +17,7 @@ export interface WritersOptions extends Shared {
    */
   readonly termCounter: BigInt64Array;
   readonly counters: StorageCounters;
+  readonly verifyOffset: PartitionWriterOptions["verifyOffset"];
 }
 
 interface Led extends RemoteLeadership {

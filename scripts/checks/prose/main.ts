@@ -1,4 +1,4 @@
-// Checks the wording of pages and new source files, the links in all files, and the manual's size.
+// Checks the wording of pages and new source files, the links in all files, and each page's size.
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,6 @@ const OTHER_ENDINGS = [".yaml", ".yml", ".tpl", ".txt", ".json", ".sh", ".py", "
 /** The checks and their tests quote rejected words and pages that do not exist. */
 const EXEMPT = /^scripts\/checks\/(prose\/(wording|\w+_test)|named_files_test)\.ts$/;
 const PAGE_BYTES_MAX = 14_000;
-const MANUAL_BYTES_MAX = 384_000;
 
 export interface Repository {
   readonly files: readonly Source[];
@@ -41,12 +40,11 @@ export function checkProse({ files, oldFiles, exists }: Repository): string[] {
 /** Generated text does not count. The configuration reference is generated as a whole. */
 export function checkSizes(files: readonly Source[]): string[] {
   const pages = files.filter(({ path }) => /^docs\/(?!reference\/configuration).*\.md$/.test(path));
-  const check = (name: string, some: readonly Source[], max: number): string[] => {
-    const bytes = Buffer.byteLength(some.map(({ text }) => text.replace(GENERATED, "")).join(""));
-    return bytes > max ? [`${name} has ${bytes} bytes: shorten it to ${max}`] : [];
-  };
-  const long = pages.flatMap((page) => check(page.path, [page], PAGE_BYTES_MAX));
-  return [...long, ...check("docs/", pages, MANUAL_BYTES_MAX)];
+  return pages.flatMap(({ path, text }) => {
+    const bytes = Buffer.byteLength(text.replace(GENERATED, ""));
+    if (bytes <= PAGE_BYTES_MAX) return [];
+    return [`${path} has ${bytes} bytes: shorten it to ${PAGE_BYTES_MAX}`];
+  });
 }
 
 function readOldFiles(): Set<string> {

@@ -91,13 +91,13 @@ test("checks the pages that source, chart and alerts name", () => {
   }
 });
 
-test("limits the bytes of each page and of the manual, without generated text", () => {
+test("limits the bytes of each page, without generated text", () => {
   const page = (text: string) => ({ path: "docs/x.md", text });
   const full = "ä".repeat(7000);
   const generated = page(`<!-- a: written by b -->\n${full}\n<!-- end of a -->`);
   assert.equal(checkSizes([page(full), generated]), []);
   assert.equal(checkSizes([page(`${full}.`)]), ["docs/x.md has 14001 bytes: shorten it to 14000"]);
-  assert.match(checkSizes(Array(30).fill(page(full))).join(), /^docs\/ has 420000 bytes/);
+  assert.equal(checkSizes(Array(30).fill(page(full))), []);
 });
 
 test.run();

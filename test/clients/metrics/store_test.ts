@@ -2,7 +2,7 @@
 
 import { seededRandom } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
-import type { MetricsPush, PushSender } from "@odradek/broker/telemetry/receiver";
+import type { MetricsPush, PushSender } from "@odradek/broker/features/telemetry/receiver";
 import { ClientMetricsStore } from "@odradek/node/client_metrics/store";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

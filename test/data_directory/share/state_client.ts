@@ -2,10 +2,13 @@
 
 import { deepStrictEqual } from "node:assert";
 import { nodeId, systemClock } from "@odradek/base";
-import type { BrokerLinks } from "@odradek/broker/broker_links";
-import { RemoteShareCoordinators } from "@odradek/broker/share/client/remote";
-import type { ShareCallType, ShareOperation } from "@odradek/broker/share/coordinator/types";
-import { shareKeyOf } from "@odradek/broker/share/key";
+import type { BrokerLinks } from "@odradek/broker/cluster/broker_links";
+import { RemoteShareCoordinators } from "@odradek/broker/features/share/client/remote";
+import type {
+  ShareCallType,
+  ShareOperation,
+} from "@odradek/broker/features/share/coordinator/types";
+import { shareKeyOf } from "@odradek/broker/features/share/key";
 import type { Cluster } from "@odradek/client";
 import { PARTITIONS, TOPIC } from "./scripted_group.ts";
 

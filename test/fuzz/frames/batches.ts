@@ -7,7 +7,7 @@ import {
   checkFromClient,
   checkRecords,
   onlyBatch,
-} from "@odradek/broker/partitions/batches/validate";
+} from "@odradek/broker/replica/batches/validate";
 import { settingsOf } from "@odradek/broker/testing/world";
 import { Batch, BATCH_HEADER_BYTES, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch, type RecordDraft } from "@odradek/protocol/records/builder";

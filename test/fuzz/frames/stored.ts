@@ -9,7 +9,6 @@ import { decodeControlRecord } from "@odradek/protocol/schemas/control/mod";
 import { decodeGroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type { KeyValue } from "@odradek/protocol/schemas/key_value";
 import { decodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
-import { decodeRemoteLogRecord } from "@odradek/protocol/schemas/remote_log/mod";
 import { decodeShareRecord } from "@odradek/protocol/schemas/share/mod";
 import { decodeTransactionRecord } from "@odradek/protocol/schemas/transaction/mod";
 import { mutated } from "../mutation.ts";
@@ -49,7 +48,6 @@ const DECODERS: readonly ((record: KeyValue) => unknown)[] = [
   decodeTransactionRecord,
   decodeShareRecord,
   decodeControlRecord,
-  ({ key }) => decodeRemoteLogRecord(key),
   ({ value }) => decodeMetadataRecord(value ?? new Uint8Array(0)),
 ];
 

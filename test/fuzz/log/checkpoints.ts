@@ -1,7 +1,7 @@
 // The checkpoint files of the fuzzed log, for one run of its process.
 
-import { CheckpointFiles } from "@odradek/broker/checkpoint_files";
-import { checkpointLines } from "@odradek/broker/checkpoint_lines";
+import { CheckpointFiles } from "@odradek/broker/directories/checkpoint_files";
+import { checkpointLines } from "@odradek/broker/partitions/checkpoint_lines";
 import { checkpointLowering } from "@odradek/broker/partitions/opening/replica_log";
 import { logDirectory } from "@odradek/broker/testing/directories";
 import {

@@ -3,7 +3,7 @@
 // It takes only steps that a broker takes, and writes checkpoint files with the broker's code.
 
 import { type Lease, type Random, seededRandom } from "@odradek/base";
-import { appendAll } from "@odradek/broker/replication/fetched";
+import { appendAll } from "@odradek/broker/replica/writing/copied_batches";
 import { type LogConfig, type PartitionLog, TaskCancelled } from "@odradek/log";
 import { markerBatch } from "@odradek/log/testing/batches";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "@odradek/log/testing/simulated_log";

@@ -5,7 +5,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Address, Uuid } from "@odradek/base";
-import type { ShareMember } from "@odradek/broker/partitions/share/service";
+import type { ShareMember } from "@odradek/broker/features/share/partitions/service";
 import type { Link } from "@odradek/client/cluster/link";
 import { errorName } from "@odradek/protocol/errors";
 import { AlterShareGroupOffsets } from "@odradek/protocol/messages/alter_share_group_offsets";

@@ -33,17 +33,15 @@ export class FailingVolume implements Disposable {
     run("mount", "-o", "noatime", this.#device, path);
   }
 
-  /** Writes a file to the device, and drops its pages from the cache from a position on. */
-  evict(file: string, position = 0): void {
-    run("sync", file);
-    run(
-      "dd",
-      `if=${file}`,
-      "iflag=nocache,skip_bytes",
-      `skip=${position}`,
-      "count=0",
-      "status=none",
-    );
+  /**
+   * Writes the volume to the device, and drops a file's pages from the cache from a position on.
+   * Returns false if some remain: the kernel skips pages that it is using.
+   */
+  evict(file: string, position = 0): boolean {
+    run("sync", "--file-system", file);
+    const range = ["iflag=nocache,skip_bytes", `skip=${position}`, "count=0"];
+    run("dd", `if=${file}`, ...range, "status=none");
+    return Number(run("fincore", "--bytes", "--noheadings", "--output", "RES", file)) <= position;
   }
 
   /** Shrinks the device to nothing, so that each access that reaches it fails. */

@@ -45,6 +45,8 @@ for (const [name, { suffix, position, restarts }] of Object.entries(CASES)) {
       `metadata.log.dir=${join(root, "metadata")}`,
       // A checkpoint would find the failure before the read does.
       "replica.high.watermark.checkpoint.interval.ms=3600000",
+      "log.flush.offset.checkpoint.interval.ms=3600000",
+      "log.flush.start.offset.checkpoint.interval.ms=3600000",
     ];
     const options = { port: await freePort(), dataDir: root, overrides };
     let node = await startProcess(options);
@@ -55,15 +57,24 @@ for (const [name, { suffix, position, restarts }] of Object.entries(CASES)) {
       node = await startProcess(options);
     }
     const victim = readdirSync(failing).includes("t-0") ? 0 : 1;
-    volume.evict(join(failing, `t-${victim}`, `${"0".repeat(20)}.${suffix}`), position);
+    const file = join(failing, `t-${victim}`, `${"0".repeat(20)}.${suffix}`);
+    await until(`the eviction of ${file}`, () => volume.evict(file, position));
     volume.fail();
 
     const cluster = cleanup.adopt(connect(node.address), (one) => one.close());
     const stop = new AbortController();
     cleanup.defer(() => stop.abort());
     const died = node.ended().then(() => assert.unreachable(`The node died:\n${node.output()}`));
-    void consume(cluster, victim, stop.signal).catch(() => undefined);
-    await Promise.race([until(() => stop.signal.aborted || OFFLINE.test(node.output())), died]);
+    let outcome = "is still waiting";
+    void consume(cluster, victim, stop.signal).then(
+      (count) => (outcome = `read ${count} records`),
+      (error: unknown) => (outcome = `failed with ${error}`),
+    );
+    const isOffline = until(
+      () => `the directory to go offline. The consumer ${outcome}:\n${node.output()}`,
+      () => stop.signal.aborted || OFFLINE.test(node.output()),
+    );
+    await Promise.race([isOffline, died]);
     assert.match(node.output(), OFFLINE);
     const deadline = AbortSignal.timeout(WAIT_MS_MAX);
     assert.is(await Promise.race([consume(cluster, 1 - victim, deadline), died]), RECORDS);

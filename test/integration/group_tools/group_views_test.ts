@@ -3,14 +3,15 @@
 
 import { type Clock, systemClock } from "@odradek/base";
 import { SessionPlans } from "@odradek/console/server/plans";
-import { ClusterReadings } from "@odradek/console/server/readings";
+import { ClusterReadings } from "@odradek/console/server/readings/cluster_readings";
+import { GroupReadings } from "@odradek/console/server/readings/group_readings";
 import type { RouteContext } from "@odradek/console/server/route";
 import { ROUTES } from "@odradek/console/server/routes/mod";
 import { groupSteps } from "@odradek/operations/diagnosis/collect/group_steps";
 import { reachCluster } from "@odradek/operations/diagnosis/collect/live_cluster";
 import type { Save } from "@odradek/operations/diagnosis/collect/step";
 import type { ToldGroup } from "@odradek/operations/diagnosis/facts/facts";
-import { stuckGroups } from "@odradek/operations/diagnosis/groups";
+import { stuckGroups } from "@odradek/operations/health/rules/groups";
 import { HEALTHY } from "@odradek/operations/diagnosis/testing/healthy";
 import { readPositions, writeGroupOffsets } from "@odradek/operations/groups/kinds";
 import { GroupLagMeter } from "@odradek/operations/groups/lag_meter";
@@ -41,7 +42,8 @@ const MODES = [
 function consoleOf({ cluster }: ToolsBench): RouteContext {
   const session = { plans: new SessionPlans(cluster) };
   const options = { connectionFlags: [] as readonly string[] };
-  return { cluster, readings: new ClusterReadings(cluster), session, options } as RouteContext;
+  const [readings, groupReadings] = [new ClusterReadings(cluster), new GroupReadings(cluster)];
+  return { cluster, readings, groupReadings, session, options } as RouteContext;
 }
 
 async function dryRun(b: ToolsBench, command: string): Promise<string[]> {
@@ -148,7 +150,7 @@ test("a trailing marker is lag only in Kafka's output, and a stuck queue is foun
   const groups = await reportedGroups(b);
   const [finding, ...others] = stuckGroups({ ...HEALTHY, groups });
   assert.equal([finding?.subject, others], ["group g", []]);
-  assert.match(finding?.fault ?? "", /has not finished a record .* a lag of 4 records in 2 /);
+  assert.match(finding?.message ?? "", /has not finished a record .* a lag of 4 records in 2 /);
   // A working queue can finish records while its start offset stays.
   Object.assign(groups.findLast((one) => one.groupId === groupId)?.offsets?.[0] ?? {}, {
     nextOffset: 5,
@@ -170,7 +172,7 @@ test("records that arrive during a sample are no progress of a share group", asy
     return offsets;
   };
   const groups = await reportedGroups(b);
-  assert.match(stuckGroups({ ...HEALTHY, groups })[0]?.fault ?? "", "has not finished a record");
+  assert.match(stuckGroups({ ...HEALTHY, groups })[0]?.message ?? "", "has not finished a record");
   const second = groups[1]?.offsets?.find((one) => one.topic === "in" && one.partition === 0);
   assert.is(second?.nextOffset, 2);
 });

@@ -16,9 +16,8 @@ const LIBRARIES = ["@node-rs/crc32", "koffi", "msgpackr", "pino"];
 const UNUSED = [
   /\/packages\/(console|registry|serdes|kafkajs|testing|tiered)\//,
   /\/packages\/(node\/tiered\/|broker\/reactors\/link\/storage_link)/,
-  /\/packages\/(broker\/tiering|log\/tier)\//,
-  /\/packages\/broker\/sweeping\//,
-  /\/packages\/(broker|metadata)\/backup\/(?!load\.ts)/,
+  /\/packages\/(log\/tier|metadata\/backup)\//,
+  /\/packages\/broker\/features\/(tiering|backup|restore)\/(?!load\.ts)/,
   /\/mirroring\/(?!load\.ts)/,
   /\/packages\/schemas\/(?!wire\.ts)/,
   /\/packages\/operations\/(?!groups\/(lag|record_times)\.ts|input_limits\.ts)/,
@@ -26,7 +25,7 @@ const UNUSED = [
   /\/packages\/cli\/(program\.ts|commands\/(?!start\.ts))/,
   /\/security\/(tls\/(stores\/|handshake\.ts|material)|sasl\/(server\/offered|tokens\/signed))/,
   /\/packages\/node\/(metrics\/metrics|logging\/audit_file|report\/sections)\.ts/,
-  /\/(decide\/copies\/|serving\/copy_appends\.ts)/,
+  /\/decide\/copies\//,
   /\/dist\/bundle\/chunk-/,
   /^node:(tls|https)$/,
 ];

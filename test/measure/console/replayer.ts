@@ -5,7 +5,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { constants, setPriority } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { runInBackground } from "@odradek/log/native/process/background";
+import { runInBackground } from "@odradek/native/process/background";
 import { ConsoleClient } from "../../console/secured.ts";
 
 export interface RecordedCall {

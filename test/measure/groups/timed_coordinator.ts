@@ -2,9 +2,9 @@
 // CPU time of each piece of work that a reactor cannot interrupt.
 
 import type { Steps } from "@odradek/base/steps";
-import { groupSettings } from "@odradek/broker/coordinators/kinds";
 import { BatchDraft } from "@odradek/broker/coordinators/runtime/batch_draft";
 import type { GroupCommand, GroupEffect } from "@odradek/broker/groups/commands";
+import { groupSettings } from "@odradek/broker/groups/coordinator_kind";
 import { computeTargets } from "@odradek/broker/groups/group_types";
 import { groupsFold } from "@odradek/broker/groups/fold";
 import type { ClusterImage } from "@odradek/metadata";

@@ -5,9 +5,9 @@
 import { rename, writeFile } from "node:fs/promises";
 import { systemClock } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";
-import { checkReplayCache } from "@odradek/log/native/gss/environment";
-import { GssLibrary } from "@odradek/log/native/gss/library";
-import { systemGss } from "@odradek/log/native/gss/system";
+import { checkReplayCache } from "@odradek/native/gss/environment";
+import { GssLibrary } from "@odradek/native/gss/library";
+import { systemGss } from "@odradek/native/gss/system";
 import { Peer, tcpTransport } from "@odradek/network";
 import { SaslAuthenticate } from "@odradek/protocol/messages/sasl_authenticate";
 import { SaslHandshake } from "@odradek/protocol/messages/sasl_handshake";

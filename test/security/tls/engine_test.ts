@@ -6,7 +6,7 @@ import net from "node:net";
 import tls from "node:tls";
 import { seededRandom, type Socket } from "@odradek/base";
 import type { TlsEngine, TlsEngines } from "@odradek/base/tls_engine";
-import { nativeTls } from "@odradek/log/native/tls/engines";
+import { nativeTls } from "@odradek/native/tls/engines";
 import { engineContextOf } from "@odradek/network/security/tls/material";
 import { acceptTls, type TlsMaterial } from "@odradek/network/security/tls/mod";
 import koffi from "koffi";

@@ -1,8 +1,8 @@
 // Runs a test with each implementation of TLS: that of Node.js, and the engines of a reactor.
 
 import type { Transport } from "@odradek/base";
-import { duplicate } from "@odradek/log/native/duplicate";
-import { nativeTls } from "@odradek/log/native/tls/engines";
+import { duplicate } from "@odradek/native/sockets/duplicate";
+import { nativeTls } from "@odradek/native/tls/engines";
 import { nativeTransport, tcpTransport } from "@odradek/network/transport";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";

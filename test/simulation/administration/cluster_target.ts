@@ -9,7 +9,7 @@ import { oneOf } from "../workload/chances.ts";
 import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
 import { LARGE_BYTES } from "./administrator.ts";
-import type { NewRecord, Replica, Target } from "./target.ts";
+import type { NewRecord, HostedReplica, Target } from "./target.ts";
 
 export class ClusterTarget implements Target {
   readonly #machines: readonly Machine<SimulatedNode>[];
@@ -34,7 +34,7 @@ export class ClusterTarget implements Target {
     });
   }
 
-  replicas(): Replica[] {
+  replicas(): HostedReplica[] {
     return this.#machines.flatMap(({ name: node, disk, running }) =>
       [...(running?.partitions() ?? [])]
         .filter(({ isGone }) => !isGone)

@@ -1,12 +1,12 @@
 // What the administrator works on: a simulated cluster, or the partitions of the log fuzzer.
 
-import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Replica } from "@odradek/broker/replica/replica";
 import type { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 
-export interface Replica {
+export interface HostedReplica {
   readonly node: string;
   readonly disk: SimulatedDisk;
-  readonly partition: Partition;
+  readonly partition: Replica;
 }
 
 export interface NewRecord {
@@ -20,7 +20,7 @@ type Configs = Readonly<Record<string, string>>;
 /** Each topic has one partition. An operation that rejects may still take effect. */
 export interface Target {
   /** The open replicas of all topics. */
-  replicas(): readonly Replica[];
+  replicas(): readonly HostedReplica[];
   create(topic: string, configs: Configs): Promise<unknown>;
   delete(topic: string): Promise<unknown>;
   configure(topic: string, configs: Configs): Promise<unknown>;
@@ -31,6 +31,6 @@ export interface Target {
   produce(topic: string, record: NewRecord): Promise<number>;
 }
 
-export function replicasOf(target: Target, topic: string): Replica[] {
+export function replicasOf(target: Target, topic: string): HostedReplica[] {
   return target.replicas().filter(({ partition }) => partition.topic === topic);
 }

@@ -1,6 +1,6 @@
 // A scripted cluster that takes backups, and a reader of its points that uses only the bucket.
 
-import { loadBackup } from "@odradek/broker/backup/load";
+import { loadBackup } from "@odradek/broker/features/backup/load";
 import {
   type BackupStatus,
   type CreateBackupOptions,

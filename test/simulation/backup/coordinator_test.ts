@@ -2,7 +2,7 @@
 // Runs in test:full, for about 5 s.
 
 import { reason } from "@odradek/base";
-import { withoutExpired } from "@odradek/broker/backup/catalog_changes";
+import { withoutExpired } from "@odradek/broker/features/backup/catalog_changes";
 import { unwrap } from "@odradek/client";
 import { createBackup, deleteBackup, describeBackups } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";

@@ -111,9 +111,12 @@ test("a point waits for the markers of an acknowledged commit", async () => {
   const producer = new Producer(backups.client, { transactionalId: "writer" });
   const { leader } = cluster;
   const { promise: released, resolve: release } = Promise.withResolvers<void>();
-  const endTransactions = leader.endTransactions.bind(leader);
-  leader.endTransactions = (...args) => released.then(() => endTransactions(...args));
-  await cluster.run(producer.transaction((one) => one.send({ topic: TOPIC, value: "committed" })));
+  await cluster.run(
+    producer.transaction(async (one) => {
+      await one.send({ topic: TOPIC, value: "committed" });
+      void leader.holdWrites(() => released);
+    }),
+  );
   const created = createBackup(backups.client);
   await cluster.pass(1000);
   assert.match((await backups.status()).problem ?? "", /Waiting for the commit markers/);

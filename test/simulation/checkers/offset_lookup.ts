@@ -9,8 +9,19 @@ export interface Lookup {
   readonly truth: LogTruth;
   /** Wall clock ms. */
   readonly timestamp: number;
-  /** When it was asked. */
+  /** The result of `visibleEnd` before the request. */
   readonly endOffsetThen: number;
+}
+
+/**
+ * The offset below which clients must see all records. Where responses wait for a sync, the high
+ * watermark does too, so a written record counts only once a client has learned of it.
+ */
+export function visibleEnd({ log, flushMessages, acknowledged, read }: LogTruth): number {
+  let end = log.endOffset;
+  if (!Number.isFinite(flushMessages)) return end;
+  while (end > log.startOffset && !acknowledged.has(end - 1) && !read.has(end - 1)) end--;
+  return end;
 }
 
 /** `found`: the offset in the answer; -1: no such record. */

@@ -10,6 +10,7 @@ const CONSUMER_PROTOCOL = "packages/client/groups/protocols/consumer/consumer_gr
 export const CLIENT_BUGS: readonly PlantedBug[] = [
   {
     name: "client_verifies_no_node",
+    seed: 50,
     file: "packages/client/cluster/identity/cluster_identity.ts",
     text: "clusterId: this.#clusterId, nodeId };",
     instead: "clusterId: this.#clusterId };",
@@ -17,6 +18,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "client_adopts_another_cluster",
+    seed: 4,
     file: "packages/client/cluster/identity/cluster_identity.ts",
     text: 'nodeId === undefined && clusterCheck === "follow"',
     instead: "nodeId === undefined",
@@ -31,6 +33,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "aborted_handler_counts_as_done",
+    seed: 3,
     file: DISPATCHER,
     text: "task.isInterrupted || ",
     instead: "",
@@ -41,7 +44,8 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
     file: "packages/client/producer/sending/bulk_send.ts",
     text: "this.#isCollection = isCollection(records);",
     instead: "this.#isCollection = false;",
-    caughtBy: ["loss"],
+    // The table is compared first, and also misses the acknowledged records.
+    caughtBy: ["loss", "table"],
   },
   {
     name: "buffer_read_after_send",
@@ -52,6 +56,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "first_transaction_skips_batch",
+    seed: 14,
     file: "packages/client/transactions/consumer_guard.ts",
     text: "if (guard === undefined || guard.isSettled) continue;",
     instead: "continue;",
@@ -59,6 +64,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "stale_response_drops_member",
+    seed: 117,
     file: MEMBERSHIP,
     text: "if (this.#isCurrent(sentAs)) this.#apply(error);",
     instead: "this.#apply(error);",
@@ -66,6 +72,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "second_consumer_close_returns",
+    seed: 3,
     file: "packages/client/groups/group_consumer.ts",
     text: "return (this.#closed ??= ",
     instead: "return this.#closed ? Promise.resolve() : (this.#closed = ",
@@ -80,6 +87,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "retry_ignores_pause",
+    seed: 3,
     file: "packages/client/groups/running/partition_tasks.ts",
     text: "!this.#options.isPaused(work)",
     instead: "(work.ready.length > 0 || !this.#options.isPaused(work))",
@@ -87,6 +95,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "seek_takes_effect_late",
+    seed: 22,
     file: "packages/client/groups/rebalancing.ts",
     text: 'handling.handlers?.halt([which], typeof offset === "number" ? "seek" : "drain");',
     instead: "",
@@ -94,6 +103,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "retry_overlaps_timed_out_handler",
+    seed: 3,
     file: DISPATCHER,
     text: 'if (onTimeout === "abandon") {',
     instead: "{",
@@ -101,6 +111,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "isolated_member_continues",
+    seed: 15,
     file: MEMBERSHIP,
     text: "expired: () => {",
     instead: "expired: () => { return;",
@@ -108,6 +119,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "unknown_result_counts_as_abort",
+    seed: 28,
     file: "packages/client/processor/committer.ts",
     text: "this.#uncertain = commit;",
     instead: "",
@@ -115,6 +127,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "backlog_survives_lost_partitions",
+    seed: 11,
     file: "packages/client/processor/processor.ts",
     text: "this.#committer.release(partitions);",
     instead: "",
@@ -122,6 +135,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "position_committed_before_output",
+    seed: 6,
     file: "packages/client/processor/backlog.ts",
     text: "unfinished.has(key) || ",
     instead: "",
@@ -129,6 +143,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "partitions_released_before_revocation",
+    seed: 3,
     file: CONSUMER_PROTOCOL,
     text: "topicPartitions: this.#assignment.owned,",
     instead: "topicPartitions: [],",
@@ -136,6 +151,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "group_session_timeout_ignored",
+    seed: 16,
     file: CONSUMER_PROTOCOL,
     text: "this.#sessionTimeoutMs = await fetchSessionTimeoutMs(coordinator);",
     instead: "",

@@ -75,6 +75,12 @@ export class ClusterFaults {
     ]);
   }
 
+  /** Repeats one fault. The faults that `more` ties to disk operations still occur. */
+  async runOnly(fault: () => Promise<unknown>): Promise<void> {
+    this.#options.more?.(this);
+    while (await this.rest(between(this.#random, 1000, RESUME_MS_MAX))) await fault();
+  }
+
   async #repeat(faults: readonly (readonly [number, Fault])[]): Promise<void> {
     while (await this.rest(this.#random.below(this.#options.pauseMsMax ?? PAUSE_MS_MAX))) {
       while (this.#isSuspended) if (!await this.rest(this.#random.below(RESUME_MS_MAX))) return;

@@ -1,6 +1,10 @@
 // The profiles of the cluster simulation: `--cluster` alone, with `--tiered` and with `--backup`.
 
+import type { Random } from "@odradek/base";
 import { BACKUP_EVENTS, type Covered, FAULTS, TIERING_EVENTS } from "./coverage.ts";
+import type { ClusterFaults } from "./faults.ts";
+import type { Node } from "./outages/outage.ts";
+import type { Outages } from "./outages/outages.ts";
 import { TERMS } from "./terms.ts";
 
 export interface ClusterExtent {
@@ -14,6 +18,13 @@ export interface ClusterExtent {
     /** Uploads, remote reads and rebuilds, each; only in a seed with tiered storage. */
     readonly tiering?: number;
   };
+}
+
+export interface FocusContext {
+  readonly machines: readonly Node[];
+  readonly faults: ClusterFaults;
+  readonly outages: Outages;
+  readonly random: Random;
 }
 
 type ClientKind = "producer" | "consumer" | "near" | "member" | "mover" | "worker";
@@ -33,6 +44,10 @@ export interface Profile {
   /** The weight of wiped volumes among the isolated outages. The others add up to 20. */
   readonly wipeWeight: number;
   readonly hasBackups?: boolean;
+  /** A fault that is repeated in place of the usual mix. */
+  readonly focus?: (context: FocusContext) => Promise<unknown>;
+  /** The longest time between two checks of the group's offsets. */
+  readonly auditPauseMsMax?: number;
   /** The counts to report. Default: all. */
   readonly covered?: readonly Covered[];
 }

@@ -244,7 +244,7 @@ class ClusterSimulation {
       makeTopics(surroundings, topics),
       ...this.#aging.clients(surroundings),
       electPreferred(surroundings),
-      auditGroup(surroundings),
+      auditGroup(surroundings, this.#profile.auditPauseMsMax),
       hasCompaction ? writeKeyed(surroundings, this.#latest) : [],
       this.#probes.run(),
       this.#administrator?.run(surroundings.stopping) ?? [],
@@ -273,6 +273,12 @@ class ClusterSimulation {
   }
 
   async #injectFaults(): Promise<void> {
+    const { focus } = this.#profile;
+    if (focus !== undefined) {
+      const [machines, faults, outages] = [this.#machines, this.#faults, this.#outages];
+      const random = this.#world.chance();
+      return await faults.runOnly(() => focus({ machines, faults, outages, random }));
+    }
     if (this.#profile.opensWithTakeover) await this.#tiering?.firstTakeover();
     await Promise.all([this.#faults.run(), this.#outages.run(), this.#tiering?.disturbStore()]);
   }

@@ -2,7 +2,7 @@
 // high watermarks are, what lies on the disks.
 
 import type { NodeId } from "@odradek/base";
-import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { ADMINISTERED } from "../administration/administrator.ts";
 import { HighWatermark } from "../checkers/high_watermark.ts";
 import { InSync } from "../checkers/in_sync.ts";
@@ -80,7 +80,7 @@ export class ClusterWatch implements Witness {
   readonly #inSync: InSync;
   readonly #snapshots: FetchedSnapshots;
   readonly #metadata: MetadataWatch;
-  readonly #seen = new WeakMap<Partition, Seen>();
+  readonly #seen = new WeakMap<Replica, Seen>();
   #isOver = false;
 
   constructor({ world, machines, coverage, isSynced, logDirs }: ClusterWatchOptions) {
@@ -185,7 +185,7 @@ export class ClusterWatch implements Witness {
   }
 
   /** A replica is on no reactor while it moves, so its last high watermark is recorded now. */
-  released(name: string, partition: Partition, wasLeader: boolean): void {
+  released(name: string, partition: Replica, wasLeader: boolean): void {
     const node = this.#nodes.find(({ machine }) => machine.name === name) as Watched;
     this.#lookAtReplica(node, this.#seenOf(partition).name, partition);
     node.owners.released(partition, wasLeader);
@@ -280,7 +280,7 @@ export class ClusterWatch implements Witness {
     }
   }
 
-  #seenOf(partition: Partition): Seen {
+  #seenOf(partition: Replica): Seen {
     const known = this.#seen.get(partition);
     if (known !== undefined) return known;
     const { topic, topicId } = partition;
@@ -292,7 +292,7 @@ export class ClusterWatch implements Witness {
     return seen;
   }
 
-  #lookAtReplica({ machine, logs, damaged }: Watched, name: string, partition: Partition): void {
+  #lookAtReplica({ machine, logs, damaged }: Watched, name: string, partition: Replica): void {
     const node = machine.name;
     const { isLeader, leaderEpoch, highWatermark } = partition;
     if (isLeader) {

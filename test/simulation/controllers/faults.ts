@@ -17,8 +17,8 @@ export interface ControlPlaneFaultsOptions {
   readonly troubled: () => void;
   /** Told whenever connections are broken. */
   readonly broken: () => void;
-  /** Told before no broker can be reached. */
-  readonly unplugged: () => void;
+  /** Called before all brokers are cut off. Returns whether the cluster was healthy until then. */
+  readonly unplugged: () => boolean;
 }
 
 const PAUSE_MS_MAX = 60_000;
@@ -95,9 +95,10 @@ export class ControlPlaneFaults {
     const ms = between(this.#random, 400, 900);
     coverage.count("brokers unplugged");
     transcript.note("fault", "network", `no broker can be reached for ${ms} ms`);
-    unplugged();
+    // Only a refused probe looks like a dead broker. Amid other faults it may rightly fence one.
+    const isRefused = unplugged();
     const hosts = BROKERS.map((id) => `${hostOf(id)}.`);
-    network.unplug((owner) => hosts.some((host) => owner.startsWith(host)));
+    network.unplug((owner) => hosts.some((host) => owner.startsWith(host)), { isRefused });
     await this.rest(ms);
     broken();
     network.unplug(() => false);

@@ -2,6 +2,7 @@
 // everything that can go wrong with machines and the network between them; then all is healed, and
 // must come to rest with the same metadata everywhere.
 
+import { nodeId } from "@odradek/base";
 import { LinearTopics } from "../checkers/control_plane/linear_topics.ts";
 import { VotersPromise } from "../checkers/control_plane/voters.ts";
 import { ClusterFaults } from "../cluster/faults.ts";
@@ -69,6 +70,8 @@ class ControllersSimulation {
   readonly #plan: Plan;
   readonly #tally = { accepted: 0 };
   readonly #stopping = new AbortController();
+  /** The number of the spare controller's process during which an operator last removed it. */
+  #removedSpareProcess: number | undefined;
 
   constructor(world: World, extent: ControllersExtent) {
     this.#world = world;
@@ -106,7 +109,7 @@ class ControllersSimulation {
     });
     const troubled = (): void => this.#watch.troubled();
     const broken = (): void => this.#watch.broken();
-    const unplugged = (): void => this.#watch.unplugged();
+    const unplugged = (): boolean => this.#watch.unplugged();
     this.#ownFaults = new ControlPlaneFaults({
       ...watched,
       stopping,
@@ -219,6 +222,7 @@ class ControllersSimulation {
       voters: this.#voters,
       directories,
       joining: isJoining ? SPARE : undefined,
+      joiningRemoved: () => void (this.#removedSpareProcess = this.#spare.starts),
       stopping: this.#stopping.signal,
     });
   }
@@ -235,15 +239,13 @@ class ControllersSimulation {
   }
 
   async #runHealed(): Promise<void> {
-    const world = this.#world;
-    const untilMs = world.clock.monotonic() + HEALED_MS;
-    while (!this.#isAtRest && world.violation === undefined) {
-      if (world.clock.monotonic() >= untilMs) break;
-      await world.runUntil(world.clock.monotonic() + LOOK_MS);
+    await this.#settle();
+    if (this.#isSpareKeptOut && this.#world.violation === undefined) {
+      this.#removedSpareProcess = undefined;
+      this.#spare.stop();
+      await this.#settle();
     }
-    if (world.violation !== undefined) return;
-    world.expect(this.#isAtRest, "liveness", () =>
-      `After ${HEALED_MS} ms without faults: ${this.#states().join("; ")}`);
+    if (this.#world.violation !== undefined) return;
     this.#watch.compare();
     if (this.#plan.isJoining) this.#voters.restore(SPARE, true);
     for (const { name, program } of this.#machines) {
@@ -253,11 +255,38 @@ class ControllersSimulation {
     }
   }
 
-  /** Who wants to vote does, and everybody knows who. */
-  get #isDecidedWhoVotes(): boolean {
+  async #settle(): Promise<void> {
+    const world = this.#world;
+    const untilMs = world.clock.monotonic() + HEALED_MS;
+    while (!this.#isAtRest && world.violation === undefined) {
+      if (world.clock.monotonic() >= untilMs) break;
+      await world.runUntil(world.clock.monotonic() + LOOK_MS);
+    }
+    if (world.violation !== undefined) return;
+    world.expect(this.#isAtRest, "liveness", () =>
+      `After ${HEALED_MS} ms without faults: ${this.#states().join("; ")}`);
+  }
+
+  /** Exists only in a dynamic quorum. */
+  get #spare(): Machine<SimulatedNode> {
+    return this.#machines.find(({ name }) => name === hostOf(SPARE)) as Machine<SimulatedNode>;
+  }
+
+  /** Whether the spare controller has auto-join enabled, but is not a voter. */
+  get #isSpareMissing(): boolean {
+    return this.#plan.isJoining && this.#spare.program?.voters().get(nodeId(SPARE)) === undefined;
+  }
+
+  /** A controller that an operator has removed auto-joins again only after a restart. */
+  get #isSpareKeptOut(): boolean {
+    return this.#isSpareMissing && this.#removedSpareProcess === this.#spare.starts;
+  }
+
+  /** All nodes know the same voters, and no auto-join is due. */
+  get #areVotersSettled(): boolean {
     const known = this.#machines.map(({ program }) => `${program?.voters()}`);
     return known.every((voters) => voters === known[0]) &&
-      (!this.#plan.isJoining || known[0]?.includes(`${SPARE}`) === true);
+      (!this.#isSpareMissing || this.#isSpareKeptOut);
   }
 
   /** All serve, one is active, all brokers are unfenced, and everybody knows all of it. */
@@ -268,7 +297,7 @@ class ControllersSimulation {
     return first !== undefined && images.every((one) => one?.endOffset === first.endOffset) &&
       brokers.length === BROKERS.length && brokers.every(({ isFenced }) => !isFenced) &&
       this.#machines.some(({ program }) => program?.controller.isActive) &&
-      this.#isDecidedWhoVotes;
+      this.#areVotersSettled;
   }
 
   #states(): string[] {

@@ -18,6 +18,8 @@ export interface VoterChangesOptions {
   readonly directories: ReadonlyMap<number, Uuid>;
   /** Who also asks by itself. */
   readonly joining: number | undefined;
+  /** Called after a request that has removed `joining` from the voters, or may have. */
+  readonly joiningRemoved: () => void;
   readonly stopping: AbortSignal;
 }
 
@@ -58,7 +60,7 @@ class Recruiter {
   }
 
   async #change(id: number, votes: boolean): Promise<void> {
-    const { world: { transcript }, voters, joining } = this.#options;
+    const { world: { transcript }, voters, joining, joiningRemoved } = this.#options;
     const before = voters.knows(id);
     voters.forget(id);
     const error = await this.#ask(id, votes);
@@ -69,6 +71,7 @@ class Recruiter {
       if (before !== undefined) voters.restore(id, before);
       return;
     } else await this.#rest(UNKNOWN_MS);
+    if (id === joining && !votes && error !== "VOTER_NOT_FOUND") joiningRemoved();
     if (error === "NONE" || error === "DUPLICATE_VOTER" || error === "VOTER_NOT_FOUND") {
       if (votes) this.#voters.add(id);
       else this.#voters.delete(id);

@@ -200,17 +200,17 @@ export class ControllersWatch {
   }
 
   /**
-   * No broker can be reached, and all live: so many at once are not gone, and are not fenced early,
-   * either.
+   * All brokers become unreachable at once, so none may be fenced early. Returns false if other
+   * faults prevent that check.
    */
-  unplugged(): void {
+  unplugged(): boolean {
     this.#lookAtCuts();
     const controller = this.#active();
     const areWell = BROKERS.every((id) => this.#machineOf(id)?.program !== undefined);
     const isMeant = areWell && this.#isCalmFor(TAKEN_OVER_MS) &&
       this.#now - this.#brokenAtMs > BROKEN_MS;
     this.broken();
-    if (!isMeant || controller === undefined) return;
+    if (!isMeant || controller === undefined) return false;
     const atMs = this.#now;
     const before = [...controller.image.brokers.values()].filter(({ isFenced }) => !isFenced);
     this.#options.world.clock.schedule(FENCED_MS_MAX, () => {
@@ -223,6 +223,7 @@ export class ControllersWatch {
         if (isSame && isServing && now.isFenced) this.#fencing.well(id);
       }
     });
+    return true;
   }
 
   #machineOf(id: number): Node | undefined {

@@ -35,6 +35,7 @@ const CONSUMER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "running_instance_replaced",
+    seed: 7,
     file: `${GROUPS}/epochs/members.ts`,
     text: "isReplaceable(holder)",
     instead: "true",
@@ -42,6 +43,7 @@ const CONSUMER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "stale_epoch_commits",
+    seed: 3,
     file: `${GROUPS}/consumer/group_type.ts`,
     text: "if (!isHeldSince) throw staleEpoch(member);",
     instead: "",
@@ -63,6 +65,7 @@ const CONSUMER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "background_assignment_never_ends",
+    seed: 13,
     file: `${GROUPS}/epochs/targets.ts`,
     text: "setPending(draft, job.group, undefined);",
     instead: "",
@@ -70,6 +73,7 @@ const CONSUMER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "topic_change_unnoticed",
+    seed: 6,
     file: `${GROUPS}/consumer/members.ts`,
     text: "isOutdated || hash !== group.metadataHash",
     instead: "isOutdated",
@@ -101,6 +105,7 @@ const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "hung_member_keeps_tasks",
+    seed: 4,
     file: `${GROUPS}/streams/decide/members.ts`,
     text: "if (isRevoking) startMemberTimer(draft, timer, metadata.rebalanceTimeoutMs);",
     instead: "if (isRevoking) return;",
@@ -108,6 +113,7 @@ const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "stale_task_commits",
+    seed: 2,
     file: `${GROUPS}/streams/group_type.ts`,
     text: 'if (!isValid) throw new Refusal("STALE_MEMBER_EPOCH");',
     instead: "",
@@ -118,6 +124,7 @@ const STREAMS_BUGS: readonly PlantedBug[] = [
 const OTHER_BUGS: readonly PlantedBug[] = [
   {
     name: "old_generation_commits",
+    seed: 4,
     file: `${GROUPS}/classic/group_type.ts`,
     text: "generationId: generation };",
     instead: "generationId: group.generation };",
@@ -125,6 +132,7 @@ const OTHER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "upgrade_forgets_revocations",
+    seed: 3,
     file: `${GROUPS}/migration/upgrade.ts`,
     text: "converter.withRevoking(one)",
     instead: "one.member",
@@ -133,8 +141,10 @@ const OTHER_BUGS: readonly PlantedBug[] = [
   {
     name: "deleted_topic_takes_all_offsets",
     file: `${GROUPS}/decide/chores.ts`,
-    text: "topics.some((topic) => isOf(one, topic))",
-    instead: "true",
+    text: `allOffsets(offsetsOf(draft.state, groupId), idsByName)) {
+    // There may be another topic of that name by now.
+    if (one.topicId !== ZERO_UUID && one.topicId !== idsByName.get(one.topic)) continue;`,
+    instead: "allOffsets(offsetsOf(draft.state, groupId))) {",
     caughtBy: ["committed_offsets"],
   },
 ];

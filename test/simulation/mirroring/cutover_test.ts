@@ -1,6 +1,7 @@
 // Group offsets, ACLs, promotion and failover. Tickets name the same bug in other systems.
 // Runs in test:full, for about 10 s.
 
+import { appendOwn } from "@odradek/broker/replica/writing/append";
 import { topic, unwrap } from "@odradek/client";
 import { readMarker } from "@odradek/log/producers/markers";
 import { textBatch } from "@odradek/log/testing/batches";
@@ -8,7 +9,7 @@ import { producerIdRange } from "@odradek/metadata/copies";
 import { commitGroupOffsets, readPositions } from "@odradek/operations/groups/kinds";
 import { planFailover, planPromotion, promote } from "@odradek/operations/mirroring/cutover";
 import { readLinkHealth } from "@odradek/operations/mirroring/health";
-import { type LinkChange, planLink } from "@odradek/operations/mirroring/links";
+import { type LinkChange, planDeletion, planLink } from "@odradek/operations/mirroring/links";
 import { verifyLink } from "@odradek/operations/mirroring/verify";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import { suite } from "uvu";
@@ -105,6 +106,9 @@ scenario("promote waits for transactions, producers and consumers", {}, async (a
   assert.is((await readPositions(b.admin, READERS))[0]?.offset, 3);
   await a.produce("yz");
   await b.reports(/2 offsets of topic orders beyond its cutover/);
+  const deletion = await planDeletion(b.context, "a");
+  assert.match(deletion.warnings.join(), "2 offsets of topic orders beyond its cutover");
+  assert.equal(deletion.obstacles, []);
   (await b.admin.deleteTopics([TOPIC])).forEach(unwrap);
   await b.pass(6000);
   assert.is(b.replicas().length, 0);
@@ -165,7 +169,7 @@ scenario("a response that arrives after a failover is discarded", {}, async (a, 
   await b.mirror(a);
   await b.catchUp(a);
   a.world.network.sever((from, to) => from.startsWith("a-") && to.startsWith("b-"));
-  await a.leader().appendOwn(textBatch(["late"]), a.leader().leaderEpoch);
+  await appendOwn(a.leader(), textBatch(["late"]), { leaderEpoch: a.leader().leaderEpoch });
   await b.failOver();
   a.world.network.sever(() => false);
   await b.pass(2000);

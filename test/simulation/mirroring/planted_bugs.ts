@@ -10,7 +10,7 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
     instead: "true",
     more: [
       {
-        file: "packages/broker/partitions/writing/appended.ts",
+        file: "packages/broker/replica/writing/appended.ts",
         text: "maxTimestamp !== timestamp",
         instead: "false",
       },
@@ -19,20 +19,20 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "mirror_records_own_epoch",
-    file: "packages/broker/partitions/core.ts",
-    text: " && !isMirror",
-    instead: "",
+    file: "packages/broker/replica/replica.ts",
+    text: "!followsSource(this.origin)",
+    instead: 'this.origin !== "restoring"',
     caughtBy: ["mirror_progress"],
   },
   {
     name: "mirrored_transaction_aborted",
     file: "packages/broker/transactions/hanging/resolver.ts",
-    text: " || replica.config.isMirror",
-    instead: "",
+    text: '!allows(replica, "write")',
+    instead: '!allows(replica, "read")',
     more: [
       {
         file: "packages/broker/partitions/serving/transaction_ends.ts",
-        text: "checkWritable(partition);",
+        text: 'partition.check("write");',
         instead: "",
       },
     ],

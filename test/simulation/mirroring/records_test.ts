@@ -1,7 +1,8 @@
 // What a mirror's log contains, and when it halts. Tickets name the same bug in other systems.
 // Runs in test:full, for about 15 s.
 
-import { loadCopyAppends } from "@odradek/broker/partitions/serving/own_partitions";
+import { loadCopyAppends } from "@odradek/broker/features/restore/load";
+import { appendOwn } from "@odradek/broker/replica/writing/append";
 import { unwrap } from "@odradek/client";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";
 import { readMarker } from "@odradek/log/producers/markers";
@@ -247,7 +248,8 @@ scenario("a deleted topic, a recreated one and another cluster halt it", {}, asy
   const copied = await bytesOf(b.leader());
   await a.admin.deleteTopics([TOPIC]);
   await b.reports(/halted.*deleted the topic/);
-  await assertFails(b.resync(), /has no topic/);
+  await assertFails(b.resync(), /has no topic.*mirror failover --link a --topic orders/);
+  await assertFails(b.promote(), /deleted the topic\n.*mirror failover --link a --topic orders/);
   await a.createTopic(TOPIC, { "retention.bytes": "1" });
   await a
     .connect()
@@ -332,7 +334,7 @@ scenario("a mirror that an older release has written to halts", {}, async (a, b)
 scenario("a transaction whose marker the source has removed halts it", {}, async (a, b) => {
   await b.mirror(a);
   const open = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true };
-  await a.leader().appendOwn(batchAt(0, open), a.leader().leaderEpoch);
+  await appendOwn(a.leader(), batchAt(0, open), { leaderEpoch: a.leader().leaderEpoch });
   await b.catchUp(a);
   const marker = { producerId: 7, epoch: 0, coordinatorEpoch: 0, isCommit: true };
   a.leader().log.producers.end({ ...marker, offset: 0, timestamp: 1 });

@@ -1,7 +1,7 @@
 // Restores of mirrors, and into clusters that have had one.
 // Runs in test:full, for about 5 s.
 
-import { loadCopyAppends } from "@odradek/broker/partitions/serving/own_partitions";
+import { loadCopyAppends } from "@odradek/broker/features/restore/load";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";
 import { createBackup } from "@odradek/operations/backup/backups";
 import { executeRestore } from "@odradek/operations/restore/execute";

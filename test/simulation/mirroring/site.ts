@@ -1,10 +1,10 @@
 // One of several simulated clusters that can mirror each other. A link has the name of its source.
 
 import { sleep } from "@odradek/base";
-import { loadBackup } from "@odradek/broker/backup/load";
-import { loadMirroring } from "@odradek/broker/mirroring/load";
-import type { Partition } from "@odradek/broker/partitions/partition";
-import { loadTiering } from "@odradek/broker/reactors/data_plane";
+import { loadBackup } from "@odradek/broker/features/backup/load";
+import { loadMirroring } from "@odradek/broker/features/mirroring/load";
+import { loadTiering } from "@odradek/broker/features/tiering/load";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { Cluster, text, topic as topicOf, unwrap } from "@odradek/client";
 import { loadMirrorDecisions } from "@odradek/controller/requests/mirrors";
 import type { Endpoint } from "@odradek/network";
@@ -100,10 +100,12 @@ export class Site {
     this.#edits.set(api, edit);
   }
 
-  connect(): Cluster {
+  connect(
+    timeouts: Partial<Record<`${"connect" | "request" | "call"}TimeoutMs`, number>> = {},
+  ): Cluster {
     const { clock, network } = this.world;
     const ports = { transport: network.transport("client"), clock, random: this.world.chance() };
-    return new Cluster({ ...ports, bootstrap: this.nodes.addresses, onWarning() {} });
+    return new Cluster({ ...ports, ...timeouts, bootstrap: this.nodes.addresses, onWarning() {} });
   }
 
   get admin(): Cluster["admin"] {
@@ -139,12 +141,12 @@ export class Site {
   }
 
   /** The replicas of a topic on running brokers. */
-  replicas(topic = TOPIC): Partition[] {
+  replicas(topic = TOPIC): Replica[] {
     const all = this.nodes.machines.flatMap(({ running }) => [...(running?.partitions() ?? [])]);
     return all.filter((one) => one.topic === topic);
   }
 
-  leader(topic = TOPIC, partition = 0): Partition {
+  leader(topic = TOPIC, partition = 0): Replica {
     const leader = this.replicas(topic).find((one) => one.isLeader && one.partition === partition);
     assert.ok(leader, `${topic}-${partition} has no leader in ${this.name}`);
     return leader;
@@ -276,7 +278,7 @@ function defaultSettings(name: string, brokers: number): Properties {
 }
 
 /** The batches on a replica's disk, read without the code of mirroring. */
-export async function batchesOf({ log }: Partition): Promise<Batch[]> {
+export async function batchesOf({ log }: Replica): Promise<Batch[]> {
   const batches: Batch[] = [];
   for (let offset = log.localStartOffset; offset < log.endOffset; ) {
     const request = { offset, upTo: log.endOffset, bytesMax: 1 << 20, minOneBatch: true };
@@ -289,7 +291,7 @@ export async function batchesOf({ log }: Partition): Promise<Batch[]> {
   return batches;
 }
 
-export async function bytesOf(replica: Partition): Promise<string> {
+export async function bytesOf(replica: Replica): Promise<string> {
   return Buffer.concat((await batchesOf(replica)).map(({ bytes }) => bytes)).toString("hex");
 }
 

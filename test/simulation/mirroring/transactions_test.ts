@@ -1,6 +1,8 @@
 // The source's transactions after a cutover, beside local ones with the same producer id.
 // Runs in test:full, for about 5 s.
 
+import { appendOwn } from "@odradek/broker/replica/writing/append";
+import { endTransactions } from "@odradek/broker/replica/writing/markers";
 import { textBatch } from "@odradek/log/testing/batches";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -20,11 +22,13 @@ function commit({ client, name: value }: Site, topic = TOPIC): Promise<unknown> 
 async function append(site: Site, producerEpoch: number, baseSequence = 0): Promise<void> {
   const timestamp = Math.floor(site.world.clock.now());
   const header = { producerId: 0, producerEpoch, baseSequence, isTransactional: true, timestamp };
-  await site.leader().appendOwn(textBatch([site.name], header), site.leader().leaderEpoch);
+  await appendOwn(site.leader(), textBatch([site.name], header), {
+    leaderEpoch: site.leader().leaderEpoch,
+  });
 }
 
 async function end(site: Site, marker: Partial<typeof COMMIT>): Promise<string> {
-  const { refusals } = await site.leader().endTransactions([{ ...COMMIT, ...marker }]);
+  const { refusals } = await endTransactions(site.leader(), [{ ...COMMIT, ...marker }]);
   return refusals[0]?.refused ?? "NONE";
 }
 

@@ -3,8 +3,8 @@
 
 import { type Socket, sleep } from "@odradek/base";
 import { BrokerEpoch, isOffline, MetadataProgress } from "@odradek/broker";
-import type { Partition } from "@odradek/broker/partitions/partition";
-import type { GatheringTerms } from "@odradek/broker/partitions/writing/write_turn";
+import type { Replica } from "@odradek/broker/replica/replica";
+import type { GatheringTerms } from "@odradek/broker/replica/writing/write_turn";
 import type { Controller, MetadataFollower } from "@odradek/controller/controller";
 import type { MetadataReplica } from "@odradek/controller/metadata_replica";
 import { inlineJobs } from "@odradek/base/inline_jobs";
@@ -57,7 +57,7 @@ export interface SimulatedNode extends Program {
   /** Mistakes that requests have met. */
   readonly bugs: () => number;
   /** All that it has. */
-  readonly partitions: () => Iterable<Partition>;
+  readonly partitions: () => Iterable<Replica>;
   readonly hasOfflineDirectory: () => boolean;
   /** The quorum's thread and those of the reactors. */
   readonly threads: readonly SimulatedThread[];

@@ -1,11 +1,11 @@
 // Stands where a reactor does in nodes of which only the control plane is looked at: it listens,
 // tells which broker it is, and has applied whatever it is told.
 
-import type { ReactorHandle } from "@odradek/broker/broker";
-import type { Partition } from "@odradek/broker/partitions/partition";
-import type { LogDirectory } from "@odradek/broker/partitions/log_directories";
+import type { ReactorHandle } from "@odradek/broker/reactors/reactor_handle";
+import type { LogDirectory } from "@odradek/broker/directories/log_directories";
 import type { HostedReactor } from "@odradek/broker/reactors/handle";
 import type { ReactorOptions } from "@odradek/broker/reactors/reactor_options";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { describeClusterEndpoint } from "@odradek/broker/requests/describe_cluster";
 import { describeConfigsEndpoint } from "@odradek/broker/requests/describe_configs";
 import type { MetadataFollower } from "@odradek/controller/controller";
@@ -19,7 +19,7 @@ export class EmptyReactor implements HostedReactor {
   readonly #options: ReactorOptions;
   readonly #dispatch: Dispatch;
   readonly #listeners: Listener[] = [];
-  readonly partitions: readonly Partition[] = [];
+  readonly partitions: readonly Replica[] = [];
 
   constructor(options: ReactorOptions) {
     const { broker: { node, clusterId }, ports, main: { fatal }, diagnostics } = options;

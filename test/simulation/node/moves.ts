@@ -17,9 +17,11 @@ export function simulatedMoves(
   if (reactors === 1) return {};
   let saturated: number | undefined;
   let samplesLeft = 0;
+  const intervalMs = between(random, 100, 1000);
   return {
     balancing: {
-      intervalMs: between(random, 100, 1000),
+      intervalMs,
+      emptySplitsMax: intervalMs % 3 === 0 ? 1 : Number.POSITIVE_INFINITY,
       saturatedSamples: 1,
       startSamples: 1,
       lightSamples: 1,

@@ -1,22 +1,22 @@
 // A reactor on a simulated thread: everything that reaches it waits while that thread is stalled.
 
 import { idKeyOf } from "@odradek/base";
-import type { Partition } from "@odradek/broker/partitions/partition";
 import type { Served } from "@odradek/broker/reactors/link/exchange";
 import type { MoveService } from "@odradek/broker/reactors/moves/service";
 import { Reactor } from "@odradek/broker/reactors/reactor";
 import type { Neighbour, ReactorOptions } from "@odradek/broker/reactors/reactor_options";
+import type { Replica } from "@odradek/broker/replica/replica";
 import type { SimulatedThread } from "../world/thread.ts";
 
 /** Called for each partition that a reactor has given to another one. */
-export type OnRelease = (released: Partition, wasLeader: boolean) => void;
+export type OnRelease = (released: Replica, wasLeader: boolean) => void;
 
 export class ThreadedReactor extends Reactor {
   readonly #thread: SimulatedThread;
 
   constructor(options: ReactorOptions, thread: SimulatedThread, onRelease?: OnRelease) {
     const { ports, main, neighbours } = options;
-    const owned = { partitions: (): Iterable<Partition> => [] };
+    const owned = { partitions: (): Iterable<Replica> => [] };
     const watch = (moves: MoveService): MoveService => watchReleases(moves, owned, onRelease);
     for (const neighbour of neighbours) {
       if (neighbour !== undefined) holdCalls(neighbour, thread, watch);
@@ -46,13 +46,13 @@ export class ThreadedReactor extends Reactor {
 
 function watchReleases(
   moves: MoveService,
-  owned: { readonly partitions: () => Iterable<Partition> },
+  owned: { readonly partitions: () => Iterable<Replica> },
   onRelease: OnRelease | undefined,
 ): MoveService {
   const release: MoveService["release"] = async (...args) => {
     const before = new Map([...owned.partitions()].map((one) => [idKeyOf(one), one]));
     const released = await moves.release(...args);
-    for (const { handover } of released ?? []) {
+    for (const handover of released ?? []) {
       const partition = before.get(idKeyOf(handover));
       if (partition) onRelease?.(partition, handover.replica.leadership !== undefined);
     }

@@ -4,8 +4,8 @@ import type { PlantedBug } from "./planted_bug.ts";
 
 export const batchNotCopied: PlantedBug = {
   name: "batch_not_copied",
-  file: "packages/broker/partitions/writing/store.ts",
-  text: "rollAndWrite(core, copyOf(batch), epoch)",
-  instead: "rollAndWrite(core, batch, epoch)",
+  file: "packages/broker/replica/writing/store.ts",
+  text: "rollAndWrite(replica, copyOf(batch), epoch)",
+  instead: "rollAndWrite(replica, batch, epoch)",
   caughtBy: ["acknowledged_and_synced", "no_bugs"],
 };

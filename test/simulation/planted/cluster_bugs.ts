@@ -3,11 +3,11 @@
 
 import type { PlantedBug } from "./planted_bug.ts";
 
-const IN_SYNC = "packages/broker/partitions/replica/in_sync.ts";
-const CORE = "packages/broker/partitions/core.ts";
-const CHECKS = "packages/broker/partitions/replica/checks.ts";
-const APPEND = "packages/broker/partitions/writing/append.ts";
-const FETCH = "packages/broker/partitions/fetch.ts";
+const IN_SYNC = "packages/broker/replica/isr/in_sync.ts";
+const REPLICA = "packages/broker/replica/replica.ts";
+const CHECKS = "packages/broker/replica/isr/checks.ts";
+const APPEND = "packages/broker/replica/writing/append.ts";
+const FETCH = "packages/broker/replica/reading/fetch.ts";
 
 export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
@@ -20,7 +20,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "coordinator_verifies_no_broker",
-    file: "packages/broker/broker_links.ts",
+    file: "packages/broker/cluster/broker_links.ts",
     text: "expectedNode?.(to)",
     instead: "undefined",
     caughtBy: ["wrong_node"],
@@ -44,21 +44,26 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // KIP-101: what a new leader does not have goes.
     name: "follower_keeps_what_parted",
     file: "packages/broker/replication/fetched.ts",
-    text: "  await partition.truncateTo(offset, leaderEpoch);\n",
-    instead: "  if (leaderEpoch < 0) await partition.truncateTo(offset, leaderEpoch);\n",
+    text: "  await truncateTo(partition, offset, leaderEpoch);\n",
+    instead: "  if (leaderEpoch < 0) await truncateTo(partition, offset, leaderEpoch);\n",
     caughtBy: ["history", "liveness", "replicas"],
   },
   {
     // KIP-101: the high watermark of a follower is behind; to cut by it loses what is committed.
     name: "truncated_by_high_watermark",
-    file: "packages/broker/partitions/partition.ts",
-    text: "    this.#core.follow(image);\n",
-    instead: `    const { leaderEpoch, highWatermark } = this;
-    this.#core.follow(image);
-    if (!this.isLeader && this.leaderEpoch !== leaderEpoch) {
-      void this.truncateTo(highWatermark, this.leaderEpoch);
+    file: "packages/broker/replication/replication.ts",
+    text: "    const known = this.#followed.get(partition);\n",
+    instead: `    const known = this.#followed.get(partition);
+    if (isFollower && partition.truncatedEpoch !== partition.leaderEpoch) {
+      partition.truncatedEpoch = partition.leaderEpoch;
+      void truncateTo(partition, partition.highWatermark, partition.leaderEpoch);
     }
 `,
+    more: [{
+      file: "packages/broker/replication/replication.ts",
+      text: "export class Replication",
+      instead: 'import { truncateTo } from "../replica/writing/copy.ts";\nexport class Replication',
+    }],
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
@@ -72,6 +77,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // KIP-966: while a change is under way, the larger set counts.
     name: "high_watermark_by_old_in_sync",
+    seed: 14,
+    plantedIn: "focused",
     file: IN_SYNC,
     text: "    if (!maximal.includes(id) && !isAboutToJoin(id, progress, moment)) continue;\n",
     instead: "    if (!replicas.isr.includes(id) || maximal.length === 0) continue;\n",
@@ -84,12 +91,12 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     text: "  if (inSyncCount >= inSyncMin) return;\n",
     instead: "  if (inSyncCount > 0) return;\n",
     more: [{
-      file: CORE,
+      file: REPLICA,
       text: "    if (leadership.image.isr.length < this.inSyncMin) return;\n",
       instead: "    if (leadership.image.replicas.length < this.inSyncMin) return;\n",
     }, {
       file: CHECKS,
-      text: "  if (count < core.inSyncMin) throw",
+      text: "  if (count < replica.inSyncMin) throw",
       instead: "  if (count < 0) throw",
     }],
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
@@ -105,7 +112,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // KIP-98: followers know producers as their leader does.
     name: "producers_forgotten_by_new_leader",
-    file: CORE,
+    file: REPLICA,
     text: "this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
     instead: `this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.log.producers.expire(Number.MAX_SAFE_INTEGER, 0);
@@ -116,10 +123,10 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // KIP-98: what is there already is not appended again.
     name: "repeated_batch_appended",
     file: APPEND,
-    text: '  if (repeated === undefined) return store(core, stored, "any");\n',
-    instead: '  if (repeated?.lastOffset !== -1) return store(core, stored, "any");\n',
+    text: '  if (repeated === undefined) return store(replica, stored, "any");\n',
+    instead: '  if (repeated?.lastOffset !== -1) return store(replica, stored, "any");\n',
     more: [{
-      file: "packages/broker/partitions/writing/write_turn.ts",
+      file: "packages/broker/replica/writing/write_turn.ts",
       text: "    return write.repeated(batch) ?? write.add(",
       instead: "    write.repeated(batch);\n    return write.add(",
     }],
@@ -136,6 +143,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // KIP-903: who fetched before it was started again may have lost what it had.
     name: "old_incarnation_in_sync",
+    seed: 25,
+    plantedIn: "focused",
     file: "packages/broker/replication/replication.ts",
     text: "isActive(found) && (epoch < 0 || epoch === found.epoch)",
     instead: "isActive(found) && epoch <= found.epoch",
@@ -168,7 +177,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // What a new leader has above its high watermark is not committed yet.
     name: "new_leader_commits_all_it_has",
-    file: CORE,
+    file: REPLICA,
     text: "this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
     instead: `this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.#highWatermark = startOffset;
@@ -178,8 +187,9 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // odradek.fsync=always holds for followers, too: what they say to have must outlive power.
     name: "follower_does_not_sync",
-    file: "packages/broker/partitions/writing/copy.ts",
-    text: "const flushed = (): Promise<void> | undefined => core.flushed(log.endOffset);",
+    seed: 31003,
+    file: "packages/broker/replica/writing/copy.ts",
+    text: "const flushed = (): Promise<void> | undefined => replica.flushed(log.endOffset);",
     instead: "const flushed = (): Promise<void> | undefined => undefined;",
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
@@ -202,6 +212,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // A new coordinator has read what it does not know to be committed.
     name: "offsets_told_before_current",
+    seed: 58,
+    plantedIn: "focused",
     file: "packages/broker/groups/fold.ts",
     text: '  mustBeCurrent: ({ type }) => type === "fetchOffsets",\n',
     instead: "  mustBeCurrent: () => false,\n",
@@ -219,8 +231,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // A broker that has started again leaves the replicas in sync until it has caught up.
     name: "restarted_stays_in_sync",
     file: "packages/controller/decide/leaders.ts",
-    text: "    ({ isr }) => ({ isr: without(isr, id), unclean: id }),\n",
-    instead: "    ({ isr }) => ({ isr }),\n",
+    text: "    targetOf: ({ isr }) => ({ isr: without(isr, id), unclean: id }),\n",
+    instead: "    targetOf: ({ isr }) => ({ isr }),\n",
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
@@ -235,6 +247,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // A snapshot stands for a log that has no record left, also for its epoch.
     name: "emptied_metadata_log_without_epoch",
+    seed: 33,
+    plantedIn: "focused",
     file: "packages/controller/metadata_log.ts",
     text: "  if (snapshot !== undefined && log.endOffset === snapshot.endOffset) {\n",
     instead: "  if (snapshot !== undefined && log.endOffset < 0) {\n",

@@ -10,9 +10,10 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     // What was decided is answered when it is committed.
     name: "decided_answered_before_commit",
     file: CONTROLLER,
-    text: "    else await this.#append(quorum, records, now);\n",
-    instead: "    else this.#append(quorum, records, now).catch(() => undefined);\n",
+    text: "return { reply, committed };\n",
+    instead: "return { reply, committed: Promise.resolve(void committed.catch(String)) };\n",
     caughtBy: OUTSIDE,
+    seed: 3,
   },
   {
     // A lost leadership takes with it what was appended only.
@@ -21,13 +22,14 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     text: "    this.#versions = [];\n    this.#next = this.#committed;\n    this.#epoch = epoch;\n",
     instead: "    this.#epoch = epoch;\n",
     caughtBy: [...OUTSIDE, "no_bugs", "liveness"],
+    seed: 3,
   },
   {
     // A leader that is none any more must hear of it before it answers, also when nothing changes.
     name: "stale_answers_of_lost_leader",
     file: CONTROLLER,
-    text: "    if (records.length === 0) await quorum.whenCurrent(nextOffset);\n    else await",
-    instead: "    if (records.length > 0) await",
+    text: "committed: quorum.whenCurrent(nextOffset) };",
+    instead: "committed: Promise.resolve() };",
     // A broker that was told of a registration that is lost never starts.
     caughtBy: [...OUTSIDE, "liveness"],
   },
@@ -46,6 +48,7 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     text: " &&\n    durableEndOffset === log.endOffset;",
     instead: " &&\n    durableEndOffset <= log.endOffset;",
     caughtBy: [...OUTSIDE, "no_bugs", "liveness"],
+    seed: 9,
   },
   {
     // What is decided on is what has been appended, committed or not: else it is decided twice.
@@ -70,6 +73,7 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     text: "const PROBES = 3;\n",
     instead: "const PROBES = 300;\n",
     caughtBy: ["fencing"],
+    seed: 2,
   },
   {
     // So many brokers at once are not gone: it is the way to them that is.
@@ -86,6 +90,7 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     text: "return !isVoter && (",
     instead: "return !isVoter && state.epoch < 0 && (",
     caughtBy: ["voters"],
+    seed: 3,
   },
   {
     // KIP-853: who votes stands in the log, behind what the newest snapshot says.
@@ -94,5 +99,15 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     text: "[{ offset: undefined, voters }, ...logged]",
     instead: "[{ offset: undefined, voters }, ...logged.slice(1)]",
     caughtBy: ["voters", "one_leader", "committed_agrees", "no_bugs", "liveness"],
+    seed: 7,
+  },
+  {
+    // KIP-853: a controller with auto-join becomes a voter, also after a removal and a restart.
+    name: "controller_never_joins",
+    file: "packages/controller/quorum/own_vote.ts",
+    text: "options.joins && hasBeenVoter?.() !== true",
+    instead: "false",
+    caughtBy: ["liveness"],
+    seed: 21,
   },
 ];

@@ -10,6 +10,8 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // A replica that cannot be written leaves the ISR, so that another one leads.
     name: "full_leader_keeps_leading",
+    seed: 70,
+    plantedIn: "focused",
     file: OUTAGE,
     text: "const HANDOVER_MS = 2000;\n",
     instead: "const HANDOVER_MS = Infinity;\n",
@@ -19,6 +21,8 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // It returns by itself when its volume has free space again.
     name: "unwritable_replica_never_returns",
+    seed: 70,
+    plantedIn: "focused",
     file: OUTAGE,
     text: "const RETURN_MS = 5000;\n",
     instead: "const RETURN_MS = Infinity;\n",
@@ -45,6 +49,7 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // So does a broker with a stalled thread.
     name: "heartbeats_despite_stalled_thread",
+    plantedIn: "focused",
     file: WATCHDOG,
     text: "    return this.#options.standstill() ?? stall?.description;\n",
     instead: "    return stall?.description;\n",
@@ -54,7 +59,8 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // Where responses wait for a sync, consumers wait for it too.
     name: "high_watermark_before_sync",
-    file: "packages/broker/partitions/core.ts",
+    seed: 31003,
+    file: "packages/broker/replica/replica.ts",
     text: "      end = Math.min(end, log.recoveryPoint);\n",
     instead: "",
     caughtBy: ["high_watermark"],
@@ -70,6 +76,8 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // A broker that finds a partition on two disks keeps the newer copy.
     name: "first_of_two_copies_opened",
+    seed: 22,
+    plantedIn: "focused",
     file: "packages/broker/identity/duplicates.ts",
     text: "bestCopies(copies, last, assignment.replicas.length > 1)",
     instead: "copies.slice(0, 1)",
@@ -78,6 +86,7 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // A copy of a running node's directory lacks what that node wrote afterwards.
     name: "stale_copy_taken_for_original",
+    seed: 31006,
     file: "packages/log/directories/copy_mark.ts",
     text: "  return { stoppedEpoch: Number(epoch) };\n",
     instead: "  return undefined;\n",
@@ -86,6 +95,7 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // The scrubber verifies the CRC of every batch.
     name: "flipped_bit_not_found",
+    seed: 31003,
     file: "packages/log/scrub/segment_reader.ts",
     text: "batch.isCrcValid() && batch.isFrom(0)",
     instead: "batch.isFrom(0)",
@@ -94,6 +104,7 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // A producer that has exhausted its epochs may use its next id before the markers are written.
     name: "next_producer_id_rejected",
+    seed: 31012,
     file: "packages/broker/transactions/decide.ts",
     text: "  if (producerId === known.nextProducerId) throw",
     instead: "  if (producerId === -2) throw",

@@ -4,7 +4,7 @@ import type { PlantedBug } from "./planted_bug.ts";
 
 export const failedWriteAcknowledged: PlantedBug = {
   name: "failed_write_acknowledged",
-  file: "packages/broker/partitions/writing/shared_write.ts",
+  file: "packages/broker/replica/writing/shared_write.ts",
   text: "    if (this.#failure !== undefined) throw this.#failure;\n",
   instead: "",
   caughtBy: ["acknowledged_and_synced", "idempotence"],

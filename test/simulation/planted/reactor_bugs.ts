@@ -6,6 +6,7 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
   {
     // Answers come in the order of the calls, whichever reactors have given them.
     name: "answers_in_order_of_reactors",
+    seed: 31003,
     file: "packages/broker/reactors/link/routes.ts",
     text: "          all[place] = (answers[i] as",
     instead: "          all[all.length] = (answers[i] as",
@@ -14,6 +15,7 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
   {
     // A partition keeps its high watermark when it moves to another reactor.
     name: "move_resets_high_watermark",
+    seed: 31003,
     file: "packages/broker/partitions/opening/partition_opener.ts",
     text: "      highWatermark: replica.highWatermark,",
     instead: "      highWatermark: 0,",
@@ -22,6 +24,7 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
   {
     // It also keeps its producers and their open transactions.
     name: "move_drops_producers",
+    seed: 31003,
     file: "packages/log/opening/handover.ts",
     text: "    producers: producers && ProducerStates.resume(producers),",
     instead: "    producers: undefined,",

@@ -6,7 +6,7 @@ import type { Patch, PlantedBug } from "./planted_bug.ts";
 const TRANSACTIONS = "packages/broker/transactions";
 const PRODUCERS = "packages/log/producers/producers.ts";
 const GROUPS = "packages/broker/groups/apply.ts";
-const PARTITION = "packages/broker/partitions/partition.ts";
+const PARTITION = "packages/broker/replica/replica.ts";
 const DRIVER = `${TRANSACTIONS}/markers/marker_driver.ts`;
 const END = `${TRANSACTIONS}/decide/end_transaction.ts`;
 const FENCE = `${TRANSACTIONS}/decide/fence.ts`;
@@ -25,6 +25,8 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // A coordinator that was replaced may have decided otherwise.
     name: "marker_of_older_coordinator",
+    seed: 26,
+    plantedIn: "focused",
     file: PRODUCERS,
     text: "    if (coordinatorEpoch < state.coordinatorEpoch) {\n",
     instead: "    if (coordinatorEpoch < 0) {\n",
@@ -46,6 +48,8 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // The transaction is over when all partitions have its marker.
     name: "complete_before_all_markers",
+    seed: 26,
+    plantedIn: "focused",
     file: `${TRANSACTIONS}/markers/ending.ts`,
     text: "    if (--this.#left === 0) this.#written.resolve();\n",
     instead: "    if (--this.#left >= 0) this.#written.resolve();\n",
@@ -61,6 +65,8 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // KIP-98: offsets count when their transaction is committed.
     name: "pending_offsets_committed",
+    seed: 7,
+    plantedIn: "focused",
     file: GROUPS,
     text: "  if (producerId < 0) {\n",
     instead: "  if (producerId < 0 || group.length > 0) {\n",
@@ -100,6 +106,8 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // A coordinator that moves goes on where the one before has stopped.
     name: "endings_not_resumed",
+    seed: 46,
+    plantedIn: "focused",
     file: FOLD,
     text: " || isEnding(transaction);\n",
     instead: ";\n",
@@ -141,6 +149,8 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // KIP-447: who is no member any more commits nothing.
     name: "offsets_of_former_members",
+    seed: 37,
+    plantedIn: "focused",
     file: "packages/broker/groups/classic/group_type.ts",
     text: "  memberOfGeneration(group, { memberId, groupInstanceId: instanceId,",
     instead: "  void ({ group, memberId, instanceId,",

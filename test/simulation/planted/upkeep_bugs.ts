@@ -3,16 +3,19 @@
 import type { PlantedBug } from "./planted_bug.ts";
 
 const TASKS = "packages/log/tasks/log_tasks.ts";
-const RETENTION = "packages/broker/partitions/writing/removal.ts";
+const RETENTION = "packages/broker/replica/writing/removal.ts";
 
 export const UPKEEP_BUGS: readonly PlantedBug[] = [
   {
     // Retention removes the segments that had expired before it waited for the write queue.
     name: "retention_uses_stale_decision",
+    seed: 2,
+    plantedIn: "upkeep",
     file: RETENTION,
-    text: "undefined : removeInTurn(core);",
+    text: "undefined : removeInTurn(replica);",
     instead:
-      "undefined : removeInTurn(core).then(() => core.isGone || core.log.removeFirst(found));",
+      "undefined : removeInTurn(replica)" +
+      ".then(() => replica.isGone || replica.log.removeFirst(found));",
     caughtBy: ["removals"],
   },
   {
@@ -23,7 +26,7 @@ export const UPKEEP_BUGS: readonly PlantedBug[] = [
     instead: 'await cancelAll(this.#tasks.filter(({ kind }) => kind !== "compaction"), CLOSED);',
     more: [
       {
-        file: "packages/broker/partitions/core.ts",
+        file: "packages/broker/replica/replica.ts",
         text: 'void this.log.tasks.cancel("the replica is out of service");',
         instead: "",
       },
@@ -41,6 +44,8 @@ export const UPKEEP_BUGS: readonly PlantedBug[] = [
   {
     // Retention removes segments during a round, which is then discarded.
     name: "retention_discards_compaction",
+    seed: 99,
+    plantedIn: "focused",
     file: "packages/log/removal.ts",
     text: "  if (core.tasks.isRewriting) return [];",
     instead: `  if (core.tasks.isRewriting && !core.durability.isIdle) return [];
@@ -48,8 +53,8 @@ export const UPKEEP_BUGS: readonly PlantedBug[] = [
     more: [
       {
         file: RETENTION,
-        text: "core.isGone || core.log.tasks.isRewriting",
-        instead: "core.isGone",
+        text: "replica.isGone || replica.log.tasks.isRewriting",
+        instead: "replica.isGone",
       },
     ],
     caughtBy: ["compaction_progress"],

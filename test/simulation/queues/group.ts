@@ -17,6 +17,8 @@ const DESCRIBE_MS = 2000;
 export class Group {
   readonly plan: GroupPlan;
   readonly offsets: StartOffsets;
+  /** The partitions of the checked topic that a coordinator has assigned to any member so far. */
+  readonly everAssigned = new Set<number>();
   readonly #model: Model;
   readonly #random: Random;
   readonly #deliveries: Deliveries[] = [];

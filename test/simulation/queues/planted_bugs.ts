@@ -2,12 +2,13 @@
 
 import type { PlantedBug } from "../planted/planted_bug.ts";
 
-const SHARE = "packages/broker/partitions/share";
+const SHARE = "packages/broker/features/share/partitions";
 const IN_FLIGHT = `${SHARE}/state/in_flight.ts`;
 
 const PARTITION_BUGS: readonly PlantedBug[] = [
   {
     name: "confirmed_before_state_write",
+    seed: 5,
     file: `${SHARE}/state_driver.ts`,
     text: "return result ? this.#write() : DONE;",
     instead: "if (result) void this.#write(); return DONE;",
@@ -15,6 +16,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "stored_holes_archived",
+    seed: 4,
     file: IN_FLIGHT,
     text: "ranges.extendTo(firstOffset - 1);",
     instead: "records.skip([{ firstOffset: ranges.endOffset, lastOffset: firstOffset - 1 }]);",
@@ -22,6 +24,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "renewal_ignored",
+    seed: 4,
     file: IN_FLIGHT,
     text: "range.dueMs = nowMs + config.lockDurationMs;",
     instead: "continue;",
@@ -30,6 +33,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "close_releases_other_members",
+    seed: 4,
     file: IN_FLIGHT,
     text: "if (range.owner !== memberId) continue;",
     instead: "",
@@ -38,6 +42,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "reactor_move_ends_locks",
+    seed: 4,
     file: IN_FLIGHT,
     text: "dueMs: nowMs + range.dueMs",
     instead: "dueMs: range.dueMs",
@@ -45,6 +50,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "archived_one_delivery_early",
+    seed: 4,
     file: IN_FLIGHT,
     text: "range.deliveryCount < config.deliveryCountLimit",
     instead: "range.deliveryCount + 1 < config.deliveryCountLimit",
@@ -52,6 +58,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "reload_drops_dead_letters",
+    seed: 7,
     file: IN_FLIGHT,
     text: "state === ARCHIVING) range.state = state;",
     instead: "state === ARCHIVING) range.state = ARCHIVED;",
@@ -59,6 +66,7 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "release_frees_key",
+    seed: 6,
     file: IN_FLIGHT,
     text: "if (state !== AVAILABLE) closed.push(range);",
     instead: "closed.push(range); if (state !== AVAILABLE) continue;",
@@ -67,13 +75,15 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "backoff_ignored",
+    seed: 2,
     file: IN_FLIGHT,
-    text: "Math.min(backoffMs, config.backoffMaxMs)",
+    text: "exponentialBackoff(retries, config.backoffMs, config.backoffMaxMs)",
     instead: "0",
     caughtBy: ["deliveries"],
   },
   {
     name: "aborted_records_delivered",
+    seed: 4,
     file: `${SHARE}/reader.ts`,
     text: "listsAborted: config.isReadCommitted",
     instead: "listsAborted: false",
@@ -85,34 +95,46 @@ const PARTITION_BUGS: readonly PlantedBug[] = [
 const OTHER_BUGS: readonly PlantedBug[] = [
   {
     name: "session_stays_on_its_reactor",
-    file: "packages/broker/sessions/share_sessions.ts",
+    seed: 4,
+    file: "packages/broker/features/share/share_sessions.ts",
     text: "await this.#options.all().surrender(member)",
     instead: "undefined",
     caughtBy: ["sessions"],
   },
   {
     name: "snapshot_omits_its_write",
-    file: "packages/broker/share/coordinator/decide.ts",
+    file: "packages/broker/features/share/coordinator/decide.ts",
     text: "...withUpdate(entry, update),",
     instead: "...entry,",
     caughtBy: ["history", "liveness"],
   },
   {
     name: "needed_snapshots_pruned",
-    file: "packages/broker/share/coordinator/fold.ts",
+    seed: 10,
+    file: "packages/broker/features/share/coordinator/fold.ts",
     text: "Math.min(offset, snapshotOffset)",
     instead: "Math.min(offset, snapshotOffset + 1)",
     caughtBy: ["history", "responses", "start_offsets"],
   },
   {
     name: "new_partition_starts_at_latest",
+    seed: 4,
     file: "packages/broker/groups/share/state/progress.ts",
     text: "known === undefined ? UNDECIDED : 0",
     instead: "UNDECIDED",
     caughtBy: ["history"],
   },
   {
+    name: "assigned_before_initialization",
+    seed: 3,
+    file: "packages/broker/groups/share/group.ts",
+    text: "differenceOf(statePartitions.initialized, statePartitions.initializing)",
+    instead: "new Map([...statePartitions.initialized, ...statePartitions.initializing])",
+    caughtBy: ["responses"],
+  },
+  {
     name: "client_accepts_failed_record",
+    seed: 4,
     file: "packages/client/queue/worker/handlers.ts",
     text: 'this.#finish(task, "release");',
     instead: 'this.#finish(task, "accept");',

@@ -1,7 +1,7 @@
 // Restores handwritten logs into a simulated cluster, with interruptions and elections.
 // Runs in test:full, for about 10 s.
 
-import { loadCopyAppends } from "@odradek/broker/partitions/serving/own_partitions";
+import { loadCopyAppends } from "@odradek/broker/features/restore/load";
 import { Consumer, unwrap } from "@odradek/client";
 import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";
@@ -9,8 +9,9 @@ import { buildMarker } from "@odradek/log/producers/markers";
 import { textBatch } from "@odradek/log/testing/batches";
 import { applyRecord, EMPTY_IMAGE } from "@odradek/metadata";
 import { CONFIG_SOURCES } from "@odradek/metadata/configs/describe";
-import { doctorFindings } from "@odradek/operations/doctor/partitions";
-import { goTheWay } from "@odradek/operations/doctor/way";
+import { collectFacts } from "@odradek/operations/diagnosis/live";
+import { doctorHops } from "@odradek/operations/doctor/hops";
+import { rulesOf } from "@odradek/operations/health/rules";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { planRestore } from "@odradek/operations/restore/plan";
 import type { RestoreRequest } from "@odradek/operations/restore/source";
@@ -370,12 +371,10 @@ test("doctor reports a topic until its restore is complete", async () => {
   const source = new MemorySource({ [TOPIC]: logOf(range(0, 9)), other: logOf([0]) });
   source.damagedOffset = 5;
   await target.failure({ source });
-  const servers = (await target.run(cluster.nodes())).map(({ host, port }) => `${host}:${port}`);
-  const settings = { ...cluster.settings, ...cluster.route };
-  const way = await target.run(goTheWay(servers.join(), { settings, topic: undefined }));
   const faults = async () => {
     await target.pass(500);
-    return (await target.run(doctorFindings(cluster, way))).flatMap(({ fault }) => fault ?? []);
+    const facts = await target.run(collectFacts(cluster));
+    return doctorHops(facts, rulesOf("state")).flatMap(({ fault }) => fault ?? []);
   };
   assert.match((await faults()).join(), /1 topic \(tiered\).* point 1 of cluster source/);
   source.damagedOffset = undefined;

@@ -19,6 +19,10 @@ export interface Command {
   readonly reactors?: number;
   /** The planted bugs to run, by name; absent: all. */
   readonly bugs?: readonly string[];
+  /** The number of seeds or bugs to run in parallel; absent: one per core. */
+  readonly jobs?: number;
+  /** Seeds to run before the others. */
+  readonly extraSeeds?: readonly number[];
 }
 
 export const USAGE = `Usage: node scripts/simulate.ts SIMULATION MODE
@@ -29,8 +33,10 @@ SIMULATION
   --ring       two reactors and the rings between them, which take turns at any access
   --controllers  three controllers and three brokers of a control plane, and the network between
   --cluster    three nodes, replicas of each partition on all, and the network between
+  --cluster --focused  shorter seeds of the same, each of which repeats one rare fault
   --cluster --tiered  shorter seeds of the same, concentrated on tiered storage
   --cluster --backup  shorter seeds of the same, with backups and restores
+  --upkeep     retention and compaction on one reactor, while topics change
   --mirroring  two clusters and a link, with a promotion or a failover, and a failback
   --starts     nodes start with missing volumes or wrong directories, which is then corrected
   --client     the model test of @odradek/client: random API calls on one or three nodes
@@ -43,19 +49,28 @@ MODE
   --seeds N    N seeds, shared over the cores: a line for each, a summary last
   --planted    every planted bug, until a seed catches it: a line for each; with --seeds N at most
                N seeds for each of them, else 20, of --raft 4000, of --ring 2000, of --controllers
-               40, of --cluster and --streams 100, of --tiered, --starts, --client, --groups and
-               --queues 200
+               40, of --cluster and --streams 100, of --focused, --tiered, --starts, --client,
+               --groups and --queues 200. A seed catches a bug only if it is clean without it
   --terms      of --cluster: clients on terms that promise less, until a seed shows what they cost,
                loss or doubles, as expected; with --seeds N in at most N seeds
   --bugs LIST  with --planted: only these, by their names
   --from SEED  the first seed of --seeds, --planted and --terms, else 1. A planted bug
                with a pinned seed runs that one first
+  --also LIST  with --seeds or --planted: runs these seeds first
+  --jobs N     how many seeds or bugs run in parallel, else one per core
   --reactors N  of --node, --cluster, --groups and --queues: reactors per node, else 1 or 3`;
 
 /** Fault "configuration" if nothing can be made of it. */
 export function readArguments(argv: readonly string[]): Command {
-  const { reactors, bugs, ...given } = parsed(argv);
-  const command = withBugs(commandOf(given), bugs);
+  const { reactors, bugs, jobs, extraSeeds, ...given } = parsed(argv);
+  const command: Command = {
+    ...withBugs(commandOf(given), bugs),
+    ...(jobs !== undefined && { jobs }),
+    ...(extraSeeds !== undefined && { extraSeeds }),
+  };
+  if (extraSeeds !== undefined && command.shows === "transcript") {
+    throw unusable("--also goes with --seeds or --planted");
+  }
   if (reactors === undefined) return command;
   const { hasReactors }: Simulation = SIMULATIONS[command.simulation];
   if (hasReactors === undefined) throw unusable(`--reactors is none of --${command.simulation}`);
@@ -71,7 +86,9 @@ function withBugs(command: Command, bugs: readonly string[] | undefined): Comman
   throw unusable(`--bugs has "${unknown}", not one of ${known.join(", ")}`);
 }
 
-function commandOf(given: Omit<ReturnType<typeof parsed>, "reactors" | "bugs">): Command {
+function commandOf(
+  given: Omit<ReturnType<typeof parsed>, "reactors" | "bugs" | "jobs" | "extraSeeds">,
+): Command {
   const { simulation, seed, seeds, from, planted, terms } = given;
   if (seed !== undefined && (seeds ?? from ?? planted ?? terms) !== undefined) {
     throw unusable("--seed stands alone: leave --seeds, --from, --planted and --terms out");
@@ -93,7 +110,8 @@ function commandOf(given: Omit<ReturnType<typeof parsed>, "reactors" | "bugs">):
 }
 
 function parsed(argv: readonly string[]) {
-  const { seed, seeds, from, reactors, planted, terms, bugs, ...flags } = valuesOf(argv);
+  const { seed, seeds, from, reactors, planted, terms, bugs, jobs, also, ...flags } =
+    valuesOf(argv);
   const simulation = Object.keys(flags)
     .sort((a, b) => Number(isSimulation(b)) - Number(isSimulation(a))).join(" --");
   if (!isSimulation(simulation)) {
@@ -109,6 +127,8 @@ function parsed(argv: readonly string[]) {
     planted,
     terms,
     bugs: bugs?.split(","),
+    jobs: wholeNumber("--jobs", jobs, 1),
+    extraSeeds: also?.split(",").flatMap((one) => wholeNumber("--also", one, 0) ?? []),
   };
 }
 
@@ -129,6 +149,8 @@ function valuesOf(argv: readonly string[]) {
         planted: { type: "boolean" },
         terms: { type: "boolean" },
         bugs: { type: "string" },
+        jobs: { type: "string" },
+        also: { type: "string" },
       },
     });
     return values;

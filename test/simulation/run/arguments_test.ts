@@ -13,6 +13,8 @@ const GOOD: [line: string, expected: Omit<Command, "simulation">][] = [
   ["--node --seeds 5 --from 300", { shows: "seeds", firstSeed: 300, seeds: 5 }],
   ["--node --seeds 2 --reactors 3", { shows: "seeds", firstSeed: 1, seeds: 2, reactors: 3 }],
   ["--node --seed 2 --reactors 1", { shows: "transcript", firstSeed: 2, seeds: 1, reactors: 1 }],
+  ["--node --seeds 2 --jobs 1", { shows: "seeds", firstSeed: 1, seeds: 2, jobs: 1 }],
+  ["--node --seeds 2 --also 0,9", { shows: "seeds", firstSeed: 1, seeds: 2, extraSeeds: [0, 9] }],
   ["--node --planted", { shows: "planted", firstSeed: 1, seeds: 20 }],
   ["--node --planted --seeds 3 --from 9", { shows: "planted", firstSeed: 9, seeds: 3 }],
 ];
@@ -43,6 +45,9 @@ const BAD: [line: string, message: RegExp][] = [
   ["--node --planted --bugs no_such", /--bugs has "no_such", not one of acknowledged_before_sync/],
   ["--node --seed 1 --reactors 0", /--reactors takes a whole number from 1 on, not "0"/],
   ["--raft --seed 1 --reactors 3", /--reactors is none of --raft/],
+  ["--node --seeds 1 --jobs 0", /--jobs takes a whole number from 1 on/],
+  ["--node --seeds 1 --also 3,x", /--also takes a whole number from 0 on, not "x"/],
+  ["--node --seed 1 --also 3", /--also goes with --seeds/],
   ["--node --sede 1", /sede/],
   ["--node 7", /7/],
 ];

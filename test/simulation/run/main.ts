@@ -4,6 +4,7 @@ import { Fault } from "@odradek/base";
 import { availableParallelism } from "node:os";
 import type { PlantedBug } from "../planted/planted_bug.ts";
 import { type Command, readArguments, USAGE } from "./arguments.ts";
+import { BugSearch } from "./bug_search.ts";
 import {
   catchText,
   coverageLines,
@@ -30,7 +31,7 @@ export async function simulate(command: Command, print: Print): Promise<boolean>
       return await plantBugs(command, plantedBugs(command), print);
     case "terms": {
       const { terms = [] }: Simulation = SIMULATIONS[command.simulation];
-      return await plantBugs(command, terms, (line) => print(`expected  ${line}`));
+      return await plantBugs(command, terms, print);
     }
   }
 }
@@ -51,10 +52,7 @@ async function showTranscript(command: Command, print: Print): Promise<boolean> 
 async function runSeeds(command: Command, print: Print): Promise<boolean> {
   const { simulation, reactors } = command;
   const startedMs = performance.now();
-  const processes = Array.from(
-    { length: availableParallelism() },
-    () => new SeedProcess(simulation, { reactors }),
-  );
+  const processes = processesOf(command);
   const outcomes: Outcome[] = [];
   const run = (seed: number, hand: number) => (processes[hand] as SeedProcess).run(seed);
   for await (const outcome of shared(seedsOf(command), processes.length, run)) {
@@ -75,30 +73,38 @@ async function plantBugs(
   planted: readonly PlantedBug[],
   print: Print,
 ): Promise<boolean> {
-  const plant = async (bug: PlantedBug) => ({ bug, outcomes: await runPlanted(command, bug) });
+  const { simulation, reactors } = command;
+  const search = new BugSearch();
+  const controls = processesOf(command);
+  const plant = async (bug: PlantedBug, job: number) => {
+    const process = new SeedProcess(simulation, { bug: bug.name, reactors });
+    const pinned = bug.seed === undefined ? [] : [bug.seed];
+    const outcomes = await search.run(new Set([...pinned, ...seedsOf(command)]), {
+      withBug: (seed) => process.run(seed),
+      withoutBug: (seed) => (controls[job] as SeedProcess).run(seed),
+    });
+    process.end();
+    return { bug, outcomes };
+  };
+  const prefix = command.shows === "terms" ? "expected  " : "";
   let caught = 0;
-  for await (const { bug, outcomes } of shared(planted, availableParallelism(), plant)) {
-    print(catchText(bug, outcomes));
+  for await (const { bug, outcomes } of shared(planted, controls.length, plant)) {
+    print(prefix + catchText(bug, outcomes));
     if (isCaught(bug, outcomes)) caught++;
   }
-  return caught === planted.length;
+  for (const control of controls) control.end();
+  for (const outcome of search.failedControls) print(`with nothing planted: ${seedText(outcome)}`);
+  return caught === planted.length && search.failedControls.length === 0;
 }
 
-/** Seed after seed, up to the first that fails. */
-async function runPlanted(command: Command, bug: PlantedBug): Promise<Outcome[]> {
-  const { simulation, reactors } = command;
-  const process = new SeedProcess(simulation, { bug: bug.name, reactors });
-  const outcomes: Outcome[] = [];
-  for (const seed of new Set([bug.seed ?? command.firstSeed, ...seedsOf(command)])) {
-    outcomes.push(await process.run(seed));
-    if (outcomes.at(-1)?.failure !== undefined) break;
-  }
-  process.end();
-  return outcomes;
+function seedsOf({ firstSeed, seeds, extraSeeds = [] }: Command): number[] {
+  return [...new Set([...extraSeeds, ...Array.from({ length: seeds }, (_, i) => firstSeed + i)])];
 }
 
-function seedsOf({ firstSeed, seeds }: Command): number[] {
-  return Array.from({ length: seeds }, (_, i) => firstSeed + i);
+/** One process without a planted bug for each job. Each starts with its first seed. */
+function processesOf(command: Command): SeedProcess[] {
+  const { simulation, reactors, jobs = availableParallelism() } = command;
+  return Array.from({ length: jobs }, () => new SeedProcess(simulation, { reactors }));
 }
 
 async function main(argv: readonly string[]): Promise<number> {

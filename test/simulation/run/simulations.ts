@@ -37,6 +37,14 @@ export interface Simulation {
   readonly hasReactors?: true;
 }
 
+const ALL_CLUSTER_BUGS = [
+  ...CLUSTER_BUGS,
+  ...DURABILITY_BUGS,
+  ...REACTOR_BUGS,
+  ...TRANSACTION_BUGS,
+  ...UPKEEP_BUGS,
+];
+
 export const SIMULATIONS = {
   node: {
     load: async () => (await import("../node/simulation.ts")).simulateNode,
@@ -61,9 +69,15 @@ export const SIMULATIONS = {
   },
   cluster: {
     load: async () => (await import("../cluster/simulation.ts")).simulateCluster,
-    planted: [CLUSTER_BUGS, DURABILITY_BUGS, REACTOR_BUGS, TRANSACTION_BUGS, UPKEEP_BUGS].flat(),
+    planted: ALL_CLUSTER_BUGS.filter(({ plantedIn }) => plantedIn === undefined),
     terms: CLUSTER_TERMS,
     plantedSeeds: 100,
+    hasReactors: true,
+  },
+  "cluster --focused": {
+    load: async () => (await import("../cluster/focused.ts")).simulateFocusedCluster,
+    planted: ALL_CLUSTER_BUGS.filter(({ plantedIn }) => plantedIn === "focused"),
+    plantedSeeds: 200,
     hasReactors: true,
   },
   "cluster --tiered": {
@@ -77,6 +91,11 @@ export const SIMULATIONS = {
     planted: BACKUP_BUGS,
     plantedSeeds: 100,
     hasReactors: true,
+  },
+  upkeep: {
+    load: async () => (await import("../administration/simulation.ts")).simulateUpkeep,
+    planted: ALL_CLUSTER_BUGS.filter(({ plantedIn }) => plantedIn === "upkeep"),
+    plantedSeeds: 20,
   },
   mirroring: {
     load: async () => (await import("../mirroring/simulation.ts")).simulateMirroring,

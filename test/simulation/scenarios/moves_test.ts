@@ -128,4 +128,31 @@ for (const { seed, brokers, fsync, moves } of CASES) {
   });
 }
 
+test("coordinators that move to other reactors keep every committed offset", async () => {
+  const settings = { "odradek.reactors": 3, "offsets.topic.num.partitions": 24 };
+  let spread = 0;
+  // A third of the brokers have a balancer that moves coordinators.
+  for (let seed = 3; spread === 0; seed++) {
+    assert.ok(seed <= 10, "a broker spreads its coordinators");
+    const nodes = new MovingCluster(seed, settings);
+    for (const id of [CONTROLLER, ...BROKERS]) await nodes.start(id);
+    const admin = new Admin(nodes.connect("admin"));
+    const topic = { name: TOPIC, partitions: 1, replicationFactor: 3 };
+    unwrap((await nodes.within(admin.createTopics([topic])))?.get(topic));
+    const endMs = nodes.world.clock.monotonic() + 40_000;
+    const commit = async (group: string): Promise<void> => {
+      for (let offset = 0; nodes.world.clock.monotonic() < endMs; offset++) {
+        const next = { topic: TOPIC, partition: 0, offset };
+        unwrap((await admin.alterGroupOffsets(group, [next])).get(next));
+        await sleep(nodes.world.clock, 200);
+        assert.is((await admin.listGroupOffsets(group))[0]?.offset, offset);
+      }
+    };
+    assert.ok(
+      await nodes.within(Promise.all([..."abcdefgh"].map((id) => commit(id.repeat(3)))), 120_000),
+    );
+    spread = nodes.details.filter((line) => /^Moved .* of coordinators/.test(line)).length;
+  }
+});
+
 test.run();

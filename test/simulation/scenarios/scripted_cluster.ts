@@ -1,6 +1,6 @@
 // One controller and some brokers in simulated time, for tests that script a single scenario.
 
-import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { Cluster } from "@odradek/client";
 import type { MetadataFollower } from "@odradek/controller/controller";
 import * as assert from "uvu/assert";
@@ -56,7 +56,7 @@ export class ScriptedCluster {
   }
 
   /** Returns a broker's replica of partition 0 of a topic, if it has one. */
-  replica(id: number, topic: string): Partition | undefined {
+  replica(id: number, topic: string): Replica | undefined {
     const replicas = [...(this.machine(id).running?.partitions() ?? [])];
     return replicas.find((one) => one.topic === topic && one.partition === 0);
   }

@@ -1,7 +1,7 @@
 // The scrubber in a cluster: damage is found, and repaired without losing a record.
 // Runs in test:full.
 
-import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { Admin, Producer, unwrap } from "@odradek/client";
 import type { ClosedSegment } from "@odradek/log";
 import { type SegmentSuffix, segmentFileName } from "@odradek/log/segments/parts";
@@ -31,7 +31,7 @@ async function filled({ replicas = [1, 2, 3], configs = {} } = {}) {
     await nodes.world.runUntil(nodes.world.clock.monotonic() + 10);
   };
   while (sent < RECORDS) await send();
-  const replica = (id: number) => nodes.replica(id, TOPIC) as Partition;
+  const replica = (id: number) => nodes.replica(id, TOPIC) as Replica;
   await nodes.until("all are synced", () =>
     replicas.every((id) => replica(id).log.recoveryPoint > 30),
   );

@@ -5,6 +5,7 @@ import type { PlantedBug } from "../planted/planted_bug.ts";
 export const START_BUGS: readonly PlantedBug[] = [
   {
     name: "partitions_do_not_prevent_new_cluster",
+    seed: 5,
     file: "packages/controller/quorum/history/lost_metadata.ts",
     text: "if (config.value(OVERRIDE_KEY))",
     instead: "if (true)",
@@ -12,6 +13,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "holder_votes_for_empty_log",
+    seed: 136,
     file: "packages/controller/quorum/history/history_guard.ts",
     text: "orphan !== undefined && lacksMetadata(request.log)",
     instead: "false",
@@ -19,6 +21,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "holders_elect_lagging_voter",
+    seed: 20,
     file: "packages/controller/quorum/history/history_guard.ts",
     text: "mark.witnessed",
     instead: "[]",
@@ -26,6 +29,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "strays_not_restored",
+    seed: 4,
     file: "packages/broker/identity/stray_restoration.ts",
     text: "directory.strays ?? []",
     instead: "[]",
@@ -33,6 +37,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "unmounted_replica_leads",
+    seed: 17,
     file: "packages/broker/identity/withholding.ts",
     text: " && !status.mayReturn",
     instead: "",
@@ -40,6 +45,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "stale_volume_leads",
+    seed: 15,
     file: "packages/broker/identity/expected_replicas.ts",
     text: "else if (isStale)",
     instead: "else if (false)",
@@ -47,6 +53,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "old_stray_restored",
+    seed: 3,
     file: "packages/broker/identity/stray_restoration.ts",
     text: "await mustRefetch(stray, options)",
     instead: "false",
@@ -54,6 +61,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "partial_copy_displaces_original",
+    seed: 6,
     file: "packages/broker/identity/duplicates.ts",
     text: " && best.includes(last)",
     instead: "",
@@ -61,6 +69,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "replicated_duplicate_prevents_start",
+    seed: 9,
     file: "packages/broker/identity/duplicates.ts",
     text: "!isReplicated && best.some",
     instead: "best.some",

@@ -14,6 +14,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "restore_ignores_pending_offsets",
+    seed: 20,
     file: "packages/streams/runtime/restore.ts",
     text: "requireStable: true",
     instead: "requireStable: false",
@@ -21,6 +22,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "failed_transaction_keeps_state",
+    seed: 2,
     file: "packages/streams/storage/store_partition.ts",
     text: "this.#cells.set(cell, cell.committed);",
     instead: "",
@@ -28,6 +30,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "stream_time_is_not_restored",
+    seed: 2,
     file: "packages/streams/storage/store_partition.ts",
     text: "restore(change: RowChange): void {",
     instead: "restore(change: RowChange): void { if (change.time < 0) return;",

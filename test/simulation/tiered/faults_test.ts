@@ -1,7 +1,7 @@
 // A tiered partition on one broker, under faults of the store, the disk and the operator.
 // Runs in test:full, for about 6 s.
 
-import { isFull } from "@odradek/broker/partitions/writing/free_space";
+import { isFull } from "@odradek/broker/directories/free_space";
 import { unwrap } from "@odradek/client";
 import { FENCE_SEQUENCE, manifestKey, termOf } from "@odradek/tiered/format/keys";
 import { repairManifest } from "@odradek/tiered/repair/manifest_repair";

@@ -1,6 +1,7 @@
 // Followers, elections and rebuilds of a tiered partition.
 // Runs in test:full, for about 8 s.
 
+import { appendOwn } from "@odradek/broker/replica/writing/append";
 import { markerBatch, textBatch } from "@odradek/log/testing/batches";
 import { CONFIG_RESOURCE, TIERING_ID_KEY } from "@odradek/metadata";
 import type { Batch } from "@odradek/protocol/records/batch";
@@ -242,7 +243,9 @@ for (const isCommit of [true, false]) {
     const producer = { producerId: 7, producerEpoch: 0, isTransactional: true };
     const write = async (batch: Batch): Promise<void> => {
       const { leader } = cluster;
-      await cluster.run(Promise.resolve(leader.appendOwn(batch, leader.leaderEpoch)));
+      await cluster.run(
+        Promise.resolve(appendOwn(leader, batch, { leaderEpoch: leader.leaderEpoch })),
+      );
     };
     const timestamp = Math.floor(cluster.world.clock.now());
     await write(textBatch([valueAt(0)], { ...producer, baseSequence: 0, timestamp }));
@@ -287,6 +290,87 @@ test("a tiering id that an older controller has dropped can be restored", async 
   await cluster.produce(5);
   await cluster.tiered();
   await cluster.expectRecords(0, 17);
+});
+
+test("a topic with an unreadable tiering id keeps its records until it is repaired", async () => {
+  const cluster = await TieredCluster.start({ brokers: 3 });
+  await cluster.produce(12);
+  await cluster.tiered();
+  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: TOPIC };
+  const record = { type: "ConfigRecord", ...resource, name: TIERING_ID_KEY, value: "?" } as const;
+  const controller = cluster.machine(CONTROLLER).program?.controller;
+  assert.ok(controller);
+  await cluster.run(controller.decide(() => ({ records: [record], reply: undefined })));
+  await cluster.pass(10_000);
+  assert.match(cluster.lines.join(), "Cannot read the config odradek.tiering.id of topic");
+  assert.is(controller.unreadableStates, 1);
+  const [, id = ""] = /odradek\.tiering\.id=([\w-]+)/.exec(cluster.lines.join()) ?? [];
+  const restart = async (): Promise<void> => {
+    for (const broker of cluster.brokers) {
+      await cluster.stop(broker);
+      await cluster.start(broker);
+    }
+  };
+  await restart();
+  await cluster.pass(10_000);
+  await cluster.alter({ [TIERING_ID_KEY]: id });
+  assert.is(controller.unreadableStates, 0);
+  await restart();
+  await cluster.until("it has a leader", () => cluster.replicas.some(({ isLeader }) => isLeader));
+  await cluster.expectRecords(0, 12);
+});
+
+test("the remote records return when a mistyped tiering id is corrected", async () => {
+  const settings = { "odradek.guards.exempt": TIERING_ID_KEY };
+  const cluster = await TieredCluster.start({ brokers: 3, settings });
+  await cluster.produce(12);
+  await cluster.tiered();
+  for (const id of ["q1Sh-9_ISia_zwGINzRvyQ", cluster.on(1).log.tier?.id ?? ""]) {
+    await cluster.alter({ [TIERING_ID_KEY]: id });
+    for (const broker of cluster.brokers) {
+      await cluster.stop(broker);
+      await cluster.start(broker);
+    }
+    await cluster.pass(20_000);
+  }
+  await cluster.produce(5);
+  await cluster.tiered();
+  await cluster.expectRecords(0, 17);
+});
+
+test("no record is lost if a mistyped tiering id is corrected after local retention", async () => {
+  const settings = { "odradek.guards.exempt": TIERING_ID_KEY };
+  const cluster = await TieredCluster.start({ brokers: 3, settings });
+  const setId = async (id: string): Promise<void> => {
+    await cluster.alter({ [TIERING_ID_KEY]: id });
+    for (const broker of cluster.brokers) {
+      await cluster.stop(broker);
+      await cluster.start(broker);
+    }
+    await cluster.pass(20_000);
+  };
+  await cluster.produce(12);
+  await cluster.tiered();
+  const correctId = cluster.on(1).log.tier?.id ?? "";
+  await setId("q1Sh-9_ISia_zwGINzRvyQ");
+  await cluster.produce(10);
+  await cluster.tiered();
+  const saved = await cluster.consume(cluster.leader.log.logStartOffset);
+  await setId(correctId);
+  assert.match(cluster.logged(/is halted/).join(), "neither on this broker nor in the store");
+  assert.ok(cluster.leader.log.logStartOffset >= 10);
+
+  // "Keep the store" in docs/recover/tiered_storage.md.
+  await cluster.alter(UNCLEAN);
+  for (const broker of cluster.brokers) await cluster.stop(broker);
+  for (const broker of cluster.brokers)
+    cluster.machine(broker).disk.tree.remove(`/data/${TOPIC}-0`);
+  for (const broker of cluster.brokers) await cluster.start(broker);
+  await cluster.until("it has a leader", () => cluster.replicas.some(({ isLeader }) => isLeader));
+  await cluster.expectRecords(0, 10);
+  for (const value of saved) await cluster.append(textBatch([value]).bytes);
+  await cluster.tiered();
+  await cluster.expectRecords(0, 22);
 });
 
 test.run();

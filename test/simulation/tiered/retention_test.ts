@@ -1,5 +1,6 @@
 // Uploads, both retentions, DeleteRecords and the switches of a tiered topic on one broker.
 
+import { appendOwn } from "@odradek/broker/replica/writing/append";
 import { markerBatch, textBatch } from "@odradek/log/testing/batches";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -30,12 +31,12 @@ test("an open transaction holds back its segment, which is stored with its abort
   const producer = { producerId: 7, producerEpoch: 0, isTransactional: true };
   await cluster.produce(6);
   const aborted = textBatch([valueAt(6)], { ...producer, baseSequence: 0 });
-  await cluster.run(Promise.resolve(leader.appendOwn(aborted, 0)));
+  await cluster.run(Promise.resolve(appendOwn(leader, aborted, { leaderEpoch: 0 })));
   await cluster.produce(10);
   await cluster.pass(1000);
   assert.equal([cluster.status.uploadedOffset, cluster.status.lagMs], [4, 0]);
   const marker = markerBatch({ ...producer, isCommit: false });
-  await cluster.run(Promise.resolve(leader.appendOwn(marker, 0)));
+  await cluster.run(Promise.resolve(appendOwn(leader, marker, { leaderEpoch: 0 })));
   await cluster.produce(1);
   await cluster.tiered();
   const values = await cluster.consume();

@@ -1,8 +1,8 @@
 // A scripted cluster with a simulated bucket and one tiered partition, which broker 1 leads first.
 
-import type { Partition } from "@odradek/broker/partitions/partition";
-import type { TieringStatus } from "@odradek/broker/partitions/replica/tiering";
-import { loadTiering } from "@odradek/broker/reactors/data_plane";
+import { loadTiering } from "@odradek/broker/features/tiering/load";
+import type { Replica } from "@odradek/broker/replica/replica";
+import type { TieringStatus } from "@odradek/broker/replica/tiering";
 import { Admin, Consumer, unwrap } from "@odradek/client";
 import { textBatch } from "@odradek/log/testing/batches";
 import { Peer } from "@odradek/network";
@@ -110,11 +110,11 @@ export class TieredCluster extends ScriptedCluster {
   }
 
   /** The replicas on running brokers. */
-  get replicas(): Partition[] {
+  get replicas(): Replica[] {
     return this.brokers.flatMap((id) => this.replica(id, TOPIC) ?? []);
   }
 
-  get leader(): Partition {
+  get leader(): Replica {
     const leader = this.replicas.find(({ isLeader }) => isLeader);
     assert.ok(leader, "The partition has a leader");
     return leader;
@@ -126,7 +126,7 @@ export class TieredCluster extends ScriptedCluster {
     return tiering.status();
   }
 
-  on(id: number): Partition {
+  on(id: number): Replica {
     const replica = this.replica(id, TOPIC);
     assert.ok(replica, `Broker ${id} has a replica`);
     return replica;
@@ -211,7 +211,7 @@ export class TieredCluster extends ScriptedCluster {
   tiered(): Promise<void> {
     return this.until("the closed segments are tiered", () => {
       const { lagSegments, uploadedOffset, isConfirmed } = this.status;
-      const isTrimmed = ({ log }: Partition): boolean =>
+      const isTrimmed = ({ log }: Replica): boolean =>
         (log.segments[1]?.baseOffset ?? Infinity) > uploadedOffset + 1;
       return isConfirmed && lagSegments === 0 && this.replicas.every(isTrimmed);
     });
@@ -243,7 +243,8 @@ export class TieredCluster extends ScriptedCluster {
   }
 
   leads(id: number): Promise<void> {
-    const isKnown = (): boolean => this.replicas.every(({ leaderId }) => leaderId === id);
+    const isKnown = (): boolean =>
+      this.replicas.every(({ leaderId, role }) => leaderId === id && role !== "elected");
     return this.until(`${id} leads`, () => this.replica(id, TOPIC) !== undefined && isKnown());
   }
 

@@ -2,7 +2,7 @@
 // with the coordinator's outcome where that is known, and leave live ones alone.
 // Runs in test:full.
 
-import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { Admin, Producer } from "@odradek/client";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
@@ -39,7 +39,7 @@ async function started(seed = 1, more: Record<string, string | number> = {}): Pr
   return house;
 }
 
-function replica(house: House, topic: string, partition = 0): Partition {
+function replica(house: House, topic: string, partition = 0): Replica {
   const all = [...(house.node?.partitions() ?? [])];
   const found = all.find((one) => one.topic === topic && one.partition === partition);
   assert.ok(found);

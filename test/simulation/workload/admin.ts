@@ -3,7 +3,12 @@
 
 import { type Random, reason } from "@odradek/base";
 import { Admin, BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client";
-import { checkEndLookup, checkTimeLookup, type Lookup } from "../checkers/offset_lookup.ts";
+import {
+  checkEndLookup,
+  checkTimeLookup,
+  type Lookup,
+  visibleEnd,
+} from "../checkers/offset_lookup.ts";
 import type { LogTruth } from "../truth/log_truth.ts";
 import type { TopicPlan, TopicTruth } from "../truth/topics.ts";
 import { between, oneOf, weighted } from "./chances.ts";
@@ -144,7 +149,7 @@ export class AdminWorkload {
     log.refresh();
     const any = log.recordAt(between(this.#random, log.startOffset, log.endOffset));
     const timestamp = (any?.timestamp ?? world.clock.now()) + between(this.#random, -2, 2);
-    const lookup: Lookup = { truth, timestamp, endOffsetThen: log.endOffset };
+    const lookup: Lookup = { truth, timestamp, endOffsetThen: visibleEnd(truth) };
     const place = { topic: topic.name, partition };
     const byTime = { ...place, timestamp };
     const byEnd = { ...place, timestamp: OFFSET_TIMES.latest };

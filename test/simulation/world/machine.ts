@@ -230,9 +230,16 @@ export class Machine<P extends Program> {
   #died(process: Process, error: unknown): void {
     if (!process.isAlive) return;
     this.#world.transcript.note(this.name, "dies", reason(error));
-    const isExcused = this.#isExcused && isExcusable(error);
+    const isExcused = (this.#isExcused && isExcusable(error)) || this.#isBlockedShutdown(error);
     this.#world.expect(isExcused, "no_bugs", () => `The node died: ${stackOf(error)}`);
     this.#end("exit");
+  }
+
+  /** The watchdog aborts a shutdown that waits for a hung disk (docs/recover/disks.md). */
+  #isBlockedShutdown(error: unknown): boolean {
+    const isAborted = error instanceof Fault && error.kind === "disk" &&
+      error.message.startsWith("Cannot shut down cleanly");
+    return isAborted && this.#isStopping && this.disk.faults.isHung("/");
   }
 
   #end(how: End): void {

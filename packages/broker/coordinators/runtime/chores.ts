@@ -3,7 +3,7 @@
 
 import { type Clock, reason, sleep } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import { Slices } from "../../slices.ts";
+import { Slices } from "../../calls/slices.ts";
 import type { Fold, FoldTypes } from "../fold.ts";
 import type { LiveState } from "./live_state.ts";
 import type { MetadataPosition } from "./metadata.ts";
@@ -54,7 +54,9 @@ export class Chores<T extends FoldTypes> {
     this.#isFollowing = true;
     while (position.change !== undefined && !signal.aborted) {
       const { change } = position;
-      const isTaken = await this.#decideAll(fold.changed(this.#live.next, change.delta));
+      const delta = change.delta instanceof Promise ? await change.delta : change.delta;
+      if (signal.aborted) break;
+      const isTaken = await this.#decideAll(fold.changed(this.#live.next, delta));
       if (isTaken && await this.#live.settled()) position.pass(change);
       // Rejects only when the signal aborts.
       else await sleep(clock, RETRY_MS, signal).catch(() => undefined);

@@ -3,13 +3,13 @@
 
 import { type Clock, reason, sleep } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../../partitions/partition.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { Driver } from "../driver.ts";
 import type { FoldTypes } from "../fold.ts";
 
 export interface EffectsOptions<T extends FoldTypes> {
   readonly driver: Driver<T>;
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly leaderEpoch: () => number;
   readonly clock: Clock;
   readonly warn: (message: string, error: unknown) => void;

@@ -3,9 +3,10 @@
 
 import { type Clock, reason } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../../partitions/partition.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import type { Driver } from "../driver.ts";
-import type { Fold, FoldTypes, TimerChange, TransactionMarker } from "../fold.ts";
+import type { Fold, FoldTypes, TimerChange } from "../fold.ts";
 import { Effects } from "./effects.ts";
 import { KeyedTimers } from "./keyed_timers.ts";
 import type { LoadedState } from "./loading.ts";
@@ -19,7 +20,7 @@ import { ShardWriter } from "./writer.ts";
 export interface LiveStateOptions<T extends FoldTypes> {
   readonly fold: Fold<T>;
   readonly driver: Driver<T>;
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly leaderEpoch: () => number;
   readonly settings: () => CoordinatorSettings<T["settings"]>;
   readonly metadata: Metadata;

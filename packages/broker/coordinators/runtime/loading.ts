@@ -7,7 +7,7 @@ import { readMarker } from "@odradek/log/producers/markers";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
-import { Slices } from "../../slices.ts";
+import { Slices } from "../../calls/slices.ts";
 import type { Fold, FoldTypes } from "../fold.ts";
 
 export interface LoadOptions<T extends FoldTypes> {

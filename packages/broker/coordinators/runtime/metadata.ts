@@ -1,18 +1,32 @@
 // The metadata for the coordinators of a reactor: the newest image and, for each coordinator, the
 // changes that it has not handled.
 
-import { type ClusterImage, type Delta, deltaOf, EMPTY_IMAGE } from "@odradek/metadata";
+import { runSteps } from "@odradek/base/steps";
+import {
+  type ClusterImage,
+  type Delta,
+  deltaSteps,
+  EMPTY_IMAGE,
+  type TopicDelta,
+} from "@odradek/metadata";
+import type { TurnBudget } from "../../calls/turn_budget.ts";
 
 export interface MetadataChange {
   readonly before: ClusterImage;
   readonly after: ClusterImage;
-  readonly delta: Delta;
+  /** A promise if it is large. */
+  readonly delta: Delta | Promise<Delta>;
 }
 
 export class Metadata {
   #newest = EMPTY_IMAGE;
   #image = EMPTY_IMAGE;
   #last: MetadataChange | undefined;
+  readonly #budget: Pick<TurnBudget, "run">;
+
+  constructor(budget: Pick<TurnBudget, "run"> = { run: runSteps }) {
+    this.#budget = budget;
+  }
 
   /** The image for decisions and effects. The partitions of this reactor may not follow it yet. */
   get newest(): ClusterImage {
@@ -37,7 +51,11 @@ export class Metadata {
   changeSince(before: ClusterImage): MetadataChange {
     const after = this.#image;
     if (this.#last?.before === before && this.#last.after === after) return this.#last;
-    this.#last = { before, after, delta: deltaOf(before, after) };
+    this.#last = {
+      before,
+      after,
+      delta: this.#budget.run(deltaSteps(before, after, isNewOrDeleted)),
+    };
     return this.#last;
   }
 }
@@ -61,4 +79,9 @@ export class MetadataPosition {
   pass({ after }: MetadataChange): void {
     this.#image = after;
   }
+}
+
+/** No coordinator reacts to a change of partitions, of which there can be very many. */
+function isNewOrDeleted({ before, after }: TopicDelta): boolean {
+  return before === undefined || after === undefined;
 }

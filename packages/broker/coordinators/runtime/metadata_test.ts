@@ -1,5 +1,6 @@
 // How far coordinators have come with the metadata.
 
+import type { Delta } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { clusterImage, testUuid } from "../../testing/images.ts";
@@ -12,7 +13,7 @@ const imageOf = (...names: readonly string[]) =>
 
 /** Topics that are new, and with a minus those that are gone. */
 function topicsIn({ change }: MetadataPosition): string[] {
-  return (change?.delta.topics ?? []).flatMap(({ before, after }) => {
+  return ((change?.delta as Delta | undefined)?.topics ?? []).flatMap(({ before, after }) => {
     if (after === undefined) return [`-${before?.name}`];
     return before === undefined ? [after.name] : [];
   });

@@ -13,11 +13,13 @@
 // are reported to the partitions, which hand over the leadership if they persist.
 
 import { type Clock, Fault, reason } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../../partitions/partition.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import { Chores } from "./chores.ts";
 import type { Driver } from "../driver.ts";
-import type { Fold, FoldTypes, TransactionMarker } from "../fold.ts";
+import type { Fold, FoldTypes } from "../fold.ts";
 import { LiveState } from "./live_state.ts";
 import { load } from "./loading.ts";
 import { appendRefusal } from "../refusals.ts";
@@ -28,13 +30,13 @@ import { WaitingCalls } from "./waiting_calls.ts";
 export interface ShardOptions<T extends FoldTypes> {
   readonly fold: Fold<T>;
   readonly driver: Driver<T>;
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly settings: () => CoordinatorSettings<T["settings"]>;
   readonly metadata: Metadata;
   readonly clock: Clock;
   readonly warn: (message: string, error: unknown) => void;
   /** Reports a fault of the partition's log. */
-  readonly logFailed?: ((partition: Partition, fault: Fault) => void) | undefined;
+  readonly logFailed?: ((partition: Replica, fault: Fault) => void) | undefined;
 }
 
 type Phase<T extends FoldTypes> =
@@ -46,7 +48,7 @@ const RELOAD_MS = 1000;
 const RELOAD_MS_MAX = 30_000;
 
 export class Shard<T extends FoldTypes> {
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly #options: ShardOptions<T>;
   readonly #calls = new WaitingCalls<object>();
   #phase: Phase<T> = { name: "loading" };
@@ -135,7 +137,7 @@ export class Shard<T extends FoldTypes> {
       const { partition: { topic, partition }, warn } = this.#options;
       this.#drop("failed", new Refusal("NOT_COORDINATOR"));
       warn(`Cannot load ${topic}-${partition}: ${reason(error)}`, error);
-      this.#retry(error, Math.min(RELOAD_MS_MAX, RELOAD_MS * 2 ** this.#failedLoads++));
+      this.#retry(error, exponentialBackoff(this.#failedLoads++, RELOAD_MS, RELOAD_MS_MAX));
     }
   }
 

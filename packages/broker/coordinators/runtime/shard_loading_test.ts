@@ -3,6 +3,7 @@
 import { Fault } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { appendOwn } from "../../replica/writing/append.ts";
 import { add, now, shardBench, shardBenchOf } from "../../testing/shard_bench.ts";
 import { batchOf, markerOf, openPartition, simulatedWorld, text } from "../../testing/world.ts";
 
@@ -23,7 +24,7 @@ test("Shard serves while the high watermark has not reached what it has read", a
   const world = simulatedWorld();
   const partition = await openPartition(world, { image: { replicas: [1, 2], isr: [1, 2] } });
   for (const amount of ["2", "3"]) {
-    partition.appendOwn(batchOf([{ key: text("a"), value: text(amount) }]), 0);
+    appendOwn(partition, batchOf([{ key: text("a"), value: text(amount) }]), { leaderEpoch: 0 });
   }
   const { ask, see, follow } = await shardBenchOf(world, partition);
   const looked = ask({ type: "look", name: "a" });
@@ -36,7 +37,7 @@ test("Shard serves while the high watermark has not reached what it has read", a
 test("Shard.query tells what must be current when all that was read is committed", async () => {
   const world = simulatedWorld();
   const partition = await openPartition(world, { image: { replicas: [1, 2], isr: [1, 2] } });
-  partition.appendOwn(batchOf([{ key: text("current a"), value: text("3") }]), 0);
+  appendOwn(partition, batchOf([{ key: text("current a"), value: text("3") }]), { leaderEpoch: 0 });
   const { see, follow, ask } = await shardBenchOf(world, partition);
   assert.is(see("current a"), "COORDINATOR_LOAD_IN_PROGRESS");
   assert.is(see("a"), 0);
@@ -52,9 +53,9 @@ test("Shard.query tells what must be current when all that was read is committed
 test("Shard passes over records of a newer version, and counts ends of transactions", async () => {
   const world = simulatedWorld();
   const partition = await openPartition(world);
-  partition.appendOwn(batchOf([{ key: text("?new"), value: text("?") }]), 0);
-  partition.appendOwn(markerOf(7, "commit"), 0);
-  partition.appendOwn(markerOf(8, "abort"), 0);
+  appendOwn(partition, batchOf([{ key: text("?new"), value: text("?") }]), { leaderEpoch: 0 });
+  appendOwn(partition, markerOf(7, "commit"), { leaderEpoch: 0 });
+  appendOwn(partition, markerOf(8, "abort"), { leaderEpoch: 0 });
   const { see } = await shardBenchOf(world, partition);
   assert.equal([see("end of 7"), see("end of 8")], [1, -1]);
 });
@@ -62,7 +63,7 @@ test("Shard passes over records of a newer version, and counts ends of transacti
 test("Shard does not serve what it cannot read", async () => {
   const world = simulatedWorld();
   const partition = await openPartition(world);
-  partition.appendOwn(batchOf([{ key: text("a"), value: text("none") }]), 0);
+  appendOwn(partition, batchOf([{ key: text("a"), value: text("none") }]), { leaderEpoch: 0 });
   const { ask, see, warnings } = await shardBenchOf(world, partition);
   assert.equal([await ask(add("a")), see("a")], ["NOT_COORDINATOR", "NOT_COORDINATOR"]);
   assert.match(warnings[0] ?? "", /^Cannot load t-0: The amount of a is none/);
@@ -71,7 +72,7 @@ test("Shard does not serve what it cannot read", async () => {
 test("Shard reports a failed load, and retries until the log can be read", async () => {
   const world = simulatedWorld();
   const partition = await openPartition(world);
-  partition.appendOwn(batchOf([{ key: text("a"), value: text("3") }]), 0);
+  appendOwn(partition, batchOf([{ key: text("a"), value: text("3") }]), { leaderEpoch: 0 });
   const { log } = partition;
   const { read } = log;
   log.read = () => {

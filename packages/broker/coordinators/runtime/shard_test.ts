@@ -3,6 +3,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { appendOwn } from "../../replica/writing/append.ts";
 import { add, now, shardBench } from "../../testing/shard_bench.ts";
 import { CHORES_MS } from "../../testing/tally_fold.ts";
 import { batchOf, text } from "../../testing/world.ts";
@@ -137,7 +138,9 @@ test("Shard decides nothing on what it has dropped in the middle of a decision",
 test("Shard reads its partition again when another writer has appended past it", async () => {
   const { ask, see, pass, partition, warnings, world } = await shardBench();
   await world.settle(ask(add("a")));
-  partition.appendOwn(batchOf([{ key: text("b"), value: text("7") }]), partition.leaderEpoch);
+  appendOwn(partition, batchOf([{ key: text("b"), value: text("7") }]), {
+    leaderEpoch: partition.leaderEpoch,
+  });
   assert.is(await world.settle(ask(add("a"))), "NOT_COORDINATOR");
   assert.match(warnings[0] ?? "", /written to by something other than its coordinator/);
   await pass(1100);

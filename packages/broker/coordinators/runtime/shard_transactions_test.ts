@@ -3,9 +3,9 @@
 import { readBatches } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import { add, now, shardBench, shardBenchOf, told } from "../../testing/shard_bench.ts";
 import type { TallyCommand } from "../../testing/tally_fold.ts";
-import type { TransactionMarker } from "../fold.ts";
 
 const test = suite("coordinators/runtime/shard_transactions");
 

@@ -6,12 +6,14 @@ import type { Clock } from "@odradek/base";
 import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { KeyValue } from "@odradek/protocol/schemas/key_value";
-import { fullVolumeFault, isExhausted } from "../../partitions/writing/free_space.ts";
-import type { Partition } from "../../partitions/partition.ts";
-import { waitFor } from "../../partitions/waiters.ts";
+import { fullVolumeFault, isExhausted } from "../../directories/free_space.ts";
+import { waitFor } from "../../calls/waiters.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { appendOwn, checkOwnAppend } from "../../replica/writing/append.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import { BatchDraft, MarkerDraft, sizeOf } from "./batch_draft.ts";
 import { Pace } from "./pace.ts";
-import type { ProducerTransaction, TransactionMarker } from "../fold.ts";
+import type { ProducerTransaction } from "../fold.ts";
 import { appendRefusal } from "../refusals.ts";
 
 export interface WriterSettings {
@@ -24,7 +26,7 @@ export interface WriterSettings {
 }
 
 export interface WriterOptions {
-  readonly partition: Partition;
+  readonly partition: Replica;
   /** The epoch in which this broker leads the partition, as far as the coordinator knows. */
   readonly leaderEpoch: () => number;
   readonly settings: () => WriterSettings;
@@ -155,7 +157,7 @@ export class ShardWriter {
     try {
       if (isExhausted(partition.directory)) throw fullVolumeFault(partition.directory);
       const batch = gathered.toBatch(settings().codec);
-      const appending = partition.appendOwn(batch, leaderEpoch());
+      const appending = appendOwn(partition, batch, { leaderEpoch: leaderEpoch() });
       const { nextOffset } = appending instanceof Promise ? await appending : appending;
       if (signal.aborted) return;
       if (nextOffset !== gathered.endOffset) {
@@ -173,9 +175,9 @@ export class ShardWriter {
 }
 
 /** Throws the Refusal of a coordinator if the partition does not take appends. */
-function checkAppend(partition: Partition, leaderEpoch: number): void {
+function checkAppend(partition: Replica, leaderEpoch: number): void {
   try {
-    partition.checkOwnAppend(leaderEpoch);
+    checkOwnAppend(partition, "write", leaderEpoch);
   } catch (error) {
     throw appendRefusal(error);
   }

@@ -1,7 +1,7 @@
 // Decisions that no client requests: timers start after loading, and expired offsets, empty groups
 // and the offsets of deleted topics are deleted.
 
-import { ZERO_UUID } from "@odradek/base";
+import { type Uuid, ZERO_UUID } from "@odradek/base";
 import type { DeletedTopic, GroupChore } from "../commands.ts";
 import { epochRecord } from "../consumer/records.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
@@ -10,7 +10,6 @@ import { cancelMemberTimers } from "../epochs/timers.ts";
 import { typeOf } from "../group_types.ts";
 import { expiredOffsets } from "../offsets/expiry.ts";
 import { allOffsets } from "../offsets/group_offsets.ts";
-import type { StoredOffset } from "../offsets/offset_table.ts";
 import { offsetTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/group.ts";
 import { restartShareEpochs } from "../share/members.ts";
@@ -64,16 +63,29 @@ export function decideForgetTopics(
   draft: DecisionDraft,
   { groupId, topics }: Chore<"forgetTopics">,
 ): void {
+  const { idsByName, ids } = indexOf(topics);
   const shareGroup = draft.groupOf("share", groupId);
-  if (shareGroup !== undefined) {
-    forgetShareTopics(draft, shareGroup, (topicId) => topics.some(({ id }) => id === topicId));
-  }
-  for (const one of allOffsets(offsetsOf(draft.state, groupId))) {
-    if (topics.some((topic) => isOf(one, topic))) draft.write(offsetTombstone(groupId, one));
+  if (shareGroup !== undefined) forgetShareTopics(draft, shareGroup, (id) => ids.has(id));
+  for (const one of allOffsets(offsetsOf(draft.state, groupId), idsByName)) {
+    // There may be another topic of that name by now.
+    if (one.topicId !== ZERO_UUID && one.topicId !== idsByName.get(one.topic)) continue;
+    draft.write(offsetTombstone(groupId, one));
   }
 }
 
-/** There may be another topic of that name by now. */
-function isOf({ topic, topicId }: StoredOffset, { name, id }: DeletedTopic): boolean {
-  return topic === name && (topicId === id || topicId === ZERO_UUID);
+interface TopicIndex {
+  readonly idsByName: ReadonlyMap<string, Uuid>;
+  readonly ids: ReadonlySet<Uuid>;
+}
+
+/** The commands for all groups share one list, which may have thousands of topics. */
+const indexes = new WeakMap<readonly DeletedTopic[], TopicIndex>();
+
+function indexOf(topics: readonly DeletedTopic[]): TopicIndex {
+  const index = indexes.get(topics) ?? {
+    idsByName: new Map(topics.map(({ name, id }) => [name, id])),
+    ids: new Set(topics.map(({ id }) => id)),
+  };
+  indexes.set(topics, index);
+  return index;
 }

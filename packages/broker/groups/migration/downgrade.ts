@@ -3,7 +3,7 @@
 import { CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { sizeOf } from "../../coordinators/runtime/batch_draft.ts";
-import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
+import { OFFSETS_TOPIC } from "../../cluster/internal_topics/definitions.ts";
 import {
   type ClassicGroup,
   type ClassicMember,

@@ -74,12 +74,17 @@ export function isUnstable({ pending }: GroupOffsets, place: TopicPartition): bo
   return [...pending.values()].some((table) => table.has(place));
 }
 
-/** Every partition of which something is kept, each once. */
-export function* allOffsets({ committed, pending }: GroupOffsets): Generator<StoredOffset> {
-  yield* committed;
+/** One committed or pending offset for each partition. Default: of all topics. */
+export function* allOffsets(
+  { committed, pending }: GroupOffsets,
+  topics: { has(name: string): boolean } = { has: () => true },
+): Generator<StoredOffset> {
+  yield* committed.ofTopics(topics);
   const earlier: OffsetTable[] = [committed];
   for (const table of pending.values()) {
-    for (const one of table) if (!earlier.some((other) => other.has(one))) yield one;
+    for (const one of table.ofTopics(topics)) {
+      if (!earlier.some((other) => other.has(one))) yield one;
+    }
     earlier.push(table);
   }
 }

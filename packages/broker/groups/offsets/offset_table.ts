@@ -91,6 +91,14 @@ export class OffsetTable {
     else for (const chunk of chunks?.values() ?? []) yield* chunk;
   }
 
+  /** As the iterator, without reading the offsets of other topics. */
+  *ofTopics(topics: { has(name: string): boolean }): Generator<StoredOffset> {
+    const chunks = this.#chunks;
+    for (const chunk of chunks instanceof Chunk ? [chunks] : chunks?.values() ?? []) {
+      if (topics.has(chunk.topic)) yield* chunk;
+    }
+  }
+
   #find(place: TopicPartition): Chunk | undefined {
     const chunks = this.#chunks;
     if (chunks instanceof Chunk) return chunks.isFor(place) ? chunks : undefined;
@@ -142,6 +150,10 @@ class Chunk {
   /** With nothing in it; where this place is, when it comes. */
   static for({ topic, partition }: TopicPartition): Chunk {
     return new Chunk(topic, partition >> PLACE_BITS, []);
+  }
+
+  get topic(): string {
+    return this.#topic;
   }
 
   get key(): string {

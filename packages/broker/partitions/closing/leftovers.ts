@@ -3,7 +3,7 @@
 
 import { type Clock, type Files, reason, sleep } from "@odradek/base";
 import { isDoomedDirectory } from "@odradek/log/directories/mod";
-import type { LogDirectory } from "../log_directories.ts";
+import type { LogDirectory } from "../../directories/log_directories.ts";
 
 export interface Removal {
   readonly files: Files;

@@ -3,33 +3,31 @@
 // look at the log at all.
 
 import type { Files, Uuid } from "@odradek/base";
+import { runAtMost } from "@odradek/base/async/at_most";
 import { closedLogLine } from "@odradek/log";
-import { isOffline, needsRecovery } from "../log_directories.ts";
-import { atMost, OPENING_MAX } from "../opening/at_most.ts";
-import type { Partition } from "../partition.ts";
+import { isOffline, needsRecovery } from "../../directories/log_directories.ts";
+import { OPENING_MAX } from "../opening/limits.ts";
+import type { Replica } from "../../replica/replica.ts";
 
 export class LogShutdown {
   readonly #files: Files;
-  readonly #leave: (partition: Partition) => void;
   /** The lines of each log directory, by its id. */
   readonly #lines = new Map<Uuid, string>();
 
-  /** `leave` ends the use of a partition. */
-  constructor(files: Files, leave: (partition: Partition) => void) {
+  constructor(files: Files) {
     this.#files = files;
-    this.#leave = leave;
   }
 
-  async close(partitions: readonly Partition[]): Promise<void> {
-    await atMost(
+  async close(partitions: readonly Replica[]): Promise<void> {
+    await runAtMost(
       OPENING_MAX,
       partitions.map((partition) => () => this.#close(partition)),
     );
   }
 
-  async #close(partition: Partition): Promise<void> {
+  async #close(partition: Replica): Promise<void> {
     const { directory, log, topicId } = partition;
-    this.#leave(partition);
+    partition.leave();
     await partition.holdWrites();
     if (log.failure !== undefined) needsRecovery(directory);
     if (log.failure !== undefined || isOffline(directory)) return await log.abandon();

@@ -3,11 +3,11 @@
 
 import { reason } from "@odradek/base";
 import { partitionDirectoryName, readTopicId } from "@odradek/log";
-import { isFull } from "../writing/free_space.ts";
-import { isOffline } from "../log_directories.ts";
+import { isFull } from "../../directories/free_space.ts";
+import { isOffline } from "../../directories/log_directories.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { ReplicaLocation } from "../offline/outage.ts";
 import { moveAway, type ReplicaDisk } from "../opening/replica_log.ts";
-import type { Partition } from "../partition.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import { removeReplicaDirectory } from "./leftovers.ts";
 
@@ -15,7 +15,7 @@ type DeletionOptions = Pick<PartitionsOptions, "config" | "warn">;
 
 /** Resolves when the name is free. Never rejects, but logs a warning if something fails. */
 export async function deleteReplica(
-  partition: Partition,
+  partition: Replica,
   disk: ReplicaDisk,
   options: DeletionOptions,
 ): Promise<void> {

@@ -13,9 +13,9 @@ import {
   LOST_DIRECTORY,
   type PartitionImage,
 } from "@odradek/metadata";
-import { isFullFor } from "../writing/free_space.ts";
-import { isOffline, needsRecovery } from "../log_directories.ts";
-import type { Partition } from "../partition.ts";
+import { isFullFor } from "../../directories/free_space.ts";
+import { isOffline, needsRecovery } from "../../directories/log_directories.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import {
@@ -33,9 +33,7 @@ import {
 export interface OfflineParts {
   readonly table: PartitionTable;
   readonly image: () => ClusterImage;
-  /** Ends the use of a partition. */
-  readonly leave: (partition: Partition) => void;
-  /** Opens a replica and replaces its `Partition`, if any. Reports a failure to `openFailed`. */
+  /** Opens a replica and replaces its `Replica`, if any. Reports a failure to `openFailed`. */
   readonly open: (replica: ReplicaLocation) => Promise<void>;
 }
 
@@ -76,14 +74,14 @@ export class OfflineReplicas {
    * elected: the caller may then change `partition.log`, and must call `reopen` afterwards.
    * Resolves with false if the partition cannot do without the replica, which stays in service.
    */
-  takeOffline(partition: Partition, reason: string): Promise<boolean> {
+  takeOffline(partition: Replica, reason: string): Promise<boolean> {
     const isFree = !this.#isStopped && !partition.isGone && this.#of(partition) === undefined;
     if (!isFree || !this.#isDispensable(partition)) return Promise.resolve(false);
     const outage = this.#enter(partition, "leaving", reason);
     const hold: Hold = { granted: Promise.withResolvers(), released: Promise.withResolvers() };
     this.#holds.set(outage, hold);
     // The fetches stop first, because each of them could add the replica to the ISR again.
-    this.#parts.leave(partition);
+    partition.leave();
     outage.work = partition.holdWrites().then(() => {
       outage.work = undefined;
     });
@@ -91,21 +89,21 @@ export class OfflineReplicas {
     return hold.granted.promise;
   }
 
-  /** Reopens a replica after `takeOffline`, with log recovery. It gets a new `Partition`. */
-  reopen(partition: Partition): void {
+  /** Reopens a replica after `takeOffline`, with log recovery. It gets a new `Replica`. */
+  reopen(partition: Replica): void {
     const outage = this.#of(partition);
     if (outage?.phase === "held") this.#endHold(outage);
   }
 
   /** Records a failed write, or another failure that may pass. */
-  writeFailed(partition: Partition, reason: string): void {
+  writeFailed(partition: Replica, reason: string): void {
     const phase = this.#of(partition)?.phase ?? "restored";
     if (partition.isGone || (phase !== "unwritable" && phase !== "restored")) return;
     this.#enter(partition, "unwritable", reason).endOffset = partition.log.endOffset;
   }
 
   /** Records that a log rejects all writes until it is reopened. */
-  logFailed(partition: Partition, failure: Error): void {
+  logFailed(partition: Replica, failure: Error): void {
     if (partition.isGone || this.#of(partition)?.phase === "failed") return;
     const outage = this.#enter(partition, "failed", failure.message);
     const message = `Replica ${nameOf(partition)} rejects writes until its log has been reopened`;
@@ -121,20 +119,20 @@ export class OfflineReplicas {
   }
 
   /** Records that a replica is open. */
-  opened(partition: Partition): void {
+  opened(partition: Replica): void {
     const outage = this.#of(partition);
     if (outage !== undefined) this.#restore(outage);
   }
 
   /** Restores a working replica that the metadata calls lost, as after reordered requests. */
-  follow(partition: Partition, image: PartitionImage): void {
+  follow(partition: Replica, image: PartitionImage): void {
     if (this.#assignedTo(image) !== LOST_DIRECTORY || partition.isGone) return;
     if (this.#of(partition) === undefined) this.#enter(partition, "restored", "");
     this.#place(this.#of(partition) as Outage);
   }
 
   /** Records that a replica has moved to another log directory, which may end its outage. */
-  relocated(partition: Partition): void {
+  relocated(partition: Replica): void {
     const outage = this.#of(partition);
     if (outage !== undefined)
       outage.replica = { ...outage.replica, directory: partition.directory };
@@ -166,7 +164,7 @@ export class OfflineReplicas {
   }
 
   /** Stops, and resolves with the partitions whose logs can be closed cleanly or have failed. */
-  async close(): Promise<readonly Partition[]> {
+  async close(): Promise<readonly Replica[]> {
     this.stop();
     for (const outage of this.#outages.values()) {
       while (outage.work !== undefined) await outage.work;
@@ -250,7 +248,7 @@ export class OfflineReplicas {
     this.#outages.delete(idKeyOf(outage.replica));
   }
 
-  #isDispensable(partition: Partition): boolean {
+  #isDispensable(partition: Replica): boolean {
     const cluster = this.#parts.image();
     const { nodeId, placed } = this.#options;
     const image = this.#statusOf(partition)?.image;
@@ -288,10 +286,10 @@ export class OfflineReplicas {
     if (outage.phase === "failed" && partition !== undefined) {
       // Recovery may need free space, and retention can only make some while the log is open.
       if (isFull) return;
-      // A new `Partition` would not know of an ISR change that the metadata does not show yet.
+      // A new `Replica` would not know of an ISR change that the metadata does not show yet.
       const isIsrKnown = partition.inSyncCount === image.isr.length;
       if (!isIsrKnown || partition.wantedInSync() !== undefined) return;
-      this.#parts.leave(partition);
+      partition.leave();
     }
     outage.phase = "closed";
     outage.work = this.#parts.open(outage.replica).then(() => {
@@ -324,7 +322,7 @@ export class OfflineReplicas {
     return this.#outages.get(idKeyOf(replica));
   }
 
-  #partitionOf({ replica }: Outage): Partition | undefined {
+  #partitionOf({ replica }: Outage): Replica | undefined {
     return this.#parts.table.get(replica.topicId, replica.partition);
   }
 }

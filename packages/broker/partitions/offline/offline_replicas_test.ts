@@ -4,11 +4,13 @@ import { Fault } from "@odradek/base";
 import { LOST_DIRECTORY } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { truncateTo } from "../../replica/writing/copy.ts";
+import { deleteRecordsBefore } from "../../replica/writing/removal.ts";
 import { type PartitionSketch, testTopic, testUuid } from "../../testing/images.ts";
 import { type OwnedDraft, ownedPartitions, writeTo } from "../../testing/owned.ts";
 import { batchOf, namesIn, valuesIn } from "../../testing/world.ts";
-import { isInOrder, isOffline } from "../log_directories.ts";
-import { isRefused } from "../refused.ts";
+import { isInOrder, isOffline } from "../../directories/log_directories.ts";
+import { isRefused } from "../../calls/refused.ts";
 
 const test = suite("partitions/offline/offline_replicas");
 
@@ -165,7 +167,7 @@ test("a failed log is reopened with its records and its log start offset", async
   const b = bench();
   await b.follow({ replicas: [1] });
   await writeTo(b, TOPIC, "a", "b");
-  b.find(TOPIC).deleteRecordsBefore(1);
+  deleteRecordsBefore(b.find(TOPIC), 1);
   await b.failLog();
   assert.is(await b.produce(), "KAFKA_STORAGE_ERROR");
   await b.pass(1500);
@@ -185,7 +187,7 @@ test("a reopen lowers the checkpoint files if a truncation could not", async () 
   await writeTo(b, TOPIC, "a");
   await writeTo(b, TOPIC, "b");
   await b.follow(WITHDRAWN);
-  await b.world.settle(b.find(TOPIC).truncateTo(1).catch(String));
+  await b.world.settle(truncateTo(b.find(TOPIC), 1).catch(String));
   b.partitions.checkDirectories();
   await b.pass(1500);
   assert.equal(lowered, [1, 1]);

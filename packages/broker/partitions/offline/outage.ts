@@ -11,8 +11,9 @@
 // | restored   | works, but the metadata may still call it lost | none                            |
 
 import type { NodeId, PartitionRef } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { PartitionImage } from "@odradek/metadata";
-import type { LogDirectory } from "../log_directories.ts";
+import type { LogDirectory } from "../../directories/log_directories.ts";
 
 export type OutagePhase = "unwritable" | "failed" | "leaving" | "held" | "closed" | "restored";
 
@@ -73,7 +74,7 @@ export function newOutage(replica: ReplicaLocation, phase: OutagePhase, nowMs: n
 }
 
 export function reopenBackoffMs(attempts: number): number {
-  return Math.min(REOPEN_BACKOFF_MS_MAX, REOPEN_BACKOFF_MS_MIN * 2 ** attempts);
+  return exponentialBackoff(attempts, REOPEN_BACKOFF_MS_MIN, REOPEN_BACKOFF_MS_MAX);
 }
 
 /** Whether the replica has to be reported as lost now, so that it leaves the ISR. */

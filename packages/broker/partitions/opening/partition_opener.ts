@@ -10,14 +10,19 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import type { TopicConfig } from "@odradek/metadata/configs/mod";
-import { forgetFound, isOffline, type LogDirectory, takeOffline } from "../log_directories.ts";
+import {
+  forgetFound,
+  isOffline,
+  type LogDirectory,
+  takeOffline,
+} from "../../directories/log_directories.ts";
+import { Replica, type ReplicaContext } from "../../replica/replica.ts";
 import type { OfflineReplicas } from "../offline/offline_replicas.ts";
 import { isElectable } from "../offline/outage.ts";
-import { Partition, type PartitionSurroundings } from "../partition.ts";
 import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import type { TopicConfigs } from "../topic_configs.ts";
-import { isAskedFor } from "../writing/flush_policy.ts";
+import { isAskedFor } from "../../replica/writing/flush_policy.ts";
 import type { PartitionHandover } from "./handover.ts";
 import { closeForReopening, hasLostRecords } from "./reopening.ts";
 import { checkpointLowering, openReplicaLog, type ReplicaDisk } from "./replica_log.ts";
@@ -46,13 +51,13 @@ export interface AssignedReplica {
 export class PartitionOpener {
   readonly #options: PartitionsOptions;
   readonly #parts: OpenerParts;
-  readonly #surroundings: PartitionSurroundings;
+  readonly #context: ReplicaContext;
 
   constructor(options: PartitionsOptions, parts: OpenerParts) {
     this.#options = options;
     this.#parts = parts;
-    const { nodeId, fsync, context, cluster } = options;
-    this.#surroundings = { nodeId, fsync, clock: context.clock, cluster, audit: options.audit };
+    const { nodeId, fsync, context, cluster, audit, features } = options;
+    this.#context = { nodeId, fsync, clock: context.clock, cluster, audit, features };
   }
 
   /**
@@ -94,8 +99,9 @@ export class PartitionOpener {
   }
 
   /** Continues a replica that another reactor has released at the same metadata offset. */
-  adopt({ topicId, partition, directoryId, replica, log }: PartitionHandover): void {
-    const { directories, context, follower } = this.#options;
+  adopt(handover: PartitionHandover): void {
+    const { topicId, partition, directoryId, replica, log } = handover;
+    const { directories, context, features } = this.#options;
     const { table, configs, disk } = this.#parts;
     const cluster = this.#parts.image();
     const topic = cluster.topics.get(topicId);
@@ -111,7 +117,7 @@ export class PartitionOpener {
     const logOptions = { config: configs.logOf(config), lowerCheckpoints };
     const { files, clock } = context;
     const owned = table.topic(topic);
-    const adopted = new Partition({
+    const adopted = new Replica({
       topic: topic.name,
       topicId,
       partition,
@@ -120,11 +126,11 @@ export class PartitionOpener {
       log: new PartitionLog(resumedState(log, logOptions, files), files, clock),
       highWatermark: replica.highWatermark,
       traffic: owned.traffic,
-      surroundings: this.#surroundings,
+      context: this.#context,
     });
-    adopted.mobility.resume(replica);
     table.add(adopted, owned);
-    follower?.follow(adopted);
+    adopted.resume(replica);
+    features.adopt(adopted, handover.features);
   }
 
   /** Returns the replica with the newest metadata, unless that has removed it. */
@@ -140,7 +146,7 @@ export class PartitionOpener {
 
   async #reopenLog(
     replica: AssignedReplica,
-    previous: Partition,
+    previous: Replica,
     config: TopicConfig,
   ): Promise<PartitionLog> {
     const { nodeId, context } = this.#options;
@@ -193,15 +199,15 @@ export class PartitionOpener {
    */
   #enter(
     { cluster, topic, image }: AssignedReplica,
-    opened: Pick<Partition, "directory" | "config" | "log">,
+    opened: Pick<Replica, "directory" | "config" | "log">,
   ): void {
-    const { follower, placed, tiering } = this.#options;
+    const { features, placed } = this.#options;
     const { table, offline } = this.#parts;
     const { directory } = opened;
     const { partition } = image;
     const key = offsetsKey(topic.name, partition);
     const owned = table.topic(topic);
-    const added = new Partition({
+    const added = new Replica({
       ...opened,
       topic: topic.name,
       topicId: topic.id,
@@ -211,12 +217,12 @@ export class PartitionOpener {
         directory.checkpoints.highWatermarks.get(key) ??
         0,
       traffic: owned.traffic,
-      surroundings: this.#surroundings,
+      context: this.#context,
     });
-    added.follow(tiering?.()?.admit(added, image) ?? image);
+    features.opened(added, image);
     forgetFound(directory, added);
     table.add(added, owned);
-    follower?.follow(added);
+    added.follow(image);
     offline.opened(added);
     offline.follow(added, image);
     if (hasDirectories(cluster) && this.#assignedTo(image) !== directory.id) {

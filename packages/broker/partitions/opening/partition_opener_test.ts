@@ -8,8 +8,15 @@ import * as assert from "uvu/assert";
 import { logDirectory } from "../../testing/directories.ts";
 import { testTopic, testUuid } from "../../testing/images.ts";
 import { ownedPartitions, writeTo } from "../../testing/owned.ts";
-import { batchOf, namesIn, simulatedWorld, valuesIn, type World } from "../../testing/world.ts";
-import type { LogDirectory } from "../log_directories.ts";
+import {
+  appendTo,
+  batchOf,
+  namesIn,
+  simulatedWorld,
+  valuesIn,
+  type World,
+} from "../../testing/world.ts";
+import type { LogDirectory } from "../../directories/log_directories.ts";
 
 const test = suite("partitions/opening/partition_opener");
 
@@ -53,7 +60,7 @@ test("Partitions.apply recovers after a kill what was written to since the last 
     settle,
   } = world;
   await first.apply({ topics });
-  for (const one of first.partitions.all()) await settle(one.append(batchOf(["a"]), 1));
+  for (const one of first.partitions.all()) await settle(appendTo(one, batchOf(["a"]), 1));
   await settle(first.partitions.close());
   const lines = first.partitions.closedLogs((stopped as LogDirectory).id);
   await settle(writeClosedLogs(files, "/data", { brokerEpoch: 1, lines }));
@@ -68,7 +75,7 @@ test("Partitions.apply recovers after a kill what was written to since the last 
     return owned;
   };
   const second = await start(true);
-  await settle(second.find(FIRST, 1).append(batchOf(["b"]), 1));
+  await settle(appendTo(second.find(FIRST, 1), batchOf(["b"]), 1));
   assert.equal(notes, []);
   const third = await start(false);
   assert.equal(notes, ['Recovered "/data/t-1" from offset 0 to 2']);

@@ -8,14 +8,14 @@ import {
   type PartitionLog,
   tieredStartKey,
 } from "@odradek/log";
-import type { LogDirectory } from "../log_directories.ts";
-import type { Partition } from "../partition.ts";
+import type { LogDirectory } from "../../directories/log_directories.ts";
+import type { Replica } from "../../replica/replica.ts";
 
 /**
  * Closes the log of a partition that is no longer used. Returns its log directory as a start after
  * a crash would find it. Fault "disk" if the files are missing: an empty log would hide the loss.
  */
-export async function closeForReopening(previous: Partition, files: Files): Promise<LogDirectory> {
+export async function closeForReopening(previous: Replica, files: Files): Promise<LogDirectory> {
   const { log, directory, topic, partition } = previous;
   await log.tasks.close();
   await previous.holdWrites();
@@ -51,7 +51,7 @@ export async function closeForReopening(previous: Partition, files: Files): Prom
  * its uncommitted records, because followers may have them in the same leader epoch.
  */
 export function hasLostRecords(
-  previous: Partition,
+  previous: Replica,
   { endOffset }: PartitionLog,
   isLeader: boolean,
 ): boolean {

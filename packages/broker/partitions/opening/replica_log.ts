@@ -18,8 +18,8 @@ import {
   writeTopicId,
 } from "@odradek/log";
 import type { ClusterImage } from "@odradek/metadata";
-import type { CheckpointEntry } from "../../checkpoint_files.ts";
-import type { LogDirectory } from "../log_directories.ts";
+import type { CheckpointEntry } from "../../directories/checkpoint_files.ts";
+import type { LogDirectory } from "../../directories/log_directories.ts";
 import { claimDirectoryName } from "./case_collisions.ts";
 
 export interface PlacedReplica {

@@ -5,7 +5,7 @@ import type { Checkpoints, PartitionLog } from "@odradek/log";
 import { SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { CheckpointEntry } from "../../checkpoint_files.ts";
+import type { CheckpointEntry } from "../../directories/checkpoint_files.ts";
 import { logDirectory } from "../../testing/directories.ts";
 import { clusterImage, testUuid } from "../../testing/images.ts";
 import { batchOf, openTestLog, simulatedWorld } from "../../testing/world.ts";

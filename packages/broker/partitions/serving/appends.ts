@@ -1,14 +1,16 @@
 // Answers the appends of Produce requests: with acks=all when the in-sync replicas have the batch,
-// else when it is in the leader's log. `writing/append.ts` does the appending.
+// else when it is in the leader's log. `replica/writing/append.ts` does the appending.
 
 import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import { RejectedFirstBatches } from "../batches/first_batches.ts";
-import { claimSpace, fullVolumeFault } from "../writing/free_space.ts";
-import type { Appended, Partition } from "../partition.ts";
-import { type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
+import { RejectedFirstBatches } from "../../replica/batches/first_batches.ts";
+import { claimSpace, fullVolumeFault } from "../../directories/free_space.ts";
+import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { appendFromClient } from "../../replica/writing/append.ts";
+import type { Appended } from "../../replica/writing/appended.ts";
 import type {
   AppendAnswer,
   AppendCall,
@@ -18,10 +20,11 @@ import type {
   TransactionTerms,
 } from "../service.ts";
 import type { CacheEviction } from "../upkeep/cache_eviction.ts";
-import { SharedAppend } from "../writing/shared_write.ts";
-import { type GatheringTerms, WriteTurn } from "../writing/write_turn.ts";
+import { SharedAppend } from "../../replica/writing/shared_write.ts";
+import { type GatheringTerms, WriteTurn } from "../../replica/writing/write_turn.ts";
 import { CommitWait, whenDecided } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
+import type { ProducerLimit } from "./producer_limit.ts";
 import { TransactionEntry, type TransactionEntryOptions } from "./transaction_entry.ts";
 
 const ACKS_ALL = -1;
@@ -40,7 +43,7 @@ const WITHOUT_LOG_START = new Set<ErrorName>([
 ]);
 
 interface WantedAppend {
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly sizeBytes: number;
   readonly acks: number;
   readonly timeoutMs: number;
@@ -70,6 +73,8 @@ export interface AppendsOptions {
   readonly transactions?: TransactionEntryOptions | undefined;
   /** As `OwnPartitionsOptions.eviction`. */
   readonly eviction?: CacheEviction | undefined;
+  /** As `OwnPartitionsOptions.producerLimit`. */
+  readonly producerLimit?: ProducerLimit | undefined;
 }
 
 export class Appends {
@@ -78,6 +83,7 @@ export class Appends {
   readonly #turn: WriteTurn;
   readonly #entry: TransactionEntry | undefined;
   readonly #eviction: CacheEviction | undefined;
+  readonly #producerLimit: ProducerLimit | undefined;
   readonly #rejected = new RejectedFirstBatches();
   /** How many appends wait for the in-sync replicas. */
   waiting = 0;
@@ -85,6 +91,7 @@ export class Appends {
   constructor(access: PartitionAccess, options: AppendsOptions) {
     const { clock, gathering, transactions } = options;
     this.#eviction = options.eviction;
+    this.#producerLimit = options.producerLimit;
     this.#access = access;
     this.#clock = clock;
     this.#turn = new WriteTurn(clock, gathering);
@@ -156,7 +163,7 @@ export class Appends {
 
   /** As `TransactionEntry.confirm`. */
   #confirm(
-    partition: Partition,
+    partition: Replica,
     { batch }: AppendCall,
     transaction: TransactionTerms,
   ): Promise<void> | undefined {
@@ -166,7 +173,7 @@ export class Appends {
 
   /** Appends after the turn of the event loop in which the call came. */
   async #appendLater(
-    partition: Partition,
+    partition: Replica,
     call: AppendCall,
     terms: AppendTerms,
   ): Promise<CallOutcome<AppendAnswer>> {
@@ -176,18 +183,19 @@ export class Appends {
     return outcome as CallOutcome<AppendAnswer>;
   }
 
-  #append(partition: Partition, call: AppendCall, { timeoutMs }: AppendTerms): AppendResult {
+  #append(partition: Replica, call: AppendCall, { timeoutMs }: AppendTerms): AppendResult {
     const { leaderEpoch, traffic } = partition;
     traffic.produceRequests++;
     const { length: sizeBytes } = call.batch;
     const wanted: WantedAppend = { partition, sizeBytes, acks: call.acks, timeoutMs, leaderEpoch };
     try {
       if (!claimSpace(partition.directory, sizeBytes)) {
-        partition.checkLeader();
+        partition.check("write");
         throw fullVolumeFault(partition.directory);
       }
       const batch = new Batch(call.batch);
-      const appended = partition.appendProduced(batch, {
+      this.#producerLimit?.admit(partition, batch, call.isFlooding === true);
+      const appended = appendFromClient(partition, batch, {
         acks: call.acks,
         turn: this.#turn,
         isGuarded:
@@ -272,11 +280,11 @@ function isLed({ partition, leaderEpoch }: WantedAppend): boolean {
   return partition.isLeaderIn(leaderEpoch);
 }
 
-function isCommitted(partition: Partition, { nextOffset }: Appended): boolean {
+function isCommitted(partition: Replica, { nextOffset }: Appended): boolean {
   return partition.highWatermark >= nextOffset;
 }
 
-function withLogStart(refused: Refused, { log }: Partition): Refused {
+function withLogStart(refused: Refused, { log }: Replica): Refused {
   return WITHOUT_LOG_START.has(refused.refused)
     ? refused
     : { ...refused, logStartOffset: log.logStartOffset };

@@ -3,6 +3,8 @@
 import { Fault, nodeId, type Uuid } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { fetchedBy } from "../../replica/isr/followers.ts";
+import { deleteRecordsBefore } from "../../replica/writing/removal.ts";
 import { partitionImage } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
 import {
@@ -18,7 +20,7 @@ import {
   TOPICS,
 } from "../../testing/partition_calls.ts";
 import { batchOf } from "../../testing/world.ts";
-import { isRefused } from "../refused.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type { Outcomes } from "../service.ts";
 
 const test = suite("partitions/serving/appends");
@@ -110,7 +112,7 @@ test("OwnPartitions.append that waits is refused when the topic is deleted", asy
 test("OwnPartitions.append tells where the log starts with errors as Kafka does", async () => {
   const { service, find } = await openTopics();
   await service.append([appendCall(ALPHA, ["a", "b", "c"])], { timeoutMs: 100 });
-  find(ALPHA).deleteRecordsBefore(2);
+  deleteRecordsBefore(find(ALPHA), 2);
   const control = batchOf(["a"], { isControl: true }).bytes;
   const broken = batchOf(["a"]).bytes;
   broken[broken.length - 2] = 0x77;
@@ -153,7 +155,12 @@ test("OwnPartitions.append decides for each partition of a request when that cha
   const calls = TOPICS.map(({ id }) => appendCall(id as Uuid, ["a"], -1));
   const appending = service.append(calls, { timeoutMs: 1000 });
   assert.is(service.waiting.produces, 3);
-  find(ALPHA).fetchedBy(nodeId(2), { offset: 1, startOffset: 0, brokerEpoch: -1, leaderEpoch: -1 });
+  fetchedBy(find(ALPHA), nodeId(2), {
+    offset: 1,
+    startOffset: 0,
+    brokerEpoch: -1,
+    leaderEpoch: -1,
+  });
   for (const id of [ALPHA, BETA]) find(id).follow(partitionImage(MOVED));
   const outcomes = await world.settle(appending);
   assert.equal(

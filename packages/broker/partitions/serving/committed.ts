@@ -3,12 +3,13 @@
 
 import type { Clock, Timer } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../partition.ts";
-import type { Watcher } from "../waiters.ts";
+import type { Watcher } from "../../calls/waiters.ts";
+import { checkStillInSync } from "../../replica/isr/checks.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
 export interface CommitTarget {
-  readonly partition: Partition;
+  readonly partition: Replica;
   /** The leader epoch in which the records were appended. */
   readonly leaderEpoch: number;
   /** Everything below it is to be committed. */
@@ -97,9 +98,9 @@ export class CommitWait implements Watcher {
   }
 }
 
-function resultOfCommit(partition: Partition): "committed" | Refusal {
+function resultOfCommit(partition: Replica): "committed" | Refusal {
   try {
-    partition.checkStillInSync();
+    checkStillInSync(partition);
     return "committed";
   } catch (error) {
     if (error instanceof Refusal) return error;

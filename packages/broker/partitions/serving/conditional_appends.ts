@@ -6,8 +6,9 @@ import type { Clock } from "@odradek/base";
 import { copyBytes } from "@odradek/base/mapped_memory";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import { fetchFrom } from "../fetch.ts";
-import type { Partition } from "../partition.ts";
+import { fetchFrom } from "../../replica/reading/fetch.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { appendOwn } from "../../replica/writing/append.ts";
 import type {
   AppendAtCall,
   AppendAtResult,
@@ -24,7 +25,7 @@ const CONSUMER = -1;
 export class ConditionalAppends {
   readonly #access: PartitionAccess;
   readonly #clock: Clock;
-  readonly #conflicts = new WeakMap<Partition, number>();
+  readonly #conflicts = new WeakMap<Replica, number>();
 
   constructor(access: PartitionAccess, clock: Clock) {
     this.#access = access;
@@ -42,14 +43,15 @@ export class ConditionalAppends {
   }
 
   async #append(
-    partition: Partition,
+    partition: Replica,
     { batch, offset }: AppendAtCall,
     { timeoutMs }: AppendTerms,
   ): Promise<AppendAtResult> {
     const { leaderEpoch } = partition;
     let appendedEnd: number | undefined;
     try {
-      appendedEnd = (await partition.appendOwn(new Batch(batch), leaderEpoch, offset)).nextOffset;
+      appendedEnd = (await appendOwn(partition, new Batch(batch), { leaderEpoch, offset }))
+        .nextOffset;
     } catch (error) {
       if (!(error instanceof Refusal) || error.error !== "OFFSET_OUT_OF_RANGE") throw error;
       this.#conflicts.set(partition, ((this.#conflicts.get(partition) ?? 0) + 1) | 0);
@@ -62,8 +64,8 @@ export class ConditionalAppends {
   }
 }
 
-async function read(partition: Partition, call: CommittedReadCall): Promise<CommittedBatches> {
-  partition.checkLeader();
+async function read(partition: Replica, call: CommittedReadCall): Promise<CommittedBatches> {
+  partition.check("read");
   // A new leader's high watermark can be lower than what its predecessor has acknowledged.
   if (!partition.isHighWatermarkKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
   const { offset, lastEpoch: lastFetchedEpoch, bytesMax } = call;

@@ -2,12 +2,12 @@
 // hear of something else, such as a new leader.
 
 import { type Clock, Fault } from "@odradek/base";
-import type { Throttle } from "../../replication/throttle.ts";
-import { bytesFor, type FetchTerms } from "../fetch.ts";
-import type { Partition } from "../partition.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { Throttle } from "../../replica/throttle.ts";
+import { bytesFor, type FetchTerms } from "../../replica/reading/fetch.ts";
 import type { Partitions } from "../partitions.ts";
 import type { FetchCall, WaitTerms } from "../service.ts";
-import { type Waitable, whenReady } from "../waiters.ts";
+import { type Waitable, Waiters, whenReady } from "../../calls/waiters.ts";
 
 export interface DataWaitsOptions {
   readonly partitions: Partitions;
@@ -18,10 +18,13 @@ export interface DataWaitsOptions {
 
 interface WatchedCall {
   readonly call: FetchCall;
-  readonly partition: Partition;
+  readonly partition: Replica;
   /** The leader epoch at first. A newer one ends the wait, so that the client learns it. */
   readonly leaderEpoch: number;
 }
+
+/** Each wakeup checks all partitions, so a wait for more than these coalesces its wakeups. */
+const DIRECT_PARTITIONS_MAX = 64;
 
 export class DataWaits {
   readonly #options: DataWaitsOptions;
@@ -39,13 +42,16 @@ export class DataWaits {
     const isFollower = replicaId >= 0;
     const watched = this.#watch(calls);
     const reader = isFollower ? { replicaId, isReadCommitted, throttle } : terms;
-    const waitables = waitablesOf(watched, terms);
+    const sources = waitablesOf(watched, terms);
+    const relay = watched.length > DIRECT_PARTITIONS_MAX ? coalesced(sources) : undefined;
+    const waitables = relay === undefined ? sources : [relay];
     const isReady = (): boolean =>
       resting?.isAwake() === true || bytesForAll(watched, reader) >= bytesMin;
     this.waiting++;
     return new Promise((resolve) =>
       whenReady({ waitables, isReady, timeoutMs, clock, signal }, (end) => {
         this.waiting--;
+        relay?.end();
         // Other appends of the same turn go to the follower in the same response.
         if (end === "ready" && isFollower) clock.soon(resolve);
         else resolve();
@@ -63,6 +69,22 @@ export class DataWaits {
     }
     return watched;
   }
+}
+
+/** Wakes once, in a microtask, after any number of changes of the sources. */
+function coalesced(sources: readonly Waitable[]): Waitable & { end(): void } {
+  const waiters = new Waiters();
+  let pending: Promise<void> | undefined;
+  const wake = (): void => {
+    pending = undefined;
+    waiters.wake();
+  };
+  const watcher = { look: () => void (pending ??= Promise.resolve().then(wake)) };
+  for (const source of sources) source.waiters.add(watcher);
+  const end = (): void => {
+    for (const source of sources) source.waiters.remove(watcher);
+  };
+  return { waiters, end };
 }
 
 function waitablesOf(
@@ -87,7 +109,7 @@ function bytesForAll(watched: readonly WatchedCall[], terms: FetchTerms): number
 }
 
 /** Ends the wait if the disk fails. The next fetch will report it. */
-function bytesOrFault(partition: Partition, call: FetchCall, terms: FetchTerms): number {
+function bytesOrFault(partition: Replica, call: FetchCall, terms: FetchTerms): number {
   try {
     return bytesFor(partition, call, terms);
   } catch (error) {

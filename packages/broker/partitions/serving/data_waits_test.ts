@@ -1,7 +1,9 @@
 // What ends the wait of a fetch, and what does not.
 
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { Waiters } from "../../calls/waiters.ts";
 import type { ServiceBench } from "../../testing/owned.ts";
 import {
   ALPHA,
@@ -16,6 +18,7 @@ import {
   TOPICS,
 } from "../../testing/partition_calls.ts";
 import type { FetchCall, WaitTerms } from "../service.ts";
+import { DataWaits } from "./data_waits.ts";
 
 const test = suite("partitions/serving/data_waits");
 
@@ -102,6 +105,34 @@ test("OwnPartitions.fetch tells a topic that goes from a partition that others l
   assert.equal(sizes(await owned.service.fetch([fetchCall(BETA)], limits(1))), [
     "NOT_LEADER_OR_FOLLOWER",
   ]);
+});
+
+test("the work of waking all partitions of a fetch grows linearly with their number", async () => {
+  for (const length of [100, 1000]) {
+    let [checks, epoch] = [0, 1];
+    const replicas = Array.from({ length }, () => ({
+      ...{ waiters: new Waiters(), followers: { waiters: new Waiters() } },
+      ...{ role: "leader", origin: "local", isLeader: true, highWatermark: 0 },
+      log: { endOffset: 0, logStartOffset: 0 },
+      get leaderEpoch() {
+        checks++;
+        return epoch;
+      },
+    }));
+    const partitions = { get: (_: unknown, index: number) => replicas[index] };
+    const clock = new SimulatedClock();
+    const waits = new DataWaits({ partitions, clock } as never);
+    const calls = replicas.map((_, partition) => ({ partition, fetchOffset: 0 }) as FetchCall);
+    void waits.untilReady(calls, terms({ replicaId: 2 }));
+    for (const { waiters } of replicas) waiters.wake();
+    await clock.runUntil(1);
+    assert.ok(checks <= 4 * length, `${checks} checks`);
+    assert.is(waits.waiting, 1);
+    epoch++;
+    replicas[3]?.waiters.wake();
+    await clock.runUntil(2);
+    assert.equal([waits.waiting, replicas[0]?.waiters.size], [0, 0]);
+  }
 });
 
 test.run();

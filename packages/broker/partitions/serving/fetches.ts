@@ -1,10 +1,10 @@
 // Answers Fetch requests of consumers and followers: reads one partition after the other until the
 // answer is full. `../fetch.ts` reads a single one.
 
-import type { Throttle } from "../../replication/throttle.ts";
-import { type Fetched, type FetchTerms, fetchFrom } from "../fetch.ts";
-import type { Partition } from "../partition.ts";
-import { type CallOutcome, isReadRefused, refusedBy } from "../refused.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { Throttle } from "../../replica/throttle.ts";
+import { type Fetched, type FetchTerms, fetchFrom } from "../../replica/reading/fetch.ts";
+import { type CallOutcome, isReadRefused, refusedBy } from "../../calls/refused.ts";
 import type { FetchAnswer, FetchCall, FetchLimits, MaybePromise, Outcomes } from "../service.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
@@ -62,7 +62,7 @@ export class Fetches {
   }
 
   #fetch(call: FetchCall, left: RemainingLimits): MaybePromise<CallOutcome<FetchAnswer>> {
-    let partition: Partition | undefined;
+    let partition: Replica | undefined;
     try {
       partition = this.#access.find(call);
       const found = partition;
@@ -79,7 +79,7 @@ export class Fetches {
 }
 
 /** Counts the bytes of an answer as sent to a consumer or to a follower. */
-function counted(fetched: Fetched, partition: Partition, { replicaId }: FetchTerms): Fetched {
+function counted(fetched: Fetched, partition: Replica, { replicaId }: FetchTerms): Fetched {
   const { traffic } = partition;
   if (replicaId < 0) {
     traffic.bytesOut += fetched.sizeBytes;

@@ -2,10 +2,10 @@
 // With the answer to a fetch they learn where to look how far the partition may be read. If there
 // is much to read, they are also lent a stretch of the log.
 
-import type { FetchTerms } from "../fetch.ts";
-import type { Partition } from "../partition.ts";
+import type { FetchTerms } from "../../replica/reading/fetch.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { FetchAnswer, FetchCall } from "../service.ts";
-import type { Watcher } from "../waiters.ts";
+import type { Watcher } from "../../calls/waiters.ts";
 import type { EndsBoard, LentPartition, LentStretch } from "./lent.ts";
 
 /** Longer answers are worth a question. */
@@ -15,7 +15,7 @@ const STRETCH_BATCHES = 256;
 
 export class Lending {
   readonly #board: EndsBoard;
-  readonly #published = new WeakMap<Partition, PublishedEnds>();
+  readonly #published = new WeakMap<Replica, PublishedEnds>();
 
   constructor(board: EndsBoard) {
     this.#board = board;
@@ -23,7 +23,7 @@ export class Lending {
 
   /** Returns undefined if the other reactor has to ask each time. */
   lend(
-    partition: Partition,
+    partition: Replica,
     {
       call,
       terms,
@@ -48,7 +48,7 @@ export class Lending {
     return { row, mark, leaderEpoch, logStartOffset, stretch };
   }
 
-  #publish(partition: Partition): PublishedEnds | undefined {
+  #publish(partition: Replica): PublishedEnds | undefined {
     const row = this.#board.open();
     if (row === undefined) return undefined;
     const published = new PublishedEnds(partition, this.#board, row);
@@ -63,7 +63,7 @@ function mayGoOn({ bytesMax }: FetchCall, { sizeBytes }: FetchAnswer): boolean {
 }
 
 function stretchFor(
-  partition: Partition,
+  partition: Replica,
   { fetchOffset: offset }: FetchCall,
   { sizeBytes }: FetchAnswer,
 ): LentStretch | undefined {
@@ -93,14 +93,14 @@ function stretchFor(
 class PublishedEnds implements Watcher {
   readonly row: number;
   mark: number;
-  readonly #partition: Partition;
+  readonly #partition: Replica;
   readonly #board: EndsBoard;
   #leaderId: number;
   #leaderEpoch: number;
   #logStartOffset: number;
   #highWatermark: number;
 
-  constructor(partition: Partition, board: EndsBoard, row: number) {
+  constructor(partition: Replica, board: EndsBoard, row: number) {
     this.row = row;
     this.#partition = partition;
     this.#board = board;

@@ -4,13 +4,13 @@
 
 import { type Clock, Fault, type PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
-import type { Throttle } from "../../replication/throttle.ts";
-import type { FetchTerms } from "../fetch.ts";
-import { endOfEpoch, type OffsetAtTime, offsetFor } from "../offsets.ts";
-import type { Partition } from "../partition.ts";
+import type { Replica } from "../../replica/replica.ts";
+import type { Throttle } from "../../replica/throttle.ts";
+import type { FetchTerms } from "../../replica/reading/fetch.ts";
+import { endOfEpoch, type OffsetAtTime, offsetFor } from "../../replica/reading/offsets.ts";
 import type { Partitions } from "../partitions.ts";
-import { attempt, type CallOutcome, refusedBy } from "../refused.ts";
-import { Rest, type RestWish } from "../replica/rest.ts";
+import { attempt, type CallOutcome, refusedBy } from "../../calls/refused.ts";
+import { Rest, type RestWish } from "../../replica/reading/rest.ts";
 import type {
   AppendAnswer,
   AppendAtCall,
@@ -41,22 +41,25 @@ import type {
   ReadElsewhere,
   WaitTerms,
 } from "../service.ts";
-import type { DirectoryPreference } from "../log_directories.ts";
+import type { DirectoryPreference } from "../../directories/log_directories.ts";
 import type { CacheEviction } from "../upkeep/cache_eviction.ts";
-import type { GatheringTerms } from "../writing/write_turn.ts";
+import type { GatheringTerms } from "../../replica/writing/write_turn.ts";
 import { Appends } from "./appends.ts";
 import { ConditionalAppends } from "./conditional_appends.ts";
+import type { CopyAppender } from "./copy_appender.ts";
 import { DataWaits } from "./data_waits.ts";
 import { Fetches } from "./fetches.ts";
 import { Lending } from "./lending.ts";
 import type { EndsBoard, LentPartition } from "./lent.ts";
 import { PartitionAccess } from "./partition_access.ts";
+import type { ProducerLimit } from "./producer_limit.ts";
 import { RecordDeletions } from "./record_deletions.ts";
 import { TransactionEnds } from "./transaction_ends.ts";
 import type { TransactionEntryOptions } from "./transaction_entry.ts";
 
 export interface OwnPartitionsOptions {
   readonly clock: Clock;
+  readonly appendCopy: CopyAppender;
   /** Holds back what followers get. */
   readonly throttle?: Throttle | undefined;
   /** Says when clients' batches are written together. Default: where that pays. */
@@ -67,13 +70,8 @@ export interface OwnPartitionsOptions {
   readonly board?: EndsBoard | undefined;
   /** Is told what producers write. Absent: consumed records stay in the page cache. */
   readonly eviction?: CacheEviction | undefined;
-}
-
-let copyAppends: typeof import("./copy_appends.ts") | undefined;
-
-/** A simulation calls this in advance, because an import does not run in simulated time. */
-export async function loadCopyAppends(): Promise<NonNullable<typeof copyAppends>> {
-  return (copyAppends ??= await import("./copy_appends.ts"));
+  /** Absent: every new producer id is accepted. */
+  readonly producerLimit?: ProducerLimit | undefined;
 }
 
 export class OwnPartitions implements PartitionService {
@@ -86,6 +84,7 @@ export class OwnPartitions implements PartitionService {
   readonly #deletions: RecordDeletions;
   readonly #ends: TransactionEnds;
   readonly #conditional: ConditionalAppends;
+  readonly #appendCopy: CopyAppender;
   readonly #lending: Lending | undefined;
 
   constructor(partitions: Partitions, options: OwnPartitionsOptions) {
@@ -99,6 +98,7 @@ export class OwnPartitions implements PartitionService {
     this.#deletions = new RecordDeletions(this.#access, clock);
     this.#ends = new TransactionEnds(this.#access, clock);
     this.#conditional = new ConditionalAppends(this.#access, clock);
+    this.#appendCopy = options.appendCopy;
     this.#lending = board && new Lending(board);
   }
 
@@ -165,7 +165,7 @@ export class OwnPartitions implements PartitionService {
 
   /** `PartitionAccess.answer` would keep the partition here while a search waits for the store. */
   async #offset(call: OffsetCall): Promise<CallOutcome<OffsetAtTime>> {
-    let partition: Partition | undefined;
+    let partition: Replica | undefined;
     try {
       partition = this.#access.find(call);
       return await offsetFor(partition, call, this.#partitions.reader.search);
@@ -193,9 +193,9 @@ export class OwnPartitions implements PartitionService {
   appendCopy(calls: readonly CopyCall[]): Promise<Outcomes<CopyResult>> {
     const [access, deletions] = [this.#access, this.#deletions];
     const context = { access, deletions, reader: this.#partitions.reader, clock: this.#clock };
-    const append = async (partition: Partition, call: CopyCall) =>
-      (await loadCopyAppends()).appendCopy(partition, call, context);
-    return Promise.all(calls.map((call) => this.#access.answer(call, (one) => append(one, call))));
+    return Promise.all(
+      calls.map((call) => access.answer(call, (one) => this.#appendCopy(one, call, context))),
+    );
   }
 
   readCommitted(calls: readonly CommittedReadCall[]): Promise<Outcomes<CommittedBatches>> {

@@ -3,9 +3,9 @@
 
 import { Fault, type PartitionRef, type Uuid } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Partition } from "../partition.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { Partitions } from "../partitions.ts";
-import { type CallOutcome, type Refused, refusedBy } from "../refused.ts";
+import { type CallOutcome, type Refused, refusedBy } from "../../calls/refused.ts";
 
 export class PartitionAccess {
   readonly #partitions: Partitions;
@@ -15,7 +15,7 @@ export class PartitionAccess {
   }
 
   /** Refuses with KAFKA_STORAGE_ERROR if the replica cannot be used, or like `notLed`. */
-  find({ topicId, partition }: PartitionRef): Partition {
+  find({ topicId, partition }: PartitionRef): Replica {
     const found = this.#partitions.usable(topicId, partition);
     if (found === undefined) throw this.notLed(topicId);
     return found;
@@ -34,9 +34,9 @@ export class PartitionAccess {
   /** Finds the partition of a call, and answers with the result of `action` or its error. */
   async answer<T extends object>(
     call: PartitionRef,
-    action: (partition: Partition) => Promise<T>,
+    action: (partition: Replica) => Promise<T>,
   ): Promise<CallOutcome<T>> {
-    let partition: Partition;
+    let partition: Replica;
     try {
       partition = this.find(call);
     } catch (error) {
@@ -47,21 +47,21 @@ export class PartitionAccess {
 
   /** Returns the result of `action`, or what `refused` makes of its error. */
   async attempt<T extends object>(
-    partition: Partition,
+    partition: Replica,
     action: () => Promise<T>,
   ): Promise<CallOutcome<T>> {
-    partition.mobility.beginRequest();
+    partition.beginRequest();
     try {
       return await action();
     } catch (error) {
       return this.refused(partition, error);
     } finally {
-      partition.mobility.endRequest();
+      partition.endRequest();
     }
   }
 
   /** Turns an error into an answer. Reports faults: a failed disk concerns other partitions too. */
-  refused(partition: Partition, error: unknown): Refused {
+  refused(partition: Replica, error: unknown): Refused {
     if (error instanceof Fault) this.#partitions.failed(partition, error);
     return refusedBy(error);
   }

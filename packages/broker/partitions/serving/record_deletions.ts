@@ -2,11 +2,12 @@
 // all living followers have deleted them too, and for a tiered topic until the manifest has.
 
 import type { Clock } from "@odradek/base";
-import type { Partition } from "../partition.ts";
-import { checkWritable } from "../replica/checks.ts";
-import { uploadedEndOf } from "../replica/tiering.ts";
+import { lowWatermark } from "../../replica/isr/followers.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { uploadedEndOf } from "../../replica/tiering.ts";
+import { deleteRecordsBefore } from "../../replica/writing/removal.ts";
 import type { DeleteAnswer, DeleteCall, DeleteTerms, Outcomes } from "../service.ts";
-import { waitFor } from "../waiters.ts";
+import { waitFor } from "../../calls/waiters.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
 export class RecordDeletions {
@@ -24,7 +25,7 @@ export class RecordDeletions {
     return await Promise.all(
       calls.map((call) =>
         this.#access.answer(call, (partition) => {
-          checkWritable(partition);
+          partition.check("write");
           return this.deleteBefore(partition, call.offset, terms);
         }),
       ),
@@ -32,12 +33,12 @@ export class RecordDeletions {
   }
 
   async deleteBefore(
-    partition: Partition,
+    partition: Replica,
     offset: number,
     { timeoutMs }: DeleteTerms,
   ): Promise<DeleteAnswer> {
     const { leaderEpoch, tiering } = partition;
-    const startOffset = partition.deleteRecordsBefore(offset);
+    const startOffset = deleteRecordsBefore(partition, offset);
     const withdraw = tiering?.requestStart(startOffset);
     // The client must also retry if tiering is turned on or off meanwhile.
     const isLed = (): boolean => partition.isLeaderIn(leaderEpoch) && partition.tiering === tiering;
@@ -46,13 +47,13 @@ export class RecordDeletions {
     this.waiting++;
     const end = await waitFor({
       waitables: [partition],
-      isReady: () => !isLed() || (isConfirmed() && partition.lowWatermark >= startOffset),
+      isReady: () => !isLed() || (isConfirmed() && lowWatermark(partition) >= startOffset),
       timeoutMs,
       clock: this.#clock,
     });
     this.waiting--;
     withdraw?.();
     if (!isLed()) throw this.#access.notLed(partition.topicId);
-    return { lowWatermark: partition.lowWatermark, isLate: end !== "ready" };
+    return { lowWatermark: lowWatermark(partition), isLate: end !== "ready" };
   }
 }

@@ -1,9 +1,9 @@
 // Ends transactions in the partitions that this reactor owns, and answers when the in-sync replicas
-// have the markers. `writing/markers.ts` writes them.
+// have the markers. `replica/writing/markers.ts` writes them.
 
 import type { Clock } from "@odradek/base";
-import type { Partition } from "../partition.ts";
-import { checkWritable } from "../replica/checks.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { endTransactions } from "../../replica/writing/markers.ts";
 import type { EndAnswer, EndCall, EndTerms, Outcomes } from "../service.ts";
 import { untilCommitted } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
@@ -26,15 +26,13 @@ export class TransactionEnds {
   }
 
   async #end(
-    partition: Partition,
+    partition: Replica,
     { markers }: EndCall,
     { timeoutMs }: EndTerms,
   ): Promise<EndAnswer> {
-    // The coordinator does not retry the rejection of a mirror, so only its leader may return it.
-    if (partition.config.isMirror) partition.checkLeader();
-    checkWritable(partition);
+    partition.check("write");
     const { leaderEpoch } = partition;
-    const { nextOffset, refusals } = await partition.endTransactions(markers);
+    const { nextOffset, refusals } = await endTransactions(partition, markers);
     const wanted = { partition, leaderEpoch, nextOffset };
     const isAnyWritten = refusals.includes(undefined);
     if (isAnyWritten) await untilCommitted(this.#access, wanted, { timeoutMs, clock: this.#clock });

@@ -4,11 +4,11 @@
 import { readBatches } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { TransactionMarker } from "../../coordinators/fold.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import { type PartitionSketch, testTopic, testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
-import { batchOf } from "../../testing/world.ts";
-import { isRefused } from "../refused.ts";
+import { appendTo, batchOf } from "../../testing/world.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type { EndAnswer, Outcomes } from "../service.ts";
 
 const test = suite("serving/transaction_ends");
@@ -27,7 +27,7 @@ async function bench(sketch: PartitionSketch = {}) {
   const { world, service } = owned;
   const begin = async (producerId: number, producerEpoch = 3): Promise<void> => {
     const producer = { producerId, producerEpoch, baseSequence: 0, isTransactional: true };
-    await world.settle(partition.append(batchOf(["x"], producer), 1));
+    await world.settle(appendTo(partition, batchOf(["x"], producer), 1));
   };
   const ending = (...markers: TransactionMarker[]) =>
     service.endTransactions([{ ...AT, markers }], { timeoutMs: 1000 });

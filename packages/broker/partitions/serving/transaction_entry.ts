@@ -5,10 +5,20 @@
 import type { Clock } from "@odradek/base";
 import type { FirstBatch, TransactionGuard } from "@odradek/log";
 import type { ErrorName } from "@odradek/protocol/errors";
-import type { MembershipQuestion } from "../../transactions/verification/request.ts";
-import { producerRefusal } from "../../transactions/verification/producer_refusals.ts";
-import type { Partition } from "../partition.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { producerRefusal } from "./producer_refusals.ts";
 import type { TransactionTerms } from "../service.ts";
+
+/** Asks whether a partition is in a producer's transaction. */
+export interface MembershipQuestion {
+  readonly transactionalId: string;
+  readonly producerId: number;
+  readonly epoch: number;
+  readonly topic: string;
+  readonly partition: number;
+  /** Whether the coordinator adds the partition if it is not there. */
+  readonly adds: boolean;
+}
 
 export interface TransactionEntryOptions {
   /** As `TransactionMembership.ask`. */
@@ -38,11 +48,11 @@ export class TransactionEntry {
    * rejects with Refusal, as producers should hear it.
    */
   confirm(
-    partition: Partition,
+    partition: Replica,
     batch: FirstBatch,
     terms: TransactionTerms,
   ): Promise<void> | undefined {
-    partition.checkLeader();
+    partition.check("lead");
     const guardTerms = { raisesEpoch: terms.adds, sinceMs: this.#clock.now() };
     const guard = partition.log.producers.guard(batch, guardTerms);
     if (guard === undefined || guard.isConfirmed) return undefined;

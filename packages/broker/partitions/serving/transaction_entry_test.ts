@@ -7,9 +7,9 @@ import * as assert from "uvu/assert";
 import { testTopic, testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
 import { batchOf } from "../../testing/world.ts";
-import type { MembershipQuestion } from "../../transactions/verification/request.ts";
-import { isRefused } from "../refused.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type { AppendAnswer, AppendCall, Outcomes } from "../service.ts";
+import type { MembershipQuestion } from "./transaction_entry.ts";
 
 const test = suite("serving/transaction_entry");
 

@@ -7,8 +7,9 @@
 
 import { type Clock, sleep } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { Slices } from "../../slices.ts";
-import type { Partition } from "../partition.ts";
+import { Slices } from "../../calls/slices.ts";
+import type { ReplicaFeature } from "../../replica/feature.ts";
+import type { Replica } from "../../replica/replica.ts";
 
 const ENABLE = "odradek.log.cache.eviction.enable";
 const THRESHOLD = "odradek.log.cache.eviction.bytes.per.second";
@@ -30,7 +31,7 @@ export interface CacheEvictionOptions {
   readonly config: () => ResolvedConfig;
   /** The memory that the node may use. Undefined: only a configured threshold applies. */
   readonly memoryBytes: number | undefined;
-  readonly isUnderReplicated: (partition: Partition) => boolean;
+  readonly isUnderReplicated: (partition: Replica) => boolean;
   readonly info: (line: string) => void;
 }
 
@@ -39,11 +40,11 @@ export interface CacheEvictionTotals {
   readonly cacheEvictionSuspensions: number;
 }
 
-export class CacheEviction {
+export class CacheEviction implements ReplicaFeature {
   readonly #options: CacheEvictionOptions;
   /** The partitions that were written lately. Undefined while the rate is below the threshold. */
-  #written: Map<Partition, Readers> | undefined;
-  readonly #history = new WeakMap<Partition, History>();
+  #written: Map<Replica, Readers> | undefined;
+  readonly #history = new WeakMap<Replica, History>();
   /** Produced since `#checkedMs`. */
   #bytes = 0;
   #checkBytes = 0;
@@ -65,7 +66,7 @@ export class CacheEviction {
   }
 
   /** Called for each batch of a producer. */
-  produced(partition: Partition, sizeBytes: number): void {
+  produced(partition: Replica, sizeBytes: number): void {
     this.#bytes += sizeBytes;
     if (this.#written === undefined) {
       if (this.#bytes >= this.#checkBytes && this.#measure() >= 1) this.#running = this.#run();
@@ -98,7 +99,7 @@ export class CacheEviction {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
-    const written = new Map<Partition, Readers>();
+    const written = new Map<Replica, Readers>();
     this.#written = written;
     try {
       do {
@@ -120,7 +121,7 @@ export class CacheEviction {
   }
 
   /** Returns undefined if there is nothing to wait for. */
-  #evict(partition: Partition, readers: Readers): Promise<void> | undefined {
+  #evict(partition: Replica, readers: Readers): Promise<void> | undefined {
     const { slowestOffset: to, keptOffset: from } = readers;
     if (to === undefined) return undefined;
     const nowMs = this.#options.clock.monotonic();
@@ -178,11 +179,11 @@ class Readers {
   /** Where the next eviction begins. Undefined until enough rounds are sampled. */
   keptOffset: number | undefined;
   #keptBytesOut = 0;
-  readonly #partition: Partition;
+  readonly #partition: Replica;
   /** Oldest first. The first one is only the baseline of the byte counts. */
   readonly #samples: Sample[] = [];
 
-  constructor(partition: Partition) {
+  constructor(partition: Replica) {
     this.#partition = partition;
     this.sample();
   }

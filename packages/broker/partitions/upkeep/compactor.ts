@@ -4,12 +4,15 @@
 // A damaged log causes one warning, and is skipped until it is repaired. After any other failure,
 // such as a full disk, the log is retried with a backoff.
 
-import { type Clock, Fault, type Jobs, reason, sleep } from "@odradek/base";
+import { type Clock, Fault, type Jobs, reason } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
+import { within } from "@odradek/base/async/deadline";
 import { type CompactionRange, type CompactionShare, TaskCancelled } from "@odradek/log";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { Slices } from "../../slices.ts";
-import type { Partition } from "../partition.ts";
-import { isExhausted, scratchVolumeOf } from "../writing/free_space.ts";
+import { Slices } from "../../calls/slices.ts";
+import { isExhausted, scratchVolumeOf } from "../../directories/free_space.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { applyRetention, closeOverdue } from "../../replica/writing/removal.ts";
 
 export interface CompactorOptions {
   readonly jobs: Jobs;
@@ -20,14 +23,14 @@ export interface CompactorOptions {
   readonly share: CompactionShare;
   readonly warn: (message: string, error: unknown) => void;
   /** Called when a log has turned out to be damaged. */
-  readonly damaged?: ((partition: Partition) => void) | undefined;
+  readonly damaged?: ((partition: Replica) => void) | undefined;
   /** Called for any other fault. */
-  readonly failed: (partition: Partition, fault: Fault) => void;
+  readonly failed: (partition: Replica, fault: Fault) => void;
   /** Whether a log must not be compacted now. */
-  readonly isPaused?: (partition: Partition) => boolean;
-  readonly isUnderReplicated?: (partition: Partition) => boolean;
+  readonly isPaused?: (partition: Replica) => boolean;
+  readonly isUnderReplicated?: (partition: Replica) => boolean;
   /** Writes the checkpoint files, before the first round of a log. */
-  readonly checkpoint?: (partition: Partition) => Promise<void>;
+  readonly checkpoint?: (partition: Replica) => Promise<void>;
 }
 
 /** The number of rounds, by outcome. */
@@ -38,7 +41,7 @@ export interface CompactionTotals {
 }
 
 interface DueLog extends CompactionRange {
-  readonly partition: Partition;
+  readonly partition: Replica;
 }
 
 const BACKOFF_MS_MIN = 1000;
@@ -54,11 +57,11 @@ export class Compactor {
     compactionsFailed: 0,
   };
   readonly #options: CompactorOptions;
-  readonly #running = new Map<Partition, Promise<void>>();
+  readonly #running = new Map<Replica, Promise<void>>();
   /** `untilMs` is monotonic, and Infinity for a damaged log. */
-  readonly #backoffs = new WeakMap<Partition, { untilMs: number; factor: number }>();
+  readonly #backoffs = new WeakMap<Replica, { untilMs: number; retries: number }>();
   /** The monotonic time at which each partition was last seen under-replicated. */
-  readonly #underReplicatedMs = new WeakMap<Partition, number>();
+  readonly #underReplicatedMs = new WeakMap<Replica, number>();
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -84,7 +87,7 @@ export class Compactor {
   }
 
   /** Settles when no log is due any more, or the signal has aborted. */
-  async compactAll(partitions: () => Iterable<Partition>, signal: AbortSignal): Promise<void> {
+  async compactAll(partitions: () => Iterable<Replica>, signal: AbortSignal): Promise<void> {
     try {
       while (!signal.aborted && this.#threadsMax > 0) {
         const due = await this.#findDue(partitions(), signal);
@@ -116,12 +119,10 @@ export class Compactor {
 
   /** Waits until a round ends, but no longer than the backoff. */
   async #waitForRound(): Promise<void> {
-    const waiting = new AbortController();
-    const timeout = sleep(this.#options.clock, this.#backoffMs, waiting.signal);
-    await Promise.race([...this.#running.values(), timeout]).finally(() => waiting.abort());
+    await within(this.#options.clock, this.#backoffMs, Promise.race(this.#running.values()));
   }
 
-  async #round(partition: Partition, signal: AbortSignal): Promise<void> {
+  async #round(partition: Replica, signal: AbortSignal): Promise<void> {
     // The replica may have changed while it waited for its turn.
     if (!this.#isEligible(partition)) return;
     const { jobs, share } = this.#options;
@@ -135,13 +136,13 @@ export class Compactor {
       }
       this.#backoffs.delete(partition);
       // Retention skips a log during its rounds, which may follow each other without a break.
-      await partition.retain();
+      await applyRetention(partition);
     } catch (error) {
       this.#handle(partition, error);
     }
   }
 
-  async #checkpoint(partition: Partition): Promise<void> {
+  async #checkpoint(partition: Replica): Promise<void> {
     await this.#options.checkpoint?.(partition).catch((error: unknown) => {
       // The disk that has failed may be another one, and is offline already.
       throw new Fault("process", reason(error), { cause: error });
@@ -149,13 +150,13 @@ export class Compactor {
   }
 
   /** Returns the logs that are due, the dirtiest first. */
-  async #findDue(partitions: Iterable<Partition>, signal: AbortSignal): Promise<DueLog[]> {
+  async #findDue(partitions: Iterable<Replica>, signal: AbortSignal): Promise<DueLog[]> {
     const slices = new Slices(this.#options.clock, signal);
     const due: DueLog[] = [];
     for (const partition of partitions) {
       if (!this.#isEligible(partition) || this.#running.has(partition)) continue;
       try {
-        await partition.closeOverdue();
+        await closeOverdue(partition);
         const range = await partition.log.compactionRange(partition.lastStableOffset);
         const isSuspended = this.#suspendsExpiry(partition) && range?.isExpiryOnly;
         if (range !== undefined && !isSuspended) due.push({ ...range, partition });
@@ -168,7 +169,7 @@ export class Compactor {
   }
 
   /** Followers wait too, because each may become the leader before the other replica returns. */
-  #suspendsExpiry(partition: Partition): boolean {
+  #suspendsExpiry(partition: Replica): boolean {
     const { clock, config, isUnderReplicated } = this.#options;
     if (!config().value("odradek.log.cleaner.wait.for.replicas")) return false;
     const nowMs = clock.monotonic();
@@ -177,7 +178,7 @@ export class Compactor {
     return nowMs - (this.#underReplicatedMs.get(partition) ?? -Infinity) <= graceMs;
   }
 
-  #isEligible(partition: Partition): boolean {
+  #isEligible(partition: Replica): boolean {
     const { clock, isPaused } = this.#options;
     if (partition.log.config.compaction === undefined || partition.isGone) return false;
     // Compaction needs free space before it releases any.
@@ -186,14 +187,15 @@ export class Compactor {
     return backoff === undefined || clock.monotonic() >= backoff.untilMs;
   }
 
-  #handle(partition: Partition, error: unknown): void {
+  #handle(partition: Replica, error: unknown): void {
     if (!(error instanceof Fault)) throw error;
     const { clock, warn, failed, damaged } = this.#options;
     const isCancelled = error instanceof TaskCancelled;
     const previous = isCancelled ? undefined : this.#backoffs.get(partition);
-    const factor = previous === undefined ? 1 : Math.min(2 * previous.factor, BACKOFF_FACTOR_MAX);
+    const retries = previous === undefined ? 0 : previous.retries + 1;
+    const factor = exponentialBackoff(retries, 1, BACKOFF_FACTOR_MAX);
     const backoffMs = error.kind === "corrupt" ? Infinity : factor * this.#backoffMs;
-    this.#backoffs.set(partition, { untilMs: clock.monotonic() + backoffMs, factor });
+    this.#backoffs.set(partition, { untilMs: clock.monotonic() + backoffMs, retries });
     this.totals[isCancelled ? "compactionsCancelled" : "compactionsFailed"]++;
     if (isCancelled) return;
     if (error.kind !== "corrupt") return failed(partition, error);

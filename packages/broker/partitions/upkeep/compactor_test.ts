@@ -7,7 +7,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
-import { batchOf } from "../../testing/world.ts";
+import { appendTo, batchOf } from "../../testing/world.ts";
 import { Compactor } from "./compactor.ts";
 
 const test = suite("partitions/upkeep/compactor");
@@ -29,7 +29,7 @@ async function compacted(keys: Readonly<Record<string, string>>) {
   const key = new TextEncoder().encode("k");
   for (let i = 0; i < 10 * PARTITIONS; i++) {
     const batch = batchOf([{ key, value: new Uint8Array(100) }]);
-    await world.settle(owned.find(TOPIC, i % PARTITIONS).append(batch, 1));
+    await world.settle(appendTo(owned.find(TOPIC, i % PARTITIONS), batch, 1));
   }
   await world.clock.runUntil(world.clock.monotonic() + 1000);
   let running = 0;

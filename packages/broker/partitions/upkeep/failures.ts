@@ -3,17 +3,15 @@
 // `offline/offline_replicas.ts` takes out of the ISR and retries.
 
 import { type Clock, Fault } from "@odradek/base";
-import { isOffline, type LogDirectory, takeOffline } from "../log_directories.ts";
+import { isOffline, type LogDirectory, takeOffline } from "../../directories/log_directories.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { OfflineReplicas } from "../offline/offline_replicas.ts";
-import type { Partition } from "../partition.ts";
 
 export interface FailuresOptions {
   readonly clock: Clock;
   readonly warn: (message: string, error: unknown) => void;
   /** Returns the partitions in a log directory. */
-  readonly partitionsIn: (directory: LogDirectory) => Iterable<Partition>;
-  /** Ends the use of a partition. */
-  readonly leave: (partition: Partition) => void;
+  readonly partitionsIn: (directory: LogDirectory) => Iterable<Replica>;
   readonly offline: OfflineReplicas;
 }
 
@@ -36,7 +34,7 @@ export class Failures {
   }
 
   /** Handles a fault of work on a partition. */
-  met(partition: Partition, fault: Fault, work: FailedWork): void {
+  met(partition: Replica, fault: Fault, work: FailedWork): void {
     const { directory, log } = partition;
     const { offline } = this.#options;
     if (fault.kind === "disk") this.#takeOffline(directory, fault);
@@ -49,12 +47,12 @@ export class Failures {
   }
 
   /** Handles a log that has failed in the background, and a directory that another thread lost. */
-  check(partition: Partition): void {
+  check(partition: Replica): void {
     const { directory } = partition;
     const { failure } = partition.log;
     if (failure instanceof Fault && failure.kind === "disk") this.#takeOffline(directory, failure);
     if (isOffline(directory)) {
-      if (!partition.isGone) this.#options.leave(partition);
+      if (!partition.isGone) partition.leave();
     } else if (failure !== undefined) this.#options.offline.logFailed(partition, failure);
   }
 
@@ -69,8 +67,8 @@ export class Failures {
 
   #takeOffline(directory: LogDirectory, cause: Fault): void {
     if (!takeOffline(directory)) return;
-    const { partitionsIn, leave, warn } = this.#options;
-    for (const partition of [...partitionsIn(directory)]) leave(partition);
+    const { partitionsIn, warn } = this.#options;
+    for (const partition of [...partitionsIn(directory)]) partition.leave();
     const message = `Log directory "${directory.path}" is offline until the next start`;
     warn(`${message}: ${cause.message}`, cause);
   }

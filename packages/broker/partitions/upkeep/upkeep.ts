@@ -5,10 +5,12 @@
 import { type Clock, Fault, type Jobs, reason, sleep } from "@odradek/base";
 import { CompactionShare } from "@odradek/log";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { ReplicaFeature } from "../../replica/feature.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { applyRetention } from "../../replica/writing/removal.ts";
 import { type CompactionTotals, Compactor } from "./compactor.ts";
-import type { Partition } from "../partition.ts";
 import type { Partitions } from "../partitions.ts";
-import { Slices } from "../../slices.ts";
+import { Slices } from "../../calls/slices.ts";
 
 export interface UpkeepOptions {
   readonly partitions: Partitions;
@@ -17,9 +19,9 @@ export interface UpkeepOptions {
   /** Absent if there is no other reactor. */
   readonly compactionShare?: CompactionShare | undefined;
   /** Called when compaction has met damage in a log. */
-  readonly damaged?: (partition: Partition) => void;
+  readonly damaged?: (partition: Replica) => void;
   /** As in `CompactorOptions`. */
-  readonly checkpoint?: (partition: Partition) => Promise<void>;
+  readonly checkpoint?: (partition: Replica) => Promise<void>;
   /** Returns the current configuration. */
   readonly config: () => ResolvedConfig;
   readonly clock: Clock;
@@ -33,7 +35,7 @@ type Interval =
   | "log.cleaner.backoff.ms";
 
 /** Work on one partition. Returns undefined if there is nothing to wait for. */
-type Work = (one: Partition) => Promise<void> | undefined;
+type Work = (one: Replica) => Promise<void> | undefined;
 
 /** The first round comes at the latest after so long. */
 const FIRST_MS_MAX = 30_000;
@@ -43,7 +45,7 @@ const INTERVAL_MS_MIN = 100;
 const FULL_CHECK_MS = 5000;
 const FULL_INTERVAL_MS = 2000;
 
-export class Upkeep {
+export class Upkeep implements ReplicaFeature {
   readonly #options: UpkeepOptions;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[];
@@ -61,7 +63,7 @@ export class Upkeep {
     });
     this.#compactor = compactor;
     this.#loops = [
-      this.#each("log.retention.check.interval.ms", (one) => one.retain()),
+      this.#each("log.retention.check.interval.ms", (one) => applyRetention(one)),
       this.#each("producer.id.expiration.check.interval.ms", ({ log }) => {
         log.expireProducers(config().value("producer.id.expiration.ms"));
         return undefined;
@@ -77,7 +79,7 @@ export class Upkeep {
   }
 
   /** Called when the configuration may have changed. */
-  configured(): void {
+  metadataChanged(): void {
     this.#compactor.configured();
   }
 
@@ -128,7 +130,7 @@ export class Upkeep {
     }
   }
 
-  #attempt(partition: Partition, work: Work): Promise<void> | undefined {
+  #attempt(partition: Replica, work: Work): Promise<void> | undefined {
     try {
       return work(partition)?.catch((error: unknown) => this.#failed(partition, error));
     } catch (error) {
@@ -137,7 +139,7 @@ export class Upkeep {
     }
   }
 
-  #failed(partition: Partition, error: unknown): void {
+  #failed(partition: Replica, error: unknown): void {
     if (!(error instanceof Fault)) throw error;
     const { partitions, warn } = this.#options;
     const name = `${partition.topic}-${partition.partition}`;

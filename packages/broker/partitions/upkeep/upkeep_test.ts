@@ -5,9 +5,10 @@ import { CompactionShare } from "@odradek/log";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { applyRetention, deleteRecordsBefore } from "../../replica/writing/removal.ts";
 import { testUuid } from "../../testing/images.ts";
 import { type ServiceBench, ownedPartitions } from "../../testing/owned.ts";
-import { batchOf } from "../../testing/world.ts";
+import { appendTo, batchOf } from "../../testing/world.ts";
 import { Upkeep } from "./upkeep.ts";
 
 const test = suite("partitions/upkeep/upkeep");
@@ -38,7 +39,7 @@ async function write(owned: ServiceBench, count: number, producerId = -1): Promi
   for (let i = 0; i < count; i++) {
     const header = producerId < 0 ? {} : { producerId, producerEpoch: 0, baseSequence: i };
     const batch = batchOf(["x".repeat(100)], { timestamp, ...header });
-    await owned.world.settle(owned.find(TOPIC).append(batch, 1));
+    await owned.world.settle(appendTo(owned.find(TOPIC), batch, 1));
   }
 }
 
@@ -68,10 +69,10 @@ test("Upkeep removes whole segments below the records that were deleted", async 
   const key = new TextEncoder().encode("k");
   for (let i = 0; i < 20; i++) {
     const batch = batchOf([{ key, value: new Uint8Array(100) }]);
-    await owned.world.settle(owned.find(TOPIC).append(batch, 1));
+    await owned.world.settle(appendTo(owned.find(TOPIC), batch, 1));
   }
   const before = log.segments.length;
-  owned.find(TOPIC).deleteRecordsBefore(10);
+  deleteRecordsBefore(owned.find(TOPIC), 10);
   await pass(MINUTE_MS);
   assert.is(log.logStartOffset, 10);
   assert.is(log.segments.length < before, true);
@@ -142,7 +143,7 @@ test("Upkeep compacts in time what is overwritten, though nothing comes after it
     const batch = batchOf([{ key, value: new Uint8Array(100) }], {
       timestamp: owned.world.clock.now(),
     });
-    await owned.world.settle(owned.find(TOPIC).append(batch, 1));
+    await owned.world.settle(appendTo(owned.find(TOPIC), batch, 1));
   }
   const { sizeBytes } = log;
   await pass(9 * MINUTE_MS);
@@ -164,7 +165,7 @@ test("Upkeep compacts a log once the disk has room again", async () => {
     // A segment without a record to keep would need no space.
     const unique = { key: Uint8Array.of(i), value: key };
     const batch = batchOf([{ key, value: new Uint8Array(100) }, unique]);
-    await owned.world.settle(owned.find(TOPIC).append(batch, 1));
+    await owned.world.settle(appendTo(owned.find(TOPIC), batch, 1));
   }
   // What the appends have left to do.
   await pass(1000);
@@ -185,10 +186,13 @@ test("retention keeps a record that is being written to an expired segment", asy
   const { owned, log } = await kept({ "retention.ms": String(MINUTE_MS) });
   const { clock, disk, settle } = owned.world;
   const partition = owned.find(TOPIC);
-  await settle(partition.append(batchOf(["old"], { timestamp: clock.now() - 2 * MINUTE_MS }), 1));
+  await settle(
+    appendTo(partition, batchOf(["old"], { timestamp: clock.now() - 2 * MINUTE_MS }), 1),
+  );
   disk.isWriteSlow = () => true;
-  const append = () => partition.append(batchOf(["x".repeat(300)], { timestamp: clock.now() }), 1);
-  await settle(Promise.all([append(), append(), partition.retain()]));
+  const append = () =>
+    appendTo(partition, batchOf(["x".repeat(300)], { timestamp: clock.now() }), 1);
+  await settle(Promise.all([append(), append(), applyRetention(partition)]));
   assert.equal([log.logStartOffset, log.endOffset, log.segments.length], [0, 3, 2]);
 });
 

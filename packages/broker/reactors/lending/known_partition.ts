@@ -1,7 +1,7 @@
 // What this reactor knows of a partition that another one owns: enough to answer fetches of
 // consumers who find nothing new, or who read what was lent.
 
-import type { FetchTerms } from "../../partitions/fetch.ts";
+import type { FetchTerms } from "../../replica/reading/fetch.ts";
 import type { ReadableEnds, LentPartition } from "../../partitions/serving/lent.ts";
 import type { FetchAnswer, FetchCall } from "../../partitions/service.ts";
 import type { BorrowedStretch, StretchPart, StretchWish } from "./borrowed_stretch.ts";

@@ -4,12 +4,15 @@ import { type Random, seededRandom } from "@odradek/base";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type Fetched, fetchFrom } from "../../partitions/fetch.ts";
-import type { Partition } from "../../partitions/partition.ts";
+import { type Fetched, fetchFrom } from "../../replica/reading/fetch.ts";
 import { Lending } from "../../partitions/serving/lending.ts";
 import type { FetchAnswer, FetchCall, ReadElsewhere } from "../../partitions/service.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { appendOwn } from "../../replica/writing/append.ts";
+import { deleteRecordsBefore } from "../../replica/writing/removal.ts";
 import { partitionImage } from "../../testing/images.ts";
 import {
+  appendTo,
   batchOf,
   markerOf,
   openPartition,
@@ -28,13 +31,13 @@ const ALL = { ...COMMITTED, isReadCommitted: false };
 /** The owner of a partition, and another reactor that fetches from it. */
 class Two {
   readonly world: World;
-  readonly partition: Partition;
+  readonly partition: Replica;
   readonly known: KnownPartitions;
   readonly counted: ReadElsewhere[] = [];
   readonly #lending: Lending;
   asked = 0;
 
-  constructor(world: World, partition: Partition, rows = 4) {
+  constructor(world: World, partition: Replica, rows = 4) {
     const memory = endsMemory(rows);
     this.world = world;
     this.partition = partition;
@@ -59,7 +62,7 @@ class Two {
 
   async append(count: number): Promise<void> {
     for (let i = 0; i < count; i++) {
-      await this.world.settle(this.partition.append(batchOf([`value ${i}`]), 1));
+      await this.world.settle(appendTo(this.partition, batchOf([`value ${i}`]), 1));
     }
   }
 
@@ -118,7 +121,7 @@ test("the owner is asked once it has another leader epoch, or has deleted record
   await two.append(9);
   await two.fetch(two.call(0, { bytesMax: 1 }));
   assert.ok(two.here(two.call(1, { bytesMax: 1 })));
-  two.partition.deleteRecordsBefore(3);
+  deleteRecordsBefore(two.partition, 3);
   assert.is(two.here(two.call(1, { bytesMax: 1 })), undefined);
   await two.fetch(two.call(4, { bytesMax: 1 }));
   assert.is(two.here(two.call(5, { bytesMax: 1 }))?.logStartOffset, 3);
@@ -182,7 +185,9 @@ async function change(two: Two, random: Random, open: Set<number>): Promise<void
     case 0: {
       if (!open.delete(producerId)) return;
       const marker = markerOf(producerId, random.below(2) === 0 ? "commit" : "abort");
-      return void (await world.settle(partition.appendOwn(marker, partition.leaderEpoch)));
+      return void (await world.settle(
+        appendOwn(partition, marker, { leaderEpoch: partition.leaderEpoch }),
+      ));
     }
     case 1: {
       if (open.has(producerId)) return;
@@ -190,7 +195,7 @@ async function change(two: Two, random: Random, open: Set<number>): Promise<void
       const known = partition.log.producers.all().find((one) => one.producerId === producerId);
       const baseSequence = (known?.batches.at(-1)?.lastSequence ?? -1) + 1;
       const batch = batchOf(["in a transaction"], { ...producer, baseSequence });
-      return void (await world.settle(partition.append(batch, 1)));
+      return void (await world.settle(appendTo(partition, batch, 1)));
     }
     case 2: {
       const {
@@ -198,7 +203,8 @@ async function change(two: Two, random: Random, open: Set<number>): Promise<void
         highWatermark,
       } = partition;
       if (random.below(5) > 0) return;
-      return void partition.deleteRecordsBefore(
+      return void deleteRecordsBefore(
+        partition,
         startOffset + random.below(highWatermark - startOffset + 1),
       );
     }

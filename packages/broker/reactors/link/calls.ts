@@ -2,14 +2,15 @@
 // and what it lends or transfers. To add a call, add the method to its service and a row here.
 
 import type { MovedConnection } from "@odradek/network";
-import type { BackupService } from "../../backup/service.ts";
+import type { BackupService } from "../../features/backup/service.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
-import type { MirrorService } from "../../mirroring/service.ts";
+import type { MirrorService } from "../../features/mirroring/service.ts";
 import type { MaybePromise, PartitionService } from "../../partitions/service.ts";
-import type { ShareService } from "../../partitions/share/service.ts";
+import type { ShareService } from "../../features/share/partitions/service.ts";
+import { trimmed } from "../../partitions/serving/fetch_limit.ts";
 import type { MoveService } from "../moves/service.ts";
 import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
-import type { ShareSessionService } from "../../sessions/share_sessions.ts";
+import type { ShareSessionService } from "../../features/share/share_sessions.ts";
 import {
   type AnyCall,
   eachPartition,
@@ -19,7 +20,6 @@ import {
   namedReactor,
   onePartition,
   type Route,
-  trimmed,
 } from "./routes.ts";
 
 /** The services of one reactor, or of all reactors of a node together. */

@@ -7,7 +7,7 @@ import type { FetchAnswer, Outcomes, WaitTerms } from "../../partitions/service.
 import { CALL_LIST, callOn, type ReactorCall, type ReactorServices } from "./calls.ts";
 import { CrossingLeases, type ForeignViews } from "./leases.ts";
 import type { LinkFailure, LinkMessage, LinkQuestion, MessageWay } from "./way.ts";
-import { ReactorStopped } from "./reactor_stopped.ts";
+import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 
 /** The metadata that a reactor has applied. */
 export interface FollowedMetadata {

@@ -1,7 +1,8 @@
 // Lends fetched bytes to another reactor, which reads them where they are until it releases them.
 
 import { assert, Fault, type Lease, type MappedPlace, revokeLease } from "@odradek/base";
-import { type CallOutcome, isRefused, refusedBy, unlessRevoked } from "../../partitions/refused.ts";
+import { isMapped } from "@odradek/base/mapped_memory";
+import { type CallOutcome, isRefused, refusedBy, unlessRevoked } from "../../calls/refused.ts";
 import type { FetchAnswer } from "../../partitions/service.ts";
 import type { PlaceViews } from "../ring/asked_calls.ts";
 import type { LeaseMessage, MessageWay } from "./way.ts";
@@ -67,6 +68,7 @@ export class CrossingLeases {
     assert(view !== undefined, "A leased range has an address or bytes");
     const lease: Lease = {
       bytes: view,
+      isBuffered: !isMapped(view),
       release: () => {
         if (!this.#borrowed.delete(lent)) return;
         if (place !== undefined) this.#windows.end(place.window);

@@ -13,7 +13,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type FakeAnswers, fakePartitions, fetchedBytes } from "../../testing/fake_partitions.ts";
 import { testUuid } from "../../testing/images.ts";
-import { isRefused, refusedBy } from "../../partitions/refused.ts";
+import { isRefused, refusedBy } from "../../calls/refused.ts";
 import type { AppendCall, FetchAnswer, FetchCall, WaitTerms } from "../../partitions/service.ts";
 import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
 import type { Served } from "./exchange.ts";
@@ -418,8 +418,8 @@ test("ReactorLink.sessions asks the other reactor's sessions", async () => {
   await between({ sessions }, async ({ near }) => {
     assert.equal(await near.sessions.surrender(8, "a"), snapshot);
     assert.is(await near.sessions.surrender(8, "b"), undefined);
-    assert.is(await near.sessions.giveSlot(true), true);
-    assert.is(await near.sessions.giveSlot(false), false);
+    assert.is(await near.sessions.giveSlot(true, 1), true);
+    assert.is(await near.sessions.giveSlot(false, 1), false);
   });
 });
 
@@ -529,7 +529,7 @@ for (const who of ["near", "far"] as const) {
       bench[who].close();
       await failure(waiting);
       await failure(bench.near.partitions.producers([]));
-      await failure(bench.near.sessions.giveSlot(true));
+      await failure(bench.near.sessions.giveSlot(true, 1));
       // No other thread has a view of it.
       await bench.near.letGo(8192);
     });

@@ -9,7 +9,7 @@ import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { OwnPartitions } from "../../partitions/serving/own_partitions.ts";
-import { isRefused } from "../../partitions/refused.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type {
   AppendCall,
   FetchAnswer,
@@ -310,9 +310,9 @@ test("routedOver asks the other reactors for a session until one has it", async 
 
 test("routedOver asks the other reactors for a slot until one gives it", async () => {
   const { asked, sessions } = sessionsBench();
-  assert.is(await sessions.giveSlot(true), true);
+  assert.is(await sessions.giveSlot(true, 1), true);
   assert.equal(asked.splice(0), ["slot of 2"]);
-  assert.is(await sessions.giveSlot(false), false);
+  assert.is(await sessions.giveSlot(false, 1), false);
   assert.equal(asked, ["slot of 2", "slot of 0"]);
 });
 

@@ -2,15 +2,7 @@
 // one call with its part.
 
 import { onAbort, type PartitionRef, type Uuid } from "@odradek/base";
-import { type CallOutcome, isRefused } from "../../partitions/refused.ts";
-import type {
-  FetchAnswer,
-  FetchCall,
-  FetchLimits,
-  MaybePromise,
-  Outcomes,
-  WaitTerms,
-} from "../../partitions/service.ts";
+import type { MaybePromise, WaitTerms } from "../../partitions/service.ts";
 
 /** The reactors of a node, as one of them sees them. */
 export interface ReactorCircle {
@@ -151,29 +143,6 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
     unlink();
     others.abort();
   }
-}
-
-/**
- * Applies the limit of a fetch to the answers of several reactors, in the order of the request.
- * Each reactor has used the whole limit, and has returned its first batch whatever its size. Only
- * the first batch of all may exceed the limit. What does not fit is released.
- */
-export function trimmed(
-  answers: Outcomes<FetchAnswer>,
-  [calls, { bytesMax }]: readonly [readonly FetchCall[], FetchLimits],
-): CallOutcome<FetchAnswer>[] {
-  let left = bytesMax;
-  let hasFirst = false;
-  return answers.map((answer, i): CallOutcome<FetchAnswer> => {
-    if (isRefused(answer) || answer.lease === undefined) return answer;
-    if (hasFirst && answer.sizeBytes > Math.min(left, calls[i]?.bytesMax ?? 0)) {
-      answer.lease.release();
-      return { ...answer, lease: undefined, sizeBytes: 0 };
-    }
-    hasFirst = true;
-    left -= answer.sizeBytes;
-    return answer;
-  });
 }
 
 /** Returns undefined if there are several. Empty calls stay with this reactor. */

@@ -1,16 +1,22 @@
 // Runs on reactor 0: samples the load of all reactors, and moves partitions to where `policy.ts`
-// wants them. Partitions of internal topics never move, since their coordinators would reload.
+// wants them. A coordinator reloads its state when its partition moves, as after a leader change.
+// Partitions of internal topics therefore move only once: to their homes, if reactor 0 stays
+// saturated although it has no user partition left to give away. Transaction coordinators stay.
 
 import { idKeyOf, type NodeId, type PartitionRef, reason, type Timer } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
+import type { Steps } from "@odradek/base/steps";
 import type { ClusterImage } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
-import { internalTopic } from "../../internal_topics/definitions.ts";
+import { TurnBudget } from "../../calls/turn_budget.ts";
+import { internalTopic, TRANSACTIONS_TOPIC } from "../../cluster/internal_topics/definitions.ts";
+import type { BalancerTotals } from "../../metrics/balancer_totals.ts";
 import { homeOf, type Ownership } from "../ownership.ts";
 import type { ReactorLoad } from "./load_board.ts";
 import { type MoveOptions, movePartitions } from "./move.ts";
 import { type BalancingOptions, BalancingPolicy, type Split } from "./policy.ts";
 import type { Move } from "./service.ts";
-import { ReactorStopped } from "../link/reactor_stopped.ts";
+import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 
 export interface BalancerOptions extends MoveOptions {
   readonly nodeId: NodeId;
@@ -26,22 +32,6 @@ export interface BalancerOptions extends MoveOptions {
   readonly startSpares: (() => Promise<boolean>) | undefined;
 }
 
-export interface BalancerTotals {
-  readonly partitionMoves: number;
-  /** Attempts that left a partition where it was, because it was busy or unhealthy. */
-  readonly postponedMoves: number;
-  /** 1 while the partitions are gathered on reactor 0. */
-  readonly gatheredLayouts: number;
-  readonly failedReactorStarts: number;
-}
-
-export const NO_BALANCER: BalancerTotals = {
-  partitionMoves: 0,
-  postponedMoves: 0,
-  gatheredLayouts: 0,
-  failedReactorStarts: 0,
-};
-
 /** Each failed attempt may hold writes, so the intervals between them double up to this number. */
 const RETRY_INTERVALS_MAX = 64;
 
@@ -54,12 +44,14 @@ export class Balancer {
   #placed: ClusterImage["topics"] | undefined;
   /** Why the layout has changed, until that is logged. */
   #cause: string | undefined;
-  #retry = { inIntervals: 0, backoff: 1 };
+  #retry = { inIntervals: 0, count: 0 };
   /** Whether partitions were gathered since the layout last changed. */
   #hasGathered = false;
   /** Whether the other reactors have yet to start. */
   #isAlone: boolean;
   #failedStarts = 0;
+  #emptySplits = 0;
+  #areCoordinatorsSpread = false;
   #suspensions = 0;
   #moving: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
@@ -166,16 +158,27 @@ export class Balancer {
 
   async #split({ from, to, share }: Split): Promise<void> {
     const partitions = await this.#options.moves.busiest({ thread: from }, share);
-    if (partitions.length === 0) return;
+    if (partitions.length === 0) {
+      if (from === 0) this.#spreadCoordinators();
+      return;
+    }
     for (const one of partitions) this.#splits.set(idKeyOf(one), { ...one, owner: to });
     this.#changed(`from reactor ${from}, which is saturated, to reactor ${to}`);
   }
 
+  #spreadCoordinators(): void {
+    if (this.#areCoordinatorsSpread) return;
+    if (++this.#emptySplits < this.#options.balancing.emptySplitsMax) return;
+    this.#areCoordinatorsSpread = true;
+    this.#changed("of coordinators to their home reactors: reactor 0 stays saturated");
+  }
+
   #changed(cause: string): void {
+    this.#emptySplits = 0;
     this.#cause = cause;
     this.#placed = undefined;
     this.#hasGathered = false;
-    this.#retry = { inIntervals: 0, backoff: 1 };
+    this.#retry = { inIntervals: 0, count: 0 };
   }
 
   /** Moves the partitions that are not where the layout puts them. */
@@ -185,7 +188,8 @@ export class Balancer {
     this.#hasGathered = this.#policy.isGathered;
     let [moved, postponed] = [0, 0];
     let isComplete = true;
-    for (const move of this.#plan(image)) {
+    const planning = new TurnBudget(this.#options.clock).run(this.#plan(image));
+    for (const move of planning instanceof Promise ? await planning : planning) {
       isComplete = this.#suspensions === 0 && !this.#isStopped;
       if (!isComplete) break;
       const moving = movePartitions(move, this.#options);
@@ -196,11 +200,11 @@ export class Balancer {
     }
     this.#report(moved, postponed);
     if (isComplete && postponed === 0) this.#placed = image.topics;
-    const backoff = moved > 0 ? 1 : this.#retry.backoff;
+    const count = moved > 0 ? 0 : this.#retry.count;
     this.#retry =
       postponed === 0
-        ? { inIntervals: 0, backoff: 1 }
-        : { inIntervals: backoff, backoff: Math.min(2 * backoff, RETRY_INTERVALS_MAX) };
+        ? { inIntervals: 0, count: 0 }
+        : { inIntervals: exponentialBackoff(count, 1, RETRY_INTERVALS_MAX), count: count + 1 };
   }
 
   #report(moved: number, postponed: number): void {
@@ -214,17 +218,24 @@ export class Balancer {
     this.#cause = undefined;
   }
 
-  #plan({ topics }: ClusterImage): Move[] {
+  *#plan({ topics }: ClusterImage): Steps<Move[]> {
     const { nodeId, ownership, count, balancing } = this.#options;
     const moves: Move[] = [];
     /** By pair of reactors: the partitions of its last move. */
     const open = new Map<number, PartitionRef[]>();
     for (const { id: topicId, name, partitions } of topics.values()) {
-      if (internalTopic(name) !== undefined) continue;
+      yield;
+      const isInternal = internalTopic(name) !== undefined;
+      if (isInternal && !this.#areCoordinatorsSpread) continue;
+      // A move keeps the coordinator epoch. A marker that was sent before it would not be fenced,
+      // and could end the producer's next transaction.
+      if (name === TRANSACTIONS_TOPIC.name) continue;
       for (const { partition, replicas } of partitions) {
         if (!replicas.includes(nodeId)) continue;
         const from = ownership.ownerOf(topicId, partition);
-        const to = this.#targetOf({ topicId, partition });
+        const to = isInternal
+          ? homeOf(topicId, partition, count)
+          : this.#targetOf({ topicId, partition });
         if (from === to) continue;
         let batch = open.get(from * count + to);
         if (batch === undefined || batch.length === balancing.partitionsPerMove) {

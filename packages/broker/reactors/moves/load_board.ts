@@ -2,7 +2,7 @@
 // the others.
 
 import type { Clock } from "@odradek/base";
-import type { ThreadTimes } from "@odradek/log/native/process/thread_times";
+import type { ThreadTimes } from "@odradek/native/process/thread_times";
 
 /** Averages over the last interval. */
 export interface ReactorLoad {

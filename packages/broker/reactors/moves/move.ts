@@ -12,7 +12,8 @@
 // time stays where it is. Once `acquire` has begun there is no timeout, because only its result
 // says who owns the partitions.
 
-import { type Clock, sleep, type Timer } from "@odradek/base";
+import { type Clock, sleep } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import type { OwnerChange } from "../ownership.ts";
 import type { Move, MoveService } from "./service.ts";
 
@@ -49,15 +50,8 @@ export async function movePartitions(wanted: Move, options: MoveOptions): Promis
 }
 
 async function allInTime(holds: readonly Promise<boolean>[], clock: Clock): Promise<boolean> {
-  let timer: Timer | undefined;
-  const late = new Promise<readonly boolean[]>((resolve) => {
-    timer = clock.schedule(HOLD_MS_MAX, () => resolve([false]));
-  });
-  try {
-    return (await Promise.race([Promise.all(holds), late])).every((isHeld) => isHeld);
-  } finally {
-    timer?.cancel();
-  }
+  const results = await withTimeout(Promise.all(holds), { clock, timeoutMs: HOLD_MS_MAX });
+  return results?.every((isHeld) => isHeld) ?? false;
 }
 
 async function acquire(

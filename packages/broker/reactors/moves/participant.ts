@@ -1,14 +1,15 @@
 // One reactor's part in moves of partitions. `move.ts` describes the steps.
 
 import { type Clock, type PartitionRef, sleep } from "@odradek/base";
-import { internalTopic } from "../../internal_topics/definitions.ts";
-import type { MetadataFeed } from "../../metadata_feed.ts";
-import type { Partition } from "../../partitions/partition.ts";
+import { internalTopic } from "../../cluster/internal_topics/definitions.ts";
+import type { MetadataFeed } from "../../cluster/metadata_feed.ts";
+import type { PartitionHandover } from "../../partitions/opening/handover.ts";
+import type { Replica } from "../../replica/replica.ts";
 import type { DataPlane } from "../data_plane.ts";
 import type { ReactorServices } from "../link/calls.ts";
 import type { OwnerChange, Ownership } from "../ownership.ts";
 import type { PartitionRouter } from "./partition_router.ts";
-import type { Move, MoveService, ReactorAddress, ReleasedPartition } from "./service.ts";
+import type { Move, MoveService, ReactorAddress } from "./service.ts";
 
 export interface ParticipantOptions {
   readonly ownership: Ownership;
@@ -35,7 +36,7 @@ export class MoveParticipant implements MoveService {
 
   async busiest(_: ReactorAddress, share: number): Promise<readonly PartitionRef[]> {
     const { data, clock } = this.#options;
-    const sizeOf = ({ log }: Partition): number => log.sizeBytes + RECORD_BYTES * log.endOffset;
+    const sizeOf = ({ log }: Replica): number => log.sizeBytes + RECORD_BYTES * log.endOffset;
     const before = new Map([...data.partitions.all()].map((one) => [one, sizeOf(one)]));
     await sleep(clock, SAMPLE_MS);
     const weighted = [...before]
@@ -66,7 +67,7 @@ export class MoveParticipant implements MoveService {
     const deadlineMs = clock.monotonic() + timeoutMs;
     await data.service.written();
     // Nothing holds back the appends of a follower, so `release` waits for a gap between them.
-    const isBusy = (one: Partition): boolean => one.isLeader && !one.mobility.isQuiescent;
+    const isBusy = (one: Replica): boolean => one.isLeader && !one.isQuiescent;
     while (this.#movable(move).some(isBusy) && clock.monotonic() < deadlineMs) {
       await sleep(clock, DRAIN_POLL_MS);
     }
@@ -80,10 +81,10 @@ export class MoveParticipant implements MoveService {
     return await metadata.whilePaused(async (metadataEnd) => {
       const released = await moves.release({ thread: move.from }, move, metadataEnd);
       if (released === undefined) return undefined;
-      const partitions = released.map(({ handover }) => refOf(handover));
+      const partitions = released.map(refOf);
       const change = { partitions, owner: move.to, metadataEnd };
       ownership.assign(change);
-      for (const one of released) data.adopt(one);
+      for (const one of released) data.partitions.adopt(one);
       return change;
     });
   }
@@ -92,21 +93,21 @@ export class MoveParticipant implements MoveService {
     _: ReactorAddress,
     move: Move,
     metadataEnd: number,
-  ): Promise<readonly ReleasedPartition[] | undefined> {
+  ): Promise<readonly PartitionHandover[] | undefined> {
     const { metadata, ownership, data, clock } = this.#options;
     // An append that this turn has committed still checks that its partition leads.
     await new Promise<void>((resolve) => clock.soon(resolve));
     // Followers under load, and partitions with readers on disk, are quiescent only now and then.
     const deadlineMs = clock.monotonic() + GAP_WAIT_MS_MAX;
-    const isBusy = ({ mobility }: Partition): boolean => !mobility.isQuiescent;
+    const isBusy = (one: Replica): boolean => !one.isQuiescent;
     while (metadata.isSettledAt(metadataEnd) && clock.monotonic() < deadlineMs) {
       if (!this.#movable(move).some(isBusy)) break;
       await sleep(clock, DRAIN_POLL_MS);
     }
     if (!metadata.isSettledAt(metadataEnd)) return undefined;
-    const quiescent = this.#movable(move).filter(({ mobility }) => mobility.isQuiescent);
-    const released = quiescent.flatMap((partition) => data.release(partition) ?? []);
-    const partitions = released.map(({ handover }) => refOf(handover));
+    const quiescent = this.#movable(move).filter((one) => one.isQuiescent);
+    const released = quiescent.flatMap((partition) => data.partitions.release(partition) ?? []);
+    const partitions = released.map(refOf);
     ownership.assign({ partitions, owner: move.to, metadataEnd });
     return released;
   }
@@ -117,11 +118,11 @@ export class MoveParticipant implements MoveService {
     router().resume();
   }
 
-  #movable({ partitions }: Move): Partition[] {
+  #movable({ partitions }: Move): Replica[] {
     const { data } = this.#options;
     return partitions
       .flatMap(({ topicId, partition }) => data.partitions.get(topicId, partition) ?? [])
-      .filter((partition) => data.isMovable(partition));
+      .filter((partition) => data.partitions.isMovable(partition));
   }
 }
 

@@ -2,7 +2,7 @@
 // writes to a moving partition are held in order, and a read that missed it is repeated.
 
 import { assert, idKeyOf, type Lease, type PartitionRef, withLinkedSignal } from "@odradek/base";
-import { isRefused } from "../../partitions/refused.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type {
   AppendCall,
   MaybePromise,
@@ -63,6 +63,17 @@ export class PartitionRouter implements PartitionService {
     this.#hold = undefined;
     for (const send of hold?.queue ?? []) send();
     hold?.over.abort();
+  }
+
+  /** Repeats a query of all reactors until no move has overlapped it, so that it misses nothing. */
+  async betweenMoves<T>(query: () => Promise<T>): Promise<T> {
+    for (;;) {
+      const { version } = this.#ownership;
+      const result = await query();
+      const hold = this.#hold;
+      if (hold !== undefined) await afterMove(hold, () => undefined);
+      else if (this.#ownership.version === version) return result;
+    }
   }
 
   readonly append: PartitionService["append"] = (calls, terms) => {

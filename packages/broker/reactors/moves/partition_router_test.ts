@@ -111,4 +111,13 @@ test("a wait that began during a move ends with it", async () => {
   await waiting;
 });
 
+test("a query of all reactors that overlaps a move is repeated after it", async () => {
+  const { state, router, finish } = bench();
+  router.hold([MOVING]);
+  const result = router.betweenMoves(async () => state.holder);
+  await new Promise(setImmediate);
+  finish();
+  assert.is(await result, 2);
+});
+
 test.run();

@@ -23,6 +23,8 @@ export interface BalancingOptions {
   readonly lightSamples: number;
   /** Quiet samples in a row of both reactors before a split is undone. */
   readonly quietSamples: number;
+  /** Splits of reactor 0 that find no user partition to move before the coordinators move. */
+  readonly emptySplitsMax: number;
   /** The most partitions in one move, which bounds the time for which their writes are held. */
   readonly partitionsPerMove: number;
 }
@@ -33,6 +35,7 @@ export const BALANCING: BalancingOptions = {
   startSamples: 10,
   lightSamples: 8,
   quietSamples: 60,
+  emptySplitsMax: 3,
   partitionsPerMove: 64,
 };
 

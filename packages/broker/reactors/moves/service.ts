@@ -2,7 +2,6 @@
 
 import type { PartitionRef } from "@odradek/base";
 import type { PartitionHandover } from "../../partitions/opening/handover.ts";
-import type { ShareHandover } from "../../partitions/share/share_partition.ts";
 import type { OwnerChange } from "../ownership.ts";
 
 /** Addresses a call to a reactor. */
@@ -15,13 +14,6 @@ export interface Move {
   readonly partitions: readonly PartitionRef[];
   readonly from: number;
   readonly to: number;
-}
-
-export interface ReleasedPartition {
-  readonly handover: PartitionHandover;
-  /** As `Scrubber.verifiedUntilMs`. */
-  readonly verifiedUntilMs: number | undefined;
-  readonly shares: readonly ShareHandover[];
 }
 
 /** No call waits for metadata, so a reactor that is busy applying it cannot prolong a move. */
@@ -50,7 +42,7 @@ export interface MoveService {
     reactor: ReactorAddress,
     move: Move,
     metadataEnd: number,
-  ): Promise<readonly ReleasedPartition[] | undefined>;
+  ): Promise<readonly PartitionHandover[] | undefined>;
   /** On every reactor: records the outcome, and sends the held writes to their owners. */
   finish(reactor: ReactorAddress, change: OwnerChange | undefined): Promise<void>;
 }

@@ -2,7 +2,7 @@
 // changes state that moves with the partition, so all of them wait for the end of a move.
 
 import type { PartitionRef } from "@odradek/base";
-import { type CallOutcome, isRefused } from "../../partitions/refused.ts";
+import { type CallOutcome, isRefused } from "../../calls/refused.ts";
 import type { Outcomes } from "../../partitions/service.ts";
 import {
   type AcquireOptions,
@@ -10,7 +10,7 @@ import {
   nothingAcquired,
   optionsAfter,
   type ShareService,
-} from "../../partitions/share/service.ts";
+} from "../../features/share/partitions/service.ts";
 import type { Ownership } from "../ownership.ts";
 import type { PartitionRouter } from "./partition_router.ts";
 

@@ -4,7 +4,7 @@ import type { PartitionRef } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionService } from "../../partitions/service.ts";
-import { nothingAcquired, type ShareService } from "../../partitions/share/service.ts";
+import { nothingAcquired, type ShareService } from "../../features/share/partitions/service.ts";
 import { testUuid } from "../../testing/images.ts";
 import type { ReactorServices } from "../link/calls.ts";
 import { routedOver } from "../link/routed.ts";

@@ -1,6 +1,6 @@
 // Append as frames: produced bytes are copied once, into the ring, and are read there.
 
-import { isRefused } from "../../partitions/refused.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type { AppendAnswer, AppendCall, Outcomes } from "../../partitions/service.ts";
 import { type FlatReader, textBytes, TOPIC_BYTES } from "./flat_fields.ts";
 import {
@@ -28,6 +28,8 @@ const PLAIN = 0;
 const IN_TRANSACTION = 1;
 /** The partition is added to the transaction. */
 const ADDS = 2;
+/** A bit beside those values: `AppendCall.isFlooding`. */
+const FLOODING = 4;
 const ANSWER_BYTES = 1 + 3 * 8;
 
 export function writeAppend(output: FrameOutput, ask: AppendAsk): void {
@@ -43,13 +45,14 @@ export function writeAppend(output: FrameOutput, ask: AppendAsk): void {
   to.number(ask.metadataEnd);
   to.number(ask.timeoutMs);
   to.int(calls.length);
-  for (const { topicId, partition, acks, batch, transaction } of calls) {
+  for (const { topicId, partition, acks, batch, transaction, isFlooding } of calls) {
     to.known(topicId);
     to.int(partition);
     to.int(acks);
-    if (transaction === undefined) to.byte(PLAIN);
+    const flooding = isFlooding ? FLOODING : 0;
+    if (transaction === undefined) to.byte(PLAIN | flooding);
     else {
-      to.byte(transaction.adds ? ADDS : IN_TRANSACTION);
+      to.byte((transaction.adds ? ADDS : IN_TRANSACTION) | flooding);
       to.text(transaction.transactionalId);
     }
     to.bytes(batch);
@@ -72,8 +75,10 @@ export function readAppend(from: FlatReader): AppendAsk {
       calls.push({ topicId, partition, acks, batch: from.bytes() });
       continue;
     }
-    const transaction = { transactionalId: from.text(), adds: kind === ADDS };
-    calls.push({ topicId, partition, acks, batch: from.bytes(), transaction });
+    const adds = (kind & ADDS) !== 0;
+    const joins = kind === FLOODING ? {} : { transaction: { transactionalId: from.text(), adds } };
+    const call = { topicId, partition, acks, batch: from.bytes(), ...joins };
+    calls.push(kind & FLOODING ? { ...call, isFlooding: true } : call);
   }
   return { id, metadataEnd, timeoutMs, calls };
 }

@@ -10,7 +10,8 @@ import {
   type MappedPlace,
   revokeLease,
 } from "@odradek/base";
-import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../partitions/refused.ts";
+import { isMapped } from "@odradek/base/mapped_memory";
+import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
 import type {
   AppendAnswer,
   AppendCall,
@@ -23,15 +24,15 @@ import type {
   PartitionService,
   WaitTerms,
 } from "../../partitions/service.ts";
+import { trimmed } from "../../partitions/serving/fetch_limit.ts";
 import type { EndsReader } from "../lending/ends_board.ts";
 import { KnownPartitions } from "../lending/known_partitions.ts";
-import { trimmed } from "../link/routes.ts";
 import { writeAppend } from "./append_frames.ts";
 import { writeFetch, writeRead, writeWait } from "./fetch_frames.ts";
 import type { FetchedPart, FetchedParts, LentPlace, SentPartition } from "./fetched_frames.ts";
 import { FRAME, type FailedAnswer, writeNumber } from "./frames.ts";
 import type { FrameSender } from "./sender.ts";
-import { ReactorStopped } from "../link/reactor_stopped.ts";
+import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 
 /** Those that go over the ring with flat fields. */
 export type HotCalls = Pick<PartitionService, "append" | "fetch" | "waitForData">;
@@ -217,6 +218,7 @@ export class AskedCalls implements HotCalls {
     assert(view !== undefined, "A leased range has an address or bytes");
     const lease: Lease = {
       bytes: view,
+      isBuffered: !isMapped(view),
       release: () => {
         if (!this.#borrowed.delete(lent)) return;
         if (place !== undefined) windows.end(place.window);

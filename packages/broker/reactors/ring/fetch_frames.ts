@@ -1,6 +1,6 @@
 // What a fetch asks for, and what one waits for, as frames.
 
-import type { FetchTerms } from "../../partitions/fetch.ts";
+import type { FetchTerms } from "../../replica/reading/fetch.ts";
 import type { FetchCall, FetchLimits, ReadElsewhere, WaitTerms } from "../../partitions/service.ts";
 import { type FlatReader, type FlatWriter, knownBytes, TOPIC_BYTES } from "./flat_fields.ts";
 import { FRAME, type FrameOutput } from "./frames.ts";

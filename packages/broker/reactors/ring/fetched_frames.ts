@@ -4,7 +4,7 @@
 
 import { assert, type MappedPlace, nodeId } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd } from "@odradek/log";
-import { isRefused, type Refused } from "../../partitions/refused.ts";
+import { isRefused, type Refused } from "../../calls/refused.ts";
 import type { LentPartition, LentStretch } from "../../partitions/serving/lent.ts";
 import type { FetchAnswer } from "../../partitions/service.ts";
 import type { FlatReader, FlatWriter } from "./flat_fields.ts";

@@ -2,7 +2,7 @@
 // their answers have flat fields; anything else is packed (packed.ts).
 
 import { errorCode, errorName } from "@odradek/protocol/errors";
-import type { Refused } from "../../partitions/refused.ts";
+import type { Refused } from "../../calls/refused.ts";
 import { type FlatReader, type FlatWriter, textBytes } from "./flat_fields.ts";
 
 export const FRAME = {

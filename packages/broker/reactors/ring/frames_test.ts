@@ -72,7 +72,8 @@ test("an append comes over as it was asked and answered", () => {
   const wire = new Wire();
   const plain = record({ ...place, acks: fc.constantFrom(-1, 0, 1), batch: bytes });
   const transaction = record({ transactionalId: text, adds: fc.boolean() });
-  const call = fc.oneof(plain, joined(plain, record({ transaction })));
+  const usual = fc.oneof(plain, joined(plain, record({ transaction })));
+  const call = fc.oneof(usual, joined(usual, record({ isFlooding: fc.constant(true as const) })));
   const ask = record({
     id: offset,
     metadataEnd: offset,

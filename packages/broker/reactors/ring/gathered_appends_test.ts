@@ -9,7 +9,7 @@ import { ownedPartitions } from "../../testing/owned.ts";
 import { ALPHA, appendCall, TOPICS } from "../../testing/partition_calls.ts";
 import { fakePartitions } from "../../testing/fake_partitions.ts";
 import { valuesIn } from "../../testing/world.ts";
-import { isRefused } from "../../partitions/refused.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type { PartitionService } from "../../partitions/service.ts";
 import type { Served } from "../link/exchange.ts";
 import type { HotLink } from "../link/link.ts";

@@ -2,8 +2,8 @@
 // answered when they are done. What it fetches is lent to it.
 
 import { assert, Bug, type Lease, reason } from "@odradek/base";
-import { isRefused, type Refused, unlessRevoked } from "../../partitions/refused.ts";
-import type { FetchTerms } from "../../partitions/fetch.ts";
+import { isRefused, type Refused, unlessRevoked } from "../../calls/refused.ts";
+import type { FetchTerms } from "../../replica/reading/fetch.ts";
 import type {
   AppendAnswer,
   FetchAnswer,

@@ -13,14 +13,14 @@ import { requireShareGroup } from "../../groups/share/describe.ts";
 import type { ShareGroup } from "../../groups/share/group.ts";
 import { shareGroupSettings } from "../../groups/share/settings.ts";
 import { runStateOperation } from "../../groups/share/state/driver.ts";
-import type { CallOutcome } from "../../partitions/refused.ts";
+import type { CallOutcome } from "../../calls/refused.ts";
 import type {
   InitializeState,
   SharePartitionRef,
   StateChanged,
   StateSummary,
-} from "../../share/state.ts";
-import { Slices } from "../../slices.ts";
+} from "../../coordinators/share_state.ts";
+import { Slices } from "../../calls/slices.ts";
 import { GroupBench, TEST_GROUP as groupId } from "../group_bench.ts";
 import { imageWith, topicIdOf } from "./consumer_bench.ts";
 

@@ -10,17 +10,17 @@ import { ShareFetch } from "@odradek/protocol/messages/share_fetch";
 import type { BatchOptions, RecordDraft } from "@odradek/protocol/records/builder";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import { type ShareGroupConfig, shareGroupConfig } from "../../groups/share/config.ts";
-import { ShareCounts } from "../../partitions/share/context.ts";
-import { SharePartitions } from "../../partitions/share/share_partitions.ts";
+import { ShareCounts } from "../../features/share/partitions/context.ts";
+import { SharePartitions } from "../../features/share/partitions/share_partitions.ts";
 import { shareAcknowledgeEndpoint } from "../../requests/share_acknowledge.ts";
 import { shareFetchEndpoint } from "../../requests/share_fetch.ts";
 import type { ShareServices } from "../../requests/share_requests.ts";
-import { ShareSessions } from "../../sessions/share_sessions.ts";
-import type { DeadLetterRange } from "../../share/dead_letters.ts";
+import { ShareSessions } from "../../features/share/share_sessions.ts";
+import type { DeadLetterRange } from "../../features/share/dead_letters.ts";
 import { clusterImage, type PartitionSketch, testTopic, testUuid } from "../images.ts";
 import { type OwnedDraft, ownedPartitions, type ServiceBench } from "../owned.ts";
 import { ask } from "../requests.ts";
-import { batchOf } from "../world.ts";
+import { appendTo, batchOf } from "../world.ts";
 import { MemoryStateStore } from "./state_store.ts";
 
 export const TOPIC_ID = testUuid(1);
@@ -94,7 +94,7 @@ export class ShareBench {
     { partition = 0, ...options }: BatchOptions & { readonly partition?: number } = {},
   ): Promise<void> {
     const values = typeof records === "number" ? Array<string>(records).fill("value") : records;
-    await this.settle(this.owned.find(TOPIC_ID, partition).append(batchOf(values, options), 1));
+    await this.settle(appendTo(this.owned.find(TOPIC_ID, partition), batchOf(values, options), 1));
   }
 
   /** A member on a new connection. */

@@ -1,15 +1,19 @@
 // A share coordinator in memory, whose calls a test can delay and fail.
 
 import { idKeyOf } from "@odradek/base";
-import type { CallOutcome, Refused } from "../../partitions/refused.ts";
+import type { CallOutcome, Refused } from "../../calls/refused.ts";
 import type {
   ReadState,
   SharePartitionRef,
   StateChanged,
   StoredState,
   WriteState,
-} from "../../share/state.ts";
-import { furthest, normalizeBatches, type ShareProgress } from "../../share/state_batches.ts";
+} from "../../coordinators/share_state.ts";
+import {
+  furthest,
+  normalizeBatches,
+  type ShareProgress,
+} from "../../features/share/state_batches.ts";
 
 export interface StoredPartition extends StoredState, ShareProgress {
   readonly leaderEpoch: number;

@@ -14,11 +14,11 @@ import { DescribeTransactions } from "@odradek/protocol/messages/describe_transa
 import { ListTransactions } from "@odradek/protocol/messages/list_transactions";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import type { BrokerLinks } from "../../broker_links.ts";
+import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { coordinatorPartition, placeOf } from "../../coordinators/route.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
-import { TRANSACTIONS_TOPIC } from "../../internal_topics/definitions.ts";
-import { isRefused } from "../../partitions/refused.ts";
+import { TRANSACTIONS_TOPIC } from "../../cluster/internal_topics/definitions.ts";
+import { isRefused } from "../../calls/refused.ts";
 import type { TransactionQuery, TransactionReplies } from "../commands.ts";
 import type { CoordinatorView } from "./verdict.ts";
 

@@ -6,7 +6,7 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import { type ErrorName, errorCode } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { BrokerLinks } from "../../broker_links.ts";
+import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { coordinatorPartition } from "../../coordinators/route.ts";
 import { clusterImage, testUuid } from "../../testing/images.ts";
 import { lookUpProducers } from "./lookup.ts";

@@ -6,20 +6,22 @@
 // producer has appended nothing since before the query, so it cannot end a newer transaction.
 
 import { type Clock, Fault, idKeyOf, type Timer } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { lastDataOffset } from "@odradek/log";
 import type { Logger } from "@odradek/network";
-import type { TransactionMarker } from "../../coordinators/fold.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
-import type { TransactionCounts } from "../../figures/transaction_figures.ts";
-import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
-import type { Partition } from "../../partitions/partition.ts";
-import { isRefused, type Refused } from "../../partitions/refused.ts";
+import { OFFSETS_TOPIC } from "../../cluster/internal_topics/definitions.ts";
+import type { TransactionCounts } from "../../coordinators/transaction_counts.ts";
+import { isRefused, type Refused } from "../../calls/refused.ts";
 import type { PartitionService } from "../../partitions/service.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { allows } from "../../replica/states.ts";
 import {
   hasCopiedTransaction,
   mayHaveCopiedTransaction,
-} from "../../partitions/writing/copied_producers.ts";
-import { Slices } from "../../slices.ts";
+} from "../../replica/writing/copied_producers.ts";
+import { Slices } from "../../calls/slices.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import { type LookupOptions, type LookupResult, lookUpProducers } from "./lookup.ts";
 import {
   type CoordinatorView,
@@ -29,7 +31,7 @@ import {
 } from "./verdict.ts";
 
 export interface ResolverOptions extends LookupOptions {
-  readonly partitions: () => Iterable<Partition>;
+  readonly partitions: () => Iterable<Replica>;
   readonly service: Pick<PartitionService, "endTransactions">;
   readonly coordinators: Pick<CoordinatorService, "query" | "endTransaction">;
   readonly counts: TransactionCounts;
@@ -56,7 +58,7 @@ interface Tracking {
 }
 
 interface Suspect extends PartitionTransaction {
-  readonly replica: Partition;
+  readonly replica: Replica;
   /** As it was before the coordinator was queried. */
   readonly leaderEpoch: number;
   readonly tracking: Tracking;
@@ -75,7 +77,7 @@ export class HangingTransactionResolver {
   readonly #stopping = new AbortController();
   #tracked = new Map<string, Tracking>();
   #timer: Timer | undefined;
-  #retryMs = RETRY_MS_MIN;
+  #retries = 0;
   #isFirstScan = true;
 
   constructor(options: ResolverOptions) {
@@ -112,8 +114,9 @@ export class HangingTransactionResolver {
     }
     // The outcome is lost once the producer begins its next transaction, so retries are quick.
     const isFailing = suspects.some(({ tracking }) => tracking.failingSinceMs !== undefined);
-    this.#schedule(isFailing ? this.#retryMs : SCAN_INTERVAL_MS);
-    this.#retryMs = isFailing ? Math.min(2 * this.#retryMs, SCAN_INTERVAL_MS) : RETRY_MS_MIN;
+    const backoffMs = exponentialBackoff(this.#retries, RETRY_MS_MIN, SCAN_INTERVAL_MS);
+    this.#schedule(isFailing ? backoffMs : SCAN_INTERVAL_MS);
+    this.#retries = isFailing ? this.#retries + 1 : 0;
   }
 
   /** Returns the open transactions that are due for a check, and forgets those that have ended. */
@@ -125,9 +128,9 @@ export class HangingTransactionResolver {
     const suspects: Suspect[] = [];
     for (const replica of partitions()) {
       const { log, topic, partition, leaderEpoch } = replica;
-      if (log.producerCount === 0 || !replica.isLeader) continue;
+      if (log.producerCount === 0) continue;
       // The markers of a copy's open transactions are still to come.
-      if (replica.config.isCopying || replica.config.isMirror) continue;
+      if (!allows(replica, "write")) continue;
       for (const producer of log.producers.withOpenTransaction()) {
         if (!checksAll && !mayHaveCopiedTransaction(replica, producer)) continue;
         const { producerId, epoch, transactionFirstOffset: firstOffset } = producer;
@@ -225,7 +228,7 @@ export class HangingTransactionResolver {
     );
   }
 
-  async #write(replica: Partition, marker: TransactionMarker): Promise<Refused | undefined> {
+  async #write(replica: Replica, marker: TransactionMarker): Promise<Refused | undefined> {
     const { coordinators, service, config } = this.#options;
     const ref = { topicId: replica.topicId, partition: replica.partition };
     if (replica.topic === OFFSETS_TOPIC.name) {

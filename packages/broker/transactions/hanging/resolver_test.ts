@@ -5,10 +5,11 @@ import { nodeId } from "@odradek/base";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { TransactionMarker } from "../../coordinators/fold.ts";
-import { TransactionCounts } from "../../figures/transaction_figures.ts";
+import { TransactionCounts } from "../../coordinators/transaction_counts.ts";
+import { endTransactions } from "../../replica/writing/markers.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import { clusterImage } from "../../testing/images.ts";
-import { batchOf, openPartition, simulatedWorld } from "../../testing/world.ts";
+import { appendTo, batchOf, openPartition, simulatedWorld } from "../../testing/world.ts";
 import { HangingTransactionResolver, type ResolverOptions } from "./resolver.ts";
 
 const test = suite("transactions/hanging/resolver");
@@ -18,9 +19,9 @@ async function unconfirmed(isDeposed: boolean) {
   const world = simulatedWorld();
   const partition = await openPartition(world);
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true };
-  await world.settle(partition.append(batchOf(["value"], producer), 1));
-  const endTransactions = async ([call]: { markers: TransactionMarker[] }[]) => {
-    await partition.endTransactions(call?.markers ?? []);
+  await world.settle(appendTo(partition, batchOf(["value"], producer), 1));
+  const end = async ([call]: { markers: TransactionMarker[] }[]) => {
+    await endTransactions(partition, call?.markers ?? []);
     if (isDeposed) partition.leave();
     return [{ refused: isDeposed ? "NOT_LEADER_OR_FOLLOWER" : "REQUEST_TIMED_OUT" }];
   };
@@ -31,7 +32,7 @@ async function unconfirmed(isDeposed: boolean) {
     config: () => configOf({}),
     image: () => clusterImage({ topics: [] }),
     partitions: () => [partition],
-    service: { endTransactions },
+    service: { endTransactions: end },
     counts,
     clock: world.clock,
     logger: {

@@ -3,14 +3,15 @@
 // this coordinator serves, with a longer pause each time.
 
 import { type Clock, Fault, type NodeId } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import type { BrokerLinks } from "../../broker_links.ts";
+import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import type { CoordinatorTerm, Driver } from "../../coordinators/driver.ts";
-import type { TransactionCounts } from "../../figures/transaction_figures.ts";
+import type { TransactionCounts } from "../../coordinators/transaction_counts.ts";
 import type { MarkersWritten } from "../commands.ts";
 import type { WriteMarkers } from "../effects.ts";
 import type { TransactionTypes } from "../types.ts";
@@ -172,7 +173,7 @@ export class MarkerDriver implements Driver<TransactionTypes> {
   #pause(partitions: readonly DuePartition[]): void {
     const { clock } = this.#options;
     for (const [failures, due] of Map.groupBy(partitions, (one) => one.failures)) {
-      const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** Math.min(failures - 1, 10));
+      const pauseMs = exponentialBackoff(failures - 1, PAUSE_MS, PAUSE_MS_MAX);
       // Pauses of the same length end together, so that one request serves all who wait.
       clock.schedule(pauseMs - (clock.monotonic() % pauseMs), () => this.#add(due));
     }

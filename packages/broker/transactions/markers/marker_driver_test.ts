@@ -9,7 +9,7 @@ import type { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_marke
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { BrokerLinks } from "../../broker_links.ts";
+import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { clusterImage, type PartitionSketch, testTopic } from "../../testing/images.ts";
 import type { WriteMarkers } from "../effects.ts";
 import { MarkerDriver } from "./marker_driver.ts";

@@ -7,16 +7,12 @@ import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import type { BrokerLinks } from "../../broker_links.ts";
+import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { placeOf } from "../../coordinators/route.ts";
-import { TRANSACTIONS_TOPIC } from "../../internal_topics/definitions.ts";
+import { TRANSACTIONS_TOPIC } from "../../cluster/internal_topics/definitions.ts";
+import type { MembershipQuestion } from "../../partitions/serving/transaction_entry.ts";
 import { whenCompleted } from "../when_completed.ts";
-import {
-  membershipErrors,
-  type MembershipQuestion,
-  membershipRequest,
-  perRequest,
-} from "./request.ts";
+import { membershipErrors, membershipRequest, perRequest } from "./request.ts";
 
 export interface TransactionMembershipOptions {
   readonly config: () => ResolvedConfig;

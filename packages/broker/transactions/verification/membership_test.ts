@@ -8,11 +8,11 @@ import type { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitio
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { BrokerLinks } from "../../broker_links.ts";
+import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { coordinatorPartition } from "../../coordinators/route.ts";
+import type { MembershipQuestion } from "../../partitions/serving/transaction_entry.ts";
 import { clusterImage, testUuid } from "../../testing/images.ts";
 import { TransactionMembership } from "./membership.ts";
-import type { MembershipQuestion } from "./request.ts";
 
 const test = suite("transactions/verification/membership");
 

@@ -3,17 +3,7 @@
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import type { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
-
-/** Asks whether a partition is in a producer's transaction. */
-export interface MembershipQuestion {
-  readonly transactionalId: string;
-  readonly producerId: number;
-  readonly epoch: number;
-  readonly topic: string;
-  readonly partition: number;
-  /** Whether the coordinator adds the partition if it is not there. */
-  readonly adds: boolean;
-}
+import type { MembershipQuestion } from "../../partitions/serving/transaction_entry.ts";
 
 /**
  * Splits questions so that each list makes one request. A request names a transactional id once,

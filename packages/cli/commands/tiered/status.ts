@@ -1,6 +1,7 @@
 // odradek tiered status: both sizes, the offsets and the upload lag of each tiered partition.
 
 import type { Cluster } from "@odradek/client";
+import { reportJson } from "@odradek/operations/health/finding";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { durationText, placeName, sizeText } from "@odradek/operations/texts";
 import { type TieredPartitionReport, tieringProblems } from "@odradek/operations/tiered/problems";
@@ -27,7 +28,7 @@ export async function showTieredStatus(flags: TieredFlags, terminal: Terminal): 
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   const { partitions, pendingDeletions, unknown } = await readSelected(cluster, flags);
-  const problems = tieringProblems(partitions);
+  const problems = tieringProblems(partitions).map(reportJson);
   if (flags.json === true) {
     terminal.print(JSON.stringify({ partitions, pendingDeletions, problems, unknown }));
   } else {

@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { reason, sleep } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import {
   BrokerRefused,
   Cluster,
@@ -13,7 +14,6 @@ import {
   type ProducerSettings,
   unwrap,
 } from "@odradek/client";
-import { within } from "@odradek/client/groups/running/within";
 import { Meter } from "@odradek/client/telemetry/meter";
 import type { ConnectedCluster } from "../../flags/connection.ts";
 import type { Terminal } from "../../terminal.ts";

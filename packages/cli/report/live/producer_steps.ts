@@ -9,7 +9,7 @@ import {
   nodeName,
   nodeSource,
 } from "@odradek/operations/diagnosis/collect/live_cluster";
-import { ledBy } from "@odradek/operations/diagnosis/collect/topic_steps";
+import { partitionsLedBy } from "@odradek/operations/topic_metadata";
 
 const LIMIT_MS = 30_000;
 const PARTITIONS_PER_REQUEST = 500;
@@ -25,7 +25,7 @@ export function producerSteps(live: LiveCluster): ReportStep[] {
     limitMs: LIMIT_MS,
     async collect(save) {
       if (node.trouble !== undefined) throw new Error(node.trouble);
-      const led = ledBy(node, await live.topics());
+      const led = partitionsLedBy(node.id, await live.topics());
       await save(`groups/producers-${node.id}.jsonl`, jsonLines(producers(live.admin, led)));
     },
   }));

@@ -2,7 +2,8 @@
 //
 //  JoinGroup ─▶ waits for all others ─▶ the leader assigns ─▶ SyncGroup ─▶ Heartbeat … LeaveGroup
 
-import { sleep, type TopicPartition } from "@odradek/base";
+import type { TopicPartition } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { errorCode } from "@odradek/protocol/errors";
 import { Heartbeat } from "@odradek/protocol/messages/heartbeat";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
@@ -124,11 +125,7 @@ export class ClassicProtocol implements MemberProtocol {
    * Waits for the response to a join in progress, or the group would wait for the member.
    */
   async #named(): Promise<void> {
-    const waited = new AbortController();
-    const late = sleep(this.#options.aside.clock, NAMING_MS_MAX, waited.signal);
-    await Promise.race([this.#naming, late]).catch(() => undefined);
-    waited.abort();
-    late.catch(() => undefined);
+    await within(this.#options.aside.clock, NAMING_MS_MAX, this.#naming).catch(() => undefined);
   }
 
   async #askToLeave(timeoutMs: number): Promise<void> {

@@ -1,6 +1,7 @@
 // Retries the write of one dead letter until it succeeds, fails permanently, or times out.
 
 import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { type Backoff, backoffMs } from "../../cluster/backoff.ts";
 import type { Connections } from "../../cluster/connections.ts";
 import { placeText, type RecordEvents } from "../../consumer/records/record_events.ts";
@@ -8,7 +9,6 @@ import { RecordError } from "../../record_error.ts";
 import { BrokerRefused, mayRetry } from "../../refused.ts";
 import { TransactionError } from "../../transactions/transaction_error.ts";
 import { type DeadLetter, smallerLetter } from "./dead_letters.ts";
-import { within } from "./within.ts";
 
 export interface DeadLetterAttempts {
   readonly cluster: Connections;

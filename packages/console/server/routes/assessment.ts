@@ -20,7 +20,7 @@ import {
   text,
 } from "../input.ts";
 import { route } from "../route.ts";
-import { rejectStateTopic, topicNamed } from "./topics.ts";
+import { NEW_TOPIC, newTopicOf, rejectStateTopic, topicNamed } from "./topics.ts";
 
 export const ACL_INPUT = {
   principal: name,
@@ -53,6 +53,7 @@ export const CONFIG_INPUT = {
 export const CONFIRMATION = { isConfirmed: optional(flag) };
 
 const CHANGE = object({
+  createTopic: optional(NEW_TOPIC),
   alterConfig: optional(object(CONFIG_INPUT)),
   deleteTopic: optional(name),
   writeRecord: optional(object({ topic: name, kind: oneOf(["new", "copy", "tombstone"]) })),
@@ -75,6 +76,7 @@ export function configChangeOf({
 function proposed(change: DialogChange): ProposedChange {
   const { alterConfig, deleteTopic, createAcl, deleteAcl, setPassword, deleteUser } = change;
   return {
+    createTopic: change.createTopic ? [newTopicOf(change.createTopic)] : [],
     alterConfig: alterConfig ? [configChangeOf(alterConfig)] : [],
     deleteTopic: deleteTopic ? [deleteTopic] : [],
     writeRecord: change.writeRecord ? [change.writeRecord] : [],

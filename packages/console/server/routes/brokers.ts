@@ -1,8 +1,8 @@
 // The replica map: what each broker hosts, what is moving, and whether a node may be stopped.
 
-import { keyOf } from "@odradek/base";
 import { HttpError } from "@odradek/http";
 import { canStop } from "@odradek/operations/health/can_stop";
+import { PartitionLookup } from "@odradek/operations/partition_lookup";
 import {
   type BrokerSnapshot,
   type ClusterSnapshot,
@@ -10,16 +10,16 @@ import {
   partitionName,
   voterOf,
 } from "@odradek/operations/snapshot/snapshot";
-import type { ClusterTraffic } from "@odradek/operations/traffic/measure";
 import { int32, object } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
+import { memoized } from "../readings/memoized.ts";
 import { INSPECT_CLUSTER, route } from "../route.ts";
 
-export type ReplicaRole = "leader" | "follower" | "moving" | "out-of-sync" | "offline";
+export type BrokerReplicaRole = "leader" | "follower" | "moving" | "out-of-sync" | "offline";
 
 const MOVES_MAX = 50;
 
-function roleOf(partition: PartitionSnapshot, { id, state }: BrokerSnapshot): ReplicaRole {
+function roleOf(partition: PartitionSnapshot, { id, state }: BrokerSnapshot): BrokerReplicaRole {
   if (state !== "live" || partition.offlineReplicas.includes(id)) return "offline";
   if (partition.leader === id) return "leader";
   if (partition.adding.includes(id) || partition.removing.includes(id)) return "moving";
@@ -35,66 +35,88 @@ function nodeRow(snapshot: ClusterSnapshot, id: number) {
   };
 }
 
-function brokerRow(broker: BrokerSnapshot, snapshot: ClusterSnapshot, traffic?: ClusterTraffic) {
+/** `snapshot` has only the partitions with a replica on this broker. */
+function brokerRow(broker: BrokerSnapshot, snapshot: ClusterSnapshot) {
   const { id, logDirs, ...registration } = broker;
-  const roles: Record<ReplicaRole, number> = {
+  const roles: Record<BrokerReplicaRole, number> = {
     "leader": 0,
     "follower": 0,
     "moving": 0,
     "out-of-sync": 0,
     "offline": 0,
   };
-  for (const partition of snapshot.partitions) {
-    if (partition.replicas.includes(id)) roles[roleOf(partition, broker)]++;
-  }
+  for (const partition of snapshot.partitions) roles[roleOf(partition, broker)]++;
   const directories = logDirs.map(({ replicas, ...directory }) => ({
     ...directory,
     replicas: replicas.length,
     sizeBytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
   }));
-  const measured = traffic?.brokers.find((one) => one.id === id);
-  const { bytesInRate = null, bytesOutRate = null, connections = null } = measured ?? {};
-  const load = { bytesInRate, bytesOutRate, connections };
-  return { ...registration, ...nodeRow(snapshot, id), roles, directories, ...load };
+  return { ...registration, ...nodeRow(snapshot, id), roles, directories };
 }
 
 /** Reassignments and moves between log directories, with the bytes that have been copied. */
 function movesOf({ brokers, partitions }: ClusterSnapshot) {
-  const moving = new Map(
-    partitions
-      .filter((one) => one.adding.length + one.removing.length > 0)
-      .map((one) => [keyOf(one), one]),
+  const moving = PartitionLookup.of(
+    partitions.filter((one) => one.adding.length + one.removing.length > 0),
   );
-  const copied = new Map<string, number>();
-  const futures = new Map<string, { broker: number; path: string; copiedBytes: number }>();
+  const copied = new PartitionLookup<number>();
+  const futures = new PartitionLookup<{ broker: number; path: string; copiedBytes: number }>();
   for (const { id, logDirs } of brokers) {
     for (const { path, replicas } of logDirs) {
       for (const replica of replicas) {
-        const key = keyOf(replica);
         if (replica.isFuture)
-          futures.set(key, { broker: id, path, copiedBytes: replica.sizeBytes });
-        else if (moving.get(key)?.adding.includes(id)) {
+          futures.set(replica, { broker: id, path, copiedBytes: replica.sizeBytes });
+        else if (moving.get(replica)?.adding.includes(id)) {
           const bytes = replica.tiering?.copyBytes ?? replica.sizeBytes;
-          copied.set(key, (copied.get(key) ?? 0) + bytes);
+          copied.set(replica, (copied.get(replica) ?? 0) + bytes);
         }
       }
     }
   }
   return partitions.flatMap((partition) => {
     const { replicas, adding, removing, sizeBytes, copyBytes = sizeBytes } = partition;
-    const [key, name] = [keyOf(partition), partitionName(partition)];
-    const future = futures.get(key);
+    const future = futures.get(partition);
+    if (future === undefined && moving.get(partition) === undefined) return [];
+    const name = partitionName(partition);
     if (future !== undefined) {
       const { broker, path, copiedBytes } = future;
       return [{ name, from: `broker ${broker}`, to: path, copiedBytes, totalBytes: sizeBytes }];
     }
-    if (!moving.has(key)) return [];
     const without = (ids: readonly number[]) =>
       replicas.filter((id) => !ids.includes(id)).join(", ");
-    const progress = { copiedBytes: copied.get(key) ?? 0, totalBytes: copyBytes * adding.length };
+    const progress = {
+      copiedBytes: copied.get(partition) ?? 0,
+      totalBytes: copyBytes * adding.length,
+    };
     return [{ name, from: without(adding), to: without(removing), ...progress }];
   });
 }
+
+const partitionsByBroker = memoized(({ partitions }: ClusterSnapshot) => {
+  const byBroker = new Map<number, PartitionSnapshot[]>();
+  for (const partition of partitions) {
+    for (const id of partition.replicas) {
+      if (byBroker.get(id)?.push(partition) === undefined) byBroker.set(id, [partition]);
+    }
+  }
+  return byBroker;
+});
+
+const replicaMapOf = memoized((snapshot: ClusterSnapshot) => {
+  const partOf = (id: number): ClusterSnapshot => {
+    return { ...snapshot, partitions: partitionsByBroker(snapshot).get(id) ?? [] };
+  };
+  const moves = movesOf(snapshot);
+  return {
+    brokers: snapshot.brokers.map((broker) => brokerRow(broker, partOf(broker.id))),
+    controllers: (snapshot.quorum?.voters ?? [])
+      .filter(({ id }) => !snapshot.brokers.some((broker) => broker.id === id))
+      .map(({ id, isCaughtUp }) => ({ ...nodeRow(partOf(id), id), isCaughtUp })),
+    unknown: snapshot.unknown ?? [],
+    moves: moves.slice(0, MOVES_MAX),
+    moveCount: moves.length,
+  };
+});
 
 const listBrokers = route({
   input: object({}),
@@ -104,17 +126,13 @@ const listBrokers = route({
       readings.snapshot.get(),
       readings.traffic.within(0),
     ]);
-    const moves = movesOf(snapshot);
-    const controllers = (snapshot.quorum?.voters ?? [])
-      .filter(({ id }) => !snapshot.brokers.some((broker) => broker.id === id))
-      .map(({ id, isCaughtUp }) => ({ ...nodeRow(snapshot, id), isCaughtUp }));
-    return {
-      brokers: snapshot.brokers.map((broker) => brokerRow(broker, snapshot, traffic)),
-      controllers,
-      unknown: snapshot.unknown ?? [],
-      moves: moves.slice(0, MOVES_MAX),
-      moveCount: moves.length,
-    };
+    const replicaMap = replicaMapOf(snapshot);
+    const brokers = replicaMap.brokers.map((broker) => {
+      const measured = traffic?.brokers.find(({ id }) => id === broker.id);
+      const { bytesInRate = null, bytesOutRate = null, connections = null } = measured ?? {};
+      return { ...broker, bytesInRate, bytesOutRate, connections };
+    });
+    return { ...replicaMap, brokers };
   },
 });
 
@@ -125,20 +143,18 @@ const listReplicas = route({
     const snapshot = await readings.snapshot.get();
     const broker = snapshot.brokers.find((one) => one.id === id);
     if (broker === undefined) throw new HttpError(404, `Broker ${id} is not registered`);
-    const rows = snapshot.partitions
-      .filter(({ replicas }) => replicas.includes(id))
-      .map((one) => {
-        const { topic, partition, leader, replicas, isr: inSyncReplicas, sizeBytes } = one;
-        return {
-          topic,
-          partition,
-          leader,
-          replicas,
-          inSyncReplicas,
-          sizeBytes,
-          role: roleOf(one, broker),
-        };
-      });
+    const rows = (partitionsByBroker(snapshot).get(id) ?? []).map((one) => {
+      const { topic, partition, leader, replicas, isr: inSyncReplicas, sizeBytes } = one;
+      return {
+        topic,
+        partition,
+        leader,
+        replicas,
+        inSyncReplicas,
+        sizeBytes,
+        role: roleOf(one, broker),
+      };
+    });
     const page = pageOf(rows, paging, (row) => [partitionName(row), row.role]);
     return { ...page, unknown: snapshot.unknown ?? [] };
   },

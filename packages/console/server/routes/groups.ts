@@ -13,7 +13,7 @@ import { lagAt, withRecordAges } from "@odradek/operations/groups/lag";
 import { sampleEndOffsets } from "@odradek/operations/groups/log_offsets";
 import { name, object, oneOf, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
-import type { GroupWithTrend } from "../readings.ts";
+import type { GroupWithTrend } from "../readings/group_readings.ts";
 import { type NeededAcl, type RouteContext, route } from "../route.ts";
 
 const LAG_WAIT_MS = 500;
@@ -36,11 +36,11 @@ const needsDescribe = ({ groupId }: { readonly groupId: string }): NeededAcl[] =
 ];
 
 /** The lag if it is measured in time, so that a slow measurement never delays the list. */
-async function groupRows({ readings }: RouteContext) {
+async function groupRows({ readings, groupReadings }: RouteContext) {
   const [listing, lags, others] = await Promise.all([
-    readings.groups.get(),
-    readings.lags.within(LAG_WAIT_MS),
-    readings.unknownOfGroups(),
+    groupReadings.groups.get(),
+    groupReadings.lags.within(LAG_WAIT_MS),
+    groupReadings.unknown(readings),
   ]);
   const groups = listing.groups.map(({ groupId, state, type }): GroupWithTrend => {
     return { ...UNMEASURED, ...lags?.get(groupId), groupId, state, type: type.toLowerCase() };
@@ -51,10 +51,10 @@ async function groupRows({ readings }: RouteContext) {
 
 /** Throws the broker's error if the group is hidden from the user, or else 503 or 404. */
 export async function groupNamed(
-  { cluster, readings }: RouteContext,
+  { cluster, groupReadings }: RouteContext,
   groupId: string,
 ): Promise<ListedGroup> {
-  const { groups, unknown } = await readings.groups.get();
+  const { groups, unknown } = await groupReadings.groups.get();
   const group = groups.find((one) => one.groupId === groupId);
   if (group !== undefined) return { ...group, type: group.type.toLowerCase() };
   if (unknown[0] !== undefined) throw new HttpError(503, unknown[0].message);
@@ -113,7 +113,7 @@ const describeGroup = route({
     const group = await groupNamed(context, groupId);
     const [{ coordinator, members }, lags] = await Promise.all([
       membersOf(context.cluster.admin, group),
-      context.readings.lags.within(LAG_WAIT_MS),
+      context.groupReadings.lags.within(LAG_WAIT_MS),
     ]);
     const measured = { ...UNMEASURED, ...lags?.get(groupId), ...group };
     const shown = members.slice(0, MEMBERS_MAX);

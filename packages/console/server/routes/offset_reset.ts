@@ -62,7 +62,7 @@ const planReset = route({
   async run(input, context) {
     const { groupId } = input;
     const { admin } = context.cluster;
-    context.readings.groups.invalidate();
+    context.groupReadings.groups.invalidate();
     const group = await groupNamed(context, groupId);
     const positions = await readPositions(admin, group);
     const current = new Map(positions.map((one) => [keyOf(one), one.offset]));

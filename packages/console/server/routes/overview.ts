@@ -1,49 +1,57 @@
 // The routes of the overview. Each panel has its own, so a missing permission or a slow broker
 // affects only that panel.
 
+import type { TopicView } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { backupHealth } from "@odradek/operations/backup/health";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates } from "@odradek/operations/traffic/rates";
-import { TIERING_SUBJECT, tieringFindings } from "@odradek/operations/diagnosis/tiered_storage";
+import { errorsFirst, type Finding, finding, reportJson } from "@odradek/operations/health/finding";
+import { explainedErrorOf } from "../failures.ts";
 import { integer, object, text } from "../input.ts";
-import { INSPECT_CLUSTER, route } from "../route.ts";
+import { partitionCounts, type TrafficReading } from "../readings/cluster_readings.ts";
+import { memoized } from "../readings/memoized.ts";
+import { INSPECT_CLUSTER, type RouteContext, route } from "../route.ts";
 
 const NO_INPUT = object({});
 const RANKED = 5;
 const SUGGESTIONS = 8;
 
-const summary = route({
-  input: NO_INPUT,
-  async run(_, { readings }) {
-    const [{ nodes }, topics, traffic, lags, unknown] = await Promise.all([
-      readings.nodes.get(),
-      readings.topics.get(),
-      readings.traffic.within(0),
-      readings.lags.within(0),
-      readings.unknownOfGroups(),
-    ]);
-    const silent = unresponsiveIds(unknown);
-    const partitions = topics.flatMap((topic) => topic.partitions);
+const topicTotals = memoized(
+  (topics: readonly TopicView[], traffic: TrafficReading | undefined) => {
     const own = new Set(topics.filter((one) => !one.isInternal).map(({ name }) => name));
     const busy = traffic?.partitions.filter(({ topic }) => own.has(topic));
     const byTopic = Map.groupBy(busy ?? [], ({ topic }) => topic);
     return {
-      unknown,
-      brokers: nodes.length,
-      liveBrokers: nodes.filter(({ id, isFenced }) => !isFenced && !silent.includes(id)).length,
       topics: own.size,
-      partitions: partitions.length,
-      offline: partitions.filter(({ leader }) => leader === undefined).length,
-      underReplicated: partitions.filter((one) => one.inSyncReplicas.length < one.replicas.length)
-        .length,
-      groups: lags?.size ?? null,
-      incompleteGroups: [...(lags?.values() ?? [])].filter(({ isComplete }) => !isComplete).length,
       rates: busy === undefined ? null : sumOfRates(busy),
       busiestTopics: Array.from(byTopic, ([topic, some]) => ({ topic, ...sumOfRates(some) }))
         .filter(({ recordsInRate }) => recordsInRate)
         .sort((a, b) => (b.bytesInRate ?? 0) - (a.bytesInRate ?? 0))
         .slice(0, RANKED),
+    };
+  },
+);
+
+const summary = route({
+  input: NO_INPUT,
+  async run(_, { readings, groupReadings }) {
+    const [{ nodes }, topics, traffic, lags, unknown] = await Promise.all([
+      readings.nodes.get(),
+      readings.topics.get(),
+      readings.traffic.within(0),
+      groupReadings.lags.within(0),
+      groupReadings.unknown(readings),
+    ]);
+    const silent = unresponsiveIds(unknown);
+    return {
+      unknown,
+      brokers: nodes.length,
+      liveBrokers: nodes.filter(({ id, isFenced }) => !isFenced && !silent.includes(id)).length,
+      ...partitionCounts(topics),
+      ...topicTotals(topics, traffic),
+      groups: lags?.size ?? null,
+      incompleteGroups: [...(lags?.values() ?? [])].filter(({ isComplete }) => !isComplete).length,
       laggingGroups: [...(lags?.values() ?? [])]
         .filter(({ lag }) => lag)
         .sort((a, b) => (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0))
@@ -55,23 +63,40 @@ const summary = route({
 
 const FINDINGS_MAX = 50;
 
+/** An unavailable cluster is a finding. `diagnosis` is undefined until the deep checks complete. */
+async function readFindings({ readings, groupReadings }: RouteContext): Promise<{
+  state: readonly Finding[];
+  diagnosis: readonly Finding[] | undefined;
+}> {
+  try {
+    // The checks leave out what they may not read, which would look like a healthy cluster.
+    await Promise.all([readings.inspectionAccess.get(), readings.unknown()]);
+    // This comes first, because it updates `outage`.
+    const state = await readings.stateFindings();
+    return { state, diagnosis: await groupReadings.diagnosis(readings.outage) };
+  } catch (error) {
+    const explained = await explainedErrorOf(error, () => [], readings);
+    if (!(explained instanceof HttpError) || explained.status !== 503) throw error;
+    readings.invalidateFindings();
+    groupReadings.invalidateFindings();
+    const failure = finding("not-checked", {
+      severity: "unknown",
+      subject: "cluster",
+      message: explained.message,
+      remedy: "run `odradek doctor` to find the nodes that do not respond",
+    });
+    return { state: [failure], diagnosis: undefined };
+  }
+}
+
 const findings = route({
   input: NO_INPUT,
   needs: () => INSPECT_CLUSTER,
-  async run(_, { readings }) {
-    // The checks leave out what they may not read, which would look like a healthy cluster.
-    await Promise.all([readings.history.get(), readings.unknown()]);
-    const [availability, diagnosis, sizes] = await Promise.all([
-      readings.availability(),
-      readings.diagnosis.within(0),
-      readings.sizes.within(100),
-    ]);
-    // The sizes are more recent than the diagnosis.
-    const tiering = tieringFindings([...(sizes?.tiered.values() ?? [])]);
-    const others = diagnosis?.filter(({ subject }) => !sizes || subject !== TIERING_SUBJECT) ?? [];
-    const all = [...availability, ...tiering, ...others]
-      .map(({ files: _files, ...finding }) => finding)
-      .sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
+  async run(_, context) {
+    const { state, diagnosis } = await readFindings(context);
+    const all = errorsFirst([...state, ...(diagnosis ?? [])])
+      .map(reportJson)
+      .map(({ files: _files, ...fields }) => fields);
     return {
       findings: all.slice(0, FINDINGS_MAX),
       total: all.length,
@@ -129,7 +154,7 @@ const backup = route({
 
 const search = route({
   input: object({ search: text() }),
-  async run(input, { readings }) {
+  async run(input, { readings, groupReadings }) {
     const wanted = input.search.trim().toLowerCase();
     const best = (names: readonly string[]): string[] =>
       names
@@ -138,7 +163,7 @@ const search = route({
         .slice(0, SUGGESTIONS);
     const [topics, listing] = await Promise.all([
       readings.topics.get(),
-      readings.groups.within(500),
+      groupReadings.groups.within(500),
     ]);
     return {
       topics: best(topics.map(({ name }) => name)),

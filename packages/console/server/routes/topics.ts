@@ -1,17 +1,20 @@
 // Lists, describes, creates, grows and deletes topics.
 
-import { keyOf } from "@odradek/base";
 import { type PartitionView, type TopicView, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { ifAvailable } from "@odradek/operations/assessment/reads";
 import { readTopicConfigs } from "@odradek/operations/assessment/records";
+import { PartitionLookup } from "@odradek/operations/partition_lookup";
 import { readBounds } from "@odradek/operations/records/browse";
-import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
+import { type Unknown, unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates, type TrafficRates } from "@odradek/operations/traffic/rates";
+import { reportJson } from "@odradek/operations/health/finding";
 import { type TieredPartitionReport, tieringProblems } from "@odradek/operations/tiered/problems";
-import { flag, integer, list, name, object, optional, text } from "../input.ts";
+import { flag, integer, list, name, object, optional, type ParsedBy, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
+import type { PartitionSizes, TrafficReading } from "../readings/cluster_readings.ts";
+import { memoized } from "../readings/memoized.ts";
 import { type RouteContext, route } from "../route.ts";
 
 export type PartitionHealth = "ok" | "under-replicated" | "offline" | "unknown";
@@ -47,25 +50,33 @@ function healthOf(
   return inSyncReplicas.length < replicas.length ? "under-replicated" : "ok";
 }
 
+type PartitionLoad = [
+  sizes: PartitionSizes | undefined,
+  traffic: TrafficReading | undefined,
+  unreachable: readonly Unknown[],
+];
+
+function readLoad({ readings }: RouteContext): Promise<PartitionLoad> {
+  const { sizes, traffic, unreachable } = readings;
+  return Promise.all([sizes.within(100), traffic.within(0), unreachable.get()]);
+}
+
+const ratesOf = memoized(({ partitions }: TrafficReading) => PartitionLookup.of(partitions));
+
 /** Returns a function that joins a topic's partitions with their sizes and rates. */
-async function partitionRows({ readings }: RouteContext) {
-  const [sizes, traffic, unreachable] = await Promise.all([
-    readings.sizes.within(100),
-    readings.traffic.within(0),
-    readings.unreachable.get(),
-  ]);
+function partitionRows(...[sizes, traffic, unreachable]: PartitionLoad) {
   const silent = unresponsiveIds(unreachable);
   const isQuorumLost = unreachable.some(({ cause }) => cause === "quorum");
   const isInDoubt = (id: number): boolean => isQuorumLost || silent.includes(id);
-  const rates = new Map(traffic?.partitions.map((one) => [keyOf(one), one]));
+  const rates = traffic && ratesOf(traffic);
   // Without the brokers' counters, only the growth of offsets is known.
   const idle = traffic?.notes.length ? { ...UNKNOWN, recordsInRate: 0 } : IDLE;
   const unlisted = traffic ? idle : UNKNOWN;
   return ({ name: topic, partitions }: TopicView) =>
     partitions.map((view) => {
       const { partition, leader = null, replicas, inSyncReplicas } = view;
-      const key = keyOf({ topic, partition });
-      const { recordsInRate, bytesInRate, bytesOutRate } = rates.get(key) ?? unlisted;
+      const key = { topic, partition };
+      const { recordsInRate, bytesInRate, bytesOutRate } = rates?.get(key) ?? unlisted;
       const sizeBytes = sizes?.local.get(key) ?? null;
       const tiering = sizes?.tiered.get(key) ?? null;
       const load = { sizeBytes, recordsInRate, bytesInRate, bytesOutRate };
@@ -95,7 +106,7 @@ function remoteTotals(reports: readonly (TieredPartitionReport | null)[]) {
   };
 }
 
-type JoinedPartitions = ReturnType<Awaited<ReturnType<typeof partitionRows>>>;
+type JoinedPartitions = ReturnType<ReturnType<typeof partitionRows>>;
 
 function summaryOf({ name: topic, isInternal }: TopicView, partitions: JoinedPartitions) {
   const sizes = partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
@@ -115,7 +126,7 @@ function summaryOf({ name: topic, isInternal }: TopicView, partitions: JoinedPar
     ...sumOfRates(partitions),
     isTiered: tiered.length > 0,
     ...remoteTotals(reports),
-    tieringProblems: tieringProblems(tiered),
+    tieringProblems: tieringProblems(tiered).map(reportJson),
   };
 }
 
@@ -137,21 +148,21 @@ function heatOf(partitions: JoinedPartitions, cellsMax: number) {
   return { measure, cells };
 }
 
+const summariesOf = memoized((topics: readonly TopicView[], ...load: PartitionLoad) => {
+  const rowsOf = partitionRows(...load);
+  return topics.map((view) => ({ ...summaryOf(view, rowsOf(view)), view }));
+});
+
 const listTopics = route({
   input: object({ ...PAGING, withInternal: optional(flag) }),
   async run(input, context) {
-    const [topics, rowsOf] = await Promise.all([
-      context.readings.topics.get(),
-      partitionRows(context),
-    ]);
-    const all = topics
-      .filter(({ isInternal }) => input.withInternal === true || !isInternal)
-      .map((topic) => {
-        const joined = rowsOf(topic);
-        return { ...summaryOf(topic, joined), joined };
-      });
+    const [topics, load] = await Promise.all([context.readings.topics.get(), readLoad(context)]);
+    const all = summariesOf(topics, ...load).filter(
+      ({ isInternal }) => input.withInternal === true || !isInternal,
+    );
     const page = pageOf(all, input, ({ topic }) => [topic]);
-    const rows = page.rows.map(({ joined, ...row }) => ({ ...row, heat: heatOf(joined, 24) }));
+    const rowsOf = partitionRows(...load);
+    const rows = page.rows.map(({ view, ...row }) => ({ ...row, heat: heatOf(rowsOf(view), 24) }));
     return { ...page, rows, unknown: await context.readings.unknown() };
   },
 });
@@ -160,7 +171,8 @@ const describeTopic = route({
   input: object({ topic: name }),
   needs: ({ topic }) => [["Describe", "topic", topic]],
   async run({ topic }, context) {
-    const [view, rowsOf] = await Promise.all([topicNamed(context, topic), partitionRows(context)]);
+    const [view, load] = await Promise.all([topicNamed(context, topic), readLoad(context)]);
+    const rowsOf = partitionRows(...load);
     const partitions = rowsOf(view);
     return {
       ...summaryOf(view, partitions),
@@ -199,7 +211,8 @@ const listPartitions = route({
   input: object({ ...PAGING, topic: name }),
   needs: ({ topic }) => [["Describe", "topic", topic]],
   async run({ topic, ...paging }, context) {
-    const [view, rowsOf] = await Promise.all([topicNamed(context, topic), partitionRows(context)]);
+    const [view, load] = await Promise.all([topicNamed(context, topic), readLoad(context)]);
+    const rowsOf = partitionRows(...load);
     const page = pageOf(rowsOf(view), paging, ({ partition, health }) => [`${partition}`, health]);
     const silent = unresponsiveIds(await context.readings.unreachable.get());
     const partitions = page.rows.flatMap(({ leader, partition }) =>
@@ -217,18 +230,25 @@ const listPartitions = route({
 
 const PARTITION_COUNT = integer(1, 100_000);
 
+export const NEW_TOPIC = object({
+  topic: name,
+  partitions: optional(PARTITION_COUNT),
+  replicationFactor: optional(integer(1, 2 ** 15 - 1)),
+  configs: list(object({ key: text(250, 1), value: text(10_000) }), 100),
+});
+
+export function newTopicOf({ topic, configs, ...layout }: ParsedBy<typeof NEW_TOPIC>) {
+  const entries = configs.map(({ key, value }) => [key, value] as const);
+  return { name: topic, ...layout, configs: Object.fromEntries(entries) };
+}
+
 const createTopic = route({
-  input: object({
-    topic: name,
-    partitions: optional(PARTITION_COUNT),
-    replicationFactor: optional(integer(1, 2 ** 15 - 1)),
-    configs: list(object({ key: text(250, 1), value: text(10_000) }), 100),
-  }),
+  input: NEW_TOPIC,
   needs: ({ topic }) => [["Create", "topic", topic]],
   change: ({ topic }) => `create topic ${topic}`,
-  async run({ topic, configs, ...layout }, { cluster }) {
-    const entries = configs.map(({ key, value }) => [key, value]);
-    const request = { name: topic, ...layout, configs: Object.fromEntries(entries) };
+  async run(input, { cluster }) {
+    const { topic } = input;
+    const request = newTopicOf(input);
     unwrap((await cluster.admin.createTopics([request])).get(request));
     // The page opens the topic next. This fails harmlessly for a user who may only create it.
     await cluster.persist(() => cluster.topic(topic), { timeoutMs: 2000 }).catch(() => undefined);

@@ -1,7 +1,7 @@
 // The replica map: brokers by rack, with one square for each replica, and the moves in progress.
 
 import type { ComponentChild, VNode } from "preact";
-import type { ReplicaRole } from "../../server/routes/brokers.ts";
+import type { BrokerReplicaRole } from "../../server/routes/brokers.ts";
 import {
   action,
   badge,
@@ -25,14 +25,14 @@ import { balance, brokerActions, cancelMoves, decommission } from "./broker_acti
 type Listed = OutputOf<"brokers.list">;
 type Broker = Listed["brokers"][number];
 
-export const ROLE_TEXTS: Readonly<Record<ReplicaRole, string>> = {
+export const ROLE_TEXTS: Readonly<Record<BrokerReplicaRole, string>> = {
   "leader": "Leader",
   "follower": "Follower",
   "moving": "Moving",
   "out-of-sync": "Out of sync",
   "offline": "Offline",
 };
-const ROLES = Object.keys(ROLE_TEXTS) as ReplicaRole[];
+const ROLES = Object.keys(ROLE_TEXTS) as BrokerReplicaRole[];
 const SQUARES_MAX = 200;
 
 export function replicaCount({ roles }: Broker): number {

@@ -154,8 +154,8 @@ function FindingsCard(): VNode {
     if (query.error)
       return card({ title: "Findings" }, p("card-note", `Unknown. ${query.error.message}.`));
     const checked = query.data.isComplete
-      ? "Brokers, quorum and replication were checked; disks, groups, clients and logs every 2 min."
-      : "Brokers, quorum and replication were checked. Checking disks, groups and logs…";
+      ? "Brokers, quorum, replication and disks were checked; groups, clients and logs every 2 min."
+      : "Brokers, quorum, replication and disks were checked. Checking groups and logs…";
     return section("card all-clear", icon("ok"), strong("", "No problems found"), muted(checked));
   }
   const list = ({ findings, total }: Findings): ComponentChild => [

@@ -47,7 +47,7 @@ function configsOf(values: FormValues): { key: string; value: string }[] {
 
 export function createTopic(): void {
   const optional = { min: 1, placeholder: "Broker default" };
-  showForm({
+  showAssessedForm({
     title: "Create topic",
     fields: [
       textField("topic", "Name", {
@@ -73,6 +73,9 @@ export function createTopic(): void {
       }),
     ],
     submitText: "Create",
+    change: (values) => ({
+      createTopic: { topic: values.text("topic").trim(), configs: configsOf(values) },
+    }),
     async submit(values) {
       const topic = values.text("topic").trim();
       const layout = {

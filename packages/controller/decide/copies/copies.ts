@@ -5,16 +5,15 @@ import { epoch, METADATA_TOPIC_ID, randomUuid, type Uuid, ZERO_UUID } from "@odr
 import {
   applyRecord,
   type ClusterImage,
-  CONFIG_RESOURCE,
-  EXTENSIONS_FEATURE,
   isInternalTopicName,
   storedTopicConfigs,
   type TopicImage,
   topicNamed,
 } from "@odradek/metadata";
 import { scramCredentialsOfUser } from "@odradek/metadata/access/scram_users";
-import { COPY_LEVEL } from "@odradek/metadata/compatibility";
-import { COPY_EPOCH_GAP, COPY_SOURCE_KEY, copySourceOf } from "@odradek/metadata/copies";
+import { COPY_EPOCH_GAP, copySourceOf } from "@odradek/metadata/copies";
+import { stateRecord } from "@odradek/metadata/extensions/stored";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import {
   detachedTopics,
   issuedProducerIds,
@@ -33,6 +32,8 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { credentialRecord } from "../alter_user_scram_credentials.ts";
 import { newTopicRecords } from "../create_topics.ts";
 import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "../decision.ts";
+import { checkNodes } from "../extensions/nodes.ts";
+import { newEpochRecords } from "../extensions/repairs.ts";
 import { jumpProducerIds } from "./producer_ids.ts";
 
 type CreateRequest = Request<typeof CreateCopy>;
@@ -57,7 +58,7 @@ export function decideCreateCopy(
     records.push(removal);
     image = applyRecord(next, { ...removal, version: 0 });
   }
-  checkBrokers(next);
+  checkNodes(next, EXTENSION_STATE.copySource.requires, circumstances);
   checkRequest(next, request);
   const topicId =
     request.topicId === ZERO_UUID ? randomUuid(circumstances.random) : request.topicId;
@@ -65,7 +66,7 @@ export function decideCreateCopy(
   if (nextProducerId >= 0n) records.push(...jumpProducerIds(next, Number(nextProducerId)));
   records.push(
     ...newTopicRecords(image, { ...request, assignments: [], origin }, circumstances),
-    sourceRecord(name, source),
+    stateRecord(image, EXTENSION_STATE.copySource, { name, value: source }),
   );
   if (records.length > BATCH_RECORDS_MAX) {
     const limit = `at most ${BATCH_RECORDS_MAX} partitions and configs together`;
@@ -99,18 +100,6 @@ function isRestored(image: ClusterImage, topic: TopicImage, request: CreateReque
   return !hasHadLink || [...image.topics.values()].some(isPending);
 }
 
-/** A broker that does not know the mark would serve an incomplete log. */
-function checkBrokers({ brokers }: ClusterImage): void {
-  const old = [...brokers.values()]
-    .filter(({ features }) => (features.get(EXTENSIONS_FEATURE)?.max ?? 0) < COPY_LEVEL)
-    .map(({ id }) => id);
-  if (old.length === 0) return;
-  throw new Refusal(
-    "UNSUPPORTED_VERSION",
-    `Some brokers run Kafka or an older release (${old.join(", ")}): upgrade them first`,
-  );
-}
-
 function checkRequest(image: ClusterImage, { name, topicId, sourceEpoch }: CreateRequest): void {
   if (isInternalTopicName(name)) {
     throw new Refusal("INVALID_TOPIC_EXCEPTION", `Internal topic ${name} cannot be a copy`);
@@ -138,21 +127,14 @@ export function decideCompleteCopy(
   if (leaderEpochs.some((sealed, i) => sealed !== partitions[i]?.leaderEpoch)) {
     throw new Refusal("FENCED_LEADER_EPOCH");
   }
-  const elections = partitions.map(({ partition: partitionId, leader }): MetadataRecordDraft => {
-    return { type: "PartitionChangeRecord", topicId, partitionId, leader };
-  });
-  return { records: [sourceRecord(name, null), ...elections], reply: {} };
+  const removal = stateRecord(next, EXTENSION_STATE.copySource, { name, value: null });
+  return { records: [removal, ...newEpochRecords(next, name)], reply: {} };
 }
 
 function findTopic({ topics }: ClusterImage, topicId: Uuid): TopicImage {
   const topic = topics.get(topicId);
   if (topic === undefined) throw new Refusal("UNKNOWN_TOPIC_ID");
   return topic;
-}
-
-function sourceRecord(resourceName: string, value: string | null): MetadataRecordDraft {
-  const resourceType = CONFIG_RESOURCE.topic;
-  return { type: "ConfigRecord", resourceType, resourceName, name: COPY_SOURCE_KEY, value };
 }
 
 /** Existing users are left alone: the nodes and the requester authenticate as some of them. */

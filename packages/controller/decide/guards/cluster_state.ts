@@ -1,6 +1,7 @@
 // Protects the state that Odradek keeps in cluster-wide broker configs from edits by clients.
 
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { kindOf } from "@odradek/metadata/extensions/keys";
 import { EXEMPT_KEY, GuardViolation, isExempt } from "@odradek/metadata/guards/check";
 import { POLICIES_KEY } from "@odradek/metadata/guards/policies";
 import { MAINTENANCE_KEY } from "@odradek/metadata/maintenance";
@@ -23,11 +24,18 @@ export function checkClusterState(change: BrokerConfigsChange, config: ResolvedC
   if (name !== "") return checkSingleBroker(change);
   for (const [key, remedy] of PROBLEMS) {
     if ((before.get(key) ?? "") === (after.get(key) ?? "") || isExempt(key, config)) continue;
+    if (isUnreadable(key, before.get(key))) continue;
     // `odradek maintenance` of every release adds or removes one id, which keeps the other marks.
     if (key === MAINTENANCE_KEY && editedLists.includes(key)) continue;
     const problem = `${key} holds the state of an operation in progress: ${remedy}`;
     throw new GuardViolation(problem, { kind: key, rule: "cluster-state", subject: key });
   }
+}
+
+/** An operator repairs such a value without an exemption. */
+function isUnreadable(key: string, text = ""): boolean {
+  const kind = kindOf("cluster", key);
+  return kind?.codec.decode(text, kind.version).ok === false;
 }
 
 /** A value for one node would apply only while that node is the active controller. */

@@ -12,12 +12,14 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { LEDGER_KEY } from "../../balancer/ledger.ts";
 import { circumstances } from "../../testing/circumstances.ts";
-import { decideAlterConfigs } from "../alter_configs.ts";
-import { decideAlterPartitionReassignments } from "../alter_partition_reassignments.ts";
-import { decideCreatePartitions } from "../create_partitions.ts";
-import { decideCreateTopics } from "../create_topics.ts";
+import {
+  decideAlterConfigs,
+  decideAlterPartitionReassignments,
+  decideCreatePartitions,
+  decideCreateTopics,
+  decideDeleteTopics,
+} from "../../testing/decisions.ts";
 import type { Circumstances, MetadataDecision } from "../decision.ts";
-import { decideDeleteTopics } from "../delete_topics.ts";
 
 const [OFFSETS, SHARE, CLUSTER] = ["__consumer_offsets", "__share_group_state", ""];
 const OPERATIONS = { replace: 0, set: 0, delete: 1, append: 2, subtract: 3 };

@@ -1,6 +1,7 @@
 // Applies the guards to the effective configs of topics: when a topic is created, when its configs
 // change, and when a broker default that it inherits changes.
 
+import { forEachInSteps, type Steps } from "@odradek/base/steps";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import {
   inheritedOfTopic,
@@ -71,20 +72,20 @@ export function checkTopicConfigs(
 }
 
 /** Checks the topics that inherit a changed config of one broker, or of all if `name` is empty. */
-export function checkInheritedConfigs(
+export function* checkInheritedConfigs(
   image: ClusterImage,
   change: ConfigsChange,
   config: ResolvedConfig,
-): void {
+): Steps {
   const { before: old, after: current } = resolveDefaults(change, config);
   for (const key of new Set([...INHERITABLE_KEYS, ...policyKeys(config)])) {
     const [before, after] = [inheritedOfTopic(key, old), inheritedOfTopic(key, current)];
     if (before === after) continue;
-    for (const [topic] of image.topicIds) {
-      if (isStateTopic(topic) && !INHERITABLE_KEYS.includes(key)) continue;
-      if (image.configs.get(configKey(CONFIG_RESOURCE.topic, topic))?.has(key)) continue;
+    yield* forEachInSteps(image.topicIds, ([topic]) => {
+      if (isStateTopic(topic) && !INHERITABLE_KEYS.includes(key)) return;
+      if (image.configs.get(configKey(CONFIG_RESOURCE.topic, topic))?.has(key)) return;
       checkTopicChanges(topic, [{ kind: "config", key, before, after }], config);
-    }
+    });
   }
 }
 

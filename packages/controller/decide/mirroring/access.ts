@@ -1,20 +1,19 @@
 // Makes ACLs and quotas follow a source. A link changes and deletes only those that it created.
 
 import { type Uuid, uuidFromBytes, uuidToBytes } from "@odradek/base";
+import { forEachInSteps, mapInSteps, runSteps, type Steps } from "@odradek/base/steps";
 import { xxh3 } from "@odradek/base/xxh3";
 import { type AclImage, partsOf, quotaName } from "@odradek/metadata";
 import { AclIndex } from "@odradek/metadata/access/acl_index";
-import {
-  detachedTopics,
-  type MirrorLink,
-  quotaPrefix,
-  storedUnder,
-} from "@odradek/metadata/mirroring/state";
+import { readStates, stateRecord } from "@odradek/metadata/extensions/stored";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
+import { detachedTopics, type MirrorLink } from "@odradek/metadata/mirroring/state";
 import { ACL_PATTERN_TYPES, ACL_PERMISSIONS, ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
 import type { MirrorUpdate } from "@odradek/protocol/messages/odradek/mirrors";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { decideAlterClientQuotas } from "../alter_client_quotas.ts";
 import { decideCreateAcls } from "../create_acls.ts";
-import { atomic, clusterRecord, type Records, recordsOf } from "./records.ts";
+import { atomic, type Records, recordsOf } from "./records.ts";
 import type { LinkContext } from "./topics.ts";
 
 type Acl = NonNullable<MirrorUpdate["acls"]>[number];
@@ -25,11 +24,11 @@ const { Topic, Group, TransactionalId } = ACL_RESOURCE_TYPES;
 const COPIED_TYPES: readonly number[] = [Topic, Group, TransactionalId];
 
 /** All or nothing, because an Allow without its Deny would grant more than the source does. */
-export function followAcls(
+export function* followAcls(
   context: LinkContext,
   acls: readonly Acl[],
   revokesOnly: boolean,
-): Records {
+): Steps<Records> {
   const { image, link } = context;
   const detached = detachedTopics(image, link.name);
   // Fencing the old producers of a promoted topic at the source must not lock them out here.
@@ -40,15 +39,19 @@ export function followAcls(
       : COPIED_TYPES.includes(resourceType);
   };
   const creations = acls.filter((one) => follows(one, one.resourcePatternType));
-  const wanted = new Set(creations.map((one) => aclKey(one, one.resourcePatternType)));
-  const removals = [...image.acls.values()]
-    .filter((acl) => !wanted.has(aclKey(acl, acl.patternType)) && acl.id === ownId(link, acl.id))
-    .filter((acl) => follows(acl, acl.patternType))
-    .filter(({ permissionType }) => !revokesOnly || permissionType === ACL_PERMISSIONS.Allow)
-    .map(({ id }) => ({ type: "RemoveAccessControlEntryRecord", id }) as const);
+  const wanted = new Set<string>();
+  yield* forEachInSteps(creations, (one) => wanted.add(aclKey(one, one.resourcePatternType)));
+  const removals: MetadataRecordDraft[] = [];
+  yield* forEachInSteps(image.acls.values(), (acl) => {
+    const { id, patternType, permissionType } = acl;
+    if (wanted.has(aclKey(acl, patternType)) || id !== ownId(link, id)) return;
+    if (revokesOnly && permissionType !== ACL_PERMISSIONS.Allow) return;
+    if (follows(acl, patternType)) removals.push({ type: "RemoveAccessControlEntryRecord", id });
+  });
   if (revokesOnly) return removals;
-  const decision = decideCreateAcls(image, { creations, index: new AclIndex() }, context);
-  const additions = recordsOf(decision).map((record) =>
+  const index = yield* AclIndex.build(image.acls);
+  const created = yield* recordsOf(decideCreateAcls(image, { creations, index }, context));
+  const additions = yield* mapInSteps(created, (record) =>
     record.type === "AccessControlEntryRecord" ? { ...record, id: ownId(link, record.id) } : record,
   );
   return atomic([...additions, ...removals]);
@@ -68,20 +71,28 @@ function aclKey(acl: Acl | AclImage, patternType: number): string {
   return JSON.stringify([...resource, principal, host, operation, permissionType]);
 }
 
-export function followQuotas({ image, link }: LinkContext, quotas: readonly Quota[]): Records {
-  const prefix = quotaPrefix(link.name);
-  const owned = storedUnder<Quota>(image, prefix);
-  const wanted = new Map(quotas.map((one) => [quotaName(one.key, partsOf(one.entity)), one]));
-  const records = [...new Map([...owned, ...wanted])].flatMap(([name, quota]) => {
+export function* followQuotas(
+  { image, link }: LinkContext,
+  quotas: readonly Quota[],
+): Steps<Records> {
+  const [kind, prefix] = [EXTENSION_STATE.mirroredQuota, `${link.name}.`];
+  const stored = new Map(readStates(image, kind, prefix));
+  const owned = new Map([...stored].flatMap(([name, one]) => (one.ok ? [[name, one.value]] : [])));
+  const ownership = (name: string, value: Quota | null) =>
+    stateRecord(image, kind, { name: prefix + name, value });
+  const wanted = new Map<string, Quota>();
+  yield* forEachInSteps(quotas, (one) => wanted.set(quotaName(one.key, partsOf(one.entity)), one));
+  const records = yield* mapInSteps(new Map([...owned, ...wanted]), ([name, quota]): Records => {
+    if (stored.get(name)?.ok === false) return [];
     const { entity, key, value } = quota;
     const current = image.clientQuotas.get(name)?.value;
     const isLocal = current !== undefined && current !== owned.get(name)?.value;
-    if (isLocal) return owned.has(name) ? [clusterRecord(prefix + name, null)] : [];
+    if (isLocal) return owned.has(name) ? [ownership(name, null)] : [];
     const remove = !wanted.has(name);
     if (!remove && current === value) return [];
     const request = { entries: [{ entity, ops: [{ key, value, remove }] }], validateOnly: false };
     const decision = decideAlterClientQuotas(image, { request, hosts: new Set() });
-    return [...recordsOf(decision), clusterRecord(prefix + name, remove ? null : quota)];
+    return [...runSteps(recordsOf(decision)), ownership(name, remove ? null : quota)];
   });
-  return atomic(records);
+  return atomic(records.flat());
 }

@@ -1,59 +1,60 @@
 // Decides AlterMirror, which administrators send, and UpdateMirror, which brokers send.
 
+import { forEachInSteps, type Steps } from "@odradek/base/steps";
 import type { ClusterImage } from "@odradek/metadata";
 import { producerIdRange } from "@odradek/metadata/copies";
+import type { StateKind } from "@odradek/metadata/extensions/kind";
+import { checkedState, readStates, stateRecord } from "@odradek/metadata/extensions/stored";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { checkLinkSettings } from "@odradek/metadata/mirroring/selection";
 import {
-  detachedPrefix,
   type MirrorLink,
-  LINK_PREFIX,
-  linkNamed,
   linksOf,
-  mirroredTopics,
+  lostLinkMessage,
+  lostLinks,
   mirrorOf,
-  quotaPrefix,
-  storedUnder,
 } from "@odradek/metadata/mirroring/state";
 import type { AlterMirror, MirrorUpdate } from "@odradek/protocol/messages/odradek/mirrors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Request } from "@odradek/protocol/schema/mod";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Circumstances } from "../decision.ts";
+import { checkNodes } from "../extensions/nodes.ts";
 import { followAcls, followQuotas } from "./access.ts";
-import { clusterRecord, mirrorRecord, producerJumpRecords, type Records } from "./records.ts";
-import {
-  checkNodes,
-  detachTopic,
-  followTopic,
-  haltTopic,
-  type LinkContext,
-  resyncTopic,
-} from "./topics.ts";
+import { mirrorRecord, producerJumpRecords, type Records } from "./records.ts";
+import { detachTopic, followTopic, haltTopic, type LinkContext, resyncTopic } from "./topics.ts";
 
-export function decideAlterMirror(
+export function* decideAlterMirror(
   image: ClusterImage,
   request: Request<typeof AlterMirror>,
   circumstances: Circumstances,
-): Records {
+): Steps<Records> {
   const { link: name, action, settings, source } = request;
   if (action === "create" && settings !== null) {
     return createLink(image, { name, settings }, circumstances);
   }
-  if (action === "delete") return deleteLink(image, name);
+  if (action === "delete") return yield* deleteLink(image, name);
+  const lost = findLostLink(image, name);
+  if (lost !== undefined) {
+    if (action === "close") return [];
+    if (action === "detach") return detachTopic({ ...circumstances, image, link: lost }, request);
+    throw invalid(lostLinkMessage(name));
+  }
   const link = findLink(image, name);
   const context = { ...circumstances, image, link };
-  if (action === "pause") return [linkRecord({ ...link, isPaused: true })];
-  if (action === "resume") return resumeLink(context);
-  if (action === "close") return [linkRecord({ ...link, isClosed: true })];
+  if (action === "pause") return [linkRecord(image, { ...link, isPaused: true })];
+  if (action === "resume") return yield* resumeLink(context);
+  if (action === "close") return [linkRecord(image, { ...link, isClosed: true })];
   if (action === "detach") return detachTopic(context, request);
   if (action === "resync" && source !== null) return resyncTopic(context, request.topicId, source);
   throw invalid(`Unknown or incomplete action "${action}"`);
 }
 
-export function decideUpdateMirror(
+export function* decideUpdateMirror(
   image: ClusterImage,
   { link: name, sourceClusterId, topic, halt, producer, acls, revokesOnly, quotas }: MirrorUpdate,
   circumstances: Circumstances,
-): Records {
+): Steps<Records> {
   const link = findLink(image, name);
   checkSource(link, sourceClusterId);
   const context = { ...circumstances, image, link };
@@ -65,8 +66,10 @@ export function decideUpdateMirror(
   if (link.isPaused) return [];
   if (topic !== null) return followTopic(context, topic);
   if (link.isClosed) return [];
-  if (acls !== null && link.settings.copiesAcls) return followAcls(context, acls, revokesOnly);
-  return quotas !== null && link.settings.copiesQuotas ? followQuotas(context, quotas) : [];
+  if (acls !== null && link.settings.copiesAcls) {
+    return yield* followAcls(context, acls, revokesOnly);
+  }
+  return quotas !== null && link.settings.copiesQuotas ? yield* followQuotas(context, quotas) : [];
 }
 
 /** The producer ids jump in the same batch, so no failover can precede the jump. */
@@ -76,7 +79,7 @@ function createLink(
   circumstances: Circumstances,
 ): Records {
   checkLinkSettings(name, settings);
-  checkNodes(image, circumstances);
+  checkNodes(image, EXTENSION_STATE.mirror.requires, circumstances);
   if (["", circumstances.clusterId].includes(settings.sourceClusterId)) {
     throw invalid(`The source of link ${name} must have another cluster id than this cluster`);
   }
@@ -85,40 +88,49 @@ function createLink(
   if (settings.copiesAcls && other !== undefined) {
     throw invalid(`Link ${other.name} already copies ACLs: delete it, or omit --acls`);
   }
-  const existing = linkNamed(image, name);
+  const existing = checkedState(image, EXTENSION_STATE.link, name);
   if (existing !== undefined) {
     checkSource(existing, settings.sourceClusterId);
-    return [linkRecord({ ...existing, settings, isClosed: false })];
+    return [linkRecord(image, { ...existing, settings, isClosed: false })];
   }
   // A stopped broker may still have replicas of deleted topics whose ids the link would reuse.
   const fenced = [...image.brokers.values()].filter(({ isFenced }) => isFenced).map(({ id }) => id);
   if (fenced.length > 0) {
     throw invalid(`Some brokers are down (${fenced.join(", ")}): start or unregister them first`);
   }
-  const link = linkRecord({ name, settings, isPaused: false, isClosed: false });
+  const link = linkRecord(image, { name, settings, isPaused: false, isClosed: false });
   return [...producerJumpRecords(image, circumstances.random), link];
 }
 
 /** Ends a pause. Only on a running link does it clear the halts, which leaders then check again. */
-function resumeLink({ image, link }: LinkContext): Records {
-  if (link.isPaused) return [linkRecord({ ...link, isPaused: false })];
-  return mirroredTopics(image, link.name).flatMap(({ name }) => {
+function* resumeLink({ image, link }: LinkContext): Steps<Records> {
+  if (link.isPaused) return [linkRecord(image, { ...link, isPaused: false })];
+  const records: MetadataRecordDraft[] = [];
+  yield* forEachInSteps(image.topics.values(), ({ name }) => {
     const mirror = mirrorOf(image, name);
-    if (mirror?.haltReason === undefined) return [];
-    return [mirrorRecord(name, { ...mirror, haltReason: undefined })];
+    if (mirror?.link !== link.name || mirror.haltReason === undefined) return;
+    records.push(mirrorRecord(image, name, { ...mirror, haltReason: undefined }));
   });
+  return records;
 }
 
-function deleteLink(image: ClusterImage, name: string): Records {
-  if (linkNamed(image, name) === undefined) return [];
-  const [topic] = mirroredTopics(image, name);
-  if (topic !== undefined) {
-    throw invalid(`Link ${name} still mirrors topic ${topic.name}: promote it, or fail over`);
+function* deleteLink(image: ClusterImage, name: string): Steps<Records> {
+  const existing = checkedState(image, EXTENSION_STATE.link, name) ?? findLostLink(image, name);
+  if (existing === undefined) return [];
+  const { link, mirror, detachedTopic, mirroredQuota } = EXTENSION_STATE;
+  yield* forEachInSteps(image.topics.values(), ({ name: topic }) => {
+    // This also rejects an unreadable mirror, which may belong to this link.
+    if (checkedState(image, mirror, topic)?.link !== name) return;
+    throw invalid(`Link ${name} still mirrors topic ${topic}: promote it, or fail over`);
+  });
+  const records = [stateRecord(image, link, { name, value: null })];
+  const kinds: readonly StateKind[] = [detachedTopic, mirroredQuota];
+  for (const kind of kinds) {
+    yield* forEachInSteps(readStates(image, kind, `${name}.`), ([rest]) => {
+      records.push(stateRecord(image, kind, { name: `${name}.${rest}`, value: null }));
+    });
   }
-  const keys = [detachedPrefix(name), quotaPrefix(name)].flatMap((prefix) =>
-    [...storedUnder(image, prefix).keys()].map((rest) => prefix + rest),
-  );
-  return [LINK_PREFIX + name, ...keys].map((key) => clusterRecord(key, null));
+  return records;
 }
 
 function checkSource({ name, settings }: MirrorLink, clusterId: string): void {
@@ -127,13 +139,18 @@ function checkSource({ name, settings }: MirrorLink, clusterId: string): void {
 }
 
 function findLink(image: ClusterImage, name: string): MirrorLink {
-  const link = linkNamed(image, name);
+  const link = checkedState(image, EXTENSION_STATE.link, name);
   if (link === undefined) throw new Refusal("RESOURCE_NOT_FOUND", `Link ${name} does not exist`);
   return link;
 }
 
-function linkRecord(link: MirrorLink) {
-  return clusterRecord(LINK_PREFIX + link.name, link);
+function findLostLink(image: ClusterImage, name: string): MirrorLink | undefined {
+  if (checkedState(image, EXTENSION_STATE.link, name) !== undefined) return undefined;
+  return lostLinks(image).find((one) => one.name === name);
+}
+
+function linkRecord(image: ClusterImage, link: MirrorLink) {
+  return stateRecord(image, EXTENSION_STATE.link, { name: link.name, value: link });
 }
 
 function invalid(message: string): Refusal {

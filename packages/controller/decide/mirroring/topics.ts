@@ -2,6 +2,7 @@
 // broker sees a mirror without its mark, or a writable topic in a mirror's leader epoch.
 
 import { epoch, METADATA_TOPIC_ID, randomUuid, type Uuid, ZERO_UUID } from "@odradek/base";
+import { runSteps } from "@odradek/base/steps";
 import {
   applyRecord,
   type ClusterImage,
@@ -9,13 +10,18 @@ import {
   type TopicImage,
   topicNamed,
 } from "@odradek/metadata";
-import { EXTENSIONS_FEATURE, MIRROR_LEVEL } from "@odradek/metadata/compatibility";
 import { COPY_EPOCH_GAP } from "@odradek/metadata/copies";
+import type { DetachedTopic } from "@odradek/metadata/extensions/formats";
+import {
+  checkedState,
+  checkReadable,
+  resourceState,
+  stateRecord,
+} from "@odradek/metadata/extensions/stored";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { checkTopicChanges } from "@odradek/metadata/guards/check";
 import { changedConfigs, topicFilter } from "@odradek/metadata/mirroring/selection";
 import {
-  type DetachedTopic,
-  detachedPrefix,
   detachedTopics,
   isSameTopic,
   type MirrorLink,
@@ -29,8 +35,10 @@ import { decideAlterConfigs } from "../alter_configs.ts";
 import { enlarge } from "../create_partitions.ts";
 import { newTopicRecords } from "../create_topics.ts";
 import type { Circumstances } from "../decision.ts";
+import { checkNodes } from "../extensions/nodes.ts";
+import { newEpochRecords } from "../extensions/repairs.ts";
 import { withSweeps } from "../tiering/transitions.ts";
-import { atomic, clusterRecord, mirrorRecord, type Records, recordsOf } from "./records.ts";
+import { atomic, mirrorRecord, type Records, recordsOf } from "./records.ts";
 
 export interface LinkContext extends Circumstances {
   readonly image: ClusterImage;
@@ -42,26 +50,15 @@ const SOURCE_EPOCH_MAX = 2 ** 30;
 const REASON_LENGTH_MAX = 1000;
 const SET_CONFIG = 0;
 
-/** A node that does not know the mark would accept writes to a mirror, or remove the mark. */
-export function checkNodes(image: ClusterImage, { isVoter }: Circumstances): void {
-  const voters = [...image.controllers.values()].filter(({ id }) => isVoter(id));
-  const old = [...image.brokers.values(), ...voters]
-    .filter(({ features }) => (features.get(EXTENSIONS_FEATURE)?.max ?? 0) < MIRROR_LEVEL)
-    .map(({ id }) => id);
-  if (old.length === 0) return;
-  const message = `Some nodes run Kafka or an older release (${[...new Set(old)].join(", ")})`;
-  throw new Refusal("UNSUPPORTED_VERSION", `${message}: upgrade them first`);
-}
-
 /** The sender's metadata may be stale, so a topic that must not follow is left unchanged. */
 export function followTopic(context: LinkContext, source: SourceTopic): Records {
   const { image, link } = context;
   const local = topicNamed(image, source.name);
-  const mirror = mirrorOf(image, source.name);
+  const mirror = checkedState(image, EXTENSION_STATE.mirror, source.name);
   if (local !== undefined && mirror?.link === link.name) {
     if (mirror.haltReason !== undefined || !isSameTopic(mirror, source.topicId)) return [];
     if (mirror.sourceTopicId !== source.topicId) {
-      return [mirrorRecord(source.name, { ...mirror, sourceTopicId: source.topicId })];
+      return [mirrorRecord(image, source.name, { ...mirror, sourceTopicId: source.topicId })];
     }
     // A config that is rejected must not keep new partitions from being copied.
     if (source.partitionCount <= local.partitions.length) return configRecords(context, source);
@@ -73,7 +70,7 @@ export function followTopic(context: LinkContext, source: SourceTopic): Records 
   if (local === undefined) return atomic(creationRecords(context, source, source.topicId));
   if (local.id !== source.topicId) return [];
   return [
-    detachedRecord(link, local.name, {
+    detachedRecord(context, local.name, {
       isPromoted: false,
       sourceTopicId: local.id,
       endOffsetSum: -1,
@@ -86,13 +83,14 @@ function configRecords(context: LinkContext, source: SourceTopic): Records {
   const configs = changed.map((one) => ({ ...one, configOperation: SET_CONFIG }));
   const resources = [{ resourceType: CONFIG_RESOURCE.topic, resourceName: source.name, configs }];
   const options = { isReplacement: false, validateOnly: false, refusalOf: () => undefined };
-  return recordsOf(decideAlterConfigs(context.image, { resources, ...options }, context));
+  const decision = decideAlterConfigs(context.image, { resources, ...options }, context);
+  return runSteps(recordsOf(decision));
 }
 
 function creationRecords(context: LinkContext, source: SourceTopic, wantedId: Uuid): Records {
   const { image, link, random, now: createdMs } = context;
   const { name, configs, partitionCount: numPartitions, leaderEpoch } = source;
-  checkNodes(image, context);
+  checkNodes(image, EXTENSION_STATE.mirror.requires, context);
   if (!topicFilter(link.settings)(name)) {
     throw new Refusal("INVALID_REQUEST", `Link ${link.name} does not select topic ${name}`);
   }
@@ -106,7 +104,12 @@ function creationRecords(context: LinkContext, source: SourceTopic, wantedId: Uu
   const topic = { name, configs, numPartitions, replicationFactor, assignments: [], origin };
   return [
     ...newTopicRecords(image, topic, context),
-    mirrorRecord(name, { link: link.name, sourceTopicId: source.topicId, firstEpoch, createdMs }),
+    mirrorRecord(image, name, {
+      link: link.name,
+      sourceTopicId: source.topicId,
+      firstEpoch,
+      createdMs,
+    }),
   ];
 }
 
@@ -114,16 +117,17 @@ export function haltTopic({ image, link }: LinkContext, topicId: Uuid, reason: s
   const { name } = findTopic(image, topicId);
   const mirror = mirrorOf(image, name);
   if (mirror?.link !== link.name || mirror.haltReason !== undefined) return [];
-  return [mirrorRecord(name, { ...mirror, haltReason: reason.slice(0, REASON_LENGTH_MAX) })];
+  return [mirrorRecord(image, name, { ...mirror, haltReason: reason.slice(0, REASON_LENGTH_MAX) })];
 }
 
 /** Every partition begins a new epoch, which its leader records, and which ends its fetches. */
 export function detachTopic(
-  { image, link }: LinkContext,
+  context: LinkContext,
   { topicId, leaderEpochs, endOffsetSum }: Request<typeof AlterMirror>,
 ): Records {
+  const { image, link } = context;
   const { name, partitions } = findTopic(image, topicId);
-  const mirror = mirrorOf(image, name);
+  const mirror = checkedState(image, EXTENSION_STATE.mirror, name);
   if (mirror?.link !== link.name) return [];
   // An unclean election may have shortened a log since a promotion checked it.
   const isChanged = partitions.some(({ leaderEpoch }, i) => leaderEpoch !== leaderEpochs[i]);
@@ -131,18 +135,17 @@ export function detachTopic(
     const message = `Topic ${name} has halted or changed its leaders: repeat the promotion`;
     throw new Refusal("INVALID_REQUEST", message);
   }
-  const elections = partitions.map(({ partition: partitionId, leader }) => {
-    return { type: "PartitionChangeRecord", topicId, partitionId, leader } as const;
-  });
   const { sourceTopicId } = mirror;
-  const detached = detachedRecord(link, name, { isPromoted: true, sourceTopicId, endOffsetSum });
-  return atomic([mirrorRecord(name, null), detached, ...elections]);
+  const detached = detachedRecord(context, name, { isPromoted: true, sourceTopicId, endOffsetSum });
+  return atomic([mirrorRecord(image, name, null), detached, ...newEpochRecords(image, name)]);
 }
 
 /** Replaces a topic with an empty mirror. It never reuses an id: see `DetachedTopic`. */
 export function resyncTopic(context: LinkContext, replacedId: Uuid, source: SourceTopic): Records {
   const { image, link, config } = context;
   const { name, topicId } = source;
+  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
+  checkReadable(resourceState(image, resource).values());
   const localId = topicNamed(image, name)?.id ?? ZERO_UUID;
   const mirror = mirrorOf(image, name);
   if (mirror !== undefined && mirror.link !== link.name) {
@@ -156,7 +159,7 @@ export function resyncTopic(context: LinkContext, replacedId: Uuid, source: Sour
   const wasUsed = isDetached || topicId === localId || topicId === mirror?.sourceTopicId;
   const create = (from: ClusterImage): Records => [
     ...creationRecords({ ...context, image: from }, source, wasUsed ? ZERO_UUID : topicId),
-    ...(isDetached ? [detachedRecord(link, name, null)] : []),
+    ...(isDetached ? [detachedRecord(context, name, null)] : []),
   ];
   if (localId === ZERO_UUID) return atomic(create(image));
   // The registry creates its topic at startup, so a link can only ever replace that one.
@@ -166,8 +169,11 @@ export function resyncTopic(context: LinkContext, replacedId: Uuid, source: Sour
   return atomic([...withSweeps(image, [removal]), ...create(without)]);
 }
 
-function detachedRecord(link: MirrorLink, topic: string, state: DetachedTopic | null) {
-  return clusterRecord(detachedPrefix(link.name) + topic, state);
+function detachedRecord({ image, link }: LinkContext, topic: string, value: DetachedTopic | null) {
+  return stateRecord(image, EXTENSION_STATE.detachedTopic, {
+    name: `${link.name}.${topic}`,
+    value,
+  });
 }
 
 function findTopic({ topics }: ClusterImage, topicId: Uuid): TopicImage {

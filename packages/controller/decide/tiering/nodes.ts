@@ -1,19 +1,15 @@
 // While a topic is tiered, all brokers have the same object store. This is checked when tiering is
 // enabled, and whenever a broker registers.
 
-import {
-  type BrokerImage,
-  type ClusterImage,
-  EXTENSIONS_FEATURE,
-  TIERING_LEVEL,
-  tieredTopics,
-} from "@odradek/metadata";
+import { type BrokerImage, type ClusterImage, tieredTopics } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
 import { FOLDER_STORE, registeredStore } from "@odradek/metadata/tiering/registered_store";
 import type { BrokerRegistrationRequest } from "@odradek/protocol/messages/broker_registration";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Circumstances } from "../decision.ts";
+import { oldNodesProblem } from "../extensions/nodes.ts";
 
 type Registration = Pick<BrokerImage, "features"> & { readonly id: number };
 
@@ -35,12 +31,8 @@ export function clusterProblem(
       "Topic cannot be configured with remote log storage."
     );
   }
-  const voters = [...image.controllers.values()].filter(({ id }) => isVoter(id));
-  const old = [...brokers, ...voters].filter(isOld);
-  if (old.length > 0) {
-    const remedy = "upgrade them, or unregister those that were removed";
-    return `Cannot tier a topic while nodes run Kafka or an older release (${ids(old)}): ${remedy}`;
-  }
+  const old = oldNodesProblem(image, EXTENSION_STATE.tieringId.requires, { isVoter });
+  if (old !== undefined) return `Cannot tier a topic. ${old}`;
   if (lacking.length > 0) {
     const remedy = "restart them with remote.log.storage.system.enable=true";
     return `Cannot tier a topic while brokers have no object store (${ids(lacking)}): ${remedy}`;
@@ -78,7 +70,6 @@ function brokerProblem(
   config: ResolvedConfig,
 ): string | undefined {
   const orDisable = "or disable tiering on all topics first";
-  if (isOld(broker)) return `it runs Kafka or an older release: upgrade it, ${orDisable}`;
   const store = registeredStore(broker);
   if (store === undefined) {
     return `it has no object store: set remote.log.storage.system.enable=true, ${orDisable}`;
@@ -94,10 +85,6 @@ function brokerProblem(
     `its ${BUCKET_KEY} or rsm.config.key.prefix differs from the cluster's: correct it. ` +
     `If all objects are at the new location, set ${EXEMPT_KEY}=${BUCKET_KEY} on the controllers`
   );
-}
-
-function isOld({ features }: Registration): boolean {
-  return (features.get(EXTENSIONS_FEATURE)?.max ?? 0) < TIERING_LEVEL;
 }
 
 function ids(nodes: readonly Registration[]): string {

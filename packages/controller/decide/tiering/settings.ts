@@ -1,10 +1,21 @@
 // Kafka's rules for the effective configs of a tiered topic (KIP-405, KIP-950).
 
-import { type ClusterImage, storedTopicConfigs, tieredTopics, tierLimits } from "@odradek/metadata";
-import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import { forEachInSteps, type Steps } from "@odradek/base/steps";
+import { type ClusterImage, storedTopicConfigs, tieringIdOf, tierLimits } from "@odradek/metadata";
+import { inheritedOfTopic, type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Configs } from "../compatible_configs.ts";
 import { type ConfigsChange, resolveDefaults } from "../guards/topic_configs.ts";
+
+/** The topic configs that `tieringProblems` reads. */
+const CHECKED_KEYS = [
+  "cleanup.policy",
+  "remote.log.copy.disable",
+  ...["retention", "local.retention", "remote.copy.lag"].flatMap((key) => [
+    `${key}.ms`,
+    `${key}.bytes`,
+  ]),
+];
 
 /** Why a tiered topic cannot have these configs; empty if it can. */
 export function tieringProblems(configs: Configs, broker: ResolvedConfig): string[] {
@@ -37,17 +48,20 @@ function limitProblem(
 }
 
 /** Rejects broker defaults that a tiered topic would inherit and cannot have. */
-export function checkTieringDefaults(
+export function* checkTieringDefaults(
   image: ClusterImage,
   change: ConfigsChange,
   config: ResolvedConfig,
-): void {
+): Steps {
   const { before, after } = resolveDefaults(change, config);
-  for (const topic of tieredTopics(image)) {
+  const isSame = (key: string) => inheritedOfTopic(key, before) === inheritedOfTopic(key, after);
+  if (CHECKED_KEYS.every(isSame)) return;
+  yield* forEachInSteps(image.topicIds, ([topic]) => {
     const configs = storedTopicConfigs(image, topic) ?? new Map();
+    if (tieringIdOf(configs) === undefined) return;
     const isNew = (problem: string) => !tieringProblems(configs, before).includes(problem);
     const problem = tieringProblems(configs, after).find(isNew);
-    if (problem === undefined) continue;
+    if (problem === undefined) return;
     throw new Refusal("INVALID_CONFIG", `Tiered topic ${topic} inherits this config. ${problem}`);
-  }
+  });
 }

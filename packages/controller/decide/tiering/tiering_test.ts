@@ -9,7 +9,6 @@ import {
   registeredFeatures,
   storedTopicConfigs,
   TIERING_ID_KEY,
-  TIERING_LEVEL,
   topicTiering,
 } from "@odradek/metadata";
 import {
@@ -26,9 +25,12 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances, refuses } from "../../testing/circumstances.ts";
-import { decideAlterConfigs } from "../alter_configs.ts";
-import { decideCreateTopics } from "../create_topics.ts";
-import { decideDeleteTopics } from "../delete_topics.ts";
+import {
+  decideAlterConfigs,
+  decideCreateTopics,
+  decideDeleteTopics,
+} from "../../testing/decisions.ts";
+import { checkRegistration } from "../extensions/nodes.ts";
 import { checkBrokerStore, clusterProblem } from "./nodes.ts";
 
 const test = suite("tiering decisions");
@@ -52,7 +54,7 @@ function storeFeatures(settings: Settings | undefined) {
 function clusterOf(...stores: (Settings | undefined)[]): ClusterImage {
   const brokers = stores.map((store, i) => {
     const own = storeFeatures(store).map((one) => [one.name, one.maxSupportedVersion]);
-    const features = { [EXTENSIONS_FEATURE]: TIERING_LEVEL, ...Object.fromEntries(own) };
+    const features = { [EXTENSIONS_FEATURE]: 2, ...Object.fromEntries(own) };
     return brokerRecord({ id: i + 1, features });
   });
   return imageOf([...brokers, ...topicRecords("t", 1, [{ replicas: [1] }])]);
@@ -186,7 +188,6 @@ test("while a topic is tiered, only a broker with the same store registers", () 
   const config = configOf({ "odradek.guards.exempt": "*" });
   const moved = broker({ [BUCKET_KEY]: "b" });
   const rejected = [
-    [TIERED, { brokerId: 2, features: storeFeatures(undefined) }, "older release"],
     [TIERED, broker(), "no object store"],
     [TIERED, moved, "differs"],
     [alter(clusterOf(FOLDER), ON).image, broker(FOLDER), "only one broker"],
@@ -195,6 +196,9 @@ test("while a topic is tiered, only a broker with the same store registers", () 
     refuses(() => checkBrokerStore(image, request, config), "INVALID_REGISTRATION", message);
     checkBrokerStore(alter(image, OFF).image, request, config);
   }
+  const older = { id: 2, features: [] } as const;
+  refuses(() => checkRegistration(TIERED, older), "INVALID_REGISTRATION", "older release");
+  checkRegistration(alter(TIERED, OFF).image, older);
   checkBrokerStore(TIERED, broker(BUCKET), config);
   checkBrokerStore(TIERED, moved, configOf({ "odradek.guards.exempt": BUCKET_KEY }));
 });
@@ -227,6 +231,21 @@ test("a dropped id can be set again, unless it is malformed or retired", () => {
   for (const { outcome } of [set("../x"), set(idOf(TIERED)), set(idOf(image), OFF)]) {
     assert.match(outcome, /^INVALID_CONFIG/);
   }
+});
+
+test("a mistyped id can be corrected under an exemption, and is not swept", () => {
+  const set = (exempt: string, id: string, more = {}, image = TIERED) =>
+    alter(
+      image,
+      { [TIERING_ID_KEY]: id, ...more },
+      { defaults: { "odradek.guards.exempt": exempt } },
+    );
+  assert.match(set("*", uuidOf(9)).outcome, `odradek.guards.exempt=${TIERING_ID_KEY}`);
+  const { image } = set(TIERING_ID_KEY, uuidOf(9));
+  assert.equal([idOf(image), sweepLedger(image).size], [uuidOf(9), 0]);
+  assert.match(set(TIERING_ID_KEY, "?").outcome, /^INVALID_CONFIG/);
+  assert.match(set(TIERING_ID_KEY, uuidOf(9), OFF).outcome, /^INVALID_CONFIG/);
+  assert.match(set(TIERING_ID_KEY, uuidOf(9), ON, UNTIERED).outcome, /^INVALID_CONFIG/);
 });
 
 test.run();

@@ -1,18 +1,19 @@
 // Enables and disables tiering for a topic: assigns its tiering id, and retires the id's prefix.
 
-import { isUuid, randomUuid } from "@odradek/base";
+import { isUuid, randomUuid, type Uuid } from "@odradek/base";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
   isTieredByKafka,
   isTieredConfig,
-  storedTopicConfigs,
   TIERING_ID_KEY,
   tieringIdOf,
   type TopicImage,
   topicNamed,
 } from "@odradek/metadata";
 import { topicSetting } from "@odradek/metadata/configs/mod";
+import { readState, stateRecord } from "@odradek/metadata/extensions/stored";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { checkTopicChanges } from "@odradek/metadata/guards/check";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { sweepLedger, sweepRecords } from "@odradek/metadata/tiering/sweep_ledger";
@@ -32,14 +33,16 @@ export function decideTiering(
 ): Extract<MetadataRecordDraft, { readonly type: "ConfigRecord" }>[] {
   const { name, before, after } = change;
   const { config, random } = circumstances;
-  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
-  const record = { type: "ConfigRecord", ...resource, name: TIERING_ID_KEY } as const;
+  const idRecord = (value: Uuid | null) =>
+    stateRecord(image, EXTENSION_STATE.tieringId, { name, value });
+  // The client has deleted the unreadable id of an untiered topic.
+  if (!isTieredConfig(before) && !isTieredConfig(after) && !after.has(TIERING_ID_KEY)) return [];
   if (after.get(TIERING_ID_KEY) !== before.get(TIERING_ID_KEY)) {
     rejectIf(restoredIdProblem(image, after) ?? clusterProblem(image, circumstances));
   }
   if (!isTieredConfig(after)) {
     if (isTieredConfig(before)) checkDisabling(change, circumstances);
-    return before.has(TIERING_ID_KEY) ? [{ ...record, value: null }] : [];
+    return before.has(TIERING_ID_KEY) ? [idRecord(null)] : [];
   }
   if (isTieredByKafka(before)) return [];
   if (isTieredConfig(before)) {
@@ -51,12 +54,7 @@ export function decideTiering(
   rejectIf(clusterProblem(image, circumstances));
   if (isStateTopic(name)) rejectIf(`Topic ${name} holds the cluster's state, and cannot be tiered`);
   rejectIf(tieringProblems(after, config)[0]);
-  return [{ ...record, value: randomUuid(random) }];
-}
-
-/** Whether a client may set this hidden key: an older controller's AlterConfigs drops the id. */
-export function isDroppedId(key: string, configs: Configs): boolean {
-  return key === TIERING_ID_KEY && isTieredByKafka(configs);
+  return [idRecord(randomUuid(random))];
 }
 
 function restoredIdProblem(image: ClusterImage, configs: Configs): string | undefined {
@@ -95,15 +93,17 @@ export function withSweeps(
 ): MetadataRecordDraft[] {
   const prefixes = records.flatMap((record) => {
     const topic = topicLosingId(image, record);
-    const tieringId = topic && storedTopicConfigs(image, topic.name)?.get(TIERING_ID_KEY);
-    return topic && tieringId ? [{ topicId: topic.id, tieringId }] : [];
+    const id = topic && readState(image, EXTENSION_STATE.tieringId, topic.name);
+    return topic && id?.ok ? [{ topicId: topic.id, tieringId: id.value }] : [];
   });
-  return [...sweepRecords(prefixes), ...records];
+  return [...sweepRecords(image, prefixes), ...records];
 }
 
 function topicLosingId(image: ClusterImage, record: MetadataRecordDraft): TopicImage | undefined {
   if (record.type === "RemoveTopicRecord") return image.topics.get(record.topicId);
   if (record.type !== "ConfigRecord" || record.name !== TIERING_ID_KEY) return undefined;
+  // A correction may itself be wrong, so the objects of the replaced id are kept.
+  if (record.value !== null) return undefined;
   const isTopic = record.resourceType === CONFIG_RESOURCE.topic;
   return isTopic ? topicNamed(image, record.resourceName) : undefined;
 }

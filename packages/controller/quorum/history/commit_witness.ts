@@ -3,6 +3,7 @@
 // whose history would conflict with those volumes. It is a lower limit, so it is never synced.
 
 import { type Clock, epoch, type Files, offset, reason, type Timer } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { readText } from "@odradek/log";
 import { type Logger, RareLines } from "@odradek/network";
 import type { LogPrefix } from "@odradek/raft";
@@ -59,10 +60,7 @@ export class CommitWitness {
 
   async close(): Promise<void> {
     if (this.#timer !== undefined) this.#flush();
-    const late = Promise.withResolvers<void>();
-    const timer = this.#context.clock.schedule(CLOSE_TIMEOUT_MS, late.resolve);
-    await Promise.race([Promise.all(this.#writes.values()), late.promise]);
-    timer.cancel();
+    await within(this.#context.clock, CLOSE_TIMEOUT_MS, Promise.all(this.#writes.values()));
   }
 
   #flush(): void {

@@ -10,6 +10,7 @@ import {
   type Random,
   sleep,
 } from "@odradek/base";
+import { exponentialBackoff, withJitter } from "@odradek/base/async/backoff";
 
 export interface RefusalsOptions {
   readonly clock: Clock;
@@ -54,8 +55,8 @@ export class Refusals {
     if (this.pauseMs(by) > 0) return;
     const { clock, random, tell } = this.#options;
     const count = (this.#known.get(addressText(by))?.count ?? 0) + 1;
-    const grownMs = Math.min(MOST_MS, FIRST_MS * 2 ** Math.min(count - 1, 10));
-    const untilMs = clock.monotonic() + grownMs * (0.8 + random.below(401) / 1000);
+    const backoffMs = withJitter(exponentialBackoff(count - 1, FIRST_MS, MOST_MS), random);
+    const untilMs = clock.monotonic() + backoffMs;
     this.#known.set(addressText(by), { count, untilMs });
     if (count === 1) tell(by, why);
   }

@@ -1,6 +1,6 @@
 // Log warnings about dynamic configs that are stored but not in effect.
 
-import { isHiddenKey } from "../../guards/kept_keys.ts";
+import { isHiddenKey } from "../../extensions/keys.ts";
 import { POLICIES_KEY } from "../../guards/policies.ts";
 import { BROKER_CONFIGS, brokerDefinition } from "../catalogue.ts";
 import { LISTENER_KEYS, listenerNames, listenerPrefixProblem } from "../node/listener_prefixes.ts";
@@ -32,6 +32,7 @@ export function dynamicConfigWarnings(
       const text = current.get(name);
       if (text === old?.get(name) || isHiddenKey(name)) continue;
       const problem = problemOf(name, listeners) ?? policiesProblem(name, text);
+      const deprecated = brokerDefinition(name)?.deprecated;
       if (problem !== undefined) {
         if (text === undefined) continue;
         const shown = mayBeSecretName(name, text) ? HIDDEN : name;
@@ -39,6 +40,8 @@ export function dynamicConfigWarnings(
       } else if (before !== undefined && brokerDefinition(name)?.applies === "restart") {
         const effect = "the old value stays in effect until this node restarts";
         warnings.push(() => `Dynamic config ${name} has changed, but ${effect}`);
+      } else if (deprecated !== undefined && text !== undefined) {
+        warnings.push(() => `Dynamic config ${name} is deprecated: ${deprecated}`);
       }
     }
   }

@@ -9,6 +9,7 @@ import type {
   DescribeConfigsResponse,
 } from "@odradek/protocol/messages/describe_configs";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { Visibility } from "../../extensions/listing.ts";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../../image.ts";
 import { problemOfTopicName } from "../../topic_names.ts";
 import { describeLoggers, LOGGER_RESOURCE, type Loggers } from "../altering/logger_settings.ts";
@@ -18,6 +19,7 @@ import {
   describeCluster,
   describeCopySource,
   type DescribedConfig,
+  describeExtensionState,
   describeGroup,
   describeTopic,
 } from "../describe.ts";
@@ -33,6 +35,8 @@ export interface DescribingNode {
   readonly config: ResolvedConfig;
   readonly loggers: Loggers;
   readonly isAllowed: (type: "Topic" | "Group" | "Cluster", name: string) => boolean;
+  /** For resources that the request does not name. Denials are not logged. */
+  readonly isVisible: Visibility;
 }
 
 /**
@@ -135,7 +139,7 @@ function guarded(type: number): ["Topic" | "Group" | "Cluster", ErrorName] {
 }
 
 function describe(
-  { image, config, nodeId, loggers }: DescribingNode,
+  { image, config, nodeId, loggers, isVisible }: DescribingNode,
   { resourceType, resourceName: name, configurationKeys }: Asked,
 ): DescribedConfig[] {
   const overrides = image.configs.get(configKey(resourceType, name)) ?? new Map<string, string>();
@@ -148,7 +152,10 @@ function describe(
         ...describeCopySource(overrides, configurationKeys),
       ];
     case CONFIG_RESOURCE.broker:
-      if (name === "") return describeCluster(config);
+      if (name === "") {
+        const listing = describeExtensionState(image, configurationKeys, isVisible);
+        return [...describeCluster(config), ...listing];
+      }
       checkNode(name, nodeId, ", expected {} or empty string, but received ");
       return describeBroker(config);
     case LOGGER_RESOURCE:

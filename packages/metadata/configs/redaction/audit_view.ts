@@ -1,7 +1,7 @@
 // The metadata that audit events add to a request: topic names, and previous config values.
 
 import type { Uuid } from "@odradek/base";
-import { isKeptIfOmitted } from "../../guards/kept_keys.ts";
+import { isKeptIfOmitted } from "../../extensions/keys.ts";
 import { type ClusterImage, configKey } from "../../image.ts";
 import { clientMetricsDefinition } from "../catalogue.ts";
 import { HIDDEN, redact } from "../security/redact.ts";

@@ -63,7 +63,8 @@ export const NETWORK = table({
       "request size."),
   "fetch.max.bytes": int(57_671_680, { min: 1024 }, "Maximum size, in bytes, of a fetch response."),
   "max.incremental.fetch.session.cache.slots": int(1000, { min: 0 },
-    "Maximum number of incremental fetch sessions."),
+    "Maximum number of incremental fetch sessions of consumers. Followers have eight times as " +
+      "many slots of their own."),
   "max.request.partition.size.limit": int(2000, { min: 1 },
     "Maximum number of partitions in a DescribeTopicPartitions response."),
   "controller.socket.timeout.ms": int(30_000, { noEffect: true },

@@ -5,6 +5,11 @@ import { boolean, int, list, long, password, string, table } from "../definition
 import { TOPIC_POLICIES } from "../topic_policies.ts";
 import { form, oneOf } from "../validity.ts";
 
+const EVICTION = {
+  scope: "both",
+  deprecated: "a later release will ignore it and leave the page cache to the kernel, so remove it",
+} as const;
+
 export const OWN = table({
   "cluster.id": string(null, { internal: true },
     "Cluster id with which empty directories are formatted: a UUID or any other string."),
@@ -43,13 +48,27 @@ export const OWN = table({
       "characters. Set it for the whole cluster, and delete it after the change that needs it."),
   "odradek.reactors": int(null, { min: 1, max: 256, importance: "high" },
     "Number of reactors: threads that serve clients, each with its own partitions and " +
-      "connections. Defaults to the number of cores minus one, but at most 8 and one per " +
-      "320 MiB of memory; to 1 if that is less than 3. " +
+      "connections. Defaults to the number of cores minus one, but at most one per 320 MiB of " +
+      "memory; to 1 if that is less than 3. A default above 8 needs 2 cores and 2 GiB per " +
+      "reactor, and is at most 32. " +
       "Always 1 on macOS. See docs/deploy/production.md for sizing."),
   "odradek.reactor.lazy.start.enable": boolean(true, {},
     "Whether a node starts with one reactor, and starts the others when that one is saturated. " +
-      "Group, share and transaction coordinators then all run on the first reactor. If false, or " +
-      "if the static configuration disables reactor balancing, all reactors start at once."),
+      "All reactors start at once if this is false, if the static configuration disables reactor " +
+      "balancing or lowers the heap limit, or if the node stores 2,000 replicas or more."),
+  "odradek.thread.heap.max.bytes": long(null, { min: 64 * 2 ** 20 },
+    "Heap limit of each reactor and of the metadata thread. The node exits if one exceeds it. " +
+      "Defaults to three quarters of the memory of the machine or container. The console and the " +
+      "schema registry have the same limit, but at most a third of the memory, and are restarted."),
+  "odradek.producer.states.max": int(null, { min: 1, max: 1_000_000_000, scope: "both" },
+    "Limit on the producer states of a broker: one for each idempotent producer in each replica " +
+      "that it has written to. Beyond it, leaders reject new producer ids with POLICY_VIOLATION. " +
+      "Defaults to one per KiB of odradek.thread.heap.max.bytes, at most 10 million. " +
+      "See docs/deploy/production.md."),
+  "odradek.transactional.ids.max": int(null, { min: 1, max: 1_000_000_000, scope: "both" },
+    "Limit on the transactional ids that a broker coordinates. Beyond it, InitProducerId rejects " +
+      "new ids with POLICY_VIOLATION. Defaults to one per 2 KiB of " +
+      "odradek.thread.heap.max.bytes, at most 10 million. See docs/deploy/production.md."),
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),
@@ -179,10 +198,10 @@ export const OWN = table({
     "The free space of a log directory's volume below which produced records are rejected, so " +
       "that metadata, offset commits and retention can still write. The default is 1 % of the " +
       "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
-  "odradek.log.cache.eviction.enable": boolean(false, { scope: "both" },
+  "odradek.log.cache.eviction.enable": boolean(false, EVICTION,
     "Whether the broker evicts records from the page cache once they are consumed, if they were " +
       "read from disk or produced at a high rate."),
-  "odradek.log.cache.eviction.bytes.per.second": long(null, { min: 1, scope: "both" },
+  "odradek.log.cache.eviction.bytes.per.second": long(null, { min: 1, ...EVICTION },
     "Produce rate of a reactor, in bytes per second, above which consumed records are evicted. " +
       "The default is the rate that would fill the node's memory in five minutes."),
   "odradek.resolve.hanging.transactions": boolean(true, {},

@@ -3,6 +3,7 @@
 // that fails validation leaves the old one in place, and `poll` retries it.
 
 import { type Clock, Fault, type Files, reason, systemClock } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { TlsStatus } from "../../counters/thread_counters.ts";
 import type { Logger } from "../../logging.ts";
 import {
@@ -55,7 +56,7 @@ interface Failure {
   readonly message: string;
   /** Whether a truststore or `clientAuth` setting that clients are subject to is not applied. */
   readonly isTrustStale: boolean;
-  readonly backoffMs: number;
+  readonly retries: number;
   /** Monotonic. */
   readonly retryAtMs: number;
 }
@@ -236,9 +237,10 @@ export class LiveMaterial<Config extends object> {
       !isEqual(trustOf(settings), trustOf(this.#trustSettings));
     const last = this.#failure;
     const isRepeated = last?.message === message;
-    const backoffMs = isRepeated ? Math.min(2 * last.backoffMs, RETRY_MS_MAX) : RETRY_MS_MIN;
+    const retries = isRepeated ? last.retries + 1 : 0;
+    const backoffMs = exponentialBackoff(retries, RETRY_MS_MIN, RETRY_MS_MAX);
     const retryAtMs = this.#clock.monotonic() + backoffMs;
-    this.#failure = { message, isTrustStale, backoffMs, retryAtMs };
+    this.#failure = { message, isTrustStale, retries, retryAtMs };
     if (isRepeated) return;
     const isClosed = isTrustStale && peers === "controllers" && this.#options.listens !== false;
     const effect = isClosed ? "rejects all connections" : "keeps old TLS material";

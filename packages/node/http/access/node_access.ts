@@ -141,6 +141,10 @@ export class NodeAccess implements AppAccess {
     return this.#decide(caller, operation, resource)?.isAllowed ?? true;
   }
 
+  allowsAll(principal: Principal, operation: Operation, type: Resource["type"]): boolean {
+    return this.#authorizer?.decideForAll({ principal, operation, type }) ?? true;
+  }
+
   hasHostRules(principal: Principal): boolean {
     return this.#authorizer?.hasHostRules(principal) ?? false;
   }

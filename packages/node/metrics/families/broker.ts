@@ -2,7 +2,7 @@
 
 import { addressText } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
-import { type Family, gauge } from "../family.ts";
+import { type Family, gauge, labelText } from "../family.ts";
 
 export interface BrokerView {
   readonly image: ClusterImage;
@@ -47,10 +47,12 @@ export function brokerFamilies({ image, appliedEndOffset, state }: BrokerView): 
       name: "kafka_topic_partitions",
       help: "Partitions of a topic.",
       type: "gauge",
-      samples: [...image.topics.values()].map(({ name, partitions }) => ({
-        labels: { topic: name },
-        value: partitions.length,
-      })),
+      samples: [],
+      *series() {
+        for (const { name, partitions } of image.topics.values()) {
+          yield [labelText("topic", name), partitions.length];
+        }
+      },
       isDetailed: true,
     },
   ];

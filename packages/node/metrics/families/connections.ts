@@ -157,6 +157,18 @@ export function boundFamilies(bounds: ReadonlyMap<string, NodeBounds>): Family[]
       samples: counts(REJECTING, "reason"),
     },
     {
+      name: "odradek_producer_states",
+      help: "Pairs of a producer id and a replica, as counted against their limit.",
+      type: "gauge",
+      samples: each((one) => one.producerStates),
+    },
+    {
+      name: "odradek_producer_states_limit",
+      help: "Limit on producer states: odradek.producer.states.max. 0 for a controller.",
+      type: "gauge",
+      samples: each((one) => one.producerStatesMax),
+    },
+    {
       name: "odradek_held_bytes",
       help: "Bytes held for in-flight requests and unread responses.",
       type: "gauge",

@@ -1,45 +1,39 @@
 // Metrics of groups, by the broker that coordinates them.
 
-import { type Family, gauge, labelText, type Rows } from "../family.ts";
-import type { ExportedLag, GroupLag } from "../group_lags.ts";
+import type { GroupCount, GroupFigure } from "@odradek/broker";
+import { type Family, gauge, labelText, type Series } from "../family.ts";
+import type { LagTable } from "../groups/group_lags.ts";
 
-const GROUPS = "kafka_consumergroup";
-
-type Of = readonly [group: GroupLag, one: ExportedLag];
-
-/** `withLags`: of each group and partition, too. */
-export function groupFamilies(
-  groups: readonly GroupLag[],
-  { withLags }: { readonly withLags: boolean },
-): Family[] {
-  const offsetCount = groups
-    .filter(({ type }) => type !== "share")
-    .reduce((sum, { offsets }) => sum + offsets.length, 0);
+export function groupFamilies(counts: readonly GroupCount[]): Family[] {
+  const offsets = counts.reduce((sum, { offsetCount }) => sum + offsetCount, 0);
   return [
     gauge(
       "kafka_coordinator_group_groupmetadatamanager_numgroups",
       "Groups that this broker coordinates.",
-      groups.length,
+      groupsIn(counts),
     ),
     gauge(
       "kafka_coordinator_group_groupmetadatamanager_numoffsets",
       "Offsets that groups have committed.",
-      offsetCount,
+      offsets,
     ),
     {
       name: "kafka_server_group_coordinator_metrics_group_count",
       help: "Groups by protocol.",
       type: "gauge",
-      samples: [...Map.groupBy(groups, ({ type }) => type)].map(([protocol, { length }]) => ({
+      samples: [...Map.groupBy(counts, ({ type }) => type)].map(([protocol, some]) => ({
         labels: { protocol },
-        value: length,
+        value: groupsIn(some),
       })),
     },
-    stateFamily(groups, "consumer"),
-    stateFamily(groups, "share"),
-    stateFamily(groups, "streams"),
-    ...(withLags ? lagFamilies(groups) : []),
+    stateFamily(counts, "consumer"),
+    stateFamily(counts, "share"),
+    stateFamily(counts, "streams"),
   ];
+}
+
+function groupsIn(counts: readonly GroupCount[]): number {
+  return counts.reduce((sum, { groupCount }) => sum + groupCount, 0);
 }
 
 /** Kafka's labels of the states, by group type. */
@@ -49,82 +43,111 @@ const STATES = {
   streams: ["Empty", "NotReady", "Assigning", "Reconciling", "Stable"],
 } as const;
 
-function stateFamily(groups: readonly GroupLag[], type: keyof typeof STATES): Family {
-  const ofType = groups.filter((group) => group.type === type);
-  const byState = Map.groupBy(ofType, ({ state }) => state);
+function stateFamily(counts: readonly GroupCount[], type: keyof typeof STATES): Family {
   return {
     name: `kafka_server_group_coordinator_metrics_${type}_group_count`,
     help: `Groups of the ${type} protocol by state.`,
     type: "gauge",
     samples: STATES[type].map((state) => ({
       labels: { state },
-      value: byState.get(state)?.length ?? 0,
+      value: groupsIn(counts.filter((one) => one.type === type && one.state === state)),
     })),
   };
 }
 
-function lagFamilies(groups: readonly GroupLag[]): Family[] {
-  const all = groups.flatMap((group) => group.offsets.map((one): Of => [group, one]));
-  const known = all.filter(([, { lag }]) => lag !== null);
-  const labels = all.map(([{ id }, { topic, partition }]) =>
-    `${labelsOf(id, topic)},${labelText("partition", partition)}`
-  );
-  const [byTopic, knownByTopic] = [topicsOf(all), topicsOf(known)];
-  const sum = (some: readonly Of[], of: (one: ExportedLag) => number): number =>
-    some.reduce((so, [, one]) => so + of(one), 0);
-  // As in kafka_exporter, trailing transaction markers count.
-  const lagOf = ({ offsetLag }: ExportedLag): number => Math.max(0, offsetLag ?? 0);
+/** The value of a committed offset. NaN means that it has no series. */
+type Column = (table: LagTable, row: number) => number;
+
+const offsetOf: Column = ({ offsets }, row) => offsets[row] as number;
+const lagOf: Column = ({ lags }, row) => lags[row] as number;
+const secondsOf: Column = (table, row) =>
+  Number.isNaN(lagOf(table, row)) ? Number.NaN : (table.agesMs[row] as number) / 1000;
+const add = (a: number, b: number): number => a + b;
+
+export function lagFamilies(tables: readonly LagTable[]): Family[] {
   return [
-    rowsOf("current_offset", "Committed offset of a group: the next offset that it consumes.", {
-      labels,
-      values: all.map(([, one]) => one.offset),
-    }),
-    rowsOf("lag", "Consumer lag in records, including those of open transactions.", {
-      labels: labels.filter((_, i) => all[i]?.[1].lag !== null),
-      values: known.map(([, one]) => lagOf(one)),
-    }),
-    rowsOf("current_offset_sum", "Committed offsets of a group, summed per topic.", {
-      labels: [...byTopic.keys()],
-      values: [...byTopic.values()].map((some) => sum(some, (one) => one.offset)),
-    }),
-    rowsOf("lag_sum", "Consumer lag of a group, summed per topic.", {
-      labels: [...knownByTopic.keys()],
-      values: [...knownByTopic.values()].map((some) => sum(some, lagOf)),
-    }),
-    rowsOf("members", "Members of a group.", {
-      labels: groups.map(({ id }) => labelText("consumergroup", id)),
-      values: groups.map(({ memberCount }) => memberCount),
-    }),
+    streamed(
+      "kafka_consumergroup_current_offset",
+      "Committed offset of a group: the next offset that it consumes.",
+      () => byPartition(tables, offsetOf),
+    ),
+    streamed(
+      "kafka_consumergroup_lag",
+      "Consumer lag in records, including those of open transactions.",
+      () => byPartition(tables, lagOf),
+    ),
+    streamed(
+      "kafka_consumergroup_current_offset_sum",
+      "Committed offsets of a group, summed per topic.",
+      () => byTopic(tables, offsetOf, add),
+    ),
+    streamed("kafka_consumergroup_lag_sum", "Consumer lag of a group, summed per topic.", () =>
+      byTopic(tables, lagOf, add),
+    ),
+    streamed("kafka_consumergroup_members", "Members of a group.", () =>
+      byGroup(tables, "consumergroup", "memberCount"),
+    ),
+    streamed(
+      "odradek_group_lag_seconds",
+      "Age of the oldest record that a group has not consumed.",
+      () => byTopic(tables, secondsOf, Math.max),
+    ),
     {
-      ...rowsOf("", "Age of the oldest record that a group has not consumed.", {
-        labels: [...knownByTopic.keys()],
-        values: [...knownByTopic.values()].map((some) =>
-          some.reduce((most, [, one]) => Math.max(most, one.lagMs), 0) / 1000
-        ),
-      }),
-      name: "odradek_group_lag_seconds",
-    },
-    {
-      ...rowsOf("", "Rebalances of a group.", {
-        labels: groups.map(({ id }) => labelText("group", id)),
-        values: groups.map(({ generation }) => generation),
-      }),
-      name: "odradek_group_rebalances_total",
+      ...streamed("odradek_group_rebalances_total", "Rebalances of a group.", () =>
+        byGroup(tables, "group", "generation"),
+      ),
       type: "counter",
     },
   ];
 }
 
-function labelsOf(groupId: string, topic: string): string {
-  return `${labelText("consumergroup", groupId)},${labelText("topic", topic)}`;
+function streamed(name: string, help: string, series: () => Series): Family {
+  return { name, help, type: "gauge", samples: [], series, isDetailed: true };
 }
 
-/** Groups series by their labels. */
-function topicsOf(all: readonly Of[]): ReadonlyMap<string, readonly Of[]> {
-  return Map.groupBy(all, ([{ id }, { topic }]) => labelsOf(id, topic));
+function* byPartition(tables: readonly LagTable[], column: Column): Series {
+  for (const table of tables) {
+    const { ofGroups, ofTopics, partitions } = table;
+    let labels = "";
+    for (let row = 0; row < partitions.length; row++) {
+      if (row === 0 || ofGroups[row] !== ofGroups[row - 1] || ofTopics[row] !== ofTopics[row - 1]) {
+        labels = labelsAt(table, row);
+      }
+      const value = column(table, row);
+      if (!Number.isNaN(value)) yield [`${labels},partition="${partitions[row]}"`, value];
+    }
+  }
 }
 
-function rowsOf(name: string, help: string, rows: Rows): Family {
-  const whole = `${GROUPS}_${name}`;
-  return { name: whole, help, type: "gauge", samples: [], rows, isDetailed: true };
+function* byTopic(tables: readonly LagTable[], column: Column, combine: typeof add): Series {
+  for (const table of tables) {
+    const { ofGroups, ofTopics } = table;
+    let totals = new Map<number, [labels: string, value: number]>();
+    for (let row = 0; row < ofGroups.length; row++) {
+      const [topic, value] = [ofTopics[row] as number, column(table, row)];
+      if (!Number.isNaN(value)) {
+        const total = totals.get(topic);
+        if (total === undefined) totals.set(topic, [labelsAt(table, row), value]);
+        else total[1] = combine(total[1], value);
+      }
+      if (ofGroups[row + 1] === ofGroups[row]) continue;
+      yield* totals.values();
+      totals = new Map();
+    }
+  }
+}
+
+function* byGroup(
+  tables: readonly LagTable[],
+  label: string,
+  field: keyof Pick<GroupFigure, "memberCount" | "generation">,
+): Series {
+  for (const { groups } of tables) {
+    for (const group of groups) yield [labelText(label, group.id), group[field]];
+  }
+}
+
+function labelsAt({ groups, topics, ofGroups, ofTopics }: LagTable, row: number): string {
+  const group = labelText("consumergroup", groups[ofGroups[row] as number]?.id ?? "");
+  return `${group},${labelText("topic", topics[ofTopics[row] as number] ?? "")}`;
 }

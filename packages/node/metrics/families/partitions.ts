@@ -2,13 +2,14 @@
 // partition and who is in sync its leader tells, so that everything is told once in the cluster.
 
 import type { NodeId } from "@odradek/base";
+import { type Steps, WorkMeter } from "@odradek/base/steps";
 import {
   type ClusterImage,
   inSyncMinOf,
   type PartitionImage,
   type TopicImage,
 } from "@odradek/metadata";
-import { type Family, gauge, labelText } from "../family.ts";
+import { type Family, gauge, labelText, type ScrapeScope } from "../family.ts";
 import type { Figures, PartitionFigures } from "../figures.ts";
 
 export interface PartitionsView {
@@ -22,7 +23,6 @@ export interface PartitionsView {
 /** A partition that has a replica here. */
 export interface Hosted {
   readonly topic: TopicImage;
-  readonly labels: string;
   readonly partition: PartitionImage;
   /** No more than it has replicas. */
   readonly inSyncMin: number;
@@ -90,7 +90,7 @@ const OF_LOGS: readonly Told[] = [
 
 export function partitionFamilies(
   hosted: readonly Hosted[],
-  { isServing }: { readonly isServing: boolean },
+  { isServing, hasDetails }: ScrapeScope & { readonly isServing: boolean },
 ): Family[] {
   const led = hosted.filter(({ isLed }) => isLed);
   const open = hosted.filter(({ figures }) => figures !== undefined);
@@ -128,8 +128,7 @@ export function partitionFamilies(
       "Idempotent producer ids on this broker, counted once per log.",
       open.reduce((sum, { figures }) => sum + (figures?.get("producers") ?? 0), 0),
     ),
-    ...rowsOf(led, OF_LED),
-    ...rowsOf(open, OF_LOGS),
+    ...(hasDetails ? [...rowsOf(led, OF_LED), ...rowsOf(open, OF_LOGS)] : []),
   ];
 }
 
@@ -152,7 +151,7 @@ function someOf(partitions: readonly Hosted[], what: string): string[] {
 }
 
 function rowsOf(all: readonly Hosted[], told: readonly Told[]): Family[] {
-  const labels = all.map((one) => one.labels);
+  const labels = all.map(labelsOf);
   return told.map(([name, help, of]) => ({
     name,
     help,
@@ -163,36 +162,35 @@ function rowsOf(all: readonly Hosted[], told: readonly Told[]): Family[] {
   }));
 }
 
-/** The texts of labels, which are kept as long as the topic's image is unchanged. */
-const known = new WeakMap<TopicImage, readonly string[]>();
+/** The labels of local partitions, which are kept as long as the topic's image is unchanged. */
+const known = new WeakMap<TopicImage, Map<number, string>>();
 
-function labelsOf(topic: TopicImage): readonly string[] {
-  const found = known.get(topic);
-  if (found !== undefined) return found;
-  const name = labelText("topic", topic.name);
-  const all = topic.partitions.map(({ partition }) =>
-    `${name},${labelText("partition", partition)}`
-  );
-  known.set(topic, all);
-  return all;
+function labelsOf({ topic, partition: { partition } }: Hosted): string {
+  const byPartition = known.get(topic) ?? new Map<number, string>();
+  let labels = byPartition.get(partition);
+  if (labels === undefined) {
+    labels = `${labelText("topic", topic.name)},partition="${partition}"`;
+    known.set(topic, byPartition.set(partition, labels));
+  }
+  return labels;
 }
 
-export function hostedPartitions(view: PartitionsView): Hosted[] {
+export function* hostedPartitions(view: PartitionsView): Steps<Hosted[]> {
   const { image, nodeId, inSyncMin, figures } = view;
   const hosted: Hosted[] = [];
+  const meter = new WorkMeter();
   for (const topic of image.topics.values()) {
-    const min = inSyncMin(topic);
-    const labels = labelsOf(topic);
+    let min: number | undefined;
     for (const partition of topic.partitions) {
-      const { leader, replicas, partition: number } = partition;
-      if (!replicas.includes(nodeId)) continue;
+      if (meter.isDue()) yield;
+      if (!partition.replicas.includes(nodeId)) continue;
+      min ??= inSyncMin(topic);
       hosted.push({
         topic,
-        labels: labels[number] ?? "",
         partition,
         inSyncMin: inSyncMinOf(partition, min),
-        isLed: leader === nodeId,
-        figures: figures.of(topic.id, number),
+        isLed: partition.leader === nodeId,
+        figures: figures.of(topic.id, partition.partition),
       });
     }
   }

@@ -1,6 +1,7 @@
 // What the metadata says of partitions, as the broker that leads them tells it.
 
 import { epoch, nodeId, type NodeId, ZERO_UUID } from "@odradek/base";
+import { runSteps } from "@odradek/base/steps";
 import { EMPTY_IMAGE, type PartitionImage } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -51,11 +52,11 @@ const image = {
 
 function hostedIn(one: typeof image) {
   const view = { image: one, nodeId: nodeId(1), inSyncMin: () => 2, figures: new Figures([]) };
-  return hostedPartitions(view);
+  return runSteps(hostedPartitions(view));
 }
 
 function familiesOf(one: typeof image) {
-  return partitionFamilies(hostedIn(one), { isServing: true });
+  return partitionFamilies(hostedIn(one), { isServing: true, hasDetails: true });
 }
 
 const families = familiesOf(image);

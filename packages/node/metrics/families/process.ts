@@ -1,11 +1,12 @@
 // Metrics of the process and of its threads. Of another thread's heap V8 tells between two pieces
 // of its work; one that is busy is left out rather than waited for.
 
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { type EventLoopUtilization, performance } from "node:perf_hooks";
 import { getHeapStatistics, type HeapInfo } from "node:v8";
 import type { Worker } from "node:worker_threads";
-import { sleep, systemClock } from "@odradek/base";
+import { systemClock } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import { COLLECTIONS, quantileMs, type ThreadCounters } from "@odradek/network";
 import { counter, type Family, gauge, type Sample } from "../family.ts";
 import type { Windows } from "../window.ts";
@@ -37,7 +38,19 @@ export function processFamilies(descriptorsMax: number): Family[] {
     ...(Number.isFinite(descriptorsMax)
       ? [gauge("process_max_fds", "Maximum number of open file descriptors.", descriptorsMax)]
       : []),
+    ...mappingsLimit(),
   ];
+}
+
+/** It is read for each scrape, because `sysctl` changes it for running processes too. */
+function mappingsLimit(): Family[] {
+  try {
+    const limit = Number(readFileSync("/proc/sys/vm/max_map_count", "utf8"));
+    return [gauge("odradek_memory_mappings_limit", "The kernel's vm.max_map_count.", limit)];
+  } catch {
+    // Only Linux has this limit.
+    return [];
+  }
 }
 
 function openDescriptors(): number | undefined {
@@ -107,6 +120,7 @@ export async function threadFamilies(
       "Allocated V8 heap, in bytes.",
       (one) => one.total_heap_size,
     ),
+    heap("nodejs_heap_size_limit_bytes", "V8 heap limit, in bytes.", (one) => one.heap_size_limit),
     heap("nodejs_external_memory_bytes", "Memory outside V8's heap.", (one) => one.external_memory),
     collections(threads),
     {
@@ -160,7 +174,7 @@ function ofThreads(
 
 async function heapOf({ name, worker }: ProcessThread): Promise<HeapInfo | undefined> {
   if (worker === undefined) return name === "main" ? getHeapStatistics() : undefined;
-  const late = sleep(systemClock, HEAP_MS_MAX).then(() => undefined);
-  // A thread that ends meanwhile has no heap.
-  return await Promise.race([worker.getHeapStatistics().catch(() => undefined), late]);
+  // A thread that exits meanwhile has no heap.
+  const heap = worker.getHeapStatistics().catch(() => undefined);
+  return await withTimeout(heap, { clock: systemClock, timeoutMs: HEAP_MS_MAX });
 }

@@ -76,6 +76,11 @@ export function quorumFamilies(view: QuorumView): Family[] {
       "Votes that this node withheld because its metadata log was restored or lost.",
       gauges.value("withheldVotes"),
     ),
+    gauge(
+      "odradek_metadata_unreadable_states",
+      "Values of Odradek's own state in the metadata that this node cannot read.",
+      gauges.value("unreadableStates"),
+    ),
     ...(isController ? controllerFamilies(gauges) : []),
   ];
 }

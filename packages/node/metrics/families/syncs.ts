@@ -1,7 +1,7 @@
 // Metrics of what the disks take: how long syncs last, by directory, and what the process reads and
 // writes.
 
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { bucketEndMs, countOf, quantileMs } from "@odradek/network";
 import { type Family, gauge, type Sample } from "../family.ts";
 import type { Windows } from "../window.ts";
@@ -51,8 +51,14 @@ function msOf(buckets: Float64Array): number {
 }
 
 /** The bytes that the process has read and written; empty where the system does not count them. */
-export async function diskFamilies(): Promise<Family[]> {
-  const text = await readFile("/proc/self/io", "utf8").catch(() => "");
+export function diskFamilies(): Family[] {
+  let text: string;
+  try {
+    // It needs no disk, whereas a hung one can occupy all threads of the pool.
+    text = readFileSync("/proc/self/io", "utf8");
+  } catch {
+    return [];
+  }
   const bytesOf = (name: string): number =>
     Number(new RegExp(`^${name}: (\\d+)$`, "m").exec(text)?.[1]);
   if (text === "") return [];

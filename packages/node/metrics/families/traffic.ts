@@ -43,6 +43,7 @@ const OF_BROKER: readonly Told[] = [
   ["replicationbytesout", "Bytes sent to followers.", "replicationBytesOut"],
 ];
 
+/** Each topic of `hosted` gets its own series. */
 export function trafficFamilies(hosted: readonly Hosted[], figures: Figures): Family[] {
   const topics = [...new Set(hosted.map(({ topic }) => topic))];
   const labels = topics.map(labelOf);
@@ -150,11 +151,15 @@ function labelOf(topic: TopicImage): string {
 export function directoryFamilies(
   directories: readonly DirectoryView[],
 ): Family[] {
-  const each = (name: string, help: string, of: (one: DirectoryView) => number): Family => ({
+  type Read = (one: DirectoryView) => number | undefined;
+  const each = (name: string, help: string, read: Read): Family => ({
     name,
     help,
     type: "gauge",
-    samples: directories.map((one) => ({ labels: { dir: one.path }, value: of(one) })),
+    samples: directories.flatMap((one) => {
+      const value = read(one);
+      return value === undefined ? [] : [{ labels: { dir: one.path }, value }];
+    }),
   });
   return [
     gauge(
@@ -182,7 +187,7 @@ export interface DirectoryView {
   readonly isOffline: boolean;
   readonly isFull: boolean;
   readonly reserveBytes: number;
-  /** 0 where the system does not tell. */
-  readonly freeBytes: number;
-  readonly sizeBytes: number;
+  /** Both are 0 if the volume reports an error, and undefined while it does not respond. */
+  readonly freeBytes: number | undefined;
+  readonly sizeBytes: number | undefined;
 }

@@ -2,8 +2,9 @@
 // twice. Nothing is kept between two measurements.
 
 import { type Clock, keyOf, sleep } from "@odradek/base";
+import { forEachInSteps } from "@odradek/base/steps";
 import type { ToldReactor } from "@odradek/broker";
-import type { ClusterImage } from "@odradek/metadata";
+import type { ClusterImage, TopicImage } from "@odradek/metadata";
 import {
   type ClientIdentity,
   type ClientTotals,
@@ -17,6 +18,7 @@ import {
   type TrafficReport,
 } from "@odradek/protocol/messages/odradek/traffic_report";
 import type { FigureReader } from "../figures.ts";
+import { inSlices } from "../in_slices.ts";
 
 export interface TrafficSources {
   readonly nodeId: number;
@@ -76,8 +78,8 @@ async function totalsOf(sources: TrafficSources): Promise<Totals> {
   const atMs = sources.clock.monotonic();
   const partitions = new Map<string, PartitionTotals>();
   let sizeBytes = 0;
-  for (const [, { id: topicId, name: topic, partitions: all }] of sources.image().topics) {
-    for (const [partition, { leader }] of all.entries()) {
+  const addTopic = ({ id: topicId, name: topic, partitions: all }: TopicImage): void => {
+    for (const { partition, leader } of all) {
       const found = figures.of(topicId, partition);
       if (found === undefined) continue;
       sizeBytes += found.get("sizeBytes");
@@ -90,7 +92,8 @@ async function totalsOf(sources: TrafficSources): Promise<Totals> {
         bytesOut: found.get("bytesOut"),
       });
     }
-  }
+  };
+  await inSlices(sources.clock, forEachInSteps(sources.image().topics.values(), addTopic));
   const clients = new Map<string, ClientTotals>();
   for (const one of byReactor.flat()) {
     const sum = clients.get(one.key) ?? newClientTotals(one.key);

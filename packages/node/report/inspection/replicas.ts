@@ -103,10 +103,11 @@ async function readEnd(
     const name = segmentFileName(baseOffset, suffix);
     return await openFile(files, `${directory}/${name}`, sizes.get(name) ?? 0);
   };
-  await using log = await open("log");
-  if (log.size === 0) return { endOffset: baseOffset, problems: [] };
+  // The index comes first, since a running node may append to both files in between.
   await using index = await open("index");
   const entry = await lastEntry(index, baseOffset);
+  await using log = await open("log");
+  if (log.size === 0) return { endOffset: baseOffset, problems: [] };
   const start = entry?.position ?? 0;
   if (start >= log.size) {
     return {
@@ -115,17 +116,20 @@ async function readEnd(
   }
   if (log.size - start > TAIL_BYTES_MAX) return { problems: [] };
   let [endOffset, end, checkedFrom] = [baseOffset, start, undefined as number | undefined];
+  const lastOffsets = new Set<number>();
   for await (const { position, batch } of scan(log, start)) {
     if (!batch.isCrcValid()) {
       const what = `The batch at offset ${batch.headerOffset} is damaged`;
       return { ...(checkedFrom !== undefined && { checkedFrom }), endOffset, problems: [what] };
     }
-    if (position === start && entry !== undefined && entry.offset !== batch.lastOffset) {
-      const what = `The index has offset ${entry.offset} where the log has ${batch.lastOffset}`;
-      return { problems: [what] };
-    }
+    lastOffsets.add(batch.lastOffset);
     checkedFrom ??= batch.baseOffset;
     [endOffset, end] = [batch.nextOffset, position + batch.sizeBytes];
+  }
+  // An entry can cover an append of several batches: the first position, and the last offset.
+  const [first] = lastOffsets;
+  if (entry !== undefined && first !== undefined && !lastOffsets.has(entry.offset)) {
+    return { problems: [`The index has offset ${entry.offset} where the log has ${first}`] };
   }
   const unfinishedBytes = log.size - end;
   return {

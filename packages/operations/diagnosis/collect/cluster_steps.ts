@@ -15,6 +15,7 @@ export function clusterSteps(live: LiveCluster): ReportStep[] {
   const ofNodes: ReportStep = {
     ...common,
     name: isReached ? "nodes" : `no response from ${servers}`,
+    state: { subjects: ["brokers"] },
     async collect(save) {
       await save("cluster/nodes.json", document({ servers, way, nodes }));
     },
@@ -25,6 +26,7 @@ export function clusterSteps(live: LiveCluster): ReportStep[] {
     {
       ...common,
       name: "quorum",
+      state: { subjects: ["controllers"], needs: ["Describe"], isForwarded: true },
       async collect(save) {
         const askedMs = live.cluster.clock.now();
         // A failure is kept: the report is there to tell that none leads.

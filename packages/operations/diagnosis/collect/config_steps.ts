@@ -1,7 +1,13 @@
 // Section "config": what each broker goes by and where that was set, what topics have of their own,
 // quotas, who has a password, and who may do what.
 
-import { type Admin, BrokerRefused, type ConfigEntry, unwrap } from "@odradek/client";
+import {
+  type Admin,
+  BrokerRefused,
+  type ConfigEntry,
+  type TopicView,
+  unwrap,
+} from "@odradek/client";
 import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
 import type { Link } from "@odradek/client/cluster/link";
 import { throwIfRefused } from "@odradek/client/refused";
@@ -22,8 +28,6 @@ import {
 export interface ConfigStepsOptions {
   /** The access control lists as well, not only their number. */
   readonly withAcls: boolean;
-  /** Reads only the topic configs that findings need, which costs a broker far less. */
-  readonly isBrief?: boolean;
 }
 
 const LIMIT_MS = 15_000;
@@ -48,8 +52,8 @@ const ALWAYS = ["min.insync.replicas"];
 const COMMON = { section: "config", folder: "config/", limitMs: LIMIT_MS };
 
 export function configSteps(live: LiveCluster, options: ConfigStepsOptions): ReportStep[] {
-  const { withAcls, isBrief = false } = options;
-  const { admin, servers, nodes } = live;
+  const { withAcls } = options;
+  const { admin, servers, nodes, isBrief = false } = live;
   const common = { ...COMMON, source: servers };
   return [
     ...nodes.map((node) => nodeStep(live, node)),
@@ -63,10 +67,11 @@ export function configSteps(live: LiveCluster, options: ConfigStepsOptions): Rep
     {
       ...common,
       name: "topics",
+      state: { subjects: ["topic configs"] },
       isOfBrokers: true,
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
-        const topics = await live.topics();
+        const topics = (await live.topics()).filter((one) => !isBrief || isUnderReplicated(one));
         const denied = new Set((await findHiddenConfigs(live.cluster, topics))[0]?.names);
         const names = topics.map(({ name }) => name).filter((name) => !denied.has(name));
         await save("config/topics.jsonl", jsonLines(topicConfigs(admin, names, isBrief)));
@@ -98,12 +103,18 @@ export function configSteps(live: LiveCluster, options: ConfigStepsOptions): Rep
   ];
 }
 
+function isUnderReplicated({ partitions }: TopicView): boolean {
+  return partitions.some(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length);
+}
+
 function nodeStep(live: LiveCluster, node: ReportedNode): ReportStep {
   const { id, role, trouble } = node;
   return {
     ...COMMON,
     name: nodeName(node),
     source: nodeSource(node),
+    state:
+      role === "broker" ? { subjects: ["broker configs"], needs: ["DescribeConfigs"] } : undefined,
     async collect(save) {
       if (trouble !== undefined) throw new Error(trouble);
       const told =

@@ -4,7 +4,8 @@ import { type Address, addressText } from "@odradek/base";
 import { Admin, type Cluster, type DescribedQuorum, type TopicView } from "@odradek/client";
 import type { Link } from "@odradek/client/cluster/link";
 import { openLink, type VisitSettings } from "../../doctor/visit.ts";
-import { goTheWay, reachedOf, type Way } from "../../doctor/way.ts";
+import { ANSWER_MS_MAX, goTheWay, reachedOf, type Way } from "../../doctor/way.ts";
+import type { ListTopics } from "../../topic_metadata.ts";
 
 export interface ReportedNode {
   readonly id: number;
@@ -26,19 +27,36 @@ export interface LiveCluster {
   readonly way?: Way | undefined;
   /** Brokers, and controllers that are nothing else. */
   readonly nodes: readonly ReportedNode[];
+  /** Whether steps read only what the health rules need, which costs a broker far less. */
+  readonly isBrief?: boolean;
   /** All topics, asked for once. */
   topics(): Promise<readonly TopicView[]>;
 }
 
+export interface ReachOptions {
+  /** The topic that a client wants to use. */
+  readonly topic?: string | undefined;
+  readonly isBrief?: boolean;
+  readonly listTopics?: ListTopics | undefined;
+  /** Whether to look for dedicated controllers. Default: true. */
+  readonly withControllers?: boolean;
+}
+
 /** Nothing that the cluster does keeps it from resolving. */
-export async function reachCluster(cluster: Cluster, servers: string): Promise<LiveCluster> {
-  const settings = { ...cluster.settings, ...cluster.route };
+export async function reachCluster(
+  cluster: Cluster,
+  servers: string,
+  { topic, listTopics, isBrief = false, withControllers = true }: ReachOptions = {},
+): Promise<LiveCluster> {
+  const settings = { ...cluster.settings, ...cluster.route, clock: cluster.clock };
   const admin = new Admin(cluster);
   const { ofControllers } = cluster.settings;
-  const way = ofControllers ? undefined : await goTheWay(servers, { settings });
+  const probe = isBrief ? { ...settings, requestTimeoutMs: ANSWER_MS_MAX } : settings;
+  const way = ofControllers ? undefined : await goTheWay(servers, { settings: probe, topic });
   const brokers = way === undefined ? [] : brokersOf(way);
   const isReached = way === undefined || reachedOf(way.bootstraps) !== undefined;
-  const quorum = isReached ? await admin.describeQuorum().catch(() => undefined) : undefined;
+  const quorum =
+    isReached && withControllers ? await admin.describeQuorum().catch(() => undefined) : undefined;
   const ids = new Set(brokers.map(({ id }) => id));
   const controllers = quorum === undefined ? [] : controllersOf(quorum);
   let topics: Promise<readonly TopicView[]> | undefined;
@@ -49,8 +67,9 @@ export async function reachCluster(cluster: Cluster, servers: string): Promise<L
     settings,
     isReached,
     way,
+    isBrief,
     nodes: [...brokers, ...controllers.filter(({ id }) => !ids.has(id))],
-    topics: () => (topics ??= admin.listTopics()),
+    topics: () => (topics ??= listTopics?.() ?? admin.listTopics()),
   };
 }
 

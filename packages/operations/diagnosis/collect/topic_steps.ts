@@ -2,18 +2,19 @@
 // what is being moved. What only a leader knows is asked of each broker, so that one may be silent.
 
 import {
-  type Admin,
   BrokerRefused,
+  type DescribedLogDir,
   type FoundOffset,
   OFFSET_TIMES,
   type TopicPartition,
   type TopicView,
 } from "@odradek/client";
-import { askOffsets } from "@odradek/client/consumer/offsets";
+import { askLeaderForOffsets } from "@odradek/client/consumer/offsets";
 import { findHiddenConfigs, findHiddenTopics } from "../../snapshot/hidden_topics.ts";
+import { partitionsLedBy } from "../../topic_metadata.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, document, jsonLines } from "./lines.ts";
-import { type LiveCluster, nodeName, nodeSource, type ReportedNode } from "./live_cluster.ts";
+import { type LiveCluster, nodeName, nodeSource } from "./live_cluster.ts";
 
 const LIMIT_MS = 20_000;
 const TOPICS_LIMIT_MS = 30_000;
@@ -28,11 +29,12 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
     {
       ...common,
       name: "partitions",
+      state: { subjects: ["partitions"] },
       isOfBrokers: true,
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
         const topics = await live.topics();
-        await save("topics/partitions.jsonl", jsonLines(partitions(admin, topics)));
+        await save("topics/partitions.jsonl", partitionLines(live, topics));
         const unknown = [
           ...(await findHiddenTopics(live.cluster, topics, { isPolled: true })),
           ...(await findHiddenConfigs(live.cluster, topics)),
@@ -43,6 +45,7 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
     {
       ...common,
       name: "reassignments",
+      state: { subjects: ["reassignments"], needs: ["Describe"], isForwarded: true },
       async collect(save) {
         await save("topics/reassignments.json", document(await admin.listReassignments("all")));
       },
@@ -54,52 +57,67 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
         source: nodeSource(node),
         async collect(save) {
           if (node.trouble !== undefined) throw new Error(node.trouble);
-          const led = ledBy(node, await live.topics());
-          await save(`topics/offsets-${node.id}.jsonl`, jsonLines(offsets(live, led)));
+          const rows = offsets(live, node.id, partitionsLedBy(node.id, await live.topics()));
+          await save(`topics/offsets-${node.id}.jsonl`, jsonLines(rows));
         },
       },
       {
         ...common,
         name: `log directories of ${nodeName(node)}`,
+        state: { subjects: ["log directories", "tiered storage"], needs: ["Describe"] },
         source: nodeSource(node),
         async collect(save) {
           if (node.trouble !== undefined) throw new Error(node.trouble);
-          const told = await admin.describeLogDirs(node.id);
-          await save(`topics/log-dirs-${node.id}.json`, document(told));
+          const all = await admin.describeLogDirs(node.id);
+          const directories = live.isBrief ? all.map(withTieredReplicas) : all;
+          await save(`topics/log-dirs-${node.id}.json`, document(directories));
         },
       },
     ]),
   ];
 }
 
-async function* partitions(admin: Admin, topics: readonly TopicView[]) {
+/** Only DescribeTopicPartitions has the eligible leaders, which matter for offline partitions. */
+async function* partitionLines({ admin, isBrief }: LiveCluster, topics: readonly TopicView[]) {
+  const needsDetails = ({ partitions }: TopicView): boolean =>
+    !isBrief || partitions.some(({ leader }) => leader === undefined);
   for (const some of chunks(topics, TOPICS_PER_REQUEST)) {
-    const described = await admin.describeTopics(some.map(({ name }) => name));
+    const names = some.filter(needsDetails).map(({ name }) => name);
+    const described = names.length === 0 ? undefined : await admin.describeTopics(names);
+    let lines = "";
     for (const known of some) {
-      const told = described.get(known.name);
+      const told = described?.get(known.name) ?? known;
       // It may have been deleted since.
-      if (told === undefined || told instanceof BrokerRefused) continue;
+      if (told instanceof BrokerRefused) continue;
       for (const one of told.partitions) {
-        yield { topic: known.name, topicId: told.topicId, ...one };
+        // These values are plain, so they skip the slow replacer of `jsonLines`.
+        lines += `${JSON.stringify({ topic: known.name, topicId: told.topicId, ...one })}\n`;
       }
     }
+    yield Buffer.from(lines);
   }
 }
 
-export function ledBy({ id }: ReportedNode, topics: readonly TopicView[]): TopicPartition[] {
-  return topics.flatMap(({ name: topic, partitions }) =>
-    partitions.filter(({ leader }) => leader === id).map(({ partition }) => ({ topic, partition })),
-  );
+/** The health rules look at no other replicas. */
+function withTieredReplicas(directory: DescribedLogDir): DescribedLogDir {
+  return { ...directory, replicas: directory.replicas.filter(({ tiering }) => tiering) };
 }
 
 /** Asks one leader for the first offsets, the high watermarks and the last stable offsets. */
-async function* offsets({ cluster, admin }: LiveCluster, led: readonly TopicPartition[]) {
+async function* offsets(
+  { cluster, admin }: LiveCluster,
+  leader: number,
+  led: readonly TopicPartition[],
+) {
   for (const some of chunks(led, PARTITIONS_PER_REQUEST)) {
     const at = (timestamp: number) => some.map((one) => ({ ...one, timestamp }));
     const [first, end, stable] = await Promise.all([
-      askOffsets(cluster, at(OFFSET_TIMES.earliest)),
-      askOffsets(cluster, at(OFFSET_TIMES.latest)),
-      askOffsets(cluster, at(OFFSET_TIMES.latest), { isolationLevel: "read_committed" }),
+      askLeaderForOffsets(cluster, at(OFFSET_TIMES.earliest), { leader }),
+      askLeaderForOffsets(cluster, at(OFFSET_TIMES.latest), { leader }),
+      askLeaderForOffsets(cluster, at(OFFSET_TIMES.latest), {
+        leader,
+        isolationLevel: "read_committed",
+      }),
     ]);
     const columns = [first, end, stable].map((answers) => [...answers.values()].map(offsetOf));
     const rows = some.map((one, i) => ({

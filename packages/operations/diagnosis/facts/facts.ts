@@ -5,6 +5,7 @@ import type { DescribedLogDir, DescribedTransaction, TopicPartition } from "@odr
 import type { GroupPosition, PartitionLag } from "../../groups/lag.ts";
 import type { Way } from "../../doctor/way.ts";
 import type { Unknown } from "../../snapshot/unknown.ts";
+import type { FeatureFacts } from "../collect/feature_steps.ts";
 import type { ReportContent } from "./content.ts";
 import { MANIFEST, type Manifest } from "./manifest.ts";
 import { type Changes, lastChanges } from "./changes.ts";
@@ -87,7 +88,7 @@ export interface LastMetadata {
   })[];
 }
 
-export interface ReportFacts {
+export interface ReportFacts extends FeatureFacts {
   readonly manifest: Manifest;
   /** Absent: no client went it. */
   readonly way?: Way | undefined;
@@ -95,7 +96,7 @@ export interface ReportFacts {
   readonly partitions: readonly ToldPartition[];
   /** The topics and configs that the user may not read. */
   readonly unknown?: readonly Unknown[] | undefined;
-  readonly moving: readonly TopicPartition[];
+  readonly moving: readonly (TopicPartition & { readonly adding: readonly number[] })[];
   readonly offsets: readonly ToldOffsets[];
   readonly groups: readonly ToldGroup[];
   readonly transactions: readonly DescribedTransaction[];
@@ -145,11 +146,13 @@ export async function readFacts(content: ReportContent): Promise<ReportFacts> {
   // These come first, since the files about partitions can exhaust the reader's memory budget.
   const manifest = (await document<Manifest>(MANIFEST)) as Manifest;
   const nodes = await nodeFacts(content);
+  const features = await byNode(/^features\/(.*)\.json$/);
   const settings = await lines<{ topic: string; settings: ToldSetting[] }>(
     /^config\/topics\.jsonl$/,
   );
   const scramUsers = await document<readonly ToldUser[]>("config/users.json");
   return {
+    ...Object.fromEntries(features),
     manifest,
     way: (await document<{ way?: Way }>("cluster/nodes.json"))?.way,
     quorum: await document("cluster/quorum.json"),

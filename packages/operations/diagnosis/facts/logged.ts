@@ -34,6 +34,8 @@ const BOUNDS = [
   "group.consumer.max.size",
   "group.share.max.size",
   "group.streams.max.size",
+  "odradek.producer.states.max",
+  "odradek.transactional.ids.max",
 ];
 
 export interface LoggedLine {

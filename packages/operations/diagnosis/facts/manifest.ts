@@ -13,6 +13,8 @@ export interface ManifestFile {
   readonly error: string | null;
   /** Why there is nothing to tell, where that is no fault. */
   readonly note?: string;
+  /** What the health rules cannot check if there is an `error`. */
+  readonly subjects?: readonly string[];
 }
 
 /** `off`: not even the names of Kubernetes' secrets. `all`: nothing is masked. */

@@ -13,10 +13,15 @@ export interface ClientSample {
   readonly grown: number;
 }
 
-const NAMES = new RegExp(
-  "^kafka_server_(?:(?:produce|fetch|request)_throttle_time|" +
-    "brokertopicmetrics_(?:bytesrejected|failedproducerequests)_total)\\{",
-);
+/** The metrics whose two samples the health rules compare. */
+export const SAMPLED_METRICS: readonly string[] = [
+  "kafka_server_produce_throttle_time",
+  "kafka_server_fetch_throttle_time",
+  "kafka_server_request_throttle_time",
+  "kafka_server_brokertopicmetrics_bytesrejected_total",
+  "kafka_server_brokertopicmetrics_failedproducerequests_total",
+];
+const NAMES = new RegExp(`^(?:${SAMPLED_METRICS.join("|")})\\{`);
 const LINE = /^(\w+)\{(.*)\} (\S+)$/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
 

@@ -52,11 +52,18 @@ export const HEALTHY: ReportFacts = {
   quorum: {
     askedMs: NOW_MS,
     leaderId: 1,
-    voters: [1, 2, 3].map((id) => ({ id, endOffset: 9, fetchedAtMs: NOW_MS - 2500 * (id - 1) })),
+    voters: [1, 2, 3].map((id) => ({
+      id,
+      endOffset: 9,
+      fetchedAtMs: NOW_MS - 2500 * (id - 1),
+      caughtUpAtMs: NOW_MS,
+    })),
     observers: [],
   },
   partitions: [{ ...partition, inSyncReplicas: [1, 2, 3] }],
   moving: [],
+  mirrors: [],
+  restores: [],
   offsets: [{ topic: "t", partition: 0, start: 0, highWatermark: 9, lastStable: 9 }],
   groups: [
     { ...group, members: [{ clientId: "c", host: "/h" }], offsets: offset(5) },

@@ -26,6 +26,8 @@ export const REPORT_SECTIONS = [
   "traffic",
   "history",
   "client-metrics",
+  "directories",
+  "health-metrics",
 ] as const;
 
 /** A part of a report that a node makes by itself. */

@@ -38,7 +38,52 @@ export function checkZstdFrames(payload: Uint8Array, contentBytes: number): void
   }
 }
 
-/** Returns the declared size if the last block is empty: the decoder then does not verify it. */
+/**
+ * Before 1.6, libzstd ignores the declared size of a frame whose last block is empty, so a stored
+ * batch can have a wrong one. Removes those sizes. Returns undefined if there are none.
+ */
+export function withoutUnverifiedSizes(payload: Uint8Array): Uint8Array | undefined {
+  const reader = new Reader(payload);
+  const parts: Uint8Array[] = [];
+  let copied = 0;
+  try {
+    while (reader.remaining > 0) {
+      if (littleEndian(reader, 4) !== MAGIC) {
+        reader.skip(littleEndian(reader, 4));
+        continue;
+      }
+      const start = payload.length - reader.remaining;
+      const declared = skipFrame(reader);
+      if (declared === undefined) continue;
+      const { header, replacedBytes } = headerWithoutSize(payload.subarray(start), declared);
+      parts.push(payload.subarray(copied, start), header);
+      copied = start + replacedBytes;
+    }
+  } catch (error) {
+    // The decoder decides about the rest.
+    if (!(error instanceof Malformed)) throw error;
+  }
+  return copied === 0 ? undefined : Buffer.concat([...parts, payload.subarray(copied)]);
+}
+
+/** `frame` begins after the magic number, and declares a size. */
+function headerWithoutSize(
+  frame: Uint8Array,
+  declared: number,
+): { header: Uint8Array; replacedBytes: number } {
+  const [descriptor = 0, storedWindow = 0] = frame;
+  const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;
+  // The window of a single segment is its size. A descriptor has an exponent from 1 KiB up.
+  const exponent = Math.ceil(Math.log2(Math.max(1024, Math.min(declared, WINDOW_BYTES_MAX)))) - 10;
+  const window = isSingleSegment ? exponent << 3 : storedWindow;
+  const idStart = isSingleSegment ? 1 : 2;
+  const idEnd = idStart + (DICTIONARY_ID_BYTES[descriptor & 0b11] as number);
+  const otherFlags = descriptor & (SINGLE_SEGMENT - 1);
+  const header = Uint8Array.of(otherFlags, window, ...frame.subarray(idStart, idEnd));
+  return { header, replacedBytes: idEnd + (1 << (descriptor >> 6)) };
+}
+
+/** Returns the declared size if the last block is empty: a decoder then may not verify it. */
 function skipFrame(reader: Reader): number | undefined {
   const descriptor = littleEndian(reader, 1);
   const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;

@@ -7,6 +7,7 @@ export const AccessControlEntryRecord = metadataRecord({
   key: 18,
   name: "AccessControlEntryRecord",
   versions: [0, 0],
+  isFrequent: true,
   fields: {
     id: uuid,
     resourceType: int8,

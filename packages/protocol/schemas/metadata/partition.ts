@@ -7,6 +7,7 @@ export const PartitionRecord = metadataRecord({
   key: 3,
   name: "PartitionRecord",
   versions: [0, 2],
+  isFrequent: true,
   fields: {
     partitionId: int32.default(-1),
     topicId: uuid,

@@ -8,6 +8,7 @@ export const PartitionChangeRecord = metadataRecord({
   key: 5,
   name: "PartitionChangeRecord",
   versions: [0, 2],
+  isFrequent: true,
   fields: {
     partitionId: int32.default(-1),
     topicId: uuid,

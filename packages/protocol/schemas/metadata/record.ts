@@ -25,6 +25,8 @@ export interface MetadataRecordDefinition<Name extends string, S extends Shape> 
   readonly key: number;
   readonly name: Name;
   readonly versions: VersionBounds;
+  /** Whether a cluster has very many of them, so that generated codecs pay off. */
+  readonly isFrequent?: boolean;
   readonly fields: S;
 }
 

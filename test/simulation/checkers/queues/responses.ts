@@ -31,13 +31,15 @@ export interface ResponseContext {
   readonly isStopping: boolean;
   /** Whether the broker still calls a former share coordinator. */
   readonly hasDeposedCoordinator: boolean;
+  /** The partitions that had been assigned to any member of the group before the request. */
+  readonly everAssigned: ReadonlySet<number>;
 }
 
 /** Describes the first problem of a response, if any. */
 export function checkResponse(
   request: ShareRequest,
   response: ShareResponse,
-  { topicId, isStopping, hasDeposedCoordinator }: ResponseContext,
+  { topicId, isStopping, hasDeposedCoordinator, everAssigned }: ResponseContext,
 ): string | undefined {
   const { errorCode, errorMessage, responses } = response;
   // A call to a reactor that has already stopped fails the request with this retriable error.
@@ -48,9 +50,12 @@ export function checkResponse(
   let acquired = 0;
   for (const result of results) {
     const isFetched = "acquiredRecords" in result;
+    // `kafka.queue()` also fetches unassigned partitions, and a new one may have no state yet.
+    const isEarly = isFetched && !everAssigned.has(result.partitionIndex);
     // As in Kafka, a former coordinator does not know what its successor has initialized.
-    const isOutdated = hasDeposedCoordinator && result.errorMessage?.includes("is not initialized");
-    if (!isOutdated && !(isFetched ? FETCH_CODES : ACKNOWLEDGE_CODES).has(result.errorCode)) {
+    const mayLackState = isEarly || hasDeposedCoordinator;
+    const isExcused = mayLackState && result.errorMessage?.includes("is not initialized");
+    if (!isExcused && !(isFetched ? FETCH_CODES : ACKNOWLEDGE_CODES).has(result.errorCode)) {
       return `partition error ${result.errorCode} (${result.errorMessage})`;
     }
     if (!isFetched) continue;

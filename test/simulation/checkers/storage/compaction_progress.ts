@@ -2,7 +2,7 @@
 // an idle log expire.
 
 import { sleep } from "@odradek/base";
-import type { Replica, Target } from "../../administration/target.ts";
+import type { HostedReplica, Target } from "../../administration/target.ts";
 import { type StoredRecord, storedRecords } from "../../truth/stored_records.ts";
 import type { World } from "../../world/world.ts";
 
@@ -52,9 +52,9 @@ export async function checkTombstonesExpire(
 async function untilNone(
   { world, target, cleanerBytesPerSecond }: ProgressContext,
   topics: readonly string[],
-  problemOf: (replica: Replica) => string | undefined,
+  problemOf: (replica: HostedReplica) => string | undefined,
 ): Promise<void> {
-  const compacted = (): Replica[] =>
+  const compacted = (): HostedReplica[] =>
     target.replicas().filter(({ partition }) => partition.config.cleanup.compact);
   const bytes = compacted().reduce((sum, { partition }) => sum + partition.log.sizeBytes, 0);
   const limitMs = SLACK_MS + (1000 * TRANSFERS_MAX * bytes) / cleanerBytesPerSecond;
@@ -70,11 +70,11 @@ async function untilNone(
   }
 }
 
-function closedEndOf({ partition }: Replica): number {
+function closedEndOf({ partition }: HostedReplica): number {
   return partition.log.segments.at(-1)?.baseOffset ?? 0;
 }
 
-function recordsBelow({ disk, partition: { log } }: Replica, end: number): StoredRecord[] {
+function recordsBelow({ disk, partition: { log } }: HostedReplica, end: number): StoredRecord[] {
   const all = [...storedRecords(disk, log.directory).values()];
   return all.filter(({ offset }) => offset >= log.logStartOffset && offset < end);
 }

@@ -5,7 +5,7 @@ import type { Uuid } from "@odradek/base";
 import { describePolicy, type Policy } from "../../administration/policies.ts";
 import {
   type NewRecord,
-  type Replica,
+  type HostedReplica,
   replicasOf,
   type Target,
 } from "../../administration/target.ts";
@@ -112,7 +112,7 @@ export class RemovalLedger {
     for (const replica of this.#release()) this.#checkReplica(replica);
   }
 
-  #checkReplica({ node, disk, partition }: Replica): void {
+  #checkReplica({ node, disk, partition }: HostedReplica): void {
     const { log, topicId, highWatermark } = partition;
     const stored = storedRecords(disk, log.directory);
     for (const entry of this.#entries) {
@@ -126,7 +126,7 @@ export class RemovalLedger {
   }
 
   /** Forgets the records that may be removed now. Returns the topic's replicas. */
-  #release(): Replica[] {
+  #release(): HostedReplica[] {
     const replicas = replicasOf(this.#target, this.topic);
     // A replica may lag behind the metadata, so each policy that one of them has is in force.
     const policies = [this.#latest, ...replicas.map(({ partition }) => partition.config)].filter(

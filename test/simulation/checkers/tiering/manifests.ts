@@ -2,7 +2,7 @@
 // has every retained record that any replica has ever deleted locally. No log starts above a
 // retained record.
 
-import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Replica } from "@odradek/broker/replica/replica";
 import { type ClusterImage, EMPTY_IMAGE, storedTopicConfigs, tieringIdOf } from "@odradek/metadata";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { readRecords } from "@odradek/protocol/records/record";
@@ -47,7 +47,7 @@ export interface RemoteLog {
 
 export interface TieredReplica {
   readonly node: string;
-  readonly partition: Partition;
+  readonly partition: Replica;
   /** Undefined while the replica is not tiered. */
   readonly remote: RemoteLog | undefined;
 }

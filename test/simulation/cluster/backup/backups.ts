@@ -2,8 +2,8 @@
 // restores single topics into that cluster, and once everything into a new one.
 
 import type { Random } from "@odradek/base";
-import { loadBackup } from "@odradek/broker/backup/load";
-import { loadCopyAppends } from "@odradek/broker/partitions/serving/own_partitions";
+import { loadBackup } from "@odradek/broker/features/backup/load";
+import { loadCopyAppends } from "@odradek/broker/features/restore/load";
 import { openBackup } from "@odradek/cli/restore/backup_source";
 import type { Cluster } from "@odradek/client";
 import { loadCopyDecisions } from "@odradek/controller/requests/copies";

@@ -5,7 +5,7 @@ import type { PlantedBug } from "../../planted/planted_bug.ts";
 export const BACKUP_BUGS: readonly PlantedBug[] = [
   {
     name: "compacted_log_extended",
-    file: "packages/broker/backup/log_upload.ts",
+    file: "packages/broker/features/backup/log_upload.ts",
     text: "!isGapless && !allowsGaps",
     instead: "false",
     caughtBy: ["restored_logs"],
@@ -21,12 +21,12 @@ export const BACKUP_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "cut_transactions_committed",
-    file: "packages/broker/partitions/serving/copy_appends.ts",
+    file: "packages/broker/features/restore/copy_appends.ts",
     text: "isCommit: false",
     instead: "isCommit: true",
     more: [
       {
-        file: "packages/broker/partitions/writing/copied_producers.ts",
+        file: "packages/broker/replica/writing/copied_producers.ts",
         text: "checkNoCopiedTransaction(leader, marker.producerId);",
         instead: "",
       },

@@ -113,13 +113,16 @@ export async function electPreferred(surroundings: ClientSurroundings): Promise<
  * those who could tell it, says what it knew then. So does Kafka's. A node whose disk or thread
  * is stalled is cut off in the same way.
  */
-export async function auditGroup(surroundings: ClientSurroundings): Promise<void> {
+export async function auditGroup(
+  surroundings: ClientSurroundings,
+  pauseMsMax = 10_000,
+): Promise<void> {
   const { world, history, isWhole } = surroundings;
   const random = world.chance();
   const cluster = clusterOf(world, "auditor");
   const admin = new Admin(cluster);
   const operation = { process: "auditor", op: "committed", group: GROUP } as const;
-  while (await rest(surroundings, between(random, 1000, 10_000))) {
+  while (await rest(surroundings, between(random, pauseMsMax / 10, pauseMsMax))) {
     if (!isWhole()) continue;
     history.add({ ...operation, type: "invoke" });
     try {

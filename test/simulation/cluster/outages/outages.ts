@@ -26,7 +26,7 @@ const disconnect: Outage = ({ victim, faults, report }) => {
   return () => faults.repairLinks();
 };
 
-const stallThread: Outage = ({ victim, faults, random, report }) => {
+export const stallThread: Outage = ({ victim, faults, random, report }) => {
   const thread = oneOf(random, victim.program?.threads ?? []);
   report("stalled threads", `thread ${thread.name} stalls`);
   return faults.stalled(thread.stall());
@@ -69,7 +69,7 @@ export class Outages {
     const { faults } = this.#options;
     while (await faults.rest(this.#random.below(PAUSE_MS_MAX))) {
       if (this.#random.below(3) === 0) await this.#overlapping();
-      else await faults.alone(() => this.#isolated());
+      else await faults.alone(() => this.isolate());
     }
   }
 
@@ -81,13 +81,14 @@ export class Outages {
     await this.#suffer(victim, oneOf(this.#random, OVERLAPPING), duration);
   }
 
-  async #isolated(): Promise<void> {
+  /** Injects an outage, by default a random one, into a healthy cluster, and repairs it. */
+  async isolate(chosen?: Outage): Promise<void> {
     const { faults, probes, machines, wipeWeight } = this.#options;
     if (!(await this.#untilRecovered())) return;
     const victim = oneOf(this.#random, [...machines, activeOf(machines) ?? faults.some()]);
     const outages = isolatedOutages(wipeWeight);
     const outage: Outage = async (context) =>
-      (await weighted(this.#random, outages)(context)) ?? (await hangDisk(context));
+      (await (chosen ?? weighted(this.#random, outages))(context)) ?? (await hangDisk(context));
     await this.#suffer(victim, outage, async () => {
       await probes.probeAll();
       // Some faults take effect only at the next segment roll, checkpoint or metadata change.

@@ -1,7 +1,7 @@
 // Adds tiered storage to a simulated cluster: the store, its faults, clients and checkers.
 
 import { type Random, sleep } from "@odradek/base";
-import { loadTiering } from "@odradek/broker/reactors/data_plane";
+import { loadTiering } from "@odradek/broker/features/tiering/load";
 import type { Logger } from "@odradek/network";
 import { Manifests } from "../../checkers/tiering/manifests.ts";
 import { checkSwept, checkUploaded } from "../../checkers/tiering/tiering_progress.ts";

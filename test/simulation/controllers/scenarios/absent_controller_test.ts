@@ -38,6 +38,25 @@ for (const [operation, access, settings] of [
   });
 }
 
+test("a deposed leader that cannot store the new epoch stops being active", async () => {
+  const cluster = await ControlPlane.started({ controllers: [1, 2, 3], brokers: BROKERS });
+  await cluster.pass(2000);
+  const deposed = cluster.active as number;
+  const { network } = cluster.world;
+  // The leader still receives requests, so it learns of the election before any timeout of its own.
+  network.sever((from) => from.startsWith(`node-${deposed}.`));
+  let isCreated: boolean | undefined;
+  void cluster.createTopic("during").then((result) => (isCreated = result));
+  await cluster.pass(1500);
+  cluster.machine(deposed).disk.faults.hang(METADATA_DIRECTORY, ["sync"]);
+  await cluster.until("another controller is active", () => cluster.active !== deposed);
+  network.sever(() => false);
+  await cluster.pass(3000);
+  assert.is(cluster.logged(/A quorum-state update of .* has not completed/).length, 1);
+  assert.not.ok(cluster.controller(deposed).isActive, "it is still active");
+  assert.is(isCreated, false);
+});
+
 test("the only controller fences just the dead broker after its sync hung", async () => {
   const options = { controllers: [1], brokers: BROKERS, settings: SESSIONS_ONLY };
   const cluster = await ControlPlane.started(options);

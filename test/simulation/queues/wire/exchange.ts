@@ -49,6 +49,7 @@ export class Exchange {
   readonly #topicId: Uuid | undefined;
   readonly #acknowledgements: readonly Acknowledgement[];
   readonly #leaderships: readonly (string | undefined)[];
+  readonly #everAssigned: ReadonlySet<number>;
 
   constructor(context: ExchangeContext, request: ShareRequest) {
     this.#context = context;
@@ -57,6 +58,7 @@ export class Exchange {
     this.epoch = request.shareSessionEpoch;
     this.#topicId = context.model.nodes.topic(TOPIC)?.id;
     this.#leaderships = context.broker.leaderships();
+    this.#everAssigned = new Set(context.group.everAssigned);
     const listed = request.topics.flatMap(({ topicId, partitions }) =>
       topicId === this.#topicId ? partitions : [],
     );
@@ -81,6 +83,7 @@ export class Exchange {
       topicId: this.#topicId,
       isStopping: broker.isStopping,
       hasDeposedCoordinator: broker.hasDeposedCoordinator,
+      everAssigned: this.#everAssigned,
     });
     if (problem) model.world.fail("responses", `${broker.name} sent ${member.name} ${problem}`);
     const results = response.responses.flatMap(({ topicId, partitions }) =>

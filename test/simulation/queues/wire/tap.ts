@@ -8,11 +8,13 @@ import { InitializeShareGroupState } from "@odradek/protocol/messages/initialize
 import { ReadShareGroupState } from "@odradek/protocol/messages/read_share_group_state";
 import { ShareAcknowledge } from "@odradek/protocol/messages/share_acknowledge";
 import { ShareFetch } from "@odradek/protocol/messages/share_fetch";
+import { ShareGroupHeartbeat } from "@odradek/protocol/messages/share_group_heartbeat";
 import { WriteShareGroupState } from "@odradek/protocol/messages/write_share_group_state";
 import { Reader } from "@odradek/protocol/wire/reader";
 import type { Group } from "../group.ts";
 import type { ShareRequest, ShareResponse } from "../messages.ts";
 import type { Model, Step } from "../model.ts";
+import { TOPIC } from "../plan.ts";
 import { Broker } from "./broker.ts";
 import { Exchange } from "./exchange.ts";
 import { SessionConnection } from "./session_connection.ts";
@@ -85,12 +87,13 @@ class Tap implements SocketObserver {
       this.#pending.set(correlationId, () => this.#broker.reached(steps[1]));
       return this.#broker.reached(steps[0]);
     }
+    if (key === ShareGroupHeartbeat.key) return this.#heartbeat(frame);
     const api = [ShareFetch, ShareAcknowledge].find((one) => one.key === key);
     if (api === undefined) return;
     const reader = new Reader(frame);
     RequestHeader.read(reader, 2);
     const request: ShareRequest = api.request.read(reader, version);
-    const group = this.#groups.find(({ plan }) => plan.id === request.groupId) as Group;
+    const group = this.#group(request.groupId);
     const member = { id: request.memberId ?? "", name: header.clientId ?? "" };
     const context = { model: this.#model, broker: this.#broker, group, member };
     const session = this.#sessions.get(member.id) ?? new SessionConnection(context);
@@ -101,5 +104,21 @@ class Tap implements SocketObserver {
       session.responded(exchange, response);
     });
     session.requested(exchange);
+  }
+
+  #heartbeat(frame: Uint8Array): void {
+    const reader = new Reader(frame);
+    const { requestApiVersion: version, correlationId } = RequestHeader.read(reader, 2);
+    const group = this.#group(ShareGroupHeartbeat.request.read(reader, version).groupId);
+    this.#pending.set(correlationId, (body) => {
+      const { assignment } = ShareGroupHeartbeat.response.read(body, version);
+      const topicId = this.#model.nodes.topic(TOPIC)?.id;
+      const assigned = assignment?.topicPartitions.find((one) => one.topicId === topicId);
+      for (const partition of assigned?.partitions ?? []) group.everAssigned.add(partition);
+    });
+  }
+
+  #group(groupId: string | null): Group {
+    return this.#groups.find(({ plan }) => plan.id === groupId) as Group;
   }
 }

@@ -116,7 +116,7 @@ test("a slow download holds back neither other partitions nor a move", async () 
   const producer = new Producer(cluster.connect("producer"));
   let isQuiescent = false;
   readers.after(100, () => {
-    ({ isQuiescent } = cluster.leader.mobility);
+    ({ isQuiescent } = cluster.leader);
     void producer.send({ topic: TOPIC, partition: 1, value: "new" });
   });
   const woken = await readers.fetch([5, 22]);

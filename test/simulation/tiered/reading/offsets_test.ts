@@ -1,9 +1,9 @@
 // ListOffsets, OffsetForLeaderEpoch and the tools that look up records in both tiers.
 
-import { reactorProbes } from "@odradek/broker/figures/probes";
+import { reactorProbes } from "@odradek/broker/metrics/probes";
 import type { Partitions } from "@odradek/broker/partitions/partitions";
-import { LogReader } from "@odradek/broker/reading/log_reader";
-import { RemoteReader } from "@odradek/broker/reading/remote/remote_reader";
+import { LogReader } from "@odradek/broker/replica/reading/log_reader";
+import { RemoteReader } from "@odradek/broker/features/tiering/reading/remote_reader";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { fetchLocalRecordTimes, fetchRecordTimes } from "@odradek/operations/groups/fetch_times";
 import { browse, readBounds } from "@odradek/operations/records/browse";
@@ -72,7 +72,7 @@ test("a slow search times out, and does not keep the partition from moving", asy
   const readers = await withTimestamps({ settings });
   readers.delayDownloads(20_000);
   let isQuiescent = false;
-  readers.after(150, () => ({ isQuiescent } = readers.cluster.leader.mobility));
+  readers.after(150, () => ({ isQuiescent } = readers.cluster.leader));
   for (const [timeoutMs, expectedMs] of [
     [300, 300],
     [0, 2000],

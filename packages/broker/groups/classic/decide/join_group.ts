@@ -1,5 +1,5 @@
 // JoinGroup: a client joins the group, or rejoins it for the next generation. Rules:
-// coordinators §2; KIP-394 (ids first), KIP-345 (static members), KIP-814 (no needless assignment).
+// KIP-394 (ids first), KIP-345 (static members), KIP-814 (no needless assignment).
 
 import { assert } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";

@@ -1,4 +1,4 @@
-// LeaveGroup: members go, of themselves or because an admin client says so. Rules: coordinators §2.
+// LeaveGroup: members leave the group, or an admin client removes them.
 
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { LeaveGroupResponse } from "@odradek/protocol/messages/leave_group";

@@ -1,4 +1,4 @@
-// SyncGroup: the leader hands in the assignment, everybody else waits for it (coordinators §2).
+// SyncGroup: the leader submits the assignment, and the other members wait for it.
 
 import { Refusal } from "@odradek/protocol/refusal";
 import { synced, syncRefused } from "../answers.ts";

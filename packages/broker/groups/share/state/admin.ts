@@ -5,7 +5,7 @@ import { safeInteger, ZERO_UUID } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import { codeOf, type Refused } from "../../../partitions/refused.ts";
+import { codeOf, type Refused } from "../../../calls/refused.ts";
 import { deleteGroupRecords } from "../../decide/delete_group.ts";
 import type { DecisionDraft, GroupReply } from "../../decision_draft.ts";
 import type { ShareStateChangedCommand } from "../commands.ts";

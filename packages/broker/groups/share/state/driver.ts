@@ -1,9 +1,9 @@
 // Carries out a state operation of a share group at the share coordinators.
 
 import type { Uuid } from "@odradek/base";
-import { isRefused, type Refused } from "../../../partitions/refused.ts";
-import type { ShareStateClient } from "../../../share/state.ts";
-import type { Slices } from "../../../slices.ts";
+import { isRefused, type Refused } from "../../../calls/refused.ts";
+import type { ShareStateClient } from "../../../coordinators/share_state.ts";
+import type { Slices } from "../../../calls/slices.ts";
 import type { OperationResult, OperationTopic, StateOperation } from "./operation.ts";
 
 export interface OperationServices {

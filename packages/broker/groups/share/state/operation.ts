@@ -2,7 +2,7 @@
 // cause them. All are plain values.
 
 import type { Uuid } from "@odradek/base";
-import type { Refused } from "../../../partitions/refused.ts";
+import type { Refused } from "../../../calls/refused.ts";
 
 export interface AlterShareOffsetsCommand {
   readonly type: "alterShareOffsets";

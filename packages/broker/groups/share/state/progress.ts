@@ -6,6 +6,7 @@
 // progress, so the next one uses a higher state epoch, which fences it.
 
 import type { Uuid } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import {
   differenceOf,
@@ -174,7 +175,7 @@ export function endOperation(
     minStateEpoch: Math.max(work.minStateEpoch, stateEpoch + 1, fencedBy + 1),
   });
   const { stateBackoffMaxMs } = draft.settings.share;
-  backOff(draft, groupId, Math.min(stateBackoffMaxMs, BACKOFF_MS * 2 ** failureCount));
+  backOff(draft, groupId, exponentialBackoff(failureCount, BACKOFF_MS, stateBackoffMaxMs));
 }
 
 function afterInitialization(

@@ -8,13 +8,13 @@
 // omits it. They are sent one at a time, because each needs the epoch of the previous response.
 
 import { sleep, type TopicPartition, uuidFromBytes } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../../../cluster/connections.ts";
 import type { Coordinator } from "../../../cluster/coordinator.ts";
 import { BrokerRefused, throwIfRefused } from "../../../refused.ts";
 import { type Committer, NOBODY } from "../../offsets.ts";
-import { within } from "../../running/within.ts";
 import type { SessionTiming } from "../heartbeats.ts";
 import type { MemberProtocol, MemberStanding, MemberSubscription } from "../member_protocol.ts";
 import { MemberAssignment } from "./assignment.ts";

@@ -1,6 +1,7 @@
 // The client's end of GSSAPI. It always requires the node to prove its identity too.
 
 import { type Clock, Fault, type Random } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import type { GssCredentials, InitiatedContext, LoadGss } from "@odradek/base/gss";
 import { CredentialsUnavailable, PeerRefused } from "../../../outgoing/peer_refused.ts";
 import { LAYER_MESSAGE, NO_LAYER, noGss } from "../gssapi.ts";
@@ -29,7 +30,11 @@ export function gssapiLogin(settings: GssapiSettings, ports: GssapiPorts): SaslL
   const { gss = noGss, clock, random, warn } = ports;
   const begin: SaslLogin["begin"] = ({ host }): ClientExchange => {
     const tokens = tokensOf(async () =>
-      inTime((await gss()).initiate(credentials, { service, host }, warn), clock),
+      withTimeout((await gss()).initiate(credentials, { service, host }, warn), {
+        clock,
+        timeoutMs: TICKET_TIMEOUT_MS,
+        orElse: ticketTimedOut,
+      }),
     );
     return {
       async refused(refusal) {
@@ -70,12 +75,7 @@ async function* tokensOf(
 }
 
 /** The call cannot be cancelled. If it succeeds later, the next attempt finds its ticket. */
-function inTime<T>(call: Promise<T>, clock: Clock): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = clock.schedule(TICKET_TIMEOUT_MS, () => {
-      const why = `the KDC did not respond within ${TICKET_TIMEOUT_MS / 1000} s`;
-      reject(new Fault("network", `Cannot get a Kerberos ticket: ${why}`));
-    });
-    void call.then(resolve, reject).finally(() => timer.cancel());
-  });
+function ticketTimedOut(): never {
+  const why = `the KDC did not respond within ${TICKET_TIMEOUT_MS / 1000} s`;
+  throw new Fault("network", `Cannot get a Kerberos ticket: ${why}`);
 }

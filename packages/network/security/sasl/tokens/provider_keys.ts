@@ -3,6 +3,7 @@
 // a token ever waits for the provider.
 
 import { type Clock, reason, type Timer } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 
 /** A set of keys as the provider publishes it. */
 export interface PublishedKeys {
@@ -93,8 +94,7 @@ export class ProviderKeys {
       this.#current = parseKeys(await read());
       this.#failures = 0;
     } catch (error) {
-      // The exponent is limited because 0 * Infinity is NaN.
-      waitMs = Math.min(retryMsMax, retryMs * 2 ** Math.min(this.#failures++, 32));
+      waitMs = exponentialBackoff(this.#failures++, retryMs, retryMsMax);
       warn(`Cannot read the token signing keys (JWKS): ${reason(error)}`);
     }
     this.#dueAtMs = clock.monotonic() + waitMs;

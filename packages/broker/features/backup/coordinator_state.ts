@@ -1,0 +1,106 @@
+// Reads what a backup needs from the group or transaction coordinator of one partition. Both
+// functions reject with Refusal, for example while the coordinator is loading.
+
+import type { PartitionRef } from "@odradek/base";
+import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
+import type { CallTypes } from "../../coordinators/coordinators.ts";
+import type { GroupTypes } from "../../groups/fold.ts";
+import { accepted, isRefused } from "../../calls/refused.ts";
+import { mapInSlices } from "../../calls/long_lists.ts";
+import type { SharePartitionRef } from "../../coordinators/share_state.ts";
+import { Slices } from "../../calls/slices.ts";
+import type { TransactionTypes } from "../../transactions/types.ts";
+import type { BackupContext } from "./context.ts";
+
+type Offsets = BackedUpGroup["offsets"];
+type GroupQueries = ReturnType<typeof queriesOf<GroupTypes>>;
+
+/** The delivery states Acknowledged and Archived. */
+const FINISHED = [2, 4];
+
+/** Identifies the transactions whose commit is decided, but whose markers may not be written. */
+export async function readCommitting(context: BackupContext, ref: PartitionRef): Promise<string[]> {
+  const query = queriesOf<TransactionTypes>(context, ref);
+  const filter = {
+    states: ["PrepareCommit"],
+    producerIds: [],
+    startedBeforeMs: undefined,
+  } as const;
+  const { transactions } = await query({ type: "listTransactions", ...filter });
+  return await mapInSlices(context.clock, transactions, async ({ transactionalId, producerId }) => {
+    const described = await query({ type: "describeTransaction", transactionalId });
+    return `producer ${producerId}, begun at ${described.transactionStartTimeMs}`;
+  });
+}
+
+export async function readGroups(
+  context: BackupContext,
+  ref: PartitionRef,
+  signal: AbortSignal,
+): Promise<BackedUpGroup[]> {
+  const query = queriesOf<GroupTypes>(context, ref);
+  const slices = new Slices(context.clock, signal);
+  const { groups } = await query({ type: "listGroups", states: [], types: [] });
+  const result: BackedUpGroup[] = [];
+  for (const { groupId, groupType = "classic", protocolType } of groups) {
+    const type = groupType.toLowerCase();
+    const offsets = await (type === "share"
+      ? startOffsets(context, query, groupId)
+      : committedOffsets(query, groupId));
+    result.push({ groupId, type, protocolType, offsets: offsets.filter((one) => one.offset >= 0) });
+    if (slices.isOver) await slices.pause();
+  }
+  return result;
+}
+
+async function committedOffsets(query: GroupQueries, groupId: string): Promise<Offsets> {
+  const all = { groupId, topics: undefined, requireStable: false };
+  const { topics } = await query({ type: "fetchOffsets", ...all });
+  return topics.flatMap(({ topic, partitions }) =>
+    partitions.map(({ partition, offset, leaderEpoch, metadata }) => {
+      return { topic, partition, offset: Number(offset), leaderEpoch, metadata, finished: [] };
+    }),
+  );
+}
+
+async function startOffsets(
+  context: BackupContext,
+  query: GroupQueries,
+  groupId: string,
+): Promise<Offsets> {
+  const { metadata, clock } = context;
+  const { topics } = await query({ type: "initializedSharePartitions", groupId });
+  const existing = topics.flatMap(({ topicId, partitions }) => {
+    const topic = metadata.newest.topics.get(topicId)?.name;
+    return topic ? partitions.map((partition) => ({ topic, topicId, partition })) : [];
+  });
+  return await mapInSlices(clock, existing, async ({ topic, topicId, partition }) => {
+    const { startOffset, stateBatches } = await shareStateOf(context, {
+      groupId,
+      topicId,
+      partition,
+    });
+    const finished = stateBatches.filter(({ deliveryState }) => FINISHED.includes(deliveryState));
+    return { topic, partition, offset: startOffset, leaderEpoch: -1, metadata: "", finished };
+  });
+}
+
+/** A read fences lower leader epochs, so it uses the stored one wherever that is accepted. */
+async function shareStateOf({ shareState, metadata }: BackupContext, ref: SharePartitionRef) {
+  const { startOffset, leaderEpoch, deliveryCompleteCount } = accepted(
+    await shareState.summary(ref),
+  );
+  if (startOffset < 0 || deliveryCompleteCount === 0) return { startOffset, stateBatches: [] };
+  const stored = await shareState.read({ ...ref, leaderEpoch });
+  if (!isRefused(stored) || stored.refused !== "FENCED_LEADER_EPOCH") return accepted(stored);
+  // A reset of the offsets clears the stored epoch, but not the fence.
+  const current = metadata.newest.topics.get(ref.topicId)?.partitions[ref.partition];
+  return accepted(await shareState.read({ ...ref, leaderEpoch: current?.leaderEpoch ?? 0 }));
+}
+
+function queriesOf<T extends CallTypes>({ coordinators }: BackupContext, ref: PartitionRef) {
+  return async <Query extends T["query"]>(query: Query) => {
+    const reply = accepted(await coordinators.query(ref, query));
+    return reply as T["replies"][Query["type"] & keyof T["replies"]];
+  };
+}

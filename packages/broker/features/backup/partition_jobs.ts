@@ -1,0 +1,118 @@
+// The work that the backup coordinator has requested for this reactor's partitions. The first poll
+// starts a job, and a later one takes its result. If that response is lost, the job runs again.
+
+import { idKeyOf, type Timer } from "@odradek/base";
+import { Refusal } from "@odradek/protocol/refusal";
+import { GROUPS } from "../../groups/coordinator_kind.ts";
+import { TRANSACTIONS } from "../../transactions/coordinator_kind.ts";
+import { type BackupContext, problemOf, STOPPED } from "./context.ts";
+import { readCommitting, readGroups } from "./coordinator_state.ts";
+import { LogUpload } from "./log_upload.ts";
+import type { PartitionPoll, PollResult, RunRef } from "./service.ts";
+
+interface Job {
+  readonly key: string;
+  readonly stopping: AbortController;
+  /** The bytes uploaded since the last poll. */
+  uploadedBytes: number;
+  result?: Partial<PollResult>;
+  /** Ends the wait of the latest poll. */
+  wake?: () => void;
+  expiry?: Timer;
+}
+
+/** How long a poll waits for its first result. */
+const WAIT_MS = 200;
+/** A job that is not polled for this long belongs to a former coordinator or a cancelled point. */
+const EXPIRY_MS = 10_000;
+const IN_PROGRESS = { problem: null, committing: null, groups: null, log: null };
+
+export class PartitionJobs {
+  readonly #context: BackupContext;
+  readonly #jobs = new Map<string, Job>();
+  /** The log start offset of each replica when this reactor learned of the point. */
+  #announced = { pointId: 0, startOffsets: new Map<string, number>() };
+  #isStopped = false;
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+  }
+
+  announce(pointId: number): void {
+    if (pointId === this.#announced.pointId) return;
+    const startOffsets = new Map<string, number>();
+    for (const one of this.#context.partitions())
+      startOffsets.set(idKeyOf(one), one.log.logStartOffset);
+    this.#announced = { pointId, startOffsets };
+  }
+
+  async poll(polls: readonly PartitionPoll[], run: RunRef): Promise<PollResult[]> {
+    const { clock } = this.#context;
+    const jobs = polls.map((poll) => this.#jobOf(poll, run));
+    const { promise, resolve: wake } = Promise.withResolvers<void>();
+    for (const job of jobs) {
+      job.wake = wake;
+      job.expiry?.cancel();
+      job.expiry = clock.schedule(EXPIRY_MS, () => this.#remove(job));
+    }
+    if (jobs.length > 0 && jobs.every(({ result }) => result === undefined)) {
+      const timer = clock.schedule(WAIT_MS, wake);
+      await promise;
+      timer.cancel();
+    }
+    return jobs.map((job) => {
+      const { result, uploadedBytes } = job;
+      job.uploadedBytes = 0;
+      if (result !== undefined) this.#remove(job);
+      return { ...IN_PROGRESS, ...result, uploadedBytes };
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const job of this.#jobs.values()) this.#remove(job);
+  }
+
+  #jobOf(poll: PartitionPoll, { runId, pointId }: RunRef): Job {
+    const key = `${runId} ${poll.topicId} ${poll.partition} ${poll.leaderEpoch}`;
+    const known = this.#jobs.get(key);
+    if (known !== undefined) return known;
+    const job: Job = { key, stopping: new AbortController(), uploadedBytes: 0 };
+    this.#jobs.set(key, job);
+    void this.#run(job, poll, pointId)
+      .catch((error: unknown) => ({ problem: problemOf(error) }))
+      .then((result) => {
+        job.result = result;
+        job.wake?.();
+      });
+    return job;
+  }
+
+  async #run(job: Job, poll: PartitionPoll, pointId: number): Promise<Partial<PollResult>> {
+    const context = this.#context;
+    const { signal } = job.stopping;
+    const partition = context.partition(poll);
+    if (this.#isStopped || partition === undefined) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
+    partition.check("lead", poll.leaderEpoch);
+    switch (partition.topic) {
+      case TRANSACTIONS.topic.name:
+        return { committing: await readCommitting(context, poll) };
+      case GROUPS.topic.name:
+        return { groups: await readGroups(context, poll, signal) };
+      default: {
+        const progress = (bytes: number): void => void (job.uploadedBytes += bytes);
+        this.announce(pointId);
+        const startOffset =
+          this.#announced.startOffsets.get(idKeyOf(poll)) ?? partition.log.logStartOffset;
+        const options = { ...poll, pointId, startOffset, signal, progress };
+        return { log: await new LogUpload(context, partition, options).run() };
+      }
+    }
+  }
+
+  #remove(job: Job): void {
+    job.expiry?.cancel();
+    job.stopping.abort(STOPPED);
+    if (this.#jobs.get(job.key) === job) this.#jobs.delete(job.key);
+  }
+}

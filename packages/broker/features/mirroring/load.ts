@@ -1,0 +1,46 @@
+// Loads the rest of this folder, if the broker has `odradek.mirror.links` or a client needs it.
+
+import type { ClusterImage } from "@odradek/metadata";
+import { allState } from "@odradek/metadata/extensions/stored";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
+import type { MirrorParts } from "./context.ts";
+import type { ReactorMirrors } from "./reactor_mirrors.ts";
+import type { MirrorService } from "./service.ts";
+
+let loaded: typeof ReactorMirrors | undefined;
+
+/** A simulation calls this in advance, because an import does not run in simulated time. */
+export async function loadMirroring(): Promise<typeof ReactorMirrors> {
+  return (loaded ??= (await import("./reactor_mirrors.ts")).ReactorMirrors);
+}
+
+export interface LazyMirrors extends MirrorService {
+  start(): Promise<unknown>;
+}
+
+export function lazyMirrors(parts: () => MirrorParts): LazyMirrors {
+  let starting: Promise<ReactorMirrors> | undefined;
+  const start = (): Promise<ReactorMirrors> => (starting ??= attachMirrors(parts()));
+  return {
+    start,
+    report: async () => (await start()).report(),
+    // The console polls every cluster for links, which must not load the modules.
+    describe: async () =>
+      hasMirrors(parts().metadata.image) ? (await start()).describe() : { links: [] },
+    check: async (call) => (await start()).check(call),
+    flush: async (call) => (await start()).flush(call),
+    verify: async (partition, call) => (await start()).verify(partition, call),
+  };
+}
+
+function hasMirrors(image: ClusterImage): boolean {
+  const { link, mirror } = EXTENSION_STATE;
+  return allState(image).some(({ kind }) => kind === link || kind === mirror);
+}
+
+async function attachMirrors(parts: MirrorParts): Promise<ReactorMirrors> {
+  const Mirrors = await loadMirroring();
+  const mirrors = new Mirrors(parts);
+  parts.data.features.attach("mirroring", mirrors, parts.data.partitions.all());
+  return mirrors;
+}

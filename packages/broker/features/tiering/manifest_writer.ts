@@ -1,0 +1,204 @@
+// One leadership's changes of a partition's manifest. Each confirmed manifest is checked against
+// the log, and only then moves its start and uploaded offsets. `leader.ts` schedules the calls.
+// They reject with StoreFault, with TaskCancelled, or with Fault of the disk.
+
+import { partitionDirectoryName, TaskCancelled } from "@odradek/log";
+import type { TieredLog } from "@odradek/log/tier/tiered_log";
+import type {
+  LeadResult,
+  LocalLogEnd,
+  RemoteLeadership,
+  StorageOutcome,
+  RemoteLogState,
+} from "@odradek/tiered/contract";
+import { isFull } from "../../directories/free_space.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { replaceLog } from "../../replica/writing/copy.ts";
+import { auditDeletion } from "../../replica/writing/removal.ts";
+import { QUERY_WAIT_MS, resultOf, type TieringContext } from "./context.ts";
+import { divergence, missingRange } from "./lineage.ts";
+import { rewriteLostMarkers } from "./lost_markers.ts";
+
+export interface LedPartition {
+  readonly partition: Replica;
+  readonly tier: TieredLog;
+  readonly leadership: RemoteLeadership;
+}
+
+export function wakeAll({ waiters, followers }: Replica): void {
+  waiters.wake();
+  followers.waiters.wake();
+}
+
+export class ManifestWriter {
+  /** The last confirmed manifest. */
+  state: RemoteLogState | undefined;
+  /** Why the log does not continue `state`. Nothing is uploaded meanwhile. */
+  conflict: string | undefined;
+  /** As `LeadResult.readError`. */
+  readError: string | undefined;
+  readonly #context: TieringContext;
+  readonly #led: LedPartition;
+  readonly #signal: AbortSignal;
+
+  constructor(context: TieringContext, led: LedPartition, signal: AbortSignal) {
+    this.#context = context;
+    this.#led = led;
+    this.#signal = signal;
+  }
+
+  /**
+   * Rebuilds the log if it is shorter than the store's, or diverges. The replica must not serve
+   * yet. One that cannot write to the store goes by the newest manifest.
+   */
+  async restore(canWrite: boolean): Promise<void> {
+    const { storage } = this.#context;
+    const { partition, leadership } = this.#led;
+    const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
+    const { endOffset: localEnd, epochs } = partition.log;
+    const recovering = { endOffset: localEnd, epochs: [...epochs.entries] };
+    const reading = canWrite ? this.#lead(recovering) : storage.describe(query);
+    const state = resultOf(await reading, this.#signal);
+    // Epochs must ascend, so a leader cannot continue the records of a later one.
+    if ((state.epochs.at(-1)?.epoch ?? 0) > leadership.leaderEpoch) return;
+    const cause = divergence(partition.log, state);
+    if (cause !== undefined) await this.#rebuild(state, cause);
+    if (state.segmentCount === 0 || state.endOffset < partition.log.localStartOffset) return;
+    const { endOffset } = state;
+    await rewriteLostMarkers(this.#context, { ...this.#led, endOffset, signal: this.#signal });
+  }
+
+  async #rebuild(state: RemoteLogState, cause: string): Promise<void> {
+    const { storage, logger } = this.#context;
+    const { partition, tier, leadership } = this.#led;
+    const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
+    const { endOffset } = state;
+    let replace = (): Promise<void> => partition.log.truncateFully(endOffset);
+    if (state.segmentCount > 0) {
+      const loading = storage.rebuildState({ ...query, offset: endOffset - 1 });
+      const point = resultOf(await loading, this.#signal);
+      replace = () => tier.rebuild(point);
+    }
+    logger.warn(
+      `Rebuilding leader ${partitionDirectoryName(partition)} from tiered storage at offset ` +
+        `${endOffset}: ${cause}`,
+    );
+    await replaceLog(partition, async () => {
+      this.#signal.throwIfAborted();
+      await replace();
+    });
+  }
+
+  /** Fences earlier leaders. It sends no request if the storage thread has done that already. */
+  async confirm(): Promise<RemoteLogState> {
+    const outcome = await this.#lead();
+    if (outcome.ok) this.readError = outcome.value.readError;
+    const state = this.#adopt(outcome);
+    const { localStartOffset } = this.#led.partition.log;
+    if (this.conflict !== undefined || state.endOffset >= localStartOffset) return state;
+    // A gap after a segment is a conflict, so this deletes nothing.
+    return await this.#advanceStart(localStartOffset);
+  }
+
+  /** During a conflict, only the deletion of all offsets in question is accepted, which ends it. */
+  async deleteRecords(offset: number): Promise<void> {
+    const { startOffset, endOffset } = await this.confirm();
+    const isAll = offset >= Math.max(endOffset, this.#led.partition.log.localStartOffset);
+    if (offset > startOffset && (this.conflict === undefined || isAll)) {
+      await this.#advanceStart(offset);
+    }
+  }
+
+  /** Applies `retention.ms` and `retention.bytes` to both tiers. */
+  async expire(): Promise<void> {
+    const { storage, clock, logger } = this.#context;
+    const { partition, tier, leadership } = this.#led;
+    const { state } = this;
+    const localOnlyBytes = await tier.backlog.measure();
+    const { config } = partition.log;
+    const { ms = -1, bytes = -1 } = config.tiering?.retention ?? {};
+    if (state === undefined || (ms < 0 && bytes < 0)) return;
+    // Segments below the log start offset still expire, which ends that conflict.
+    if (this.conflict !== undefined && state.endOffset >= partition.log.logStartOffset) return;
+    const timestampMin = ms < 0 ? Number.NEGATIVE_INFINITY : clock.now() - ms;
+    const retainedBytes = bytes < 0 ? Number.POSITIVE_INFINITY : bytes - localOnlyBytes;
+    const request = { ...leadership, timestampMin, retainedBytes };
+    let start = resultOf(await storage.retentionStart(request), this.#signal);
+    if (start >= state.endOffset && this.conflict === undefined) {
+      start = Math.max(start, tier.expiredEnd(partition));
+    }
+    if (start <= state.startOffset) return;
+    // A segment that the previous reactor has published meanwhile would have counted twice.
+    const { endOffset } = await this.confirm();
+    if (endOffset !== state.endOffset || partition.log.config !== config) {
+      throw new TaskCancelled("the manifest or the topic's configuration has changed");
+    }
+    const after = await this.#advanceStart(start);
+    auditDeletion(logger.audit, partition, {
+      reason: `retention.ms=${ms}, retention.bytes=${bytes}`,
+      segments: state.segmentCount - after.segmentCount,
+      bytes: state.sizeBytes - after.sizeBytes,
+      firstOffset: state.startOffset,
+      lastOffset: start - 1,
+    });
+  }
+
+  /** Resolves with false if no segment is due. */
+  async uploadNext(): Promise<boolean> {
+    const { storage } = this.#context;
+    const { partition, tier, leadership } = this.#led;
+    const { lastStableOffset, directory } = partition;
+    const segment = tier.backlog.due({ lastStableOffset, isUrgent: isFull(directory) });
+    if (segment === undefined || this.conflict !== undefined) return false;
+    const { startOffset } = tier.backlog;
+    const { isCurrent, ...source } = await tier.prepareUpload(segment, startOffset);
+    this.#signal.throwIfAborted();
+    const uploaded = await storage.upload({ ...leadership, ...source, startOffset });
+    if (!isCurrent() || tier.backlog.startOffset !== startOffset) {
+      throw new TaskCancelled("the segment has changed");
+    }
+    const { uploadId } = resultOf(uploaded, this.#signal);
+    this.#adopt(await storage.publish({ ...leadership, uploadId }));
+    return true;
+  }
+
+  #lead(recovering?: LocalLogEnd): Promise<StorageOutcome<LeadResult>> {
+    const { partition, leadership } = this.#led;
+    const { localStartOffset } = partition.log;
+    return this.#context.storage.lead({ ...leadership, localStartOffset, recovering });
+  }
+
+  async #advanceStart(startOffset: number): Promise<RemoteLogState> {
+    const { log } = this.#led.partition;
+    // After a power loss, a log that ended below the start would append records as deleted.
+    if (startOffset > log.recoveryPoint) await log.flush();
+    this.#signal.throwIfAborted();
+    const request = { ...this.#led.leadership, startOffset };
+    return this.#adopt(await this.#context.storage.advanceStart(request));
+  }
+
+  #adopt(outcome: StorageOutcome<RemoteLogState>): RemoteLogState {
+    const state = resultOf(outcome, this.#signal);
+    const { partition, tier, leadership } = this.#led;
+    const { log } = partition;
+    const { logStartOffset } = log;
+    const before = this.state;
+    this.state = state;
+    // Appends do not end a conflict, even when they make the log longer than the store's.
+    if (before?.startOffset !== state.startOffset || before.endOffset !== state.endOffset) {
+      this.conflict = divergence(log, state);
+    }
+    this.conflict ??= missingRange(log, state);
+    if (this.conflict !== undefined || state.endOffset < log.localStartOffset) {
+      tier.revoke();
+      return state;
+    }
+    const isFirst = log.tier?.confirmedEpoch !== leadership.leaderEpoch;
+    tier.confirm(leadership.leaderEpoch, state.endOffset);
+    if (state.segmentCount > 0) tier.noteTiered(state.endOffset - 1);
+    if (isFirst) tier.restoreStart(state);
+    log.advanceStart(Math.min(state.startOffset, partition.highWatermark));
+    if (isFirst || log.logStartOffset !== logStartOffset) wakeAll(partition);
+    return state;
+  }
+}

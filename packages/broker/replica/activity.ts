@@ -1,0 +1,58 @@
+// The parts of a partition that only exist once a request uses it: its waiters, its queue of writes
+// and its syncs. Most partitions of a node are idle, and save the memory for them.
+
+import type { FlushPolicy } from "./writing/flush_policy.ts";
+import { WriteQueue } from "./writing/write_queue.ts";
+import { type Waitable, Waiters } from "../calls/waiters.ts";
+
+export class Activity {
+  #waiters: Waiters | undefined;
+  #followers: Waitable | undefined;
+  #writes: WriteQueue | undefined;
+  /** Undefined until an append has to be synced. */
+  flush: FlushPolicy | undefined;
+  /** The requests that keep the replica on its reactor. */
+  requests = 0;
+  /** When a consumer last read from this follower, in whole monotonic seconds. */
+  readAtS: number | undefined;
+
+  /** Requests that wait until more is committed. */
+  get waiters(): Waiters {
+    return (this.#waiters ??= new Waiters());
+  }
+
+  /** Fetches of followers. They read uncommitted records too, so each append wakes them. */
+  get followers(): Waitable {
+    return (this.#followers ??= { waiters: new Waiters() });
+  }
+
+  /** Puts the writes to the log in order. */
+  get writes(): WriteQueue {
+    return (this.#writes ??= new WriteQueue());
+  }
+
+  /** Whether a write has to wait for others now. */
+  get isWriteWaiting(): boolean {
+    return this.#writes?.isTaken === true;
+  }
+
+  /** Whether a request, a write or a sync is pending. */
+  get isBusy(): boolean {
+    const isWriting = this.isWriteWaiting || this.#writes?.shared !== undefined;
+    return isWriting || this.requests > 0 || this.flush?.isSyncing === true;
+  }
+
+  writeShared(): void {
+    this.#writes?.writeShared();
+  }
+
+  /** Called when more is committed, or something else changes that `waiters` wait for. */
+  wake(): void {
+    this.#waiters?.wake();
+  }
+
+  /** Called when the log has changed. */
+  wakeFollowers(): void {
+    this.#followers?.waiters.wake();
+  }
+}

@@ -1,0 +1,47 @@
+// What an append is answered with.
+
+import type { KeptBatch, PartitionLog } from "@odradek/log";
+import type { Batch } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
+
+export interface Appended {
+  readonly baseOffset: number;
+  /** The high watermark passes this when the batch is committed. */
+  readonly nextOffset: number;
+  /** -1 for CreateTime. */
+  readonly logAppendTimeMs: number;
+  readonly logStartOffset: number;
+}
+
+export type Appending = Appended | Promise<Appended>;
+
+/** Answers for a batch that has its offset. */
+export function appendedAs(batch: Batch, { logStartOffset }: PartitionLog): Appended {
+  return {
+    baseOffset: batch.baseOffset,
+    nextOffset: batch.nextOffset,
+    logAppendTimeMs: batch.timestampType === "LogAppendTime" ? batch.maxTimestamp : -1,
+    logStartOffset,
+  };
+}
+
+/** Answers as the first time, but for the time: Kafka tells it here whatever the topic says. */
+export function appendedBefore(
+  { firstOffset, lastOffset, timestamp }: KeptBatch,
+  { producerId, maxTimestamp }: Batch,
+  replica: { readonly log: PartitionLog; isSourceEpoch(batchEpoch: number): boolean },
+): Appended {
+  const { logStartOffset, epochs } = replica.log;
+  // A producer that started before this log was copied can have the id of one at the source. Unlike
+  // a retry, its batch has another timestamp. The error makes it continue in a new producer epoch.
+  if (maxTimestamp !== timestamp && replica.isSourceEpoch(epochs.epochAt(lastOffset))) {
+    const cause = `A producer of another cluster wrote to this partition with id ${producerId}`;
+    throw new Refusal("OUT_OF_ORDER_SEQUENCE_NUMBER", `${cause}: restart this producer`);
+  }
+  return {
+    baseOffset: firstOffset,
+    nextOffset: lastOffset + 1,
+    logAppendTimeMs: timestamp,
+    logStartOffset,
+  };
+}

@@ -1,0 +1,74 @@
+// Keeps a leader's appends in arrival order. Some take time: they roll a segment, validate a large
+// batch in pieces, or write on another thread. Later appends then wait for them.
+
+import { retain } from "@odradek/network/incoming/spare_buffers";
+import { Batch } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { Replica } from "../replica.ts";
+import type { Appending } from "./appended.ts";
+
+/** A batch is in the log. Its result may still wait for a sync, but later appends do not. */
+export interface InLog {
+  readonly result: Appending;
+}
+
+export type Storing = InLog | Promise<InLog>;
+
+/** Calls `append` at once, or with a retained batch when earlier writes are done. */
+export function inTurn(
+  replica: Replica,
+  batch: Batch,
+  append: (batch: Batch) => Storing,
+): Appending {
+  if (replica.isWriteWaiting) {
+    const { bytes, release } = retain(batch.bytes);
+    const appendKept = async (): Promise<InLog> => {
+      try {
+        return await append(new Batch(bytes));
+      } finally {
+        release();
+      }
+    };
+    return replica.activity.writes.take(appendKept).then(resultOf);
+  }
+  replica.writeShared();
+  const stored = append(batch);
+  if (stored instanceof Promise) return replica.activity.writes.hold(stored).then(resultOf);
+  return stored.result;
+}
+
+function resultOf({ result }: InLog): Appending {
+  return result;
+}
+
+/**
+ * The leader epoch in which a batch must be appended. A client's batch may be appended in any: if a
+ * new epoch of the same leader rejected it, the client's next batches would overtake it.
+ */
+export type RequiredEpoch = number | "any";
+
+/** Throws NOT_LEADER_OR_FOLLOWER unless this replica leads in the required epoch. */
+export function checkLeaderIn(replica: Replica, epoch: RequiredEpoch): void {
+  const isLeader = epoch === "any" ? replica.isLeader : replica.isLeaderIn(epoch);
+  if (!isLeader) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
+}
+
+/**
+ * Does slow work that an append needs first, then checks as `checkLeaderIn`. Later appends wait for
+ * it. Long work can check earlier with `checkLed`.
+ */
+export async function takingTime<T>(
+  replica: Replica,
+  epoch: RequiredEpoch,
+  work: (checkLed: () => void) => Promise<T>,
+): Promise<T> {
+  const checkLed = (): void => checkLeaderIn(replica, epoch);
+  const done = await work(checkLed);
+  checkLed();
+  return done;
+}
+
+/** Copies a batch that has to wait, because the buffer that it is in is used again. */
+export function copyOf(batch: Batch): Batch {
+  return new Batch(batch.bytes.slice());
+}

@@ -1,0 +1,153 @@
+// Keeps the encoded topics of a Metadata response for all topics. Responses refer to these bytes,
+// so a repeated request neither encodes nor copies them. After a change of the image, only the
+// changed topics are encoded again, unless a broker has changed.
+
+import { type Steps, WorkMeter } from "@odradek/base/steps";
+import { type ClusterImage, type TopicImage, topicNamed } from "@odradek/metadata";
+import { Metadata } from "@odradek/protocol/messages/metadata";
+import { EncodedArray } from "@odradek/protocol/schema/array";
+import { StepwiseEncoder } from "@odradek/protocol/schema/stepwise";
+import { Writer } from "@odradek/protocol/wire/writer";
+import { sortedTopicNames } from "./topic_listing.ts";
+
+/** The versions in which the encoding or the content of a topic changes. */
+const TOPIC_FORMATS = [0, 1, 5, 6, 7, 8, 9, 10];
+/** The combinations of format and listener that are kept. Each takes 50 bytes per partition. */
+const ENCODINGS_MAX = 3;
+/** An unused encoding is freed by the next Metadata request after this time. */
+const IDLE_MS_MAX = 60_000;
+const PAGE_BYTES = 64 * 1024;
+/** The work of authorizing or copying a topic, for `WorkMeter`. */
+const TOPIC_UNITS = 8;
+
+/** Consecutive topics, in the order of their names. It never changes once it is complete. */
+interface Page {
+  readonly topics: readonly TopicImage[];
+  /** Where each topic ends in `bytes`. */
+  readonly ends: readonly number[];
+  readonly bytes: Uint8Array;
+}
+
+interface Encoding {
+  readonly topics: ClusterImage["topics"];
+  readonly brokers: ClusterImage["brokers"];
+  readonly pages: readonly Page[];
+  usedMs: number;
+}
+
+export interface AllTopicsQuery {
+  readonly image: ClusterImage;
+  readonly version: number;
+  readonly listener: string;
+  /** Monotonic ms. */
+  readonly nowMs: number;
+  /** Builds a topic's entry. It may depend only on the brokers, the version and the listener. */
+  readonly describe: (topic: TopicImage) => Steps<object>;
+  readonly isVisible: (name: string) => boolean;
+}
+
+export class EncodedTopics {
+  /** The least recently used first. */
+  readonly #encodings = new Map<string, Encoding>();
+
+  /** The value of the response's `topics`. */
+  *topics(query: AllTopicsQuery): Steps<EncodedArray> {
+    const { image, version, listener, nowMs } = query;
+    const key = `${TOPIC_FORMATS.findLast((first) => first <= version)} ${listener}`;
+    const known = this.#encodings.get(key);
+    const reusable = known?.brokers === image.brokers ? known : undefined;
+    const isCurrent = reusable?.topics === image.topics;
+    const pages = isCurrent ? reusable.pages : yield* encodePages(query, reusable?.pages ?? []);
+    this.#encodings.delete(key);
+    this.#encodings.set(key, {
+      topics: image.topics,
+      brokers: image.brokers,
+      pages,
+      usedMs: nowMs,
+    });
+    this.evict(nowMs);
+    return yield* visibleTopics(pages, query.isVisible);
+  }
+
+  evict(nowMs: number): void {
+    for (const [key, { usedMs }] of this.#encodings) {
+      if (this.#encodings.size <= ENCODINGS_MAX && nowMs - usedMs < IDLE_MS_MAX) return;
+      this.#encodings.delete(key);
+    }
+  }
+}
+
+function* encodePages(query: AllTopicsQuery, previous: readonly Page[]): Steps<Page[]> {
+  const { image, version, describe } = query;
+  const encoder = StepwiseEncoder.of(Metadata.response, version).elementsOf("topics");
+  const old = new PageCursor(previous);
+  const meter = new WorkMeter();
+  const pages: Page[] = [];
+  const names = yield* sortedTopicNames(image);
+  for (let next = 0; next < names.length; ) {
+    const writer = new Writer(PAGE_BYTES + PAGE_BYTES / 16);
+    const topics: TopicImage[] = [];
+    const ends: number[] = [];
+    while (next < names.length && writer.length < PAGE_BYTES) {
+      const topic = topicNamed(image, names[next++] as string) as TopicImage;
+      const bytes = old.bytesOf(topic);
+      if (bytes === undefined) yield* encoder.write(writer, yield* describe(topic));
+      else writer.copy(bytes);
+      topics.push(topic);
+      ends.push(writer.length);
+      if (meter.isDue(TOPIC_UNITS)) yield;
+    }
+    pages.push({ topics, ends, bytes: writer.finishWhole() });
+  }
+  return pages;
+}
+
+/** Finds topics in pages. They must be requested in the order of their names. */
+class PageCursor {
+  readonly #pages: readonly Page[];
+  #page = 0;
+  #index = 0;
+
+  constructor(pages: readonly Page[]) {
+    this.#pages = pages;
+  }
+
+  /** Returns undefined if the topic is new or has changed. */
+  bytesOf(topic: TopicImage): Uint8Array | undefined {
+    for (; this.#page < this.#pages.length; this.#page++, this.#index = 0) {
+      const page = this.#pages[this.#page] as Page;
+      for (; this.#index < page.topics.length; this.#index++) {
+        const found = page.topics[this.#index] as TopicImage;
+        if (found === topic) return bytesBetween(page, this.#index, ++this.#index);
+        if (found.name >= topic.name) return undefined;
+      }
+    }
+    return undefined;
+  }
+}
+
+/** The bytes of the topics from index `start` up to, but not including, `end`. */
+function bytesBetween({ bytes, ends }: Page, start: number, end: number): Uint8Array {
+  return bytes.subarray(start === 0 ? 0 : ends[start - 1], ends[end - 1]);
+}
+
+function* visibleTopics(
+  pages: readonly Page[],
+  isVisible: AllTopicsQuery["isVisible"],
+): Steps<EncodedArray> {
+  const meter = new WorkMeter();
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for (const page of pages) {
+    const { topics } = page;
+    const runs: Uint8Array[] = [];
+    for (let start = 0, end = 0; start < topics.length; start = ++end) {
+      while (end < topics.length && isVisible((topics[end] as TopicImage).name)) end++;
+      if (end > start) runs.push(bytesBetween(page, start, end));
+      length += end - start;
+    }
+    parts.push(...(runs.length > 1 ? [Buffer.concat(runs)] : runs));
+    for (let units = topics.length * TOPIC_UNITS; meter.isDue(units); units = 0) yield;
+  }
+  return new EncodedArray(length, parts);
+}

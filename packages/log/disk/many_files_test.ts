@@ -1,0 +1,161 @@
+// More files in use than a thread has windows or descriptors for.
+
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type DataFile, Fault, type MappedPlace, systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { kernel } from "@odradek/native/files/kernel";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { inTemporaryDirectory } from "../testing/temporary.ts";
+import { diskFiles, type DiskOptions } from "./files.ts";
+import { ForeignWindows } from "./foreign_windows.ts";
+import { REPLACEMENTS_PER_SECOND } from "./replacement_rate.ts";
+import { UnsyncedFiles } from "./unsynced_files.ts";
+
+const test = suite("disk/many files");
+const linuxTest = requiring(test, process.platform === "linux", "Linux");
+
+const FILE_BYTES = 64 * 1024;
+
+/** Eight unsynced files, each filled with its number. */
+function withFiles(
+  options: Partial<DiskOptions>,
+  use: (files: DataFile[], clock: SimulatedClock) => void | Promise<void>,
+): Promise<void> {
+  return inTemporaryDirectory(async (directory) => {
+    const clock = new SimulatedClock();
+    const disk = diskFiles({ clock, ...options });
+    const files: DataFile[] = [];
+    for (let i = 0; i < 8; i++) {
+      const file = await disk.open(join(directory, `${i}`), { create: true });
+      file.write([new Uint8Array(FILE_BYTES).fill(i)], 0);
+      files.push(file);
+    }
+    try {
+      await use(files, clock);
+    } finally {
+      for (const file of files) await file.close();
+    }
+  });
+}
+
+/** Reads all files in turn, and returns the number of distinct windows that were used. */
+function windowsUsed(files: readonly DataFile[], rounds: number, length: number): number {
+  const buffers = new Set<ArrayBufferLike>();
+  for (let round = 0; round < rounds; round++) {
+    for (const [i, file] of files.entries()) {
+      const lease = file.view(0, length);
+      assert.is(lease.bytes.at(-1), i);
+      if (lease.place === undefined) assert.ok(lease.isBuffered, "a copy counts as memory");
+      else buffers.add(lease.bytes.buffer);
+      lease.release();
+    }
+  }
+  return buffers.size;
+}
+
+test("small reads of more files than windows replace no window", () =>
+  withFiles({ windowsMax: 2 }, (files) => assert.is(windowsUsed(files, 10, 8192), 2)));
+
+test("large reads of more files than windows replace windows at a limited rate", () =>
+  withFiles({ windowsMax: 2 }, async (files, clock) => {
+    assert.is(windowsUsed(files, 100, FILE_BYTES), 2 + REPLACEMENTS_PER_SECOND);
+    await clock.runUntil(clock.monotonic() + 1000);
+    assert.ok(windowsUsed(files, 1, FILE_BYTES) >= 6, "the windows follow the readers");
+  }));
+
+test("without cachestat, the cached bytes of a file that has no window are not cold", () =>
+  withFiles({ windowsMax: 2, kernel: { ...kernel, isFileInMemory: undefined } }, (files) => {
+    for (const file of files) assert.ok(file.isInMemory(100, 8192));
+  }));
+
+linuxTest("ForeignWindows copies instead of replacing a window for each read", () =>
+  withFiles({}, (files, clock) => {
+    const foreign = new ForeignWindows(2, clock);
+    const leases = files.map((file) => file.view(0, 10));
+    const places = leases.map(({ place }) => place as MappedPlace);
+    const buffers = new Set<ArrayBufferLike>();
+    for (let round = 0; round < 100; round++) {
+      for (const [i, place] of places.entries()) {
+        const view = foreign.view(place);
+        assert.is(view[9], i);
+        if (view.buffer instanceof SharedArrayBuffer) buffers.add(view.buffer);
+        foreign.end(place.window);
+      }
+    }
+    assert.ok(buffers.size <= 2 + REPLACEMENTS_PER_SECOND);
+    for (const { window } of places) foreign.letGo(window);
+    for (const lease of leases) lease.release();
+  }),
+);
+
+linuxTest("an unsynced file that loses its descriptor is pinned, or else synced later", () => {
+  const syncs: string[] = [];
+  const synced = (path: string): void => void syncs.push(path);
+  return withFiles({ descriptorsMax: 2, pinsMax: () => 4, synced }, async (files) => {
+    const paths = files.map(({ path }) => path);
+    const pinned = (): string[] => {
+      const maps = readFileSync("/proc/self/maps", "utf8");
+      return paths.filter((path) => maps.includes(`${path}\n`));
+    };
+    assert.is(pinned().length, 4);
+    while (syncs.length < 2) await new Promise(setImmediate);
+    assert.is(new Set([...pinned(), ...syncs]).size, 6, "only two files are still open");
+    for (const file of files) await file.sync();
+    assert.equal(pinned(), []);
+  });
+});
+
+test("each log directory has its own bounded queue of background syncs", () => {
+  const unsynced = new UnsyncedFiles(() => 0, new SimulatedClock());
+  const started: string[] = [];
+  const hang = (path: string): boolean =>
+    unsynced.syncLater(path, () => new Promise(() => started.push(path)));
+  let queued = 0;
+  while (queued < 1000 && hang(`/a/t-${queued}/0.log`)) queued++;
+  assert.equal([queued, hang("/b/t-0/0.log")], [32, true]);
+  assert.equal(started, ["/a/t-0/0.log", "/b/t-0/0.log"]);
+});
+
+test("a stalled disk rejects writes to further files, and no file is closed unsynced", () =>
+  inTemporaryDirectory(async (directory) => {
+    let nowMs = 0;
+    const unsynced = new Set<string>();
+    const drained = Promise.withResolvers<void>();
+    const disk = diskFiles({
+      clock: { ...systemClock, monotonic: () => nowMs },
+      descriptorsMax: 1,
+      pinsMax: () => 0,
+      synced: (path) => {
+        if (unsynced.delete(path) && unsynced.size === 0) drained.resolve();
+      },
+    });
+    const files: DataFile[] = [];
+    const write = (logDirectory: string): void => {
+      const partition = join(directory, logDirectory, "t-0");
+      mkdirSync(partition, { recursive: true });
+      const file = disk.known(join(partition, `${files.length}`), 0);
+      files.push(file);
+      writeFileSync(file.path, "");
+      file.write([new Uint8Array(1)], 0);
+      if (logDirectory === "stalled") unsynced.add(file.path);
+    };
+    // No background sync can complete during this turn.
+    const flood = (): void => {
+      for (; files.length < 200; nowMs += 100) write("stalled");
+    };
+    try {
+      assert.throws(flood, (error: unknown) => error instanceof Fault && error.kind === "process");
+      write("healthy");
+      assert.is(unsynced.size, 129);
+      await drained.promise;
+      await files.at(-1)?.sync();
+      write("stalled");
+    } finally {
+      for (const file of files) await file.close();
+    }
+  }));
+
+test.run();

@@ -1,0 +1,142 @@
+// The values of extension state, and their stored formats.
+
+import { isUuid, type Uuid } from "@odradek/base";
+import type { LinkSettings, MirrorUpdate } from "@odradek/protocol/messages/odradek/mirrors";
+import { parseTopicPolicy } from "../configs/topic_policies.ts";
+import {
+  arrayOf,
+  boolean,
+  type ValueCodec,
+  jsonCodec,
+  listCodec,
+  matching,
+  number,
+  objectOf,
+  string,
+  uuid,
+} from "./codec.ts";
+
+export interface MirrorLink {
+  readonly name: string;
+  readonly settings: LinkSettings;
+  readonly isPaused: boolean;
+  /** After a cutover of the whole link, it copies no new topics, ACLs or quotas. */
+  readonly isClosed: boolean;
+}
+
+export interface Mirror {
+  readonly link: string;
+  /** Zero if the source has no topic ids. */
+  readonly sourceTopicId: Uuid;
+  /** The first local leader epoch. Every mirrored batch has a lower one. */
+  readonly firstEpoch: number;
+  readonly createdMs: number;
+  /** It is stored because retention at the source can erase the evidence. */
+  readonly haltReason?: string | undefined;
+}
+
+/**
+ * A topic that its link copies again only in a resync. Its id must not be reused after a deletion,
+ * because a stopped broker would take its old replica for one of the new topic.
+ */
+export interface DetachedTopic {
+  /** False: the topic was here before the link, as in a failback. */
+  readonly isPromoted: boolean;
+  readonly sourceTopicId: Uuid;
+  /** The sum of the end offsets at the cutover; -1 if unknown. */
+  readonly endOffsetSum: number;
+}
+
+export type IdRange = readonly [first: number, end: number];
+
+export type MirroredQuota = NonNullable<MirrorUpdate["quotas"]>[number];
+
+export interface RetiredPrefix {
+  readonly topicId: Uuid;
+  readonly tieringId: string;
+}
+
+export const LINK_CODEC: ValueCodec<MirrorLink> = jsonCodec(
+  objectOf<MirrorLink>({
+    name: string,
+    settings: objectOf<LinkSettings>({
+      sourceClusterId: string,
+      topicPattern: string,
+      excludedTopicPattern: string,
+      groupPattern: string,
+      copiesAcls: boolean,
+      copiesQuotas: boolean,
+      followsLogStart: boolean,
+      bytesPerSecond: number,
+      replicationFactor: number,
+      topicConfigs: arrayOf(objectOf({ name: string, value: string })),
+    }),
+    isPaused: boolean,
+    isClosed: boolean,
+  }),
+);
+
+export const MIRROR_CODEC: ValueCodec<Mirror> = jsonCodec(
+  objectOf<Mirror>({
+    link: string,
+    sourceTopicId: uuid,
+    firstEpoch: matching(Number.isInteger),
+    createdMs: number,
+    haltReason: matching((value) => value === undefined || typeof value === "string"),
+  }),
+);
+
+export const DETACHED_TOPIC_CODEC: ValueCodec<DetachedTopic> = jsonCodec(
+  objectOf<DetachedTopic>({ isPromoted: boolean, sourceTopicId: uuid, endOffsetSum: number }),
+);
+
+const QUOTA_JSON: ValueCodec<MirroredQuota> = jsonCodec(
+  objectOf<MirroredQuota>({
+    entity: arrayOf(
+      objectOf({
+        entityType: string,
+        entityName: matching((value) => value === null || typeof value === "string"),
+      }),
+    ),
+    key: string,
+    value: matching((value) => value === null || typeof value === "number"),
+  }),
+);
+
+/** A quota can be Infinity, which JSON stores as null. */
+export const QUOTA_CODEC: ValueCodec<MirroredQuota> = {
+  encode: QUOTA_JSON.encode,
+  decode(text, version) {
+    const decoded = QUOTA_JSON.decode(text, version);
+    if (!decoded.ok) return decoded;
+    return { ok: true, value: { ...decoded.value, value: decoded.value.value ?? Infinity } };
+  },
+};
+
+export const ID_RANGES_CODEC: ValueCodec<readonly IdRange[]> = jsonCodec(
+  arrayOf(matching((one) => Array.isArray(one) && one.length === 2 && one.every(Number.isInteger))),
+);
+
+export const PREFIXES_CODEC: ValueCodec<readonly RetiredPrefix[]> = listCodec<RetiredPrefix>(
+  "TOPIC_ID/TIERING_ID",
+  (entry) => {
+    const [topicId = "", tieringId = "", ...rest] = entry.split("/");
+    const isValid = isUuid(topicId) && isUuid(tieringId) && rest.length === 0;
+    return isValid ? { topicId, tieringId } : undefined;
+  },
+  ({ topicId, tieringId }) => `${topicId}/${tieringId}`,
+);
+
+export const MOVES_CODEC: ValueCodec<readonly string[]> = listCodec(
+  "TOPIC:PARTITION or RATE=BYTES",
+  (entry) => (/^.+[:=]\d+$/.test(entry) ? entry : undefined),
+);
+
+export const BROKER_IDS_CODEC: ValueCodec<readonly number[]> = listCodec("a broker id", (entry) =>
+  /^\d+$/.test(entry) ? Number(entry) : undefined,
+);
+
+/** A reference to a config provider is validated when a node resolves it. */
+export const POLICIES_CODEC: ValueCodec<readonly string[]> = listCodec("a topic policy", (entry) =>
+  entry.includes("${") || typeof parseTopicPolicy(entry) !== "string" ? entry : undefined,
+);

@@ -1,0 +1,53 @@
+// Lists the log directories of each broker, which shows stray directories. A report gets the same
+// file from the node's storage section.
+
+import { BrokerRefused } from "@odradek/client";
+import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
+import { readReport, type ReportSection } from "@odradek/client/admin/report";
+import type { Link } from "@odradek/client/cluster/link";
+import { throwIfRefused } from "@odradek/client/refused";
+import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
+import { isOdradekConfig, ODRADEK_KEY } from "../../snapshot/software.ts";
+import { type LiveCluster, nodeName, nodeSource, onLink } from "./live_cluster.ts";
+import type { ReportStep } from "./step.ts";
+
+const LIMIT_MS = 10_000;
+const FILE = "directories.json";
+
+export function directorySteps(live: LiveCluster): ReportStep[] {
+  const brokers = live.nodes.filter(({ role }) => role === "broker");
+  return brokers.map((node) => ({
+    section: "nodes",
+    name: `directories of ${nodeName(node)}`,
+    folder: `nodes/${node.id}/storage/`,
+    source: nodeSource(node),
+    limitMs: LIMIT_MS,
+    state: { subjects: ["stray directories"], needs: ["Describe", "DescribeConfigs"] },
+    collect: (save) =>
+      onLink(live, node, async (link) => {
+        // Kafka would log an error for the unknown request.
+        if (!(await runsOdradek(link, node.id))) return;
+        const bytes = await readListing(link, "directories").catch((error: unknown) => {
+          if (!(error instanceof BrokerRefused && error.error === "INVALID_REQUEST")) throw error;
+          // Releases up to 0.4.0 lack that section, but begin this one with the same file.
+          return readListing(link, "storage");
+        });
+        await save(`nodes/${node.id}/storage/${FILE}`, bytes);
+      }),
+  }));
+}
+
+async function runsOdradek(link: Link, id: number): Promise<boolean> {
+  const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: `${id}` };
+  const resources = [{ ...resource, configurationKeys: [ODRADEK_KEY] }];
+  const [result] = (await link.ask(DescribeConfigs, { resources })).results;
+  throwIfRefused(result?.errorCode ?? 0, result?.errorMessage);
+  return isOdradekConfig(result?.configs ?? []);
+}
+
+async function readListing(link: Link, section: ReportSection): Promise<Uint8Array> {
+  for await (const { name, bytes } of readReport(link, section, { timeoutMs: LIMIT_MS })) {
+    if (name === FILE) return bytes;
+  }
+  throw new Error(`The node's ${section} section has no ${FILE}`);
+}

@@ -1,0 +1,84 @@
+// Rules about tiering, backups, restores and mirrors. They use the verdicts of each feature's own
+// status command, so the two cannot disagree.
+
+import { unreadableMessage, unreadableRemedy } from "@odradek/metadata/extensions/messages";
+import { backupHealth } from "../../backup/health.ts";
+import { linkHealth } from "../../mirroring/health.ts";
+import { counted } from "../../texts.ts";
+import { tieredPartitions, tieringProblems } from "../../tiered/problems.ts";
+import type { Rule } from "../rule.ts";
+
+export const stuckUploads: Rule = ({ logDirs }) => tieringProblems(tieredPartitions(logDirs));
+
+export const unhealthyBackups: Rule = ({ backups }) => {
+  if (!backups) return [];
+  const { state, summary, problem } = backupHealth(backups.status, backups.readMs);
+  if (state === "ok") return [];
+  const common = { subject: "backups", files: ["features/backups.json"] };
+  if (state === "none" && problem === undefined) {
+    return [
+      { ...common, severity: "warning", message: summary, remedy: "run odradek backup create" },
+    ];
+  }
+  const message = problem === undefined ? summary : `${summary}. ${problem}`;
+  const remedy = "odradek backup list shows the points and the progress";
+  return [{ ...common, severity: "error", message, remedy }];
+};
+
+/** Such topics have leaders, but reject all clients. */
+export const incompleteRestores: Rule = ({ restores = [] }) =>
+  Array.from(
+    Map.groupBy(restores, ({ source }) => source),
+    ([source, some]) => {
+      const topics = counted(
+        "topic",
+        some.map(({ topic }) => topic),
+      );
+      const common = { subject: "restores", files: ["features/restores.json"] };
+      if (source === null) {
+        const message = `cannot read the configs of ${topics}`;
+        const remedy = "check that this user has DescribeConfigs on them";
+        return { ...common, severity: "unknown", message, remedy };
+      }
+      return {
+        ...common,
+        severity: "error",
+        message: `clients cannot use ${topics}: the restore of ${source} is incomplete`,
+        remedy:
+          "if odradek restore has stopped, run it again with that --point, or delete the topics",
+      };
+    },
+  );
+
+export const unreadableExtensions: Rule = ({ extensions }) =>
+  (extensions ?? []).map(({ problem = "", configName: key, ...owner }) => ({
+    severity: "error",
+    subject: "metadata",
+    message: unreadableMessage({ ...owner, key, problem }),
+    remedy: unreadableRemedy({ ...owner, key }),
+    files: ["features/extensions.json"],
+  }));
+
+/** A controller stays registered after its removal from the quorum, and is harmless then. */
+export const oldVoters: Rule = ({ compatibility, quorum }) =>
+  (compatibility ?? [])
+    .filter(({ id }) => quorum?.voters?.some((voter) => voter.id === id))
+    .map(({ id, problem }) => ({
+      severity: "error",
+      subject: "controllers",
+      message: problem,
+      remedy: `restart node ${id} with this release, or remove it from the quorum`,
+      files: ["features/compatibility.json"],
+    }));
+
+export const unhealthyMirrors: Rule = ({ mirrors = [] }) =>
+  mirrors
+    .map(linkHealth)
+    .filter(({ state }) => state !== "ok")
+    .map(({ name, state, summary }) => ({
+      severity: state === "halted" || state === "failing" ? "error" : "warning",
+      subject: "mirrors",
+      message: summary,
+      remedy: `see odradek mirror status --link ${name}, and docs/operate/mirroring.md`,
+      files: ["features/mirrors.json"],
+    }));

@@ -1,0 +1,60 @@
+// Rules about replicas that have lost committed records, as their brokers have logged it.
+
+import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
+import { STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "../../diagnosis/facts/logged.ts";
+import type { FindingFields } from "../finding.ts";
+import type { Rule } from "../rule.ts";
+import { counted } from "../../texts.ts";
+
+export const truncatedReplicas: Rule = (facts) =>
+  findings(facts, TRUNCATED, (replicas) => ({
+    severity: "error",
+    message: `committed records were truncated from ${replicas}`,
+    remedy:
+      "a leader without these records was elected, so they are lost: the node's log lists the " +
+      "offsets; have the producers resend them",
+  }));
+
+export const incompleteReplicas: Rule = (facts) =>
+  findings(facts, STARTED_INCOMPLETE, (replicas) => ({
+    severity: "warning",
+    message: `${replicas} started empty or truncated`,
+    remedy:
+      "the records are fetched again from other replicas; a partition with no other replica " +
+      "has lost them, unless you restore its directory",
+  }));
+
+export const withheldReplicas: Rule = (facts) =>
+  findings(facts, WITHHELD, (replicas) => ({
+    severity: "warning",
+    message: `${replicas} may lack records and cannot be elected`,
+    remedy:
+      "start the other replicas; for a partition that stays without a leader, restore the " +
+      "original directory, or run an unclean leader election and lose records " +
+      "(docs/recover/disks.md)",
+  }));
+
+/**
+ * One finding for each log with matching lines. The pattern's first group names the replica; a line
+ * in which its second group matches withdraws the earlier ones about that replica.
+ */
+function findings(
+  { logged }: ReportFacts,
+  pattern: RegExp,
+  describe: (replicas: string) => Pick<FindingFields, "severity" | "message" | "remedy">,
+): FindingFields[] {
+  return [...Map.groupBy(logged, ({ file }) => file)].flatMap(([file, lines]) => {
+    const since = new Map<string, number>();
+    for (const { msg, timeMs } of lines) {
+      const [, name, ended] = pattern.exec(msg) ?? [];
+      if (name === undefined) continue;
+      if (ended !== undefined) since.delete(name);
+      else if (!since.has(name)) since.set(name, timeMs);
+    }
+    const [sinceMs] = since.values();
+    if (sinceMs === undefined) return [];
+    const node = /^nodes\/([^/]+)\//.exec(file)?.[1];
+    const subject = node === undefined ? file : `node ${node}`;
+    return { ...describe(counted("replica", [...since.keys()])), subject, sinceMs, files: [file] };
+  });
+}

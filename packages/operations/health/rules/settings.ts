@@ -1,0 +1,60 @@
+// Broker configs that differ between brokers, or that disable a guard.
+
+import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
+import type { FindingFields } from "../finding.ts";
+import type { Rule } from "../rule.ts";
+
+/** What each node has of its own: its place, its roles, its disks, its certificate. */
+const OWN = new RegExp(
+  "^(node\\.id|broker\\.id|broker\\.rack|process\\.roles|log\\.dirs?|metadata\\.log\\.dir|" +
+    "(advertised\\.|controller\\.)?listener.*|advertised\\..*|.*ssl\\.(key|trust)store\\..*|" +
+    "odradek\\.(reactors|metrics\\..*|format\\..*)|controller\\.quorum\\.auto\\.join\\.enable|" +
+    "odradek\\.(audit\\.log\\.dir|console\\..*|schema\\.registry\\.(listener|tls\\.file))|" +
+    "num\\..*threads.*|.*\\.(jaas\\.config|password))$",
+);
+
+export const differentSettings: Rule = ({ brokerSettings }) => {
+  if (brokerSettings.size < 2) return [];
+  const byName = Map.groupBy(
+    [...brokerSettings].flatMap(([node, settings]) => settings.map((one) => ({ node, ...one }))),
+    ({ name }) => name,
+  );
+  return [...byName].flatMap(([name, some]): FindingFields[] => {
+    if (OWN.test(name)) return [];
+    const byValue = Map.groupBy(some, ({ value }) => value);
+    if (byValue.size < 2) return [];
+    const told = [...byValue].map(([value, nodes]) => {
+      const ids = nodes.map(({ node }) => node).join(", ");
+      return `${value === "" ? "nothing" : value} on ${ids}`;
+    });
+    return [
+      {
+        severity: "warning",
+        subject: name,
+        message: `it differs between brokers: ${told.join("; ")}`,
+        sinceMs: null,
+        remedy:
+          "use the same value in every configuration file, or set a dynamic config for all " +
+          "brokers: odradek configs --alter --entity-type brokers --entity-default --add-config",
+        files: [...brokerSettings.keys()].map((node) => `config/broker-${node}.json`),
+      },
+    ];
+  });
+};
+
+/** An exemption is meant for one change, and is easily forgotten. */
+export const guardExemptions: Rule = ({ brokerSettings }) => {
+  const found = [...brokerSettings].flatMap(([node, settings]) =>
+    settings.flatMap(({ name, value }) => (name === EXEMPT_KEY && value ? { node, value } : [])),
+  );
+  return [...Map.groupBy(found, ({ value }) => value)].map(([value, nodes]) => ({
+    severity: "warning",
+    subject: EXEMPT_KEY,
+    message: `no guard or topic policy protects ${value}`,
+    sinceMs: null,
+    remedy:
+      "remove the key from the configuration files, or run " +
+      `odradek configs --alter --broker-defaults --delete-config ${EXEMPT_KEY}`,
+    files: nodes.map(({ node }) => `config/broker-${node}.json`),
+  }));
+};
