@@ -268,6 +268,7 @@ export class MetadataReplica {
         ...memberOf({ clusterId, nodeId: own, directoryId, quorum, replicas, files, directory }),
       },
       config,
+      configImage: this.#parts.configImage,
       loggers,
       tls: {
         check: async (altered, keys) => {

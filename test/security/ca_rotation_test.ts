@@ -51,11 +51,16 @@ function start({ folder, port }: Context, id: number): Promise<NodeProcess> {
   });
 }
 
-type Change = readonly [id: number, store: "keystore" | "truststore", file: string];
+type Change = readonly [
+  id: number,
+  store: "keystore" | "truststore",
+  file: string,
+  validateOnly?: boolean,
+];
 
 /** Sends a change to the controller `to`. Resolves to the error name and message. */
 async function send({ port, client }: Context, to: number, change: Change): Promise<string> {
-  const [id, store, file] = change;
+  const [id, store, file, validateOnly = false] = change;
   const own = { key: pemOf(client), certificates: pemOf(client), trusted: pemOf("both_cas") };
   const options = { protocols: ["TLSv1.3"], ciphers: [], clientAuth: "none" as const };
   const tls = tlsConnecting(tcpTransport(), () => ({ ...own, ...options, checksHost: true }));
@@ -64,7 +69,7 @@ async function send({ port, client }: Context, to: number, change: Change): Prom
   const name = `listener.name.controller.ssl.${store}.location`;
   const configs = [{ name, value: `${STORES}${file}.pem`, configOperation: 0 }];
   const resources = [{ resourceType: BROKER_RESOURCE, resourceName: `${id}`, configs }];
-  const request = { version: 1, body: { resources, validateOnly: false } };
+  const request = { version: 1, body: { resources, validateOnly } };
   try {
     const { responses } = await peer.ask(IncrementalAlterConfigs, request, { timeoutMs: 30_000 });
     return responses.map((one) => `${errorName(one.errorCode)} ${one.errorMessage}`).join();
@@ -124,6 +129,14 @@ test("a restarted controller uses the stores that its log has, not the static", 
   // The commit needs both running nodes.
   assert.is(await alter(context, change), "NONE null");
   assert.match(await alter(context, [2, "truststore", "both_cas"]), /Cannot validate .* node 2/);
+});
+
+test("a controller without a quorum validates against the stores that it uses", async (context) => {
+  await Promise.all([0, 1].map((id) => context.nodes[id]?.kill()));
+  context.nodes[1] = await start(context, 1);
+  // NOT_CONTROLLER is the response to a valid change.
+  assert.match(await send(context, 1, [1, "truststore", "new_ca", true]), /^NOT_CONTROLLER/);
+  assert.match(await send(context, 1, [1, "truststore", "old_ca", true]), /new.pem.*does not trust/);
 });
 
 test.run();

@@ -116,12 +116,12 @@ async function alter(
   const { isActive, image } = controller;
   if (!isActive && requested.validateOnly && hooks.allows(context, "ClusterAction", CLUSTER)) {
     // The active controller has authorized the client, and needs this node's validation.
-    const checked = await withTlsCheck({ ...requested, refusalOf: () => undefined }, node, image);
+    const checked = await withTlsCheck({ ...requested, refusalOf: () => undefined }, node);
     const [refusal] = checked.resources.flatMap((one) => checked.refusalOf(one) ?? []);
     throw refusal ?? new Refusal("NOT_CONTROLLER");
   }
   const { isForwarded = false } = node;
-  const own = await withTlsCheck({ ...requested, isForwarded }, node, image);
+  const own = await withTlsCheck({ ...requested, isForwarded }, node);
   const command = isActive && !isForwarded ? await withOthersTlsCheck(own, node, image) : own;
   return await controller.decide((next, given) => decideAlterConfigs(next, command, given));
 }

@@ -63,6 +63,7 @@ import { fetchSnapshotEndpoint } from "./fetch_snapshot.ts";
 import { listPartitionReassignmentsEndpoint } from "./list_partition_reassignments.ts";
 import { alterMirrorEndpoint, updateMirrorEndpoint } from "./mirrors.ts";
 import { tellingOfOutsiders } from "./outsiders.ts";
+import type { TlsNode } from "./own_tls.ts";
 import type { QuorumMember } from "./quorum_member.ts";
 import { type ActiveController, relayed } from "./relayed.ts";
 import { removeRaftVoterEndpoint } from "./remove_raft_voter.ts";
@@ -83,6 +84,7 @@ export interface ControllerServices {
   readonly nodeId: NodeId;
   readonly quorum: ClusterFacts & QuorumFacts & QuorumMember & UpdatedQuorum;
   readonly config: ResolvedConfig;
+  readonly configImage: TlsNode["configImage"];
   /** Those of this node. */
   readonly loggers: Loggers;
   readonly tls: Pick<ThreadTls<ResolvedConfig>, "check">;

@@ -22,14 +22,15 @@ export interface TlsNode {
   readonly nodeId: NodeId;
   /** The static configuration. */
   readonly config: ResolvedConfig;
+  /** Has the dynamic configs in effect, which after a restart are ahead of the committed image. */
+  readonly configImage: () => ClusterImage;
   readonly tls: Pick<ThreadTls<ResolvedConfig>, "check">;
 }
 
 /** Returns the command, with this node's resource rejected if its TLS settings would not apply. */
 export async function withTlsCheck(
   command: AlterConfigsCommand,
-  { nodeId, config, tls }: TlsNode,
-  image: ClusterImage,
+  { nodeId, config, configImage, tls }: TlsNode,
 ): Promise<AlterConfigsCommand> {
   const { resources, isReplacement, refusalOf } = command;
   const own = resources.find(
@@ -44,7 +45,7 @@ export async function withTlsCheck(
   async function validate(configs: AlteredResource["configs"]): Promise<Refusal | undefined> {
     try {
       const live = new LiveConfig(config, nodeId);
-      live.follow(image);
+      live.follow(configImage());
       const change = withAlteredTls(live.current, configs, isReplacement);
       if (change === undefined) return undefined;
       // A forbidden reference must not be resolved: an error could quote its value.

@@ -11,6 +11,7 @@ import { withTlsCheck } from "./own_tls.ts";
 const test = suite("requests/own_tls");
 
 const APPEND = 2;
+const NODE = { nodeId: nodeId(1), configImage: () => EMPTY_IMAGE };
 
 /** The error for appending a cipher suite on node 1, where every validation fails. */
 async function errorFor(resourceName: string, denial?: Refusal): Promise<string | undefined> {
@@ -20,8 +21,7 @@ async function errorFor(resourceName: string, denial?: Refusal): Promise<string 
     Promise.reject(new Fault("configuration", `Cannot use ${altered.value("ssl.cipher.suites")}`));
   const { refusalOf } = await withTlsCheck(
     { resources: [resource], isReplacement: false, validateOnly: false, refusalOf: () => denial },
-    { nodeId: nodeId(1), config: configOf({ "ssl.cipher.suites": "A" }), tls: { check } },
-    EMPTY_IMAGE,
+    { ...NODE, config: configOf({ "ssl.cipher.suites": "A" }), tls: { check } },
   );
   return refusalOf(resource)?.message;
 }
@@ -47,8 +47,7 @@ test("withTlsCheck validates what a reference stands for", async () => {
   const command = { resources: [resource], isReplacement: false, validateOnly: false };
   const { refusalOf } = await withTlsCheck(
     { ...command, refusalOf: () => undefined },
-    { nodeId: nodeId(1), config, tls: { check } },
-    EMPTY_IMAGE,
+    { ...NODE, config, tls: { check } },
   );
   assert.is(refusalOf(resource)?.message, "It is damaged");
 });
