@@ -292,9 +292,12 @@ function timingOf(
   };
 }
 
-export function snapshotLimits({ config, nodeId }: NodeConfig): SnapshotLimits {
+export function snapshotLimits(
+  { config, nodeId }: Pick<NodeConfig, "config" | "nodeId">,
+): SnapshotLimits {
   return {
     recordBytes: config.value("metadata.log.max.record.bytes.between.snapshots"),
+    growsWithSnapshot: !config.isSet("metadata.log.max.record.bytes.between.snapshots"),
     intervalMs: ownIntervalMs(config.value("metadata.log.max.snapshot.interval.ms"), nodeId),
     retentionBytes: config.value("metadata.max.retention.bytes"),
     retentionMs: config.value("metadata.max.retention.ms"),

@@ -80,14 +80,11 @@ export function partitionChange(
 ): PartitionChangeDraft | undefined {
   const wanted = wantedOf(before, target, rules);
   const elected = elect(before, wanted, rules);
-  const fields: Fields = {
-    ...leadership(before, { wanted, elected, rules }),
-    ...assignment({ ...before, directories: target.directories ?? before.directories }, {
-      ...wanted,
-      known: before.directories,
-    }, rules),
-    ...recovery(before, target, elected),
-  };
+  const fields = Object.assign(
+    leadership(before, { wanted, elected, rules }),
+    assignment(before, { wanted, current: target.directories ?? before.directories }, rules),
+    recovery(before, target, elected),
+  );
   if (Object.keys(fields).length === 0) return undefined;
   return { type: "PartitionChangeRecord", partitionId: before.partition, topicId, ...fields };
 }
@@ -97,16 +94,19 @@ export function partitionChange(
  * smaller than before. One that lowers the replication factor waits for all target replicas.
  */
 function wantedOf(before: PartitionImage, target: PartitionTarget, rules: ElectionRules): Wanted {
-  const { isr, replicas, adding, removing } = { ...before, ...target };
+  const { isr = before.isr, replicas = before.replicas } = target;
+  const { adding = before.adding, removing = before.removing } = target;
   const staying = replicas.filter((id) => !removing.includes(id));
   const awaited = adding.length < removing.length ? staying : adding;
   const isComplete = awaited.length > 0 && awaited.every((id) => isr.includes(id));
+  const { unclean } = target;
+  if (!isComplete) {
+    const eligible = eligibleOf(before, { isr, replicas, unclean }, rules);
+    return { isr, replicas, adding, removing, eligible };
+  }
   const stayingIsr = isr.filter((id) => staying.includes(id));
-  const settled = isComplete
-    ? { isr: stayingIsr, replicas: staying, adding: [], removing: [] }
-    : { isr, replicas, adding, removing };
-  const eligible = eligibleOf(before, { ...settled, unclean: target.unclean }, rules);
-  return { ...settled, eligible };
+  const eligible = eligibleOf(before, { isr: stayingIsr, replicas: staying, unclean }, rules);
+  return { isr: stayingIsr, replicas: staying, adding: [], removing: [], eligible };
 }
 
 function eligibleOf(
@@ -164,14 +164,11 @@ function leadership(
     : wanted.eligible.filter((id) => keepsEligible && !(isFromEligible && id === leader));
   // Without eligible leaders the last one stays in sync, for it has everything.
   const mayBeEmpty = keepsEligible || isr.length > 0;
-  return {
-    ...(isNew || isAgain ? { leader } : {}),
-    ...(mayBeEmpty && !isSameSet(isr, before.isr) ? { isr: [...isr] } : {}),
-    ...(isSameSet(eligible, before.eligibleLeaderReplicas)
-      ? {}
-      : { eligibleLeaderReplicas: [...eligible] }),
-    ...(keepsEligible ? lastKnown(before, isNew || isAgain ? leader : undefined) : {}),
-  };
+  const fields: Fields = {};
+  if (isNew || isAgain) fields.leader = leader;
+  if (mayBeEmpty && !isSameSet(isr, before.isr)) fields.isr = isr.slice();
+  if (!isSameSet(eligible, before.eligibleLeaderReplicas)) fields.eligibleLeaderReplicas = eligible;
+  return keepsEligible ? Object.assign(fields, lastKnown(before, fields.leader)) : fields;
 }
 
 /** Who led when nobody was left to; nothing while somebody leads. `leader`: the one that is set. */
@@ -184,20 +181,24 @@ function lastKnown(before: PartitionImage, leader: NodeId | undefined): Fields {
   return lastKnownElr.length > 0 ? { lastKnownElr: [] } : {};
 }
 
+/** `current` has the directories of `before.replicas`, with any new assignment. */
 function assignment(
   before: PartitionImage,
-  { replicas, adding, removing, known }: Wanted & { readonly known: readonly Uuid[] },
+  { wanted: { replicas, adding, removing }, current }: {
+    readonly wanted: Wanted;
+    readonly current: readonly Uuid[];
+  },
   { directoryOf }: ElectionRules,
 ): Fields {
   const directories = directoryOf && replicas.map((id) =>
-    before.directories[before.replicas.indexOf(id)] ?? directoryOf(id)
+    current[before.replicas.indexOf(id)] ?? directoryOf(id)
   );
-  return {
-    ...(directories && !isSame(directories, known) ? { directories } : {}),
-    ...(isSame(replicas, before.replicas) ? {} : { replicas: [...replicas] }),
-    ...(isSame(removing, before.removing) ? {} : { removingReplicas: [...removing] }),
-    ...(isSame(adding, before.adding) ? {} : { addingReplicas: [...adding] }),
-  };
+  const fields: Fields = {};
+  if (directories && !isSame(directories, before.directories)) fields.directories = directories;
+  if (!isSame(replicas, before.replicas)) fields.replicas = [...replicas];
+  if (!isSame(removing, before.removing)) fields.removingReplicas = [...removing];
+  if (!isSame(adding, before.adding)) fields.addingReplicas = [...adding];
+  return fields;
 }
 
 function recovery(

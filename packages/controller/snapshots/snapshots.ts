@@ -20,6 +20,8 @@ import { type WriteContext, writeSnapshot } from "./write.ts";
 export interface SnapshotLimits extends CleaningLimits {
   /** Bytes of committed batches after which a snapshot is taken. */
   readonly recordBytes: number;
+  /** Whether the size of the last snapshot replaces `recordBytes` if it is larger. */
+  readonly growsWithSnapshot: boolean;
   /** How long something may be committed without being in a snapshot; 0: no limit. */
   readonly intervalMs: number;
 }
@@ -51,6 +53,17 @@ const SPREAD = 0.1;
  */
 export function ownIntervalMs(intervalMs: number, nodeId: NodeId): number {
   return Math.round(intervalMs * (1 - SPREAD * ((nodeId * GOLDEN) % 1)));
+}
+
+/**
+ * With a fixed limit, a change that touches all partitions would write the whole image a number of
+ * times that grows with the cluster. With this one, snapshots cost no more than the log does.
+ */
+export function bytesBetweenSnapshots(
+  { recordBytes, growsWithSnapshot }: Pick<SnapshotLimits, "recordBytes" | "growsWithSnapshot">,
+  lastSnapshotBytes: number,
+): number {
+  return growsWithSnapshot ? Math.max(recordBytes, lastSnapshotBytes) : recordBytes;
 }
 
 type QuorumRecord = ControlRecordDraft & { readonly type: "KRAFT_VERSION" | "KRAFT_VOTERS" };
@@ -134,7 +147,8 @@ export class Snapshots {
   /** A transaction is not in the image before it ends: it must not be cut in two. */
   #takeIfDue(): void {
     const { limits, committed } = this.#options;
-    const isDue = this.#bytes >= limits.recordBytes || this.#isIntervalOver;
+    const isDue =
+      this.#bytes >= bytesBetweenSnapshots(limits, this.#sizeBytes) || this.#isIntervalOver;
     const isBusy = this.#writing !== undefined || this.#stopping.signal.aborted;
     if (!isDue || isBusy || committed().unfinished !== undefined) return;
     this.#bytes = 0;

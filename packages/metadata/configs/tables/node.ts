@@ -50,7 +50,8 @@ export const NODE = table({
     "Age, in ms, at which a segment of the metadata log is rolled."),
   "metadata.log.max.record.bytes.between.snapshots": long(20_971_520,
     { min: 1, importance: "high" },
-    "Bytes of new records after which a snapshot is taken."),
+    "Bytes of new records after which a snapshot is taken. Unless it is set, the size of the " +
+      "last snapshot applies if that is larger."),
   "metadata.log.max.snapshot.interval.ms": long(3_600_000, { min: 0, importance: "high" },
     "Maximum time, in ms, between a new metadata record and the next snapshot; 0: unlimited."),
   "metadata.max.retention.bytes": long(104_857_600, { importance: "high" },
