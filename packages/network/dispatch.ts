@@ -68,6 +68,11 @@ export interface DispatchOptions {
   readonly connectionEnded?: (connection: ConnectionFacts) => void;
 }
 
+interface DecodedRequest {
+  readonly request: unknown;
+  readonly context: RequestContext;
+}
+
 export class Dispatch {
   readonly hooks: Hooks;
   readonly #endpoints: ReadonlyMap<number, Endpoint>;
@@ -186,10 +191,10 @@ export class Dispatch {
       }
       return answer.then(
         (answered: unknown) => this.#respond(opened, answered, { request, context }),
-        (error: unknown) => this.#failed(opened, request, error),
+        (error: unknown) => this.#failed(opened, error, { request, context }),
       );
     } catch (error) {
-      return this.#failed(opened, request, error);
+      return this.#failed(opened, error, { request, context });
     }
   }
 
@@ -197,7 +202,7 @@ export class Dispatch {
   #respond(
     opened: Opened,
     answer: unknown,
-    { request, context }: { readonly request: unknown; readonly context: RequestContext },
+    { request, context }: DecodedRequest,
   ): RequestOutcome | Promise<RequestOutcome> {
     const { api } = opened.endpoint;
     const clock = this.#largeRequests?.clock;
@@ -208,7 +213,7 @@ export class Dispatch {
     const encode = async () => await runSliced(clock, encoder.encodeArrays(answer), context);
     return encode().then(
       (encoded) => this.#answered(opened, encoded),
-      (error: unknown) => this.#failed(opened, request, error),
+      (error: unknown) => this.#failed(opened, error, { request, context }),
     );
   }
 
@@ -227,9 +232,14 @@ export class Dispatch {
     return { answer: endpoint.refuse(request, refusal, version), version, closes: false };
   }
 
-  #failed(opened: Opened, request: unknown, error: unknown): RequestOutcome {
+  #failed(opened: Opened, error: unknown, { request, context }: DecodedRequest): RequestOutcome {
     if (error instanceof Refusal) return this.#refused(opened, request, error);
     const { endpoint, version } = opened;
+    // An abandoned request gets no response: without a top-level error code, a rejection would look
+    // like an empty list. The client has sent EOF, so the connection closes after its last request.
+    if (context.signal.aborted && error === context.signal.reason) {
+      return { answer: undefined, version, closes: false };
+    }
     if (error instanceof Bug) this.#fatal(error);
     const { name } = endpoint.api;
     if (error instanceof Fault) {

@@ -9,7 +9,7 @@ import { Metadata } from "@odradek/protocol/messages/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { clusterImage, testUuid } from "../testing/images.ts";
-import { answerOf, versionsOf } from "../testing/requests.ts";
+import { answerOf, ask, versionsOf } from "../testing/requests.ts";
 import { describeTopicPartitionsEndpoint } from "./describe_topic_partitions.ts";
 import { metadataEndpoint } from "./metadata.ts";
 
@@ -115,6 +115,21 @@ test("cached topics follow the brokers and each client's permissions", async () 
   assert.equal(await request(null), await request(visible));
   state.hidden = () => true;
   assert.equal(await request(null), []);
+});
+
+test("an abandoned request for all topics gets no response instead of an empty list", async () => {
+  const { endpoint, services } = bench(1000);
+  const client = { connection, signal: AbortSignal.abort() };
+  const metadata = await ask(Metadata, endpoint, {
+    version: 12,
+    body: { topics: null },
+    ...client,
+  });
+  assert.is(metadata.answer, undefined);
+  const body = { topics: [], responsePartitionLimit: 2000, cursor: null };
+  const pages = describeTopicPartitionsEndpoint(services);
+  const page = await ask(DescribeTopicPartitions, pages, { version: 0, body, ...client });
+  assert.is(page.answer, undefined);
 });
 
 test.run();

@@ -77,6 +77,7 @@ async function carryOut(
       hold: (lease) => context.hold(lease),
       closeConnection: () => context.closeConnection(),
     });
+    if (outcome.answer === undefined) context.signal.throwIfAborted();
     assert(outcome.answer !== undefined, "A forwarded request has a response");
     const writer = new Writer();
     writeAnswer(writer, opened, outcome);

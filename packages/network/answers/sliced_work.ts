@@ -3,7 +3,6 @@
 
 import type { Clock } from "@odradek/base";
 import type { Steps } from "@odradek/base/steps";
-import { Refusal } from "@odradek/protocol/refusal";
 import type { RequestContext } from "../context.ts";
 
 /** About 1.5 ms. It is a count, so that simulations stay deterministic. */
@@ -20,8 +19,8 @@ const queues = new WeakMap<Clock, RunSlice[]>();
 export type SlicedRequest = Pick<RequestContext, "signal" | "slicedMs">;
 
 /**
- * Returns the result synchronously if one slice is enough. Rejects with Refusal if the request's
- * signal aborts, since a client that has gone must not delay the others.
+ * Returns the result synchronously if one slice is enough. Rejects with the reason of the request's
+ * signal if that aborts, since a client that has gone must not delay the others.
  */
 export function runSliced<T>(
   clock: Clock,
@@ -33,7 +32,7 @@ export function runSliced<T>(
   return new Promise((resolve, reject) => {
     enqueue(clock, () => {
       try {
-        if (request?.signal.aborted === true) throw new Refusal("REQUEST_TIMED_OUT");
+        request?.signal.throwIfAborted();
         const beganMs = clock.monotonic();
         const end = advance(steps);
         if (request) request.slicedMs = (request.slicedMs ?? 0) + clock.monotonic() - beganMs;

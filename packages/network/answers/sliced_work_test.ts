@@ -3,7 +3,6 @@
 import type { Clock } from "@odradek/base";
 import type { Steps } from "@odradek/base/steps";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
-import { Refusal } from "@odradek/protocol/refusal";
 import { Writer } from "@odradek/protocol/wire/writer";
 import { RequestHeader } from "@odradek/protocol/header";
 import { suite } from "uvu";
@@ -45,11 +44,10 @@ test("runSliced runs one slice of all computations in a turn, and short ones at 
 test("runSliced abandons the computation of a client that has gone", async () => {
   const log: string[] = [];
   const clock = turnsOf(log);
-  const gone = runSliced(clock, slices("a", 3, log), {
-    signal: AbortSignal.abort(),
-  }) as Promise<string>;
+  const aborted = AbortSignal.abort();
+  const gone = runSliced(clock, slices("a", 3, log), { signal: aborted }) as Promise<string>;
   const next = runSliced(clock, slices("b", 2, log));
-  assert.instance(await gone.catch((error: unknown) => error), Refusal);
+  assert.is(await gone.catch((error: unknown) => error), aborted.reason);
   assert.is(await next, "b");
   assert.is(log.join(""), "ab||b");
 });
@@ -83,7 +81,7 @@ test("Dispatch encodes a large response in slices, to the same bytes", async () 
   const response = { errorCode: 0, errorMessage: null, resources };
   const log: string[] = [];
   const dispatch = new Dispatch({
-    endpoints: [endpoint(DescribeAcls, { handle: () => response, refuse: () => undefined })],
+    endpoints: [endpoint(DescribeAcls, { handle: () => response, refuse: () => response })],
     hooks: allowAll,
     logger: undefined as never,
     fatal: () => assert.unreachable(),
@@ -97,11 +95,15 @@ test("Dispatch encodes a large response in slices, to the same bytes", async () 
     const { request, response: schema } = DescribeAcls;
     request.codec(version).write(writer, request.type.zero);
     log.length = 0;
-    const opened = dispatch.open(writer.finishWhole());
-    const { answer } = await dispatch.run(opened, { signal } as RequestContext);
+    const frame = writer.finishWhole();
+    const { answer } = await dispatch.run(dispatch.open(frame), { signal } as RequestContext);
     assert.ok(log.length >= 6, `${log.length} turns`);
     const bytes = schema.encode(answer as never, version);
     assert.is(Buffer.compare(bytes, schema.encode(response, version)), 0);
+    // Requests that the client sent before its EOF must still run, so the connection stays open.
+    const gone = { signal: AbortSignal.abort() } as RequestContext;
+    const outcome = await dispatch.run(dispatch.open(frame), gone);
+    assert.equal(outcome, { answer: undefined, version, closes: false });
   }
 });
 
