@@ -47,6 +47,8 @@ export type SessionView =
 const BODY_BYTES_MAX = 3 << 20;
 const SIGN_IN_BYTES_MAX = 32 << 10;
 const CALLS_PER_SESSION_MAX = 24;
+/** Without authentication, all users share one session. In a large cluster their calls are slow. */
+const ANONYMOUS_CALLS_MAX = 16 * CALLS_PER_SESSION_MAX;
 const CALLBACKS_IN_FLIGHT_MAX = 32;
 /** The path must fit into a cookie. */
 const REDIRECT = object({ returnTo: text(1500, 1) });
@@ -96,7 +98,8 @@ class ConsoleApp implements HttpApp {
     if (call.startsWith("session.")) return await this.#serveSession(call, request);
     const session = await this.#sessions.of(request);
     const work = () => this.#call(call, request, session);
-    return json(await this.#limited(session, CALLS_PER_SESSION_MAX, work));
+    const max = this.#sessions.needsSignIn ? CALLS_PER_SESSION_MAX : ANONYMOUS_CALLS_MAX;
+    return json(await this.#limited(session, max, work));
   }
 
   errorResponse(error: HttpError): HttpResponse {
