@@ -5,7 +5,6 @@ import { SLICE_STEPS_MAX } from "@odradek/base/async/slices";
 import { runSteps } from "@odradek/base/steps";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import { brokerRecord, imageOf, topicRecords } from "@odradek/metadata/testing/image_of";
-import { partitionSummary } from "@odradek/metadata/topic_index";
 import type { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -166,9 +165,10 @@ test("steps grow with the partitions that a decision changes, and with no others
     const image = cluster(topics);
     const fencing = [...decideFenceBrokers(image, [{ id: nodeId(1), epoch: 1 }], given)];
     assert.ok(fencing.length >= topics, `${fencing.length} steps for ${topics} topics`);
-    runSteps(partitionSummary(image));
-    const stopping = decideBrokerHeartbeat(image, { ...HEARTBEAT, wantShutDown: true }, given);
-    assert.is([...stopping].length, 0);
+    const stopping = () =>
+      decideBrokerHeartbeat(image, { ...HEARTBEAT, wantShutDown: true }, given);
+    runSteps(stopping());
+    assert.is([...stopping()].length, 0);
   }
 });
 

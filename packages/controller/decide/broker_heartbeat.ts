@@ -137,8 +137,10 @@ function* shutDown(
   { isMissed, ...reply }: HeartbeatReply & { readonly isMissed: boolean },
 ): SlicedDecision<HeartbeatReply> {
   if (broker.isFenced) return { records: [], reply: { ...reply, shouldShutDown: true } };
+  // This comes first: it updates the index, without which each heartbeat would scan all topics.
+  const isLeader = yield* leadsAnything(ground.image, broker.id);
   const handedOver = yield* recordsWithoutBroker(ground, broker.id);
-  if (!isMissed && !(yield* leadsAnything(ground.image, broker.id))) {
+  if (!isMissed && !isLeader) {
     const records = withFencing(handedOver, broker);
     return { records, reply: { ...reply, isFenced: true, shouldShutDown: true } };
   }
