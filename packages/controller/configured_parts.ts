@@ -292,9 +292,10 @@ function timingOf(
   };
 }
 
-export function snapshotLimits(
-  { config, nodeId }: Pick<NodeConfig, "config" | "nodeId">,
-): SnapshotLimits {
+export function snapshotLimits({
+  config,
+  nodeId,
+}: Pick<NodeConfig, "config" | "nodeId">): SnapshotLimits {
   return {
     recordBytes: config.value("metadata.log.max.record.bytes.between.snapshots"),
     growsWithSnapshot: !config.isSet("metadata.log.max.record.bytes.between.snapshots"),

@@ -42,9 +42,9 @@ export function heapBytes(
 }
 
 /**
- * A third of it is filled before it is collected. With less, more of a reactor's requests would meet
- * a pause. The controller's holds a batch of 10,000 records, which would otherwise be promoted and
- * cause full collections of all metadata. V8 uses the space only while many objects survive.
+ * A third of it is filled before it is collected. With less, more of a reactor's requests would
+ * meet a pause. The controller's holds a batch of 10,000 records, which would otherwise be promoted
+ * and cause full collections of all metadata. V8 uses the space only while many objects survive.
  */
 const YOUNG_MB = { broker: 16, controller: 48 };
 

@@ -16,7 +16,7 @@ test("an abandoned request abandons its Envelope, and is not counted as a bug", 
   const signal = AbortSignal.abort();
   const handle = (): Promise<never> => Promise.reject(signal.reason);
   const inner = new Dispatch({
-    endpoints: [endpoint(DescribeAcls, { handle, refuse: () => ({ resources: [] }) })],
+    endpoints: [endpoint(DescribeAcls, { handle, refuse: () => undefined })],
     hooks: allowAll,
     logger: { error: () => undefined } as never,
     fatal: () => assert.unreachable(),
