@@ -393,8 +393,11 @@ export class PartitionLog {
     return new LogCopy(this.#core, path);
   }
 
-  /** Closes the log without writing anything, if it is removed or its disk has failed. */
-  abandon(): Promise<void> {
-    return abandonLog(this.#core);
+  /**
+   * Closes the log without writing anything, if it is removed or its disk has failed. After a
+   * `handOver`, `keepOpenUntil` delays closing the files until the next owner has opened them.
+   */
+  abandon(keepOpenUntil?: Promise<void>): Promise<void> {
+    return abandonLog(this.#core, keepOpenUntil);
   }
 }

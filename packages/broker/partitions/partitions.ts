@@ -223,6 +223,11 @@ export class Partitions {
     }
   }
 
+  /** Closes the files of released partitions. Called when their next owner has adopted them. */
+  closeReleased(): void {
+    this.#reconciler.closeReleased();
+  }
+
   /** As `PartitionOpener.adopt`. */
   adopt(handover: PartitionHandover): void {
     this.#reconciler.adopt(handover);
@@ -230,6 +235,7 @@ export class Partitions {
 
   /** Closes all logs, so that the next start need not recover them. */
   async close(): Promise<void> {
+    this.closeReleased();
     await this.moves.stop();
     await this.#shutdown.close(await this.offline.close());
   }

@@ -61,6 +61,8 @@ export class Reconciler {
   #hasBegun = false;
   /** The configuration of the node that the partitions have now. */
   #config: ResolvedConfig;
+  /** Resolves when the next owner has the partitions that were released for the current move. */
+  #adopted: PromiseWithResolvers<void> | undefined;
 
   constructor(options: PartitionsOptions, { table, image }: ReconcilerParts) {
     const { context, random, forget, drops } = options;
@@ -132,11 +134,19 @@ export class Reconciler {
     const handover = handOverPartition(partition, this.#options.features);
     this.#table.release(partition);
     partition.leave();
+    // The kernel may forget a write error of a file that no reactor has open.
+    this.#adopted ??= Promise.withResolvers();
     // Leases stay valid, until a later owner truncates their bytes (`DataFile.truncate`).
-    partition.log.abandon().catch((error: unknown) => {
+    partition.log.abandon(this.#adopted.promise).catch((error: unknown) => {
       this.#options.warn(`Cannot close "${partition.log.directory}": ${reason(error)}`, error);
     });
     return handover;
+  }
+
+  /** As `Partitions.closeReleased`. */
+  closeReleased(): void {
+    this.#adopted?.resolve();
+    this.#adopted = undefined;
   }
 
   /** As `PartitionOpener.adopt`. */

@@ -19,8 +19,9 @@ export function closeLog(core: LogCore): Promise<ClosedSurvey> {
 }
 
 /** As `PartitionLog.abandon`. */
-export function abandonLog(core: LogCore): Promise<void> {
-  const abandoned = core.closing?.then(() => releaseFiles(core)) ?? releaseFiles(core);
+export function abandonLog(core: LogCore, keepOpenUntil?: Promise<void>): Promise<void> {
+  const release = (): Promise<void> => releaseFiles(core, keepOpenUntil);
+  const abandoned = core.closing?.then(release) ?? release();
   core.closing = abandoned.catch(ignore);
   return abandoned;
 }
@@ -49,12 +50,13 @@ async function completeFiles(core: LogCore): Promise<ClosedSurvey> {
   return { segments, endOffset, epochs, producers, recovered: undefined };
 }
 
-async function releaseFiles(core: LogCore): Promise<void> {
+async function releaseFiles(core: LogCore, keepOpenUntil?: Promise<void>): Promise<void> {
   const { durability } = core;
   await core.tasks.close();
   await durability.drained();
   // A later sync would work by path, perhaps in the directory of a new log.
   durability.fail(new Fault("process", "it is closed"));
+  if (keepOpenUntil !== undefined) await keepOpenUntil;
   for (const segment of core.segments) await segment.close();
   await durability.drained();
 }

@@ -113,8 +113,9 @@ export class MoveParticipant implements MoveService {
   }
 
   async finish(_: ReactorAddress, change: OwnerChange | undefined): Promise<void> {
-    const { ownership, router } = this.#options;
+    const { ownership, router, data } = this.#options;
     if (change !== undefined) ownership.assign(change);
+    data.partitions.closeReleased();
     router().resume();
   }
 
