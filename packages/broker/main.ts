@@ -6,9 +6,7 @@ import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Bug, systemClock, systemRandom, type Uuid } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import { CompactionShare } from "@odradek/log/compaction/share";
-import { diskFiles } from "@odradek/log/disk/files";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
-import { PINS_MAX_OF_ALL } from "@odradek/log/disk/unsynced_files";
 import { windowShare } from "@odradek/log/disk/windows";
 import { nativeDecoders } from "@odradek/native/codecs/decoders";
 import { NativeZstdEncoder } from "@odradek/native/codecs/zstd_encoder";
@@ -30,7 +28,6 @@ import {
   collectAtRest,
   createLogger,
   type LoggingOptions,
-  type Logger,
   LogLevels,
   lookupAddress,
   NodeBounds,
@@ -48,12 +45,10 @@ import { Decompressor, useDecompressor } from "@odradek/protocol/records/decodin
 import { useKernelWarnings } from "@odradek/protocol/wire/wasm";
 import type { FeedMessage } from "./cluster/metadata_feed.ts";
 import type { LogDirectory } from "./directories/log_directories.ts";
-import { lostWriteHandler } from "./directories/lost_writes.ts";
 import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
 import { jobClient } from "./reactors/jobs/client.ts";
 import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
-import { shareWindows } from "./reactors/link/shared_windows.ts";
 import type { StorageLink } from "./reactors/link/storage_link.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
 import { portLink } from "./reactors/ring/port_link.ts";
@@ -61,6 +56,7 @@ import { LoadBoard, type LoadTotals } from "./reactors/moves/load_board.ts";
 import { BALANCING } from "./reactors/moves/policy.ts";
 import { BrokerEpoch, MetadataProgress } from "./reactors/progress.ts";
 import { Reactor } from "./reactors/reactor.ts";
+import { reactorFiles } from "./reactors/reactor_files.ts";
 import type { MainThread, SharedByReactors } from "./reactors/reactor_options.ts";
 import { together } from "./reactors/together.ts";
 import type { RegistryLink } from "./features/schemas/registry_link.ts";
@@ -152,7 +148,7 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
     ...memoryOptions(data),
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
     ports: {
-      files: disks.files(filesOf(data, others, { usage, logger })),
+      files: disks.files(reactorFiles(data, { others, isGathered: usage.isGathered, logger })),
       clock,
       random: systemRandom,
       jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
@@ -270,23 +266,6 @@ function syncTimer(
       usage.syncMs += ms / SYNCS_MAX;
     };
   };
-}
-
-/** The reactor's files, with its share of the node's descriptors and mappings. */
-function filesOf(
-  { links, directories, descriptorsMax, progress: memory }: ReactorThreadOptions,
-  others: readonly ReactorLink[],
-  { usage, logger }: { readonly usage: DiskUsage; readonly logger: Logger },
-) {
-  const progress = new MetadataProgress(memory);
-  return diskFiles({
-    clock: systemClock,
-    bulkMax: SYNCS_MAX,
-    descriptorsMax: () => descriptorsMax * (usage.isGathered() ? links.length : 1),
-    pinsMax: () => PINS_MAX_OF_ALL / (usage.isGathered() ? 1 : links.length),
-    lostWrite: lostWriteHandler(directories, logger),
-    ...shareWindows(others, systemClock, () => progress.reactorsInUse === 1),
-  });
 }
 
 /** What all threads of the node see. */
