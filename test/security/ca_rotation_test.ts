@@ -136,7 +136,10 @@ test("a controller without a quorum validates against the stores that it uses", 
   context.nodes[1] = await start(context, 1);
   // NOT_CONTROLLER is the response to a valid change.
   assert.match(await send(context, 1, [1, "truststore", "new_ca", true]), /^NOT_CONTROLLER/);
-  assert.match(await send(context, 1, [1, "truststore", "old_ca", true]), /new.pem.*does not trust/);
+  assert.match(
+    await send(context, 1, [1, "truststore", "old_ca", true]),
+    /new.pem.*does not trust/,
+  );
 });
 
 test.run();

@@ -25,6 +25,7 @@ async function rejectedOf(count: number): Promise<number> {
       authenticate: () => Promise.resolve({ type: "User", name: "ANONYMOUS" }),
       hasHostRules: () => false,
     },
+    registryFetch: () => undefined,
     // No request gets as far as connecting.
     connect: () => connect("127.0.0.1:1"),
   } as unknown as AppContext;
