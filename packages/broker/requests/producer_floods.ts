@@ -5,7 +5,7 @@
 import type { ThreadBounds } from "@odradek/network";
 import type { Batch } from "@odradek/protocol/records/batch";
 import type { Refused } from "../calls/refused.ts";
-import { PRODUCER_STATES_KEY } from "../partitions/serving/producer_limit.ts";
+import { PRODUCER_STATES_KEY, RESERVE_FACTOR } from "../partitions/serving/producer_limit.ts";
 import { type Client, ClientCounts } from "./client_counts.ts";
 
 export class ProducerFloods {
@@ -19,11 +19,15 @@ export class ProducerFloods {
   /** Counts a batch. Returns whether the limit is reached and the batch's client floods. */
   isFlooding(client: Client, batch: Batch): boolean {
     if (batch.producerId < 0) return false;
-    // A transactional producer restarts its sequence in each epoch.
-    if (batch.baseSequence === 0 && batch.producerEpoch === 0) this.#counts.add(client);
     const { producerStates, producerStatesMax: max } = this.#bounds.node;
-    if (max === 0 || producerStates < max) return false;
-    return this.#counts.isFlooding(client, max);
+    const isReached = max > 0 && producerStates >= max;
+    const isFlooding = isReached && this.#counts.isFlooding(client, max);
+    // Counting rejected attempts would keep an innocent client out after the flood.
+    const isRejected = isFlooding || (isReached && producerStates >= max * RESERVE_FACTOR);
+    // A transactional producer restarts its sequence in each epoch.
+    const isFirst = batch.baseSequence === 0 && batch.producerEpoch === 0;
+    if (isFirst && !isRejected) this.#counts.add(client);
+    return isFlooding;
   }
 
   /** Counts and logs an error if the limit has caused it. */

@@ -74,4 +74,12 @@ test("appends that bypass the limit are counted, and expiration lifts it", async
   assert.equal([node.producerStates, await send("leak-1", 1001)], [0, 500]);
 });
 
+test("rejected attempts do not make a client a flooding one", async () => {
+  const { node, send } = await flooded();
+  node.addProducerStates(0.25 * MAX);
+  for (let id = 1000; id < 1010; id++) assert.is(await send("app", id), "POLICY_VIOLATION");
+  node.addProducerStates(-0.25 * MAX);
+  assert.is(await send("app", 1010), MAX);
+});
+
 test.run();
