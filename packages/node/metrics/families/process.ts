@@ -85,6 +85,14 @@ export interface ThreadsRead {
   readonly nowMs: number;
 }
 
+type HeapValue = (heap: HeapInfo, worker: ProcessThread["worker"]) => number;
+
+/** V8's own value includes the young generation, which cannot hold a thread's state. */
+export const heapLimitOf: HeapValue = (heap, worker) => {
+  const oldMb = worker?.resourceLimits?.maxOldGenerationSizeMb ?? Number.POSITIVE_INFINITY;
+  return Math.min(heap.heap_size_limit, oldMb * 2 ** 20);
+};
+
 export async function threadFamilies(
   threads: readonly ProcessThread[],
   { utilizations, windows, nowMs }: ThreadsRead,
@@ -99,13 +107,13 @@ export async function threadFamilies(
       "Event loop lag of a thread over the last one to two minutes.",
       recent.map(([thread, counts]) => [thread, quantileMs(counts, part) / 1000]),
     );
-  const heap = (name: string, help: string, of: (heap: HeapInfo) => number): Family =>
+  const heap = (name: string, help: string, of: HeapValue): Family =>
     ofThreads(
       name,
       help,
-      threads.flatMap(({ name: thread }, i) => {
+      threads.flatMap(({ name: thread, worker }, i) => {
         const one = heaps[i];
-        return one === undefined ? [] : [[thread, of(one)] as const];
+        return one === undefined ? [] : [[thread, of(one, worker)] as const];
       }),
     );
   return [
@@ -120,7 +128,7 @@ export async function threadFamilies(
       "Allocated V8 heap, in bytes.",
       (one) => one.total_heap_size,
     ),
-    heap("nodejs_heap_size_limit_bytes", "V8 heap limit, in bytes.", (one) => one.heap_size_limit),
+    heap("nodejs_heap_size_limit_bytes", "V8 heap limit, in bytes.", heapLimitOf),
     heap("nodejs_external_memory_bytes", "Memory outside V8's heap.", (one) => one.external_memory),
     collections(threads),
     {
