@@ -289,7 +289,7 @@ export const HEALTH_RULES: readonly HealthRule[] = [
   {
     code: "client-limit",
     scope: "deep",
-    summary: "Clients keep reaching a limit on connections, request size or group size",
+    summary: "Clients keep reaching a limit, as on connections, request size or producer ids",
     check: metBounds,
   },
   {
