@@ -90,7 +90,9 @@ export const EXTENSION_STATE = {
       code: "mirror",
       noun: "mirrored topic",
       problem: "Kafka would accept writes to",
-      remedy: "Run `odradek mirror promote`, or `odradek mirror failover` if the source is lost",
+      remedy:
+        "Run `odradek mirror promote --link NAME`, or `odradek mirror failover --link NAME` " +
+        "if the source is lost",
     },
     ifUnreadable: {
       effect: "The topic stays read-only, and does not follow its source",
@@ -109,7 +111,7 @@ export const EXTENSION_STATE = {
       code: "mirror",
       noun: "mirror link",
       problem: "Kafka cannot run",
-      remedy: "Promote the link's topics, and then run `odradek mirror delete`",
+      remedy: "Promote the link's topics, and then run `odradek mirror delete --link NAME`",
     },
     ifUnreadable: {
       effect: "The link copies nothing, and its topics stay read-only",
