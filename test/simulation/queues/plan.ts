@@ -45,6 +45,8 @@ export interface Plan {
   readonly updatesPerSnapshot: number;
   readonly pruneIntervalMs: number;
   readonly groups: readonly GroupPlan[];
+  /** Whether the first fault cuts a leader off from the share coordinator. */
+  readonly beginsWithOutage?: boolean;
 }
 
 export function planOf(random: Random, reactors: number | undefined): Plan {
@@ -61,6 +63,11 @@ export function planOf(random: Random, reactors: number | undefined): Plan {
     pruneIntervalMs: oneOf(random, [3000, 10_000]),
     groups: ["red", "blue"].slice(0, oneOf(random, [1, 1, 2])).map((id) => groupPlanOf(random, id)),
   };
+}
+
+/** Only a remote coordinator can be cut off. */
+export function withOutage(plan: Plan): Plan {
+  return { ...plan, nodes: 3, beginsWithOutage: true };
 }
 
 function groupPlanOf(random: Random, id: string): GroupPlan {

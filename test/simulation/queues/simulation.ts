@@ -10,7 +10,7 @@ import { World } from "../world/world.ts";
 import { Group } from "./group.ts";
 import { Model } from "./model.ts";
 import { Operator } from "./operator.ts";
-import { deadLetterTopic, planOf, STATE_TOPIC, TOPIC } from "./plan.ts";
+import { deadLetterTopic, planOf, withOutage, STATE_TOPIC, TOPIC } from "./plan.ts";
 import { runProducers } from "./producers.ts";
 import { logStartOffset, type PartitionContents, readPartition } from "./records.ts";
 import { StepFaults } from "./step_faults.ts";
@@ -24,10 +24,11 @@ const AFTER_RESTART_MS = 6000;
 
 export async function simulateQueues(seed: number, options: SeedOptions = {}): Promise<Outcome> {
   const world = new World(seed, options.print);
+  const plan = planOf(world.chance(), options.reactors);
   const simulation = new QueueSimulation(
-    new Model(world, planOf(world.chance(), options.reactors)),
+    new Model(world, seed % 7 === 3 ? withOutage(plan) : plan),
   );
-  await runToEnd(world, () => simulation.run({ beginsWithOutage: seed % 7 === 3 }));
+  await runToEnd(world, () => simulation.run());
   return simulation.outcome(seed);
 }
 
@@ -55,8 +56,9 @@ class QueueSimulation {
     for (const node of nodes.machines) node.watchers.push({ ending: () => model.checkBugs() });
   }
 
-  async run({ beginsWithOutage }: { readonly beginsWithOutage: boolean }): Promise<void> {
+  async run(): Promise<void> {
     const model = this.#model;
+    const { beginsWithOutage } = model.plan;
     await this.#prepare();
     const faults = this.#faults;
     const disturbing = [

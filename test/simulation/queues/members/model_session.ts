@@ -48,7 +48,9 @@ export class ModelSession {
     this.#random = options.model.world.chance();
     this.#held = new HeldRecords(options, this.#random);
     this.#acquireMode = this.#random.below(2);
-    this.#timeoutMs = oneOf(this.#random, TIMEOUTS_MS);
+    const timeoutMs = oneOf(this.#random, TIMEOUTS_MS);
+    // Only a member that waits long enough sees a state write fail.
+    this.#timeoutMs = options.model.plan.beginsWithOutage ? Math.max(...TIMEOUTS_MS) : timeoutMs;
   }
 
   async run(): Promise<void> {
