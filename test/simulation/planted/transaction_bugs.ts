@@ -48,7 +48,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // The transaction is over when all partitions have its marker.
     name: "complete_before_all_markers",
-    seed: 26,
+    seed: 126,
     plantedIn: "focused",
     file: `${TRANSACTIONS}/markers/ending.ts`,
     text: "    if (--this.#left === 0) this.#written.resolve();\n",
@@ -106,7 +106,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // A coordinator that moves goes on where the one before has stopped.
     name: "endings_not_resumed",
-    seed: 46,
+    seed: 6,
     plantedIn: "focused",
     file: FOLD,
     text: " || isEnding(transaction);\n",
