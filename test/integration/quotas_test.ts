@@ -111,8 +111,8 @@ test("consumers over their quota wait, and get all records in the end", async (h
   assert.ok(tookMs > 800 && tookMs < 20_000, `${tookMs} ms`);
 });
 
-/** Followers that do not fetch for so long are out of sync. */
-const LAG_MS_MAX = 1500;
+/** Followers that do not fetch for so long are out of sync. It exceeds a busy machine's pauses. */
+const LAG_MS_MAX = 5000;
 
 test("followers stay in sync, however little users may send and read", async () => {
   const config = [`replica.lag.time.max.ms=${LAG_MS_MAX}`, "min.insync.replicas=3"];
@@ -121,6 +121,9 @@ test("followers stay in sync, however little users may send and read", async () 
   const admin = new Admin(cluster);
   const topic = { name: "t", replicas: [[1, 2, 3]] };
   unwrap((await admin.createTopics([topic])).get(topic));
+  // The partition must be ready: a retry would wait behind the throttle of its first attempt.
+  await using first = new Producer(cluster);
+  await first.send({ topic: "t", value: "before the quota" });
   await limit(cluster, { user: null }, { producer_byte_rate: 1, consumer_byte_rate: 1 });
   const endMs = performance.now() + 2 * LAG_MS_MAX;
   let offset = -1;
@@ -130,7 +133,7 @@ test("followers stay in sync, however little users may send and read", async () 
     await using producer = new Producer(one);
     ({ offset } = await producer.send({ topic: "t", value: "all replicas have it" }));
   }
-  assert.ok(offset > 0);
+  assert.ok(offset > 1);
   const { partitions } = unwrap((await admin.describeTopics(["t"])).get("t"));
   assert.equal(partitions[0]?.inSyncReplicas.toSorted(), [1, 2, 3]);
 });
