@@ -11,6 +11,7 @@ import kafkajs from "kafkajs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { KAFKAJS_TIMEOUTS } from "../kafkajs/timeouts.ts";
 import { freePorts } from "../harness/ports.ts";
 import { failedStart, LAUNCHER, type NodeProcess, startConfigured } from "../harness/processes.ts";
 
@@ -142,7 +143,7 @@ for (const [name, { scram, client }] of Object.entries(STARTING)) {
       node = await startConfigured({ args, environment, port });
       const { Kafka, logLevel } = kafkajs;
       // The default timeout of 1 s is too short for a TLS handshake on a busy machine.
-      const options = { logLevel: logLevel.NOTHING, connectionTimeout: 30_000 };
+      const options = { logLevel: logLevel.NOTHING, ...KAFKAJS_TIMEOUTS };
       const common = { brokers: [`localhost:${port}`], ...options };
       const admin = new Kafka({ ...common, ...(await client()), retry: { retries: 1 } }).admin();
       await admin.connect();

@@ -11,6 +11,7 @@ import kafkajs, { type SASLOptions } from "kafkajs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { KAFKAJS_TIMEOUTS } from "../kafkajs/timeouts.ts";
 import { freePorts } from "../harness/ports.ts";
 import { failedStart, type NodeProcess, startConfigured } from "../harness/processes.ts";
 
@@ -62,10 +63,10 @@ function propertiesOf(folder: string, port: number): string {
 async function client(port: number, username: string, password: string) {
   const ssl = { ca: [await readFile(join(tls, "ca.pem"), "utf8")] };
   const sasl: SASLOptions = { mechanism: "plain", username, password };
-  const { Kafka, logLevel } = kafkajs;
+  const { Kafka } = kafkajs;
   const brokers = [`localhost:${port}`];
   const retry = { retries: 0 };
-  return new Kafka({ brokers, ssl, sasl, retry, logLevel: logLevel.NOTHING }).admin();
+  return new Kafka({ ...KAFKAJS_TIMEOUTS, brokers, ssl, sasl, retry, logLevel: 0 }).admin();
 }
 
 test("no secret is in what a node says, however it was written", async () => {

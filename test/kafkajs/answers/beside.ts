@@ -7,13 +7,18 @@ import { protocolError } from "@odradek/kafkajs/errors/protocol_errors";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import * as kafkajs from "kafkajs";
 import * as assert from "uvu/assert";
+import { KAFKAJS_TIMEOUTS } from "../timeouts.ts";
 
 export type KafkaJs = typeof kafkajs;
 
 /** Returns what is compared; what it throws is compared, too. */
 export type Call = (kafka: kafkajs.Kafka, client: KafkaJs, broker: TestBroker) => Promise<unknown>;
 
-export const CONFIG = { retry: { retries: 1, initialRetryTime: 5, factor: 0 }, logLevel: 0 };
+export const CONFIG = {
+  ...KAFKAJS_TIMEOUTS,
+  retry: { retries: 1, initialRetryTime: 5, factor: 0 },
+  logLevel: 0,
+};
 
 const { errorCodes } = createRequire(import.meta.url)("kafkajs/src/protocol/error") as {
   readonly errorCodes: readonly { readonly code: number; readonly message: string }[];

@@ -3,6 +3,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Consumer, ICustomPartitioner, SASLOptions } from "kafkajs";
+import { KAFKAJS_TIMEOUTS } from "../timeouts.ts";
 import { type ClusterOptions, SpecCluster } from "./cluster.ts";
 import { newLogger } from "./logger.ts";
 import { observe } from "./observer.ts";
@@ -28,7 +29,7 @@ export const saslBrokers = (): readonly string[] => places.sasl;
 
 export const connectionOpts = (options: ClusterOptions = {}): ClusterOptions => ({
   clientId: `test-${secureRandom()}`,
-  connectionTimeout: 3000,
+  ...KAFKAJS_TIMEOUTS,
   requestTimeout: 30_000,
   ...options,
 });
