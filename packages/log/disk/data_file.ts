@@ -135,11 +135,17 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   isWriteSlow(length: number): boolean {
-    return length >= SLOW_WRITE_BYTES;
+    return length >= SLOW_WRITE_BYTES || this.#mustWaitToOpen();
+  }
+
+  /** Opening this file would close another one, which may then have to be queued for a sync. */
+  #mustWaitToOpen(): boolean {
+    return this.#fd === undefined && this.#context.unsynced.isFull(this.path);
   }
 
   async stage(parts: readonly Uint8Array[]): Promise<void> {
     this.unstage();
+    while (this.#mustWaitToOpen()) await this.#context.unsynced.vacancy(this.path);
     this.#checkSyncQueue();
     this.#checkSize();
     const fd = this.#descriptor();
@@ -358,12 +364,11 @@ export class DiskFile implements DataFile, Reopenable {
     if (fd === undefined) return;
     this.#fd = undefined;
     if (this.#isUnsynced && !unsynced.pin(this, fd)) {
-      const sync = (): Promise<void> => (this.#lateSync = this.#syncAndClose(fd));
-      if (!mayWait && unsynced.syncLater(this.path, sync)) {
+      if (!mayWait) {
+        unsynced.syncLater(this.path, () => (this.#lateSync = this.#syncAndClose(fd)));
         this.#isUnsynced = false;
         return;
       }
-      // With a full queue, this slows the writers down to the disk's pace.
       this.#keepError("sync", () => this.#syncNow(fd));
     }
     this.#keepError("close", () => closeSync(fd));

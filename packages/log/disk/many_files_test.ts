@@ -108,16 +108,40 @@ linuxTest("an unsynced file that loses its descriptor is pinned, or else synced 
   });
 });
 
-test("each log directory has its own bounded queue of background syncs", () => {
+test("each log directory has its own queue of background syncs", () => {
   const unsynced = new UnsyncedFiles(() => 0, new SimulatedClock());
   const started: string[] = [];
-  const hang = (path: string): boolean =>
+  const hang = (path: string): void =>
     unsynced.syncLater(path, () => new Promise(() => started.push(path)));
   let queued = 0;
-  while (queued < 1000 && hang(`/a/t-${queued}/0.log`)) queued++;
-  assert.equal([queued, hang("/b/t-0/0.log")], [32, true]);
+  while (queued < 1000 && !unsynced.isFull("/a/t-0/0.log")) hang(`/a/t-${queued++}/0.log`);
+  hang("/b/t-0/0.log");
+  assert.equal([queued, unsynced.isFull("/b/t-0/0.log")], [32, false]);
   assert.equal(started, ["/a/t-0/0.log", "/b/t-0/0.log"]);
 });
+
+test("a burst of appends waits for the background syncs, and the thread makes none itself", () =>
+  inTemporaryDirectory(async (directory) => {
+    let [syncs, appends] = [0, 0];
+    const synced = (): void => void syncs++;
+    const disk = diskFiles({ clock: systemClock, descriptorsMax: 1, pinsMax: () => 0, synced });
+    const files = Array.from({ length: 100 }, (_, i) => {
+      writeFileSync(join(directory, `${i}`), "");
+      return disk.known(join(directory, `${i}`), 0);
+    });
+    const appending = files.map(async (file) => {
+      const parts = [Uint8Array.of(7)];
+      if (file.isWriteSlow(1)) await file.stage(parts);
+      file.write(parts, 0);
+      appends++;
+    });
+    const inFirstTurn = [appends, syncs];
+    await Promise.all(appending);
+    for (const file of files) await file.sync();
+    for (const file of files) await file.close();
+    assert.equal(inFirstTurn, [33, 0]);
+    for (const { path } of files) assert.equal([...readFileSync(path)], [7]);
+  }));
 
 test("a stalled disk rejects writes to further files, and no file is closed unsynced", () =>
   inTemporaryDirectory(async (directory) => {

@@ -8,7 +8,8 @@
 // 4. The file is reopened, and its sync succeeds although the bytes are lost.
 //
 // Without a free pin, the descriptor stays open until a background sync has its result. A file
-// is never closed unsynced: if too many wait for a stalled disk, writes to further files fail.
+// is never closed unsynced, and the thread never waits for the disk. Instead, appends to further
+// files wait while many syncs are queued, and other writes fail if the disk is stalled.
 
 import { dirname } from "node:path";
 import type { Clock } from "@odradek/base";
@@ -18,9 +19,9 @@ import { pinInode, unpinInode } from "@odradek/native/files/inode_pin";
 /** A pin is one mapping. All reactors together use a quarter of the default `vm.max_map_count`. */
 export const PINS_MAX_OF_ALL = 16_384;
 
-/** Descriptors of one log directory that may wait for a sync, beyond the thread's limit. */
+/** The queue length from which appends wait. These descriptors exceed the thread's limit. */
 const QUEUED_MAX = 32;
-/** The queue length from which no further file may become unsynced. Only a stall can reach it. */
+/** The queue length from which no further file of a stalled disk may become unsynced. */
 const OVERLOADED_MIN = 128;
 /** A disk that has not completed a sync in this time may be hung. */
 const STALLED_MS = 1000;
@@ -32,6 +33,8 @@ interface SyncQueue {
   length: number;
   /** The start of the sync in progress, in monotonic ms. */
   sinceMs: number;
+  /** Resumes the appends that wait for the queue to become shorter. */
+  readonly waiters: (() => void)[];
 }
 
 function logDirectoryOf(path: string): string {
@@ -50,29 +53,40 @@ export class UnsyncedFiles {
     this.#clock = clock;
   }
 
-  /** Whether so many descriptors wait for this file's disk that it must not become unsynced. */
-  isOverloaded(path: string): boolean {
-    if (this.#queues.size === 0) return false;
-    return (this.#queues.get(logDirectoryOf(path))?.length ?? 0) >= OVERLOADED_MIN;
+  #queueOf(path: string): SyncQueue | undefined {
+    return this.#queues.size === 0 ? undefined : this.#queues.get(logDirectoryOf(path));
   }
 
-  /**
-   * Queues a sync, which must not reject. Returns false if the queue is full, unless the disk is
-   * stalled: a blocking sync could then stop this thread, and with it the healthy directories.
-   */
-  syncLater(path: string, sync: () => Promise<void>): boolean {
+  /** Whether so many descriptors wait for a stalled disk that this file must stay synced. */
+  isOverloaded(path: string): boolean {
+    const queue = this.#queueOf(path);
+    if (queue === undefined || queue.length < OVERLOADED_MIN) return false;
+    return this.#clock.monotonic() - queue.sinceMs > STALLED_MS;
+  }
+
+  /** Whether an append must wait for `vacancy` before it opens this file. */
+  isFull(path: string): boolean {
+    return (this.#queueOf(path)?.length ?? 0) >= QUEUED_MAX;
+  }
+
+  /** Resolves once the full queue of this file's disk has capacity. A hung disk never has. */
+  vacancy(path: string): Promise<void> {
+    return new Promise((resolve) => (this.#queueOf(path) as SyncQueue).waiters.push(resolve));
+  }
+
+  /** Queues a sync, which must not reject. */
+  syncLater(path: string, sync: () => Promise<void>): void {
     const directory = logDirectoryOf(path);
-    const nowMs = this.#clock.monotonic();
-    const queue = this.#queues.get(directory) ?? { turn: atMost(1), length: 0, sinceMs: nowMs };
-    if (queue.length >= QUEUED_MAX && nowMs - queue.sinceMs <= STALLED_MS) return false;
+    const sinceMs = this.#clock.monotonic();
+    const queue = this.#queueOf(path) ?? { turn: atMost(1), length: 0, sinceMs, waiters: [] };
     this.#queues.set(directory, queue);
     queue.length++;
     void queue.turn(async () => {
       queue.sinceMs = this.#clock.monotonic();
       await sync();
       if (--queue.length === 0) this.#queues.delete(directory);
+      if (queue.length < QUEUED_MAX) for (const resume of queue.waiters.splice(0)) resume();
     });
-    return true;
   }
 
   /** Returns false if no pin is available. The caller must then sync the file before closing it. */
