@@ -8,6 +8,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { TRANSACTIONS_TOPIC } from "../cluster/internal_topics/definitions.ts";
 import { RESERVE_FACTOR } from "../partitions/serving/producer_limit.ts";
 import type { ProducerAndEpoch } from "../transactions/commands.ts";
+import { CHARACTERS_PER_WEIGHT } from "../transactions/state.ts";
 import { type Client, ClientCounts } from "./client_counts.ts";
 import type { Services } from "./services.ts";
 
@@ -36,14 +37,16 @@ export class TransactionalIdLimit {
     const allowed = this.#counts.isFlooding(client, max) ? max : max * RESERVE_FACTOR;
     const partitions = topicNamed(image(), TRANSACTIONS_TOPIC.name)?.partitions ?? [];
     const coordinators = partitions.filter(({ leader }) => leader === nodeId).length;
+    const share = Math.ceil(allowed / Math.max(1, coordinators));
     try {
-      const producer = await init(Math.ceil(allowed / Math.max(1, coordinators)));
+      const producer = await init(share);
       if (producer.epoch === 0) this.#counts.add(client);
       return producer;
     } catch (error) {
       if (error instanceof Refusal && error.error === "POLICY_VIOLATION") {
         const detail =
-          `${KEY} (${max}) is reached. Reuse transactional ids, lower ` +
+          `${KEY} (${max}) is reached: its coordinator's share is ${share} ids, and an id counts ` +
+          `once per ${CHARACTERS_PER_WEIGHT} characters. Reuse transactional ids, lower ` +
           "transactional.id.expiration.ms, or raise the limit";
         bounds.met(KEY, ...this.#counts.rejection(client, "transactional id", detail));
       }

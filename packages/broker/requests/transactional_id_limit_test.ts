@@ -73,6 +73,18 @@ test("known ids keep working beyond the limit, also after a failover", async () 
   assert.equal([bench.add(producer), bench.end(producer, true)], ["done", "7:2"]);
 });
 
+test("a long id counts by its length, also after a failover", async () => {
+  const { bench, services, init } = await flooded();
+  services.config = configOf({ [KEY]: "4000" });
+  assert.is(await init("long", "x".repeat(30_000)), 0);
+  assert.is(await init("short"), REJECTED);
+  bench.restart();
+  assert.is(await init("short"), REJECTED);
+  bench.pass(1001);
+  bench.chores();
+  assert.is(bench.state.weight, 0);
+});
+
 test("expiration lifts the limit", async () => {
   const { bench, init } = await flooded();
   assert.is(await init("leak-8"), REJECTED);

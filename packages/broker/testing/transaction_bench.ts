@@ -21,6 +21,7 @@ import {
   NO_TRANSACTIONS,
   type Transaction,
   type TransactionsState,
+  withTransaction,
 } from "../transactions/state.ts";
 import type { TransactionSettings } from "../transactions/types.ts";
 
@@ -59,9 +60,8 @@ export class TransactionBench {
 
   /** Changes the transactional id in a way that would take a test too long. */
   set(changed: Partial<Transaction>): void {
-    const { transactions } = this.state;
     const transaction = { ...this.transaction, ...changed };
-    this.state = { transactions: transactions.with(TEST_TRANSACTION, transaction) };
+    this.state = withTransaction(this.state, transaction);
     this.log.push(transactionRecord(transaction, 1));
   }
 

@@ -32,7 +32,7 @@ export interface InitProducerIdCommand extends MayNeedProducerId {
   readonly timeoutMs: number;
   /** The id and epoch that the producer wants to go on with (KIP-360); undefined: it is new. */
   readonly expected: ProducerAndEpoch | undefined;
-  /** A coordinator with this many transactional ids rejects a new one with POLICY_VIOLATION. */
+  /** A coordinator whose ids have this weight rejects a new one with POLICY_VIOLATION. */
   readonly idsMax?: number;
 }
 

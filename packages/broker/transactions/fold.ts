@@ -65,7 +65,7 @@ function decide(
   const known = state.transactions.get(id);
   if (known === undefined && command.type === "initProducerId") {
     const { idsMax = Number.POSITIVE_INFINITY } = command;
-    if (state.transactions.size >= idsMax) throw new Refusal("POLICY_VIOLATION");
+    if (state.weight >= idsMax) throw new Refusal("POLICY_VIOLATION");
   }
   const { next, reply } = decideTransaction(known, command, { now, clusterVersion, settings });
   const replies = reply === undefined ? [] : [{ call, body: reply }];

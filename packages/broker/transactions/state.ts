@@ -48,19 +48,37 @@ export function isEnding({ state }: Transaction): boolean {
 export interface TransactionsState {
   /** By transactional id. */
   readonly transactions: PersistentMap<Transaction>;
+  /** The sum of `weightOf` for all ids. */
+  readonly weight: number;
 }
 
-export const NO_TRANSACTIONS: TransactionsState = { transactions: PersistentMap.empty() };
+export const NO_TRANSACTIONS: TransactionsState = {
+  transactions: PersistentMap.empty(),
+  weight: 0,
+};
+
+export const CHARACTERS_PER_WEIGHT = 256;
+
+/** How often an id counts against the limit. A long one needs the memory of many short ones. */
+function weightOf(id: string): number {
+  return Math.max(1, Math.ceil(id.length / CHARACTERS_PER_WEIGHT));
+}
 
 export function withTransaction(
   state: TransactionsState,
   transaction: Transaction,
   edit?: Edit,
 ): TransactionsState {
+  // An edit may change the map in place.
+  const { size } = state.transactions;
   const transactions = state.transactions.with(transaction.id, transaction, edit);
-  return transactions === state.transactions ? state : { transactions };
+  const weight = state.weight + (transactions.size - size) * weightOf(transaction.id);
+  const isSame = transactions === state.transactions && weight === state.weight;
+  return isSame ? state : { transactions, weight };
 }
 
 export function withoutTransaction(state: TransactionsState, id: string): TransactionsState {
-  return { transactions: state.transactions.without(id) };
+  const transactions = state.transactions.without(id);
+  const removed = state.transactions.size - transactions.size;
+  return { transactions, weight: state.weight - removed * weightOf(id) };
 }
