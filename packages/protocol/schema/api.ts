@@ -48,6 +48,9 @@ export interface SchemaDefinition<S extends Shape> {
   readonly fields: S;
 }
 
+/** Generating a codec pays off within one message of this size. */
+const LARGE_MESSAGE_BYTES = 64 * 1024;
+
 /** Declares a message that is no API's, such as a stored record. */
 export function schema<S extends Shape>(
   definition: SchemaDefinition<S>,
@@ -72,6 +75,13 @@ export function schema<S extends Shape>(
       isGenerated: definition.isFrequent === true,
     }));
   };
+  const generated: typeof codecs = [];
+  const read = (reader: Reader, version: number): Decoded<S> => {
+    const usual = codec(version);
+    if (definition.isFrequent || reader.remaining < LARGE_MESSAGE_BYTES) return usual.read(reader);
+    const form = { version, flexible: version >= flexibleSince, isGenerated: true };
+    return (generated[version] ??= type.compile(form)).read(reader);
+  };
   return {
     name,
     versions,
@@ -79,8 +89,8 @@ export function schema<S extends Shape>(
     codec,
     isFrequent: definition.isFrequent === true,
     isFlexible: (version) => version >= flexibleSince,
-    read: (reader, version) => codec(version).read(reader),
-    decode: (bytes, version) => codec(version).read(new Reader(bytes)),
+    read,
+    decode: (bytes, version) => read(new Reader(bytes), version),
     encode(draft, version) {
       const writer = new Writer();
       codec(version).write(writer, draft);
