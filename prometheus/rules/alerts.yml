@@ -117,6 +117,12 @@ groups:
         annotations:
           summary: Broker {{ $labels.broker }} has {{ $value | humanizePercentage }} of its limit of producer states
           description: At odradek.producer.states.max it rejects new producers. Find the application that keeps creating them, or raise the limit.
+      - alert: ProducersRejected
+        expr: increase(odradek_bounds_met_total{bound=~"odradek.producer.states.max|odradek.transactional.ids.max"}[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} rejects new producers at {{ $labels.bound }}
+          description: Clients do not retry this error. The broker's log names those that create most ids. Fix them, or raise the limit.
       - alert: CertificateExpiration
         expr: (odradek_certificate_expiry_timestamp_seconds - time()) / 86400 < 30
         for: 5m

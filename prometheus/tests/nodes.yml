@@ -48,6 +48,9 @@ tests:
       - { series: 'odradek_producer_states_limit{cluster="c",broker="1"}', values: "100x70" }
       - { series: 'odradek_producer_states{cluster="c",broker="2"}', values: "70x70" }
       - { series: 'odradek_producer_states_limit{cluster="c",broker="2"}', values: "100x70" }
+      - { series: 'odradek_bounds_met_total{cluster="c",broker="1",bound="odradek.transactional.ids.max"}', values: "0+1x70" }
+      - { series: 'odradek_bounds_met_total{cluster="c",broker="2",bound="odradek.transactional.ids.max"}', values: "3x70" }
+      - { series: 'odradek_bounds_met_total{cluster="c",broker="2",bound="malformed"}', values: "0+1x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="1"}', values: "864000x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="2"}', values: "7776000x70" }
       - { series: 'odradek_reactor_start_failures_total{cluster="c",broker="1"}', values: "0+1x70" }
@@ -83,6 +86,7 @@ tests:
           - { labels: '{alertname="HeapNearLimit",broker="1"}', value: 1 }
           - { labels: '{alertname="MemoryMappingsNearLimit",broker="1"}', value: 1 }
           - { labels: '{alertname="ProducerStatesNearLimit",broker="1"}', value: 1 }
+          - { labels: '{alertname="ProducersRejected",broker="1"}', value: 1 }
           - { labels: '{alertname="CertificateExpiration",broker="1"}', value: 1 }
           - { labels: '{alertname="ReactorsCannotStart",broker="1"}', value: 1 }
           - { labels: '{alertname="AuditFileFailing",broker="1"}', value: 1 }

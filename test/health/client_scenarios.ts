@@ -63,6 +63,20 @@ export const CLIENT_SCENARIOS: readonly HealthScenario[] = [
     },
   },
   {
+    name: "a flood of producer ids",
+    cluster: { nodes: 1, config: ["odradek.producer.states.max=1"] },
+    async plant(site) {
+      await site.nodes.startAll();
+      await site.succeed("topics --create --topic orders");
+      const cluster = site.connect();
+      site.repeat(async () => {
+        await using producer = cluster.producer();
+        await producer.send({ topic: "orders", value: "a" });
+      });
+    },
+    expected: { "rejected-producers": /odradek\.producer\.states\.max: 1 broker \(1\)/ },
+  },
+  {
     name: "a user who may not describe a topic",
     cluster: { nodes: 1 },
     async plant(site) {

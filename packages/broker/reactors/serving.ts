@@ -298,6 +298,7 @@ export class Serving {
       clock,
       random,
       bounds: this.#bounds,
+      rejectingLimits: () => this.#bounds.rejectingLimits(),
       ...{ tellReport, receiveMetrics, tiered, backup, mirrors, heapBytes },
     });
     const all = auditedOnBroker(own, { image, logger, interBrokerListener });

@@ -16,7 +16,14 @@ import type { Services } from "./services.ts";
 
 type DescribeConfigsServices = Pick<
   Services,
-  "clock" | "image" | "hooks" | "config" | "nodeId" | "loggers" | "nodePrincipals"
+  | "clock"
+  | "image"
+  | "hooks"
+  | "config"
+  | "nodeId"
+  | "loggers"
+  | "nodePrincipals"
+  | "rejectingLimits"
 >;
 
 export function describeConfigsEndpoint(services: DescribeConfigsServices): Endpoint {
@@ -38,6 +45,8 @@ export function describeConfigsEndpoint(services: DescribeConfigsServices): Endp
         isVisible: (type, name) =>
           hooks.allows(context, "Describe", { type, name }) &&
           hooks.allows(context, "DescribeConfigs", { type, name }),
+        rejections: () =>
+          (services.rejectingLimits?.() ?? []).map((limit) => ({ broker: nodeId, limit })),
       });
       return { results: await mapInSlices(services.clock, request.resources, describe) };
     },

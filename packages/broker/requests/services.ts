@@ -83,6 +83,7 @@ export interface Services {
   readonly random: Random;
   /** What clients may use of this node, and where it is said that one was refused more. */
   readonly bounds: Pick<ThreadBounds, "met">;
+  readonly rejectingLimits?: ThreadBounds["rejectingLimits"];
   /** Absent: no client is singled out by the limit on producer states. */
   readonly floods?: ProducerFloods | undefined;
   /** The heap limit of a reactor, if it is known. */

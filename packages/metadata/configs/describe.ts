@@ -4,7 +4,7 @@
 
 import { COPY_SOURCE_KEY, copySourceOf } from "../copies.ts";
 import { isHiddenKey } from "../extensions/keys.ts";
-import { listState, type Visibility } from "../extensions/listing.ts";
+import { listState, type ListingSources } from "../extensions/listing.ts";
 import type { ClusterImage } from "../image.ts";
 import {
   BROKER_CONFIGS,
@@ -117,11 +117,11 @@ export function describeCopySource(
 export function describeExtensionState(
   image: ClusterImage,
   keys: readonly string[] | null,
-  isVisible: Visibility,
+  sources: ListingSources,
 ): DescribedConfig[] {
   const traits = { type: TYPES.string, readOnly: true, sensitive: false, documentation: null };
   const source = CONFIG_SOURCES.cluster;
-  const entries = listState(image, keys, isVisible);
+  const entries = listState(image, keys, sources);
   return entries.map((entry) => ({ ...entry, ...traits, source, synonyms: [] }));
 }
 

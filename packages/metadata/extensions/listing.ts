@@ -12,6 +12,7 @@ export const LISTING_KEYS = {
   all: "odradek.extension.list.all",
   unreadable: "odradek.extension.list.unreadable",
   oldControllers: "odradek.extension.list.old.controllers",
+  rejections: "odradek.extension.list.rejections",
 } as const;
 
 /** The value of an entry, as JSON. */
@@ -26,15 +27,28 @@ export interface OldController {
   readonly problem: string;
 }
 
+/** A broker has rejected a new producer in the last minute, because of this config's limit. */
+export interface ProducerRejection {
+  readonly broker: number;
+  readonly limit: string;
+}
+
 /** The type of the entries of each listing. */
 export interface Listings {
   readonly all: ListedState;
   readonly unreadable: ListedState;
   readonly oldControllers: OldController;
+  readonly rejections: ProducerRejection;
 }
 
 /** Whether the caller may see the name and the configs of a resource. */
 export type Visibility = (type: "Topic" | "Group", name: string) => boolean;
+
+export interface ListingSources {
+  readonly isVisible: Visibility;
+  /** Absent on a controller. */
+  readonly rejections?: (() => readonly ProducerRejection[]) | undefined;
+}
 
 /** Keeps an entry within the protocol's limit for strings, even if all characters are escaped. */
 const NAME_LENGTH_MAX = 2000;
@@ -43,10 +57,11 @@ const NAME_LENGTH_MAX = 2000;
 export function listState(
   image: ClusterImage,
   keys: readonly string[] | null,
-  isVisible: Visibility,
+  { isVisible, rejections }: ListingSources,
 ): { readonly name: string; readonly value: string | null }[] {
   const requested = Object.values(LISTING_KEYS).filter((name) => keys?.includes(name));
   return requested.flatMap((name) => {
+    if (name === LISTING_KEYS.rejections) return entriesOf(name, rejections?.() ?? []);
     const anonymize = anonymizer();
     const redact = (state: StateEntry) =>
       isDisclosed(state, isVisible) ? state : anonymize(state);

@@ -68,7 +68,9 @@ const ROWS = 4;
 const CELLS = 4096;
 /** Int64s begin at a multiple of their size. */
 const COUNTERS_AT = Math.ceil(GAUGES / 2) * BigInt64Array.BYTES_PER_ELEMENT;
-const ROWS_AT = COUNTERS_AT + BOUNDS.length * BigInt64Array.BYTES_PER_ELEMENT;
+/** Each limit has its count, and then each has the wall-clock time at which it was last reached. */
+const COUNTERS = 2 * BOUNDS.length;
+const ROWS_AT = COUNTERS_AT + COUNTERS * BigInt64Array.BYTES_PER_ELEMENT;
 const BYTES = ROWS_AT + ROWS * CELLS * Int32Array.BYTES_PER_ELEMENT;
 
 export class NodeBounds {
@@ -85,7 +87,7 @@ export class NodeBounds {
     this.memory = memory;
     this.usage = new UsageTable(usage);
     this.#gauges = new Int32Array(counts, 0, GAUGES);
-    this.#counters = new BigInt64Array(counts, COUNTERS_AT, BOUNDS.length);
+    this.#counters = new BigInt64Array(counts, COUNTERS_AT, COUNTERS);
     this.#cells = new Int32Array(counts, ROWS_AT, ROWS * CELLS);
   }
 
@@ -97,8 +99,16 @@ export class NodeBounds {
     return bounds;
   }
 
-  met(bound: Bound): void {
-    Atomics.add(this.#counters, BOUNDS.indexOf(bound), 1n);
+  met(bound: Bound, nowMs = 0): void {
+    const index = BOUNDS.indexOf(bound);
+    Atomics.add(this.#counters, index, 1n);
+    Atomics.store(this.#counters, BOUNDS.length + index, BigInt(Math.floor(nowMs)));
+  }
+
+  /** When the limit was last reached, on the wall clock; undefined if it never was. */
+  lastMetMs(bound: Bound): number | undefined {
+    if (this.count(bound) === 0) return undefined;
+    return Number(Atomics.load(this.#counters, BOUNDS.length + BOUNDS.indexOf(bound)));
   }
 
   /** How often the limit was reached since startup. */

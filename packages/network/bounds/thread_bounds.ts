@@ -16,14 +16,20 @@ const LEVELS: Partial<Record<Bound, "debug" | "info">> = {
   "odradek.connection.queued.max.response.bytes": "debug",
 };
 
+/** These limits can reject every new producer, with an error that clients do not retry. */
+const PRODUCER_LIMITS = ["odradek.producer.states.max", "odradek.transactional.ids.max"] as const;
+const REJECTING_MS = 60_000;
+
 export class ThreadBounds {
   readonly node: NodeBounds;
   readonly bytes: ByteBudget;
   readonly turns: TimeSlices;
   readonly #lines: RareLines;
+  readonly #clock: Clock;
 
   constructor(clock: Clock, logger: Logger, node: NodeBounds = NodeBounds.of()) {
     this.node = node;
+    this.#clock = clock;
     this.bytes = new ByteBudget(node, clock, () => this.#tellFull());
     this.turns = new TimeSlices(clock);
     this.#lines = new RareLines(clock, logger);
@@ -31,9 +37,17 @@ export class ThreadBounds {
 
   /** Counts a reached limit and logs it, rate-limited. `text` ends with the remedy, if any. */
   met(bound: Bound, text: string, fields: object = {}): void {
-    this.node.met(bound);
+    this.node.met(bound, this.#clock.now());
     const level = LEVELS[bound] ?? "warn";
     this.#lines.write(bound, { level, fields: { bound, ...fields }, text });
+  }
+
+  /** The limits at which any thread of the node has rejected a producer in the last minute. */
+  rejectingLimits(): Bound[] {
+    const nowMs = this.#clock.now();
+    return PRODUCER_LIMITS.filter(
+      (limit) => Math.abs(nowMs - (this.node.lastMetMs(limit) ?? Infinity)) < REJECTING_MS,
+    );
   }
 
   #tellFull(): void {

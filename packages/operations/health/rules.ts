@@ -5,7 +5,13 @@ import type { ReportFacts } from "../diagnosis/facts/facts.ts";
 import { errorsFirst, type Finding, finding } from "./finding.ts";
 import type { HealthRule, RuleScope } from "./rule.ts";
 import { certificates } from "./rules/certificates.ts";
-import { deniedClients, metBounds, refusedWrites, throttledClients } from "./rules/clients.ts";
+import {
+  deniedClients,
+  metBounds,
+  refusedWrites,
+  rejectedProducers,
+  throttledClients,
+} from "./rules/clients.ts";
 import { loggedErrors, uncleanEnds } from "./rules/ends.ts";
 import {
   incompleteRestores,
@@ -285,6 +291,12 @@ export const HEALTH_RULES: readonly HealthRule[] = [
     scope: "deep",
     summary: "A quota delays a client's responses by a second or more",
     check: throttledClients,
+  },
+  {
+    code: "rejected-producers",
+    scope: "state",
+    summary: "A broker rejects new producers at its limit of producer states or transactional ids",
+    check: rejectedProducers,
   },
   {
     code: "client-limit",

@@ -548,18 +548,6 @@ for (const [name, wrong, expected] of CASES) {
   });
 }
 
-test("a limit that rejects new producers now is an error, and later a warning", () => {
-  const severityOf = (bound: string, agoMs: number) => {
-    const line = { ...logged("Rejected", 0), timeMs: HEALTHY.manifest.createdMs - agoMs };
-    const facts = { ...HEALTHY, logged: [{ ...line, count: 7, bound }] };
-    return ruleOf("client-limit")?.(facts)[0]?.severity;
-  };
-  assert.is(severityOf("odradek.producer.states.max", 10_000), "error");
-  assert.is(severityOf("odradek.transactional.ids.max", 10_000), "error");
-  assert.is(severityOf("odradek.producer.states.max", 600_000), "warning");
-  assert.is(severityOf("max.connections", 10_000), "warning");
-});
-
 test("a pod that was deleted while it started was not killed", () => {
   const starting = { ...started, msg: "No controller leads the quorum; this node waits" };
   const found = (first: object) =>

@@ -210,7 +210,9 @@ test("the listing keeps the kind and the number of entries whose names are not v
     BASE,
   );
   const list = (isVisible: boolean) =>
-    listState(image, [LISTING_KEYS.all], () => isVisible).flatMap(({ value }) => value ?? []);
+    listState(image, [LISTING_KEYS.all], { isVisible: () => isVisible }).flatMap(
+      ({ value }) => value ?? [],
+    );
   const kindIn = (json: string) => kindOf(JSON.parse(json).resource, JSON.parse(json).key)?.key;
   assert.not.match(list(true).join(), "unauthorized");
   assert.not.match(list(false).join(), /orders|\.old|fairness|validation/);

@@ -9,7 +9,7 @@ import type {
   DescribeConfigsResponse,
 } from "@odradek/protocol/messages/describe_configs";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Visibility } from "../../extensions/listing.ts";
+import type { ListingSources, Visibility } from "../../extensions/listing.ts";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../../image.ts";
 import { problemOfTopicName } from "../../topic_names.ts";
 import { describeLoggers, LOGGER_RESOURCE, type Loggers } from "../altering/logger_settings.ts";
@@ -37,6 +37,7 @@ export interface DescribingNode {
   readonly isAllowed: (type: "Topic" | "Group" | "Cluster", name: string) => boolean;
   /** For resources that the request does not name. Denials are not logged. */
   readonly isVisible: Visibility;
+  readonly rejections?: ListingSources["rejections"];
 }
 
 /**
@@ -139,7 +140,7 @@ function guarded(type: number): ["Topic" | "Group" | "Cluster", ErrorName] {
 }
 
 function describe(
-  { image, config, nodeId, loggers, isVisible }: DescribingNode,
+  { image, config, nodeId, loggers, isVisible, rejections }: DescribingNode,
   { resourceType, resourceName: name, configurationKeys }: Asked,
 ): DescribedConfig[] {
   const overrides = image.configs.get(configKey(resourceType, name)) ?? new Map<string, string>();
@@ -153,7 +154,7 @@ function describe(
       ];
     case CONFIG_RESOURCE.broker:
       if (name === "") {
-        const listing = describeExtensionState(image, configurationKeys, isVisible);
+        const listing = describeExtensionState(image, configurationKeys, { isVisible, rejections });
         return [...describeCluster(config), ...listing];
       }
       checkNode(name, nodeId, ", expected {} or empty string, but received ");

@@ -2,7 +2,11 @@
 // `features/NAME.json`, and reaches the health rules of every tool as the fact of that name.
 
 import { COPY_EPOCH_GAP, COPY_SOURCE_KEY } from "@odradek/metadata/copies";
-import type { ListedState, OldController } from "@odradek/metadata/extensions/listing";
+import type {
+  ListedState,
+  OldController,
+  ProducerRejection,
+} from "@odradek/metadata/extensions/listing";
 import type { LinkStatus } from "@odradek/protocol/messages/odradek/mirrors";
 import { type BackupStatus, describeBackups, hasBackupsEnabled } from "../../backup/backups.ts";
 import { readLinks } from "../../mirroring/requests.ts";
@@ -22,6 +26,8 @@ interface Features {
   readonly extensions: (Omit<ListedState, "key"> & { readonly configName: string })[] | null;
   /** The controllers that must not be voters. Null if no broker reports on that. */
   readonly compatibility: readonly OldController[] | null;
+  /** Null if no broker reports on that. */
+  readonly rejections: readonly ProducerRejection[] | null;
 }
 
 /** A fact is absent if it could not be read. The rule "not-checked" reports that. */
@@ -38,6 +44,10 @@ const READS: { readonly [Name in keyof Features]: FeatureRead<Features[Name]> } 
   compatibility: {
     needs: ["DescribeConfigs"],
     read: (live) => listExtensionState(live.cluster, reachableBrokers(live), "oldControllers"),
+  },
+  rejections: {
+    needs: ["DescribeConfigs"],
+    read: (live) => listExtensionState(live.cluster, reachableBrokers(live), "rejections"),
   },
   restores: { read: readRestores },
   mirrors: {

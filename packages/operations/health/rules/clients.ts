@@ -98,21 +98,30 @@ function recent(
 /** Less often it may be one client that was started twice. */
 const MET_MIN = 3;
 
-/** These limits can reject every new producer, with an error that clients do not retry. */
-const PRODUCER_LIMITS = ["odradek.producer.states.max", "odradek.transactional.ids.max"];
-/** Several times the interval at which a node logs a limit that clients keep reaching. */
-const ONGOING_MS = 60_000;
-
-function rejectsProducers({ manifest }: ReportFacts, line: LoggedLine): boolean {
-  const isOngoing = manifest.createdMs - line.timeMs < ONGOING_MS;
-  return isOngoing && PRODUCER_LIMITS.includes(line.bound ?? "");
-}
+/** Clients do not retry this error, so applications that start now cannot produce. */
+export const rejectedProducers: Rule = ({ rejections }) =>
+  Array.from(
+    Map.groupBy(rejections ?? [], ({ limit }) => limit),
+    ([limit, some]) => ({
+      severity: "error",
+      subject: limit,
+      message: `${counted(
+        "broker",
+        some.map(({ broker }) => `${broker}`),
+      )} rejected new producers in the last minute, because this limit is reached`,
+      remedy:
+        "the broker's log names the clients that create most ids. Fix them, or raise the limit " +
+        `with odradek configs --alter --entity-type brokers --entity-default ` +
+        `--add-config ${limit}=N`,
+      files: ["features/rejections.json"],
+    }),
+  );
 
 export const metBounds: Rule = (facts) =>
   recent(facts, ({ bound }) => bound)
     .filter(([, , count]) => count >= MET_MIN)
     .map(([bound, lines, count]) => ({
-      severity: lines.some((line) => rejectsProducers(facts, line)) ? "error" : "warning",
+      severity: "warning",
       subject: bound,
       message:
         `clients reached this limit about ${count} times in the last hour, most recently: ` +

@@ -65,6 +65,11 @@ export const STATE_CASES: readonly RuleCase[] = [
     { compatibility: [1, 9].map((id) => ({ id, problem: `Controller ${id} is old` })) },
     /^controllers: Controller 1 is old.*restart node 1/,
   ],
+  [
+    "rejected-producers",
+    { rejections: [1, 2].map((broker) => ({ broker, limit: "odradek.producer.states.max" })) },
+    /^odradek.producer.states.max: 2 brokers \(1, 2\) rejected new producers/,
+  ],
   ["mirror", withLink({ isPaused: true }), /^mirrors: Link old is paused/],
   ["hidden-topics", { unknown: [unresponsiveBroker(2)] }, /^brokers: Broker 2 does not respond/],
   ["not-checked", withFailure({ file: "features/", subjects: ["mirrors"] }), /^mirrors: timeout/],
