@@ -11,7 +11,7 @@ import {
 } from "@odradek/client";
 import { CONFIG_SOURCES } from "@odradek/metadata/configs/describe";
 import { OperationFailed } from "../operation.ts";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 import {
   type ClusterState,
   type ConfiguredType,

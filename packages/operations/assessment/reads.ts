@@ -4,7 +4,7 @@ import { BrokerRefused, type Cluster } from "@odradek/client";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
 import { type BrokerPrincipals, PRINCIPALS_KEY } from "@odradek/metadata/access/principals";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 
 /** Resolves with undefined if the broker rejects the request. */
 export function unlessRejected<T>(call: Promise<T>): Promise<T | undefined> {

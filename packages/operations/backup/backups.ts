@@ -4,8 +4,6 @@
 import { type Clock, Fault, sleep } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
-import { CONFIG_RESOURCE } from "@odradek/metadata/image";
-import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { Metadata } from "@odradek/protocol/messages/metadata";
 import {
   AlterBackups,
@@ -14,6 +12,7 @@ import {
 } from "@odradek/protocol/messages/odradek/backup";
 import type { Request, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import type { PointSummary } from "@odradek/protocol/schemas/backup";
+import { isEnabledOn } from "../snapshot/broker_switch.ts";
 import { durationText } from "../texts.ts";
 
 type Body<Api> = Omit<Response<Api>, keyof Response<typeof AlterBackups>>;
@@ -175,13 +174,6 @@ async function findCoordinator(cluster: Cluster): Promise<number | undefined> {
 }
 
 /** It does not retry: after a failure, the caller must start from the brokers that are live. */
-export async function hasBackupsEnabled(cluster: Cluster, node: number): Promise<boolean> {
-  const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: String(node) };
-  const resources = [{ ...resource, configurationKeys: [ENABLE] }];
-  const link = await cluster.link({ node });
-  const { results } = await link.ask(DescribeConfigs, { resources });
-  return results.some(({ errorCode, errorMessage, configs }) => {
-    throwIfRefused(errorCode, errorMessage);
-    return configs.some(({ name, value }) => name === ENABLE && value === "true");
-  });
+export function hasBackupsEnabled(cluster: Cluster, node: number): Promise<boolean> {
+  return isEnabledOn(cluster, node, ENABLE);
 }

@@ -4,7 +4,7 @@ import type { TopicPartition } from "@odradek/base";
 import { type Cluster, type DescribedLogDir, unwrap } from "@odradek/client";
 import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { isDeleted } from "./throttles.ts";
 

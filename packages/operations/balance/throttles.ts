@@ -5,7 +5,7 @@
 import type { TopicPartition } from "@odradek/base";
 import { BrokerRefused, type Cluster, type ConfigChange, unwrap } from "@odradek/client";
 import type { ConfigResource } from "@odradek/client/admin/configs";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 
 export const THROTTLE_RATES = [
   "leader.replication.throttled.rate",

@@ -1,7 +1,7 @@
 // The lag of all groups in records and in seconds, with its trend. Uses only Kafka's APIs.
 
 import type { Cluster } from "@odradek/client";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 import type { Unknown } from "../snapshot/unknown.ts";
 import { type CommittedGroup, groupsAt } from "./committed.ts";
 import { fetchRecordTimes } from "./fetch_times.ts";

@@ -4,7 +4,7 @@ import type { Cluster, ListedGroup } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { RESPONSE_TIMEOUT_MS } from "../snapshot/reachability.ts";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 import type { Unknown } from "../snapshot/unknown.ts";
 import { nodeNames } from "../texts.ts";
 

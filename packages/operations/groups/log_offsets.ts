@@ -9,7 +9,7 @@ import {
   type TopicView,
 } from "@odradek/client";
 import { askLeaderForOffsets } from "@odradek/client/consumer/offsets";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 
 /** By `keyOf`. Retries until the client's timeout, and omits partitions that are still rejected. */
 export async function readLogOffsets(

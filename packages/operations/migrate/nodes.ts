@@ -9,7 +9,7 @@ import { METADATA_VERSION, metadataVersionName } from "@odradek/metadata/feature
 import type { NodeVersions } from "@odradek/network/outgoing/node_versions";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import type { NodeRole } from "@odradek/protocol/node_apis";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 import { brokerOf, type ClusterSnapshot, voterOf } from "../snapshot/snapshot.ts";
 import { isOdradekConfig } from "../snapshot/software.ts";
 

@@ -4,8 +4,8 @@
 import type { Cluster } from "@odradek/client";
 import { DescribeQuorum } from "@odradek/protocol/messages/describe_quorum";
 import { accessAt } from "./access.ts";
-import { checkQuorum, openOwnLink, RESPONSE_TIMEOUT_MS, unlessFailed } from "./reachability.ts";
-import { ifResponding } from "./read.ts";
+import { openOwnLink, quorumAt, RESPONSE_TIMEOUT_MS, unlessFailed } from "./reachability.ts";
+import { ifResponding } from "./responding.ts";
 
 /**
  * True if a broker responds but reaches no active controller. False proves nothing, so safety
@@ -30,7 +30,7 @@ async function probe(cluster: Cluster): Promise<boolean> {
   closedSignal.addEventListener("abort", close);
   try {
     if (closedSignal.aborted || !(await accessAt(link))("Describe")) return false;
-    return !(await checkQuorum(link).then(() => true, unlessFailed));
+    return (await quorumAt(link)) === "lost";
   } finally {
     closedSignal.removeEventListener("abort", close);
     close();

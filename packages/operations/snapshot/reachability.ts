@@ -33,6 +33,19 @@ export async function checkQuorum(link: Link): Promise<void> {
   if ((quorum?.leaderId ?? -1) < 0) throw new Fault("network", "no controller is the leader");
 }
 
+/** A controller can deny what the broker allows, since each node has its own `super.users`. */
+export async function quorumAt(link: Link): Promise<"active" | "denied" | "lost"> {
+  try {
+    await checkQuorum(link);
+    return "active";
+  } catch (error) {
+    unlessFailed(error);
+    const isDenied =
+      error instanceof BrokerRefused && error.error === "CLUSTER_AUTHORIZATION_FAILED";
+    return isDenied ? "denied" : "lost";
+  }
+}
+
 /** Keeps one connection to each broker between readings, which must not overlap. */
 export class ReachabilityProbe implements Disposable {
   readonly #cluster: Cluster;
@@ -56,8 +69,9 @@ export class ReachabilityProbe implements Disposable {
     // A cluster that uses ZooKeeper has no quorum.
     if (first?.link.versionOf(DescribeQuorum) === undefined) return silent;
     if (!first.may("Describe")) return [...silent, QUORUM_DENIED];
-    const hasQuorum = await checkQuorum(first.link).then(() => true, unlessFailed);
-    return hasQuorum ? silent : [NO_QUORUM, ...silent];
+    const quorum = await quorumAt(first.link);
+    if (quorum === "denied") return [...silent, QUORUM_DENIED];
+    return quorum === "active" ? silent : [NO_QUORUM, ...silent];
   }
 
   [Symbol.dispose](): void {

@@ -2,9 +2,9 @@
 // few seconds at most, and is part of the result.
 
 import { unlessAborted, ZERO_UUID } from "@odradek/base";
-import { withTimeout } from "@odradek/base/async/deadline";
 import {
   type Cluster,
+  type DescribedLogDir,
   type DescribedNode,
   type DescribedQuorum,
   type Reassignment,
@@ -12,13 +12,14 @@ import {
   unwrap,
 } from "@odradek/client";
 import { logDirsOf } from "@odradek/client/admin/log_dirs";
-import { BrokerRefused, mayRetry } from "@odradek/client/refused";
+import { BrokerRefused } from "@odradek/client/refused";
 import { MAINTENANCE_KEY, parseBrokerIds } from "@odradek/metadata/maintenance";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
 import { PartitionLookup } from "../partition_lookup.ts";
 import type { ListTopics } from "../topic_metadata.ts";
 import { findHiddenConfigs, findHiddenTopics } from "./hidden_topics.ts";
-import { RESPONSE_TIMEOUT_MS } from "./reachability.ts";
+import { type ReplicaSizes, readReplicaSizes } from "./replica_sizes.ts";
+import { ifResponding } from "./responding.ts";
 import type {
   BrokerSnapshot,
   ClusterSnapshot,
@@ -32,6 +33,8 @@ export interface ReadSnapshotOptions {
   /** Whether to list the replicas of each log directory. Default: true. */
   readonly withSizes?: boolean;
   readonly listTopics?: ListTopics;
+  /** Replaces the listing of replicas with a recent one, which must not reject. */
+  readonly recentSizes?: () => Promise<ReplicaSizes | undefined>;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -44,35 +47,39 @@ const MIN_ISR = "min.insync.replicas";
 /** Requires Describe and DescribeConfigs on the cluster. Topics without them are `unknown`. */
 export function readSnapshot(
   cluster: Cluster,
-  {
-    withSizes = true,
-    listTopics = () => cluster.admin.listTopics(),
-    signal,
-  }: ReadSnapshotOptions = {},
+  { signal, ...options }: ReadSnapshotOptions = {},
 ): Promise<ClusterSnapshot> {
-  const reading = read(cluster, withSizes, listTopics);
+  const reading = read(cluster, options);
   return signal === undefined ? reading : unlessAborted(reading, signal);
 }
 
-async function read(
-  cluster: Cluster,
-  withSizes: boolean,
-  listTopics: ListTopics,
-): Promise<ClusterSnapshot> {
+async function read(cluster: Cluster, options: ReadSnapshotOptions): Promise<ClusterSnapshot> {
   const { admin } = cluster;
+  const { withSizes = true, listTopics = () => admin.listTopics(), recentSizes } = options;
+  // Started first, so that it waits for a dead broker at the same time as the probes.
+  const recent = recentSizes?.();
   const { clusterId, nodes } = await admin.describeCluster({ includeFenced: true });
   // The cached metadata may lack a broker that has just been unfenced.
   cluster.invalidate();
   await cluster.persist(() => cluster.refresh());
   const maintenance = await readMaintenance(cluster);
-  const brokers = await Promise.all(
+  const probed = await Promise.all(
     nodes
       .toSorted((a, b) => a.id - b.id)
       .map(async (node) => ({
-        ...(await readBroker(cluster, node, withSizes)),
+        ...(await probeBroker(cluster, node)),
         isInMaintenance: maintenance.includes(node.id),
       })),
   );
+  const live = probed.filter(({ state }) => state === "live").map(({ id }) => id);
+  const sizes = withSizes ? await (recent ?? readReplicaSizes(cluster, live)) : undefined;
+  const brokers = probed.map((broker): BrokerSnapshot => {
+    if (sizes === undefined || broker.state !== "live") return broker;
+    const listed = sizes.directories.get(broker.id);
+    if (listed !== undefined) return withReplicas(broker, listed);
+    if (recent !== undefined) return broker;
+    return { ...broker, state: "unreachable", isCordoned: false, logDirs: [] };
+  });
   const topics = await listTopics();
   const hiddenTopics = await findHiddenTopics(cluster, topics);
   const hiddenConfigs = await findHiddenConfigs(cluster, topics);
@@ -83,7 +90,7 @@ async function read(
   return {
     clusterId,
     brokers,
-    partitions: partitionsOf(topics, { brokers, minIsr, reassignments }),
+    partitions: partitionsOf(topics, { sizes, minIsr, reassignments }),
     quorum: quorum === undefined ? null : quorumOf(quorum),
     unknown: [
       ...(quorum === undefined ? [NO_QUORUM] : []),
@@ -103,17 +110,14 @@ export async function readMaintenance({ admin }: Cluster): Promise<number[]> {
   return parseBrokerIds(entries.find(({ name }) => name === MAINTENANCE_KEY)?.value ?? "");
 }
 
-async function readBroker(
+/** Only this cheap request has a short timeout: listing many replicas may take longer. */
+async function probeBroker(
   cluster: Cluster,
   { isFenced, ...node }: DescribedNode,
-  withSizes: boolean,
 ): Promise<Omit<BrokerSnapshot, "isInMaintenance">> {
   if (isFenced) return { ...node, state: "fenced", isCordoned: false, logDirs: [] };
-  const describe = (topics: [] | null) =>
-    cluster.ask({ node: node.id }, DescribeLogDirs, { topics, includeTiering: true });
-  // Only the cheap request has a short timeout: listing many replicas may take longer.
-  const probe = await ifResponding(cluster, describe([]));
-  const response = probe && withSizes ? await describe(null).catch(unlessRetriable) : probe;
+  const probe = cluster.ask({ node: node.id }, DescribeLogDirs, { topics: [] });
+  const response = await ifResponding(cluster, probe);
   if (response === undefined) {
     return { ...node, state: "unreachable", isCordoned: false, logDirs: [] };
   }
@@ -132,18 +136,12 @@ async function readBroker(
   return { ...node, state: "live", isCordoned, logDirs };
 }
 
-/** Resolves with undefined if the call is slow or fails with a retriable error. */
-export async function ifResponding<T>(
-  { clock }: Cluster,
-  call: Promise<T>,
-  timeoutMs = RESPONSE_TIMEOUT_MS,
-): Promise<T | undefined> {
-  return await withTimeout(call, { clock, timeoutMs }).catch(unlessRetriable);
-}
-
-function unlessRetriable(error: unknown): undefined {
-  if (!mayRetry(error)) throw error;
-  return undefined;
+function withReplicas(broker: BrokerSnapshot, listed: readonly DescribedLogDir[]): BrokerSnapshot {
+  const logDirs = broker.logDirs.map((directory) => {
+    const replicas = listed.find(({ path }) => path === directory.path)?.replicas ?? [];
+    return { ...directory, replicas };
+  });
+  return { ...broker, logDirs };
 }
 
 /** By topic name. A topic that was deleted meanwhile is missing. */
@@ -169,23 +167,15 @@ export async function readMinIsr(
 }
 
 interface PartitionSources {
-  readonly brokers: readonly BrokerSnapshot[];
+  readonly sizes: ReplicaSizes | undefined;
   readonly minIsr: ReadonlyMap<string, number>;
   readonly reassignments: readonly Reassignment[];
 }
 
 function partitionsOf(
   topics: readonly TopicView[],
-  { brokers, minIsr, reassignments }: PartitionSources,
+  { sizes, minIsr, reassignments }: PartitionSources,
 ): PartitionSnapshot[] {
-  const sizes = new PartitionLookup<number>();
-  const tiered = new PartitionLookup<{ readonly copyBytes: number }>();
-  for (const { replicas } of brokers.flatMap(({ logDirs }) => logDirs)) {
-    for (const one of replicas) {
-      sizes.set(one, Math.max(sizes.get(one) ?? 0, one.sizeBytes));
-      if (one.tiering?.isLeader) tiered.set(one, { copyBytes: one.tiering.copyBytes });
-    }
-  }
   const moving = PartitionLookup.of(reassignments);
   return topics.flatMap(({ name: topic, isInternal, partitions }) => {
     const configured = minIsr.get(topic);
@@ -193,6 +183,7 @@ function partitionsOf(
     return partitions.map(
       ({ partition, leader, inSyncReplicas, offlineReplicas, replicas: listed }) => {
         const key = { topic, partition };
+        const copyBytes = sizes?.copyBytes.get(key);
         const { replicas = listed, adding = NONE, removing = NONE } = moving.get(key) ?? {};
         return {
           topic,
@@ -205,8 +196,8 @@ function partitionsOf(
           adding,
           removing,
           minInSyncReplicas: Math.min(configured, Math.max(1, replicas.length - adding.length)),
-          sizeBytes: sizes.get(key) ?? 0,
-          ...tiered.get(key),
+          sizeBytes: sizes?.local.get(key) ?? 0,
+          ...(copyBytes === undefined ? undefined : { copyBytes }),
         };
       },
     );

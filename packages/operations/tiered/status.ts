@@ -5,7 +5,7 @@ import { keyOf } from "@odradek/base";
 import type { Cluster, DescribedLogDir } from "@odradek/client";
 import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 import { type Unknown, unresponsiveBroker } from "../snapshot/unknown.ts";
 import { counted, placeName } from "../texts.ts";
 import { type TieredPartitionReport, tieredPartitions } from "./problems.ts";

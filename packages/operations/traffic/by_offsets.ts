@@ -1,6 +1,6 @@
 // Derives a broker's inbound traffic from Kafka's APIs: the growth of end offsets and log sizes.
 
-import { keyOf, sleep } from "@odradek/base";
+import { keyOf, sleep, type TopicPartition } from "@odradek/base";
 import { BrokerRefused, type Cluster, type TopicView } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
@@ -14,39 +14,50 @@ export interface ByOffsetsOptions {
   readonly node: number;
   readonly topics: readonly TopicView[];
   readonly windowMs: number;
+  /** Schedules each of the two samples. Resolves with undefined if the broker is too slow. */
+  readonly sample: <T>(read: () => Promise<T>) => Promise<T | undefined>;
   readonly signal: AbortSignal | undefined;
 }
 
-/** Throws Fault "network" if the broker is unreachable. */
+/** Returns undefined if the broker is unreachable. */
 export async function measureByOffsets(
   cluster: Cluster,
-  { node, topics, windowMs, signal }: ByOffsetsOptions,
-): Promise<BrokerReading> {
+  { node, topics, windowMs, sample, signal }: ByOffsetsOptions,
+): Promise<BrokerReading | undefined> {
   const led = partitionsLedBy(node, topics);
-  const may = await accessAt(await cluster.link({ node }));
-  const read = async () => {
+  const before = await sample(async () => {
+    const may = await accessAt(await cluster.link({ node }));
     const [ends, sizes] = await Promise.all([
       endOffsetsAt(cluster, node, led),
-      may("Describe") ? sizesAt(cluster, node) : undefined,
+      may("Describe") ? sizesAt(cluster, node, null) : undefined,
     ]);
     return { ends, sizes, atMs: cluster.clock.monotonic() };
-  };
-  const before = await read();
+  });
+  if (before === undefined) return undefined;
   await sleep(cluster.clock, windowMs, signal);
-  const after = await read();
+  const after = await sample(async () => {
+    const ends = await endOffsetsAt(cluster, node, led);
+    const atMs = cluster.clock.monotonic();
+    const grown = led.filter(
+      (one) => (ends.get(keyOf(one)) ?? -1) > (before.ends.get(keyOf(one)) ?? Infinity),
+    );
+    const needsSizes = before.sizes !== undefined && grown.length > 0;
+    const sizes = needsSizes ? await sizesAt(cluster, node, grown) : undefined;
+    return { ends, grown, sizes, atMs };
+  });
+  if (after === undefined) return undefined;
   const rateOf = (first: number | undefined, last: number | undefined): number | null => {
     // Retention and compaction shrink a log, which hides what was written to it.
     if (first === undefined || last === undefined || last < first) return null;
     return (1000 * (last - first)) / (after.atMs - before.atMs);
   };
-  const partitions = led.flatMap((which): PartitionRates[] => {
+  const partitions = after.grown.map((which): PartitionRates => {
     const key = keyOf(which);
     const recordsInRate = rateOf(before.ends.get(key), after.ends.get(key));
-    if (!recordsInRate) return [];
     const bytesInRate = rateOf(before.sizes?.bytes.get(which), after.sizes?.bytes.get(which));
-    return [{ ...which, recordsInRate, bytesInRate, bytesOutRate: null }];
+    return { ...which, recordsInRate, bytesInRate, bytesOutRate: null };
   });
-  const sizeBytes = after.sizes?.totalBytes ?? null;
+  const sizeBytes = before.sizes?.totalBytes ?? null;
   return { source: "offsets", partitions, clients: [], sizeBytes, connections: null };
 }
 
@@ -55,14 +66,27 @@ interface ReplicaSizes {
   totalBytes: number;
 }
 
-/** Undefined without Describe on the cluster. */
-async function sizesAt(cluster: Cluster, node: number): Promise<ReplicaSizes | undefined> {
+/** With `wanted` null, of all replicas. Returns undefined without Describe on the cluster. */
+async function sizesAt(
+  cluster: Cluster,
+  node: number,
+  wanted: readonly TopicPartition[] | null,
+): Promise<ReplicaSizes | undefined> {
+  const topics =
+    wanted &&
+    Array.from(
+      Map.groupBy(wanted, ({ topic }) => topic),
+      ([topic, some]) => ({
+        topic,
+        partitions: some.map(({ partition }) => partition),
+      }),
+    );
   try {
-    const response = await cluster.ask({ node }, DescribeLogDirs, { topics: null });
+    const response = await cluster.ask({ node }, DescribeLogDirs, { topics });
     if (response.results.length === 0) return undefined;
     throwIfRefused(response.errorCode);
     const sizes = { bytes: new PartitionLookup<number>(), totalBytes: 0 };
-    for (const { name: topic, partitions } of response.results.flatMap(({ topics }) => topics)) {
+    for (const { name: topic, partitions } of response.results.flatMap((one) => one.topics)) {
       for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
         if (isFutureKey) continue;
         sizes.bytes.set({ topic, partition }, Number(partitionSize));

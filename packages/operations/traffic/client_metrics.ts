@@ -6,7 +6,7 @@ import {
   CLIENT_METRICS_FILE,
   type PushingClient,
 } from "@odradek/protocol/messages/odradek/client_metrics_report";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 
 export interface ClientInstance extends PushingClient {
   /** The broker that received the last push. */

@@ -6,7 +6,7 @@ import {
   HISTORY_FILE,
   type HistorySample,
 } from "@odradek/protocol/messages/odradek/history_report";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
 
 export interface HistoryPoint {
   readonly timeMs: number;

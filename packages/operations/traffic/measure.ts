@@ -11,7 +11,8 @@ import {
   type TrafficReport,
 } from "@odradek/protocol/messages/odradek/traffic_report";
 import { accessAt } from "../snapshot/access.ts";
-import { ifResponding } from "../snapshot/read.ts";
+import { ifResponding } from "../snapshot/responding.ts";
+import { staggered } from "../snapshot/staggered.ts";
 import type { ListTopics } from "../topic_metadata.ts";
 import { measureByOffsets } from "./by_offsets.ts";
 import { type BrokerReading, type PartitionRates, type TrafficRates, sumOfRates } from "./rates.ts";
@@ -41,7 +42,7 @@ export interface MeasureOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const WINDOW_MS = 2000;
+export const WINDOW_MS = 2000;
 /** The time beyond the window after which a broker counts as down. */
 const GRACE_MS = 5000;
 const NO_COUNTERS =
@@ -87,13 +88,17 @@ export class TrafficMeter implements Disposable {
     const topics = await this.#listTopics();
     // The cached metadata may lack a broker that has just been unfenced.
     cluster.invalidate();
-    const read = async ({ id: node }: DescribedNode): Promise<BrokerReading> =>
-      (await this.#report(node, windowMs, signal)) ??
-      (await measureByOffsets(cluster, { node, topics, windowMs, signal }));
+    const gate = staggered(cluster.clock);
+    const sample = <T>(read: () => Promise<T>) =>
+      gate(() => ifResponding(cluster, read(), GRACE_MS));
+    const read = async ({ id: node }: DescribedNode): Promise<BrokerReading | undefined> => {
+      const reporting = this.#report(node, windowMs, signal);
+      const report = await ifResponding(cluster, reporting, windowMs + GRACE_MS);
+      if (report !== null) return report;
+      return await measureByOffsets(cluster, { node, topics, windowMs, sample, signal });
+    };
     const readings = await Promise.all(
-      nodes.map((node) =>
-        node.isFenced ? undefined : ifResponding(cluster, read(node), windowMs + GRACE_MS),
-      ),
+      nodes.map((node) => (node.isFenced ? undefined : read(node))),
     );
     const partitions = Map.groupBy(
       readings.flatMap((one) => one?.partitions ?? []),
@@ -112,18 +117,18 @@ export class TrafficMeter implements Disposable {
     };
   }
 
-  /** Undefined if the broker has no counters for this client. */
+  /** Null if the broker has no counters for this client. */
   async #report(
     node: number,
     windowMs: number,
     signal: AbortSignal | undefined,
-  ): Promise<BrokerReading | undefined> {
+  ): Promise<BrokerReading | null> {
     const lack = this.#lacks.get(node);
-    if (typeof lack === "string") return undefined;
+    if (typeof lack === "string") return null;
     const link = await this.#cluster.link({ node, lane: this.#lane });
     if (lack === undefined && !(await accessAt(link))("DescribeConfigs")) {
       this.#lacks.set(node, NO_PERMISSION);
-      return undefined;
+      return null;
     }
     const options = { windowMs, timeoutMs: windowMs + GRACE_MS, signal };
     try {
@@ -142,7 +147,7 @@ export class TrafficMeter implements Disposable {
         this.#lacks.set(node, NO_COUNTERS);
       }
     }
-    return undefined;
+    return null;
   }
 }
 

@@ -21,16 +21,25 @@ interface Attempt<T> {
   pausedUntilMs: number;
 }
 
+export interface ReadingPace {
+  readonly maxAgeMs: number;
+  /** The part of a reading's duration in which it only waits. Default: 0. */
+  readonly waitMs?: number;
+  /** Multiplies the longest pause, for a value that cannot hide an outage. Default: 1. */
+  readonly pauseScale?: () => number;
+}
+
 export class CachedReading<T> {
   readonly #clock: Clock;
-  readonly #maxAgeMs: number;
   readonly #read: () => Promise<T>;
+  readonly #pace: ReadingPace;
   #attempt: Attempt<T> | undefined;
   #last: { readonly value: T | undefined; readonly staleAtMs: number } | undefined;
 
-  constructor(clock: Clock, maxAgeMs: number, read: () => Promise<T>) {
+  /** A number stands for `maxAgeMs`. */
+  constructor(clock: Clock, pace: number | ReadingPace, read: () => Promise<T>) {
     this.#clock = clock;
-    this.#maxAgeMs = maxAgeMs;
+    this.#pace = typeof pace === "number" ? { maxAgeMs: pace } : pace;
     this.#read = read;
   }
 
@@ -60,8 +69,10 @@ export class CachedReading<T> {
     const settle = (outcome: { readonly value: T } | undefined): void => {
       const nowMs = this.#clock.monotonic();
       const tookMs = nowMs - startMs;
-      const pauseMs = outcome ? Math.min(DUTY_FACTOR * tookMs, PAUSE_MS_MAX) : 0;
-      attempt.expiresAtMs = nowMs + Math.max(this.#maxAgeMs, pauseMs);
+      const { maxAgeMs, waitMs = 0, pauseScale } = this.#pace;
+      const pauseMsMax = outcome ? PAUSE_MS_MAX * (pauseScale?.() ?? 1) : 0;
+      const pauseMs = Math.min(DUTY_FACTOR * Math.max(0, tookMs - waitMs), pauseMsMax);
+      attempt.expiresAtMs = nowMs + Math.max(maxAgeMs, pauseMs);
       attempt.pausedUntilMs = nowMs + pauseMs;
       if (this.#attempt !== attempt) return;
       this.#last = outcome && { ...outcome, staleAtMs: attempt.expiresAtMs + POLL_MS_MAX + tookMs };

@@ -44,4 +44,21 @@ test("latest reuses only an expensive value, and releaseIfIdle keeps a recent on
   assert.is(await clock.runFor(reading.within(0)), 3);
 });
 
+test("the pause ignores the time that a reading waits, and can grow with the cluster", async () => {
+  const readsInAMinute = async (readMs: number, cost: object) => {
+    const clock = new SimulatedClock();
+    let reads = 0;
+    const read = () => sleep(clock, readMs).then(() => ++reads);
+    const reading = new CachedReading(clock, { maxAgeMs: 2000, ...cost }, read);
+    while (clock.monotonic() < 60_000) {
+      await clock.runFor(reading.get());
+      await clock.runUntil(clock.monotonic() + 1000);
+    }
+    return reads;
+  };
+  assert.is(await readsInAMinute(2000, { waitMs: 2000 }), 15);
+  assert.is(await readsInAMinute(10_000, {}), 3);
+  assert.is(await readsInAMinute(10_000, { pauseScale: () => 10 }), 1);
+});
+
 test.run();

@@ -13,21 +13,20 @@ import { PartitionLookup } from "@odradek/operations/partition_lookup";
 import { readAccess } from "@odradek/operations/snapshot/access";
 import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import { confirmLostQuorum } from "@odradek/operations/snapshot/lost_quorum";
-import { ReachabilityProbe } from "@odradek/operations/snapshot/reachability";
-import { ifResponding, readSnapshot } from "@odradek/operations/snapshot/read";
+import { ReachabilityProbe, RESPONSE_TIMEOUT_MS } from "@odradek/operations/snapshot/reachability";
+import { readSnapshot } from "@odradek/operations/snapshot/read";
+import { type ReplicaSizes, readReplicaSizes } from "@odradek/operations/snapshot/replica_sizes";
 import type { ClusterSnapshot } from "@odradek/operations/snapshot/snapshot";
 import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import { type ClientMetrics, readClientMetrics } from "@odradek/operations/traffic/client_metrics";
 import { type HistoryPoint, readHistory } from "@odradek/operations/traffic/history";
-import { type ClusterTraffic, TrafficMeter } from "@odradek/operations/traffic/measure";
+import { type ClusterTraffic, TrafficMeter, WINDOW_MS } from "@odradek/operations/traffic/measure";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { type TieredPartitionReport, tieredPartitions } from "@odradek/operations/tiered/problems";
-import { CachedReading } from "./cached_reading.ts";
+import { CachedReading, type ReadingPace } from "./cached_reading.ts";
 import { memoized } from "./memoized.ts";
 
-export interface PartitionSizes {
-  /** The local size of each partition's largest replica. */
-  readonly local: PartitionLookup<number>;
+export interface PartitionSizes extends ReplicaSizes {
   readonly tiered: PartitionLookup<TieredPartitionReport>;
 }
 
@@ -37,7 +36,10 @@ export type TrafficReading = Omit<ClusterTraffic, "topics">;
 /** How long cluster state is cached. Each refresh takes a reactor's time from producers. */
 export const STATE_MS = 4000;
 const METER_RETRY_MS = 10_000;
-const UNREACHABLE_MS = 2000;
+/** Beyond this size, sizes and rates are refreshed less often, in proportion. */
+const PARTITIONS_AT_FULL_RATE = 20_000;
+/** A page waits this long for the first sizes. */
+const SIZES_WAIT_MS = 30_000;
 
 /** Brokers do not mark the registry's topic as internal, but no application has created it. */
 function markInternal(topic: TopicView): TopicView {
@@ -83,10 +85,13 @@ export class ClusterReadings implements Disposable {
   readonly #listTopics = (): Promise<readonly TopicView[]> => this.topics.latest();
   #trafficMeter: TrafficMeter;
   #meterRenewalMs = 0;
+  #partitionCount = 0;
 
   constructor(cluster: Cluster) {
     const { admin, clock } = cluster;
-    const every = <T>(ms: number, read: () => Promise<T>) => new CachedReading(clock, ms, read);
+    const every = <T>(pace: number | ReadingPace, read: () => Promise<T>) =>
+      new CachedReading(clock, pace, read);
+    const pauseScale = (): number => Math.max(1, this.#partitionCount / PARTITIONS_AT_FULL_RATE);
     // Brokers log each denial, so a request that would be denied is not sent.
     const requiring =
       <T>(operation: "Describe" | "DescribeConfigs", read: () => Promise<T>) =>
@@ -99,17 +104,23 @@ export class ClusterReadings implements Disposable {
     this.#probe = new ReachabilityProbe(cluster);
     this.#trafficMeter = new TrafficMeter(cluster, this.#listTopics);
     this.nodes = every(STATE_MS, () => admin.describeCluster({ includeFenced: true }));
-    this.topics = every(STATE_MS, async () => (await admin.listTopics()).map(markInternal));
+    this.topics = every(STATE_MS, async () => {
+      const topics = (await admin.listTopics()).map(markInternal);
+      this.#partitionCount = partitionCounts(topics).partitions;
+      return topics;
+    });
     this.quorum = every(
       STATE_MS,
       requiring("Describe", () => admin.describeQuorum()),
     );
     this.sizes = every(
-      8000,
+      { maxAgeMs: STATE_MS, pauseScale },
       requiring("Describe", () => this.#readSizes()),
     );
-    this.snapshot = every(STATE_MS, () => readSnapshot(cluster, { listTopics }));
-    this.traffic = every(2000, () => this.#measureTraffic());
+    const recentSizes = () => this.sizes.within(SIZES_WAIT_MS);
+    this.snapshot = every(STATE_MS, () => readSnapshot(cluster, { listTopics, recentSizes }));
+    const trafficPace = { maxAgeMs: 2000, waitMs: WINDOW_MS, pauseScale };
+    this.traffic = every(trafficPace, () => this.#measureTraffic());
     this.clientInstances = every(2000, () => readClientMetrics(cluster));
     this.history = every(
       5000,
@@ -209,21 +220,8 @@ export class ClusterReadings implements Disposable {
   }
 
   async #readSizes(): Promise<PartitionSizes> {
-    const cluster = this.#cluster;
-    const nodes = await cluster.nodes();
-    const local = new PartitionLookup<number>();
-    // Each response is reduced as it arrives, so that they are never all in memory.
-    const tieredOn = async ({ id }: { readonly id: number }) => {
-      const described = await ifResponding(
-        cluster,
-        cluster.admin.describeLogDirs(id),
-        UNREACHABLE_MS,
-      );
-      const replicas = described?.flatMap((one) => one.replicas) ?? [];
-      for (const one of replicas) local.set(one, Math.max(local.get(one) ?? 0, one.sizeBytes));
-      return [id, [{ replicas: replicas.filter(({ tiering }) => tiering) }]] as const;
-    };
-    const tiered = tieredPartitions(await Promise.all(nodes.map(tieredOn)));
-    return { local, tiered: PartitionLookup.of(tiered) };
+    const ids = (await this.#cluster.nodes()).map(({ id }) => id);
+    const sizes = await readReplicaSizes(this.#cluster, ids, RESPONSE_TIMEOUT_MS);
+    return { ...sizes, tiered: PartitionLookup.of(tieredPartitions(sizes.directories)) };
   }
 }

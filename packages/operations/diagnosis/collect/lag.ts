@@ -4,7 +4,7 @@ import { fetchRecordTimes } from "../../groups/fetch_times.ts";
 import { type GroupPosition, lagAt, type PartitionLag, withRecordAges } from "../../groups/lag.ts";
 import { sampleEndOffsets } from "../../groups/log_offsets.ts";
 import type { Position } from "../../groups/record_times.ts";
-import { ifResponding } from "../../snapshot/read.ts";
+import { ifResponding } from "../../snapshot/responding.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
 /** Records are fetched only to recognize trailing markers, and a larger lag has other causes. */

@@ -9,8 +9,13 @@ import {
   type TopicPartition,
   type TopicView,
 } from "@odradek/client";
+import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { askLeaderForOffsets } from "@odradek/client/consumer/offsets";
+import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
+import { accessAt } from "../../snapshot/access.ts";
+import { isEnabledOn } from "../../snapshot/broker_switch.ts";
 import { findHiddenConfigs, findHiddenTopics } from "../../snapshot/hidden_topics.ts";
+import { staggered } from "../../snapshot/staggered.ts";
 import { partitionsLedBy } from "../../topic_metadata.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, document, jsonLines } from "./lines.ts";
@@ -25,6 +30,7 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
   const { admin, servers, nodes } = live;
   const common = { section: "topics", folder: "topics/", source: servers, limitMs: LIMIT_MS };
   const brokers = nodes.filter(({ role }) => role === "broker");
+  const gate = staggered(live.cluster.clock);
   return [
     {
       ...common,
@@ -34,7 +40,8 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
         const topics = await live.topics();
-        await save("topics/partitions.jsonl", partitionLines(live, topics));
+        const listed = live.isBrief ? troubledTopics(live, topics) : topics;
+        await save("topics/partitions.jsonl", partitionLines(live, listed));
         const unknown = [
           ...(await findHiddenTopics(live.cluster, topics, { isPolled: true })),
           ...(await findHiddenConfigs(live.cluster, topics)),
@@ -57,8 +64,9 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
         source: nodeSource(node),
         async collect(save) {
           if (node.trouble !== undefined) throw new Error(node.trouble);
-          const rows = offsets(live, node.id, partitionsLedBy(node.id, await live.topics()));
-          await save(`topics/offsets-${node.id}.jsonl`, jsonLines(rows));
+          const topics = await live.topics();
+          const rows = () => offsets(live, node.id, partitionsLedBy(node.id, topics));
+          await gate(() => save(`topics/offsets-${node.id}.jsonl`, jsonLines(rows())));
         },
       },
       {
@@ -68,13 +76,23 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
         source: nodeSource(node),
         async collect(save) {
           if (node.trouble !== undefined) throw new Error(node.trouble);
-          const all = await admin.describeLogDirs(node.id);
-          const directories = live.isBrief ? all.map(withTieredReplicas) : all;
+          const directories = await gate(() => logDirectories(live, node.id));
           await save(`topics/log-dirs-${node.id}.json`, document(directories));
         },
       },
     ]),
   ];
+}
+
+/** The topics that a health rule can have a finding about. */
+function troubledTopics({ nodes }: LiveCluster, topics: readonly TopicView[]): TopicView[] {
+  const reachable = new Set(nodes.filter(({ trouble }) => !trouble).map(({ id }) => id));
+  return topics.filter(({ partitions }) =>
+    partitions.some(
+      ({ leader = -1, replicas, inSyncReplicas }) =>
+        !reachable.has(leader) || inSyncReplicas.length < replicas.length,
+    ),
+  );
 }
 
 /** Only DescribeTopicPartitions has the eligible leaders, which matter for offline partitions. */
@@ -98,21 +116,36 @@ async function* partitionLines({ admin, isBrief }: LiveCluster, topics: readonly
   }
 }
 
-/** The health rules look at no other replicas. */
-function withTieredReplicas(directory: DescribedLogDir): DescribedLogDir {
-  return { ...directory, replicas: directory.replicas.filter(({ tiering }) => tiering) };
+/** The health rules need only the tiered replicas. */
+async function logDirectories(live: LiveCluster, node: number): Promise<DescribedLogDir[]> {
+  const { cluster, admin, isBrief } = live;
+  if (!isBrief) return await admin.describeLogDirs(node);
+  const mayBeTiered = async (): Promise<boolean> =>
+    !(await accessAt(await cluster.link({ node })))("DescribeConfigs") ||
+    (await isEnabledOn(cluster, node, "remote.log.storage.system.enable"));
+  const response = await cluster.persist(async () => {
+    const topics = (await mayBeTiered()) ? null : [];
+    return await cluster.ask({ node }, DescribeLogDirs, { topics, includeTiering: true });
+  });
+  return logDirsOf(response).map((directory) => ({
+    ...directory,
+    replicas: directory.replicas.filter(({ tiering }) => tiering),
+  }));
 }
 
-/** Asks one leader for the first offsets, the high watermarks and the last stable offsets. */
+/**
+ * Reads the log start offsets, high watermarks and last stable offsets from one leader. The health
+ * rules need only the partitions with open transactions.
+ */
 async function* offsets(
-  { cluster, admin }: LiveCluster,
+  { cluster, admin, isBrief }: LiveCluster,
   leader: number,
   led: readonly TopicPartition[],
 ) {
   for (const some of chunks(led, PARTITIONS_PER_REQUEST)) {
     const at = (timestamp: number) => some.map((one) => ({ ...one, timestamp }));
     const [first, end, stable] = await Promise.all([
-      askLeaderForOffsets(cluster, at(OFFSET_TIMES.earliest), { leader }),
+      isBrief ? new Map() : askLeaderForOffsets(cluster, at(OFFSET_TIMES.earliest), { leader }),
       askLeaderForOffsets(cluster, at(OFFSET_TIMES.latest), { leader }),
       askLeaderForOffsets(cluster, at(OFFSET_TIMES.latest), {
         leader,
@@ -128,7 +161,7 @@ async function* offsets(
     }));
     const open = rows.filter(({ highWatermark, lastStable }) => highWatermark !== lastStable);
     const producers = open.length === 0 ? undefined : await admin.describeProducers(open);
-    for (const row of rows) {
+    for (const row of isBrief ? open : rows) {
       const told = producers?.get(row);
       const writing = told === undefined || told instanceof BrokerRefused ? [] : told;
       const transactions = writing.filter(({ transactionStart }) => transactionStart !== undefined);

@@ -21,7 +21,11 @@ const OUTAGE_CODES: readonly string[] = ["node-down", "no-quorum", "broker-witho
 export function withUnknown(findings: readonly Finding[], unknown: readonly Unknown[]): Finding[] {
   if (findings.some(({ code }) => OUTAGE_CODES.includes(code))) return [...findings];
   const added = unknown
-    .map((one) => finding("not-checked", describeUnknown(one)))
+    .map((one) =>
+      one.cause === "quorum"
+        ? finding("no-quorum", { ...describeUnknown(one), severity: "error" })
+        : finding("not-checked", describeUnknown(one)),
+    )
     .filter(({ message }) => !findings.some((known) => known.message === message));
   return [...added, ...findings];
 }
