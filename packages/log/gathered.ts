@@ -30,7 +30,8 @@ export class GatheredBatches {
    */
   mayTake(batch: Batch): boolean {
     const ahead = { batchCount: this.#batches.length, sizeBytes: this.#sizeBytes };
-    return !this.#log.mustRoll([batch], ahead);
+    const mustWait = this.#log.segments.at(-1)?.file.isWriteSlow(0) === true;
+    return !mustWait && !this.#log.mustRoll([batch], ahead);
   }
 
   /** Validates a client's batch as `ProducerStates.check` would after the others are written. */

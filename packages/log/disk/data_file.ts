@@ -27,6 +27,9 @@ const SLOW_WRITE_BYTES = 128 * 1024;
 /** A smaller read is cheap to copy, so it never displaces another file's window. */
 const DISPLACING_READ_BYTES = 32 * 1024;
 
+/** Writes that cannot wait keep at most this many further files of a stalled disk open. */
+const STALLED_EXCESS_MAX = 96;
+
 /** What all files of a thread share. */
 export interface DiskContext {
   readonly windows: WindowPool;
@@ -126,7 +129,9 @@ export class DiskFile implements DataFile, Reopenable {
 
   /** Throws Fault "process", as for any other shortage of descriptors. */
   #checkSyncQueue(): void {
-    if (this.#isUnsynced || !this.#context.unsynced.isOverloaded(this.path)) return;
+    const { unsynced, descriptors } = this.#context;
+    if (this.#isUnsynced || !unsynced.isStalled(this.path)) return;
+    if (descriptors.excess < STALLED_EXCESS_MAX) return;
     throw new Fault(
       "process",
       `Cannot write "${this.path}": too many open files wait for a sync of its stalled disk. ` +
@@ -357,21 +362,23 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   /** Closes only the descriptor; windows need none. The next write or sync reports a failure. */
-  closeNow(): void {
+  closeNow(): boolean {
     const { descriptors, unsynced, mayWait } = this.#context;
     const fd = this.#fd;
+    const needsSync = fd !== undefined && this.#isUnsynced && !unsynced.pin(this, fd);
+    if (needsSync && unsynced.isFull(this.path)) return false;
     descriptors.closed(this);
-    if (fd === undefined) return;
+    if (fd === undefined) return true;
     this.#fd = undefined;
-    if (this.#isUnsynced && !unsynced.pin(this, fd)) {
-      if (!mayWait) {
-        unsynced.syncLater(this.path, () => (this.#lateSync = this.#syncAndClose(fd)));
-        this.#isUnsynced = false;
-        return;
-      }
-      this.#keepError("sync", () => this.#syncNow(fd));
+    if (needsSync && !mayWait) {
+      const sync = (): Promise<void> => (this.#lateSync = this.#syncAndClose(fd));
+      unsynced.syncLater(this.path, sync, () => descriptors.trim());
+      this.#isUnsynced = false;
+      return true;
     }
+    if (needsSync) this.#keepError("sync", () => this.#syncNow(fd));
     this.#keepError("close", () => closeSync(fd));
+    return true;
   }
 
   async #syncAndClose(fd: number): Promise<void> {

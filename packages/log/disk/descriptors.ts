@@ -9,10 +9,14 @@ export interface Reopenable {
   readonly isBusy: boolean;
   /** It has bytes of which no sync has told whether the disk took them. */
   readonly isUnsynced: boolean;
-  closeNow(): void;
+  /** Returns false if it must stay open, because it cannot be queued for a sync yet. */
+  closeNow(): boolean;
 }
 
 type Row = Set<Reopenable>;
+
+/** A search ends after this many files that must stay open. Those of other disks may follow. */
+const DECLINED_MAX = 16;
 
 export class DescriptorPool {
   readonly #synced: Row = new Set();
@@ -28,6 +32,11 @@ export class DescriptorPool {
 
   get count(): number {
     return this.#synced.size + this.#unsynced.size;
+  }
+
+  /** The open files beyond the limit. */
+  get excess(): number {
+    return this.count - this.#countMax();
   }
 
   /** More than it may keep are there for as long as all of them are busy. */
@@ -60,9 +69,7 @@ export class DescriptorPool {
     let left = Math.ceil(count / 4);
     for (const file of [...this.#synced, ...this.#unsynced]) {
       if (left === 0) break;
-      if (file.isBusy) continue;
-      file.closeNow();
-      left--;
+      if (!file.isBusy && file.closeNow()) left--;
     }
     return this.count < count;
   }
@@ -72,12 +79,13 @@ export class DescriptorPool {
     const countMax = this.#countMax();
     // An unused iterator would retain every table that its set has outgrown.
     if (this.count < countMax) this.#cursors.delete(row);
+    let declined = 0;
     for (let left = 2 * row.size; left > 0 && this.count >= countMax; left--) {
       const file = this.#next(row);
       if (file === undefined) return;
       if (file.isBusy) continue;
       if (!file.wasUsed) {
-        file.closeNow();
+        if (!file.closeNow() && ++declined === DECLINED_MAX) return;
         continue;
       }
       file.wasUsed = false;

@@ -30,9 +30,10 @@ class File implements Reopenable {
     this.#pool.opened(this);
   }
 
-  closeNow(): void {
+  closeNow(): boolean {
     this.isOpen = false;
     this.#pool.closed(this);
+    return true;
   }
 }
 

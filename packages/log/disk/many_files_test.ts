@@ -1,6 +1,6 @@
 // More files in use than a thread has windows or descriptors for.
 
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DataFile, Fault, type MappedPlace, systemClock } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";
@@ -112,7 +112,7 @@ test("each log directory has its own queue of background syncs", () => {
   const unsynced = new UnsyncedFiles(() => 0, new SimulatedClock());
   const started: string[] = [];
   const hang = (path: string): void =>
-    unsynced.syncLater(path, () => new Promise(() => started.push(path)));
+    unsynced.syncLater(path, () => new Promise(() => started.push(path)), assert.unreachable);
   let queued = 0;
   while (queued < 1000 && !unsynced.isFull("/a/t-0/0.log")) hang(`/a/t-${queued++}/0.log`);
   hang("/b/t-0/0.log");
@@ -142,6 +142,22 @@ test("a burst of appends waits for the background syncs, and the thread makes no
     assert.equal(inFirstTurn, [33, 0]);
     for (const { path } of files) assert.equal([...readFileSync(path)], [7]);
   }));
+
+linuxTest("writes that cannot wait keep at most one descriptor for each file", () =>
+  inTemporaryDirectory(async (directory) => {
+    const disk = diskFiles({ clock: new SimulatedClock(), descriptorsMax: 8, pinsMax: () => 0 });
+    const files = Array.from({ length: 100 }, (_, i) => {
+      writeFileSync(join(directory, `${i}`), "");
+      return disk.known(join(directory, `${i}`), 0);
+    });
+    const before = readdirSync("/proc/self/fd").length;
+    for (let at = 0; at < 5; at++) for (const file of files) file.write([Uint8Array.of(7)], at);
+    const opened = readdirSync("/proc/self/fd").length - before;
+    for (const file of files) await file.sync();
+    for (const file of files) await file.close();
+    assert.ok(opened <= 100 + 32, `${opened} descriptors`);
+  }),
+);
 
 test("a stalled disk rejects writes to further files, and no file is closed unsynced", () =>
   inTemporaryDirectory(async (directory) => {

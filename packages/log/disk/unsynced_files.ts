@@ -8,8 +8,8 @@
 // 4. The file is reopened, and its sync succeeds although the bytes are lost.
 //
 // Without a free pin, the descriptor stays open until a background sync has its result. A file
-// is never closed unsynced, and the thread never waits for the disk. Instead, appends to further
-// files wait while many syncs are queued, and other writes fail if the disk is stalled.
+// is never closed unsynced, and the thread never waits for the disk. While the queue of syncs is
+// full, such files stay open, and appends to closed files wait.
 
 import { dirname } from "node:path";
 import type { Clock } from "@odradek/base";
@@ -19,10 +19,8 @@ import { pinInode, unpinInode } from "@odradek/native/files/inode_pin";
 /** A pin is one mapping. All reactors together use a quarter of the default `vm.max_map_count`. */
 export const PINS_MAX_OF_ALL = 16_384;
 
-/** The queue length from which appends wait. These descriptors exceed the thread's limit. */
+/** Descriptors of one log directory that may wait for a sync, beyond the thread's limit. */
 const QUEUED_MAX = 32;
-/** The queue length from which no further file of a stalled disk may become unsynced. */
-const OVERLOADED_MIN = 128;
 /** A disk that has not completed a sync in this time may be hung. */
 const STALLED_MS = 1000;
 
@@ -57,14 +55,13 @@ export class UnsyncedFiles {
     return this.#queues.size === 0 ? undefined : this.#queues.get(logDirectoryOf(path));
   }
 
-  /** Whether so many descriptors wait for a stalled disk that this file must stay synced. */
-  isOverloaded(path: string): boolean {
+  /** Whether a background sync of this file's disk is taking so long that it may be hung. */
+  isStalled(path: string): boolean {
     const queue = this.#queueOf(path);
-    if (queue === undefined || queue.length < OVERLOADED_MIN) return false;
-    return this.#clock.monotonic() - queue.sinceMs > STALLED_MS;
+    return queue !== undefined && this.#clock.monotonic() - queue.sinceMs > STALLED_MS;
   }
 
-  /** Whether an append must wait for `vacancy` before it opens this file. */
+  /** Whether no further sync can be queued for this file's disk. */
   isFull(path: string): boolean {
     return (this.#queueOf(path)?.length ?? 0) >= QUEUED_MAX;
   }
@@ -74,8 +71,8 @@ export class UnsyncedFiles {
     return new Promise((resolve) => (this.#queueOf(path) as SyncQueue).waiters.push(resolve));
   }
 
-  /** Queues a sync, which must not reject. */
-  syncLater(path: string, sync: () => Promise<void>): void {
+  /** Queues a sync, which must not reject. `done` is called after it, unless an append waits. */
+  syncLater(path: string, sync: () => Promise<void>, done: () => void): void {
     const directory = logDirectoryOf(path);
     const sinceMs = this.#clock.monotonic();
     const queue = this.#queueOf(path) ?? { turn: atMost(1), length: 0, sinceMs, waiters: [] };
@@ -85,7 +82,8 @@ export class UnsyncedFiles {
       queue.sinceMs = this.#clock.monotonic();
       await sync();
       if (--queue.length === 0) this.#queues.delete(directory);
-      if (queue.length < QUEUED_MAX) for (const resume of queue.waiters.splice(0)) resume();
+      if (queue.waiters.length === 0) done();
+      for (const resume of queue.waiters.splice(0)) resume();
     });
   }
 
