@@ -33,13 +33,13 @@ export class ClientCounts {
     return [text, { principal, clientId: id, address }];
   }
 
-  add(client: Client): void {
+  add(client: Client, weight = 1): void {
     const { receivedAtMs: nowMs } = client;
     this.#halvedAtMs ??= nowMs;
     if (nowMs - this.#halvedAtMs >= HALF_LIFE_MS) this.#halve(nowMs);
     while (this.#counts.size >= CLIENTS_MAX) this.#halve(nowMs);
     const key = clientKey(client);
-    this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
+    this.#counts.set(key, (this.#counts.get(key) ?? 0) + weight);
   }
 
   #halve(nowMs: number): void {

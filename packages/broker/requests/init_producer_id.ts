@@ -76,7 +76,7 @@ async function producerFor(
     });
   };
   const init = (idsMax: number) => askForProducer(services, { ...command, idsMax }, onAbort);
-  return await limit.admit(context, init);
+  return await limit.admit(context, transactionalId, init);
 }
 
 /** Whoever may write to any topic may do so with idempotence (KIP-679). */

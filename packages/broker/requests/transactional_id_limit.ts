@@ -8,7 +8,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { TRANSACTIONS_TOPIC } from "../cluster/internal_topics/definitions.ts";
 import { RESERVE_FACTOR } from "../partitions/serving/producer_limit.ts";
 import type { ProducerAndEpoch } from "../transactions/commands.ts";
-import { CHARACTERS_PER_WEIGHT } from "../transactions/state.ts";
+import { CHARACTERS_PER_WEIGHT, weightOf } from "../transactions/state.ts";
 import { type Client, ClientCounts } from "./client_counts.ts";
 import type { Services } from "./services.ts";
 
@@ -30,6 +30,7 @@ export class TransactionalIdLimit {
   /** Calls `init` with the client's `InitProducerIdCommand.idsMax`, and logs a rejection. */
   async admit(
     client: Client,
+    transactionalId: string,
     init: (idsMax: number) => Promise<ProducerAndEpoch>,
   ): Promise<ProducerAndEpoch> {
     const { nodeId, image, config, bounds, heapBytes } = this.#services;
@@ -40,7 +41,7 @@ export class TransactionalIdLimit {
     const share = Math.ceil(allowed / Math.max(1, coordinators));
     try {
       const producer = await init(share);
-      if (producer.epoch === 0) this.#counts.add(client);
+      if (producer.epoch === 0) this.#counts.add(client, weightOf(transactionalId));
       return producer;
     } catch (error) {
       if (error instanceof Refusal && error.error === "POLICY_VIOLATION") {

@@ -76,7 +76,9 @@ test("known ids keep working beyond the limit, also after a failover", async () 
 test("a long id counts by its length, also after a failover", async () => {
   const { bench, services, init } = await flooded();
   services.config = configOf({ [KEY]: "4000" });
-  assert.is(await init("long", "x".repeat(30_000)), 0);
+  assert.is(await init("long", "x".repeat(19_000)), 0);
+  assert.is(await init("long"), REJECTED, "the reserve is for other clients");
+  assert.is(await init("other", "y".repeat(5000)), 0);
   assert.is(await init("short"), REJECTED);
   bench.restart();
   assert.is(await init("short"), REJECTED);

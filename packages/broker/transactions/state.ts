@@ -60,7 +60,7 @@ export const NO_TRANSACTIONS: TransactionsState = {
 export const CHARACTERS_PER_WEIGHT = 256;
 
 /** How often an id counts against the limit. A long one needs the memory of many short ones. */
-function weightOf(id: string): number {
+export function weightOf(id: string): number {
   return Math.max(1, Math.ceil(id.length / CHARACTERS_PER_WEIGHT));
 }
 
