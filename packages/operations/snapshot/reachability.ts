@@ -7,7 +7,13 @@ import { Link, type LinkOptions } from "@odradek/client/cluster/link";
 import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
 import { DescribeQuorum } from "@odradek/protocol/messages/describe_quorum";
 import { accessAt } from "./access.ts";
-import { NO_QUORUM, QUORUM_DENIED, type Unknown, unresponsiveBroker } from "./unknown.ts";
+import {
+  ISOLATED_BROKER,
+  NO_QUORUM,
+  QUORUM_DENIED,
+  type Unknown,
+  unresponsiveBroker,
+} from "./unknown.ts";
 
 /** The time after which a broker or the active controller counts as unreachable. */
 export const RESPONSE_TIMEOUT_MS = 5000;
@@ -65,13 +71,16 @@ export class ReachabilityProbe implements Disposable {
     const unfenced = nodes.filter(({ isFenced }) => !isFenced).sort((a, b) => a.id - b.id);
     const probes = await Promise.all(unfenced.map((node) => this.#probe(node).catch(unlessFailed)));
     const silent = unfenced.filter((_, i) => !probes[i]).map(({ id }) => unresponsiveBroker(id));
-    const first = probes.find((probe) => probe !== undefined);
+    const [first, second] = probes.filter((probe) => probe !== undefined);
     // A cluster that uses ZooKeeper has no quorum.
     if (first?.link.versionOf(DescribeQuorum) === undefined) return silent;
     if (!first.may("Describe")) return [...silent, QUORUM_DENIED];
-    const quorum = await quorumAt(first.link);
-    if (quorum === "denied") return [...silent, QUORUM_DENIED];
-    return quorum === "active" ? silent : [NO_QUORUM, ...silent];
+    // One broker may be cut off from a healthy quorum.
+    const links = second === undefined ? [first.link] : [first.link, second.link];
+    const states = await Promise.all(links.map(quorumAt));
+    if (states.includes("denied")) return [...silent, QUORUM_DENIED];
+    if (!states.includes("active")) return [NO_QUORUM, ...silent];
+    return states.includes("lost") ? [ISOLATED_BROKER, ...silent] : silent;
   }
 
   [Symbol.dispose](): void {

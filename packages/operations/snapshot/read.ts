@@ -33,7 +33,7 @@ export interface ReadSnapshotOptions {
   /** Whether to list the replicas of each log directory. Default: true. */
   readonly withSizes?: boolean;
   readonly listTopics?: ListTopics;
-  /** Replaces the listing of replicas with a recent one, which must not reject. */
+  /** A recent listing of replicas, to which missing brokers are added. It must not reject. */
   readonly recentSizes?: () => Promise<ReplicaSizes | undefined>;
   readonly signal?: AbortSignal | undefined;
 }
@@ -72,12 +72,13 @@ async function read(cluster: Cluster, options: ReadSnapshotOptions): Promise<Clu
       })),
   );
   const live = probed.filter(({ state }) => state === "live").map(({ id }) => id);
-  const sizes = withSizes ? await (recent ?? readReplicaSizes(cluster, live)) : undefined;
+  const sizes = withSizes
+    ? await readReplicaSizes(cluster, live, { known: await recent })
+    : undefined;
   const brokers = probed.map((broker): BrokerSnapshot => {
     if (sizes === undefined || broker.state !== "live") return broker;
     const listed = sizes.directories.get(broker.id);
     if (listed !== undefined) return withReplicas(broker, listed);
-    if (recent !== undefined) return broker;
     return { ...broker, state: "unreachable", isCordoned: false, logDirs: [] };
   });
   const topics = await listTopics();
@@ -138,8 +139,8 @@ async function probeBroker(
 
 function withReplicas(broker: BrokerSnapshot, listed: readonly DescribedLogDir[]): BrokerSnapshot {
   const logDirs = broker.logDirs.map((directory) => {
-    const replicas = listed.find(({ path }) => path === directory.path)?.replicas ?? [];
-    return { ...directory, replicas };
+    const { replicas = [], refusal } = listed.find(({ path }) => path === directory.path) ?? {};
+    return { ...directory, replicas, isOnline: directory.isOnline && refusal === undefined };
   });
   return { ...broker, logDirs };
 }

@@ -10,21 +10,31 @@ import { staggered } from "./staggered.ts";
 
 export interface ReplicaSizes {
   /** By broker id. A broker that did not respond is missing. */
-  readonly directories: ReadonlyMap<number, readonly DescribedLogDir[]>;
+  readonly directories: Map<number, readonly DescribedLogDir[]>;
   /** The local size of each partition's largest replica. */
   readonly local: PartitionLookup<number>;
   /** For a tiered partition, the bytes that a new replica copies from its leader. */
   readonly copyBytes: PartitionLookup<number>;
 }
 
-/** Requires Describe on the cluster. By default, only the request timeout applies. */
+export interface ReplicaSizesOptions {
+  /** By default, only the request timeout applies. */
+  readonly timeoutMs?: number;
+  /** An earlier result. Only the brokers that it lacks are read, and added to it. */
+  readonly known?: ReplicaSizes | undefined;
+}
+
+/** Requires Describe on the cluster. */
 export async function readReplicaSizes(
   cluster: Cluster,
   brokers: readonly number[],
-  timeoutMs = Number.POSITIVE_INFINITY,
+  { timeoutMs = Number.POSITIVE_INFINITY, known }: ReplicaSizesOptions = {},
 ): Promise<ReplicaSizes> {
-  const directories = new Map<number, readonly DescribedLogDir[]>();
-  const [local, copyBytes] = [new PartitionLookup<number>(), new PartitionLookup<number>()];
+  const { directories, local, copyBytes }: ReplicaSizes = known ?? {
+    directories: new Map(),
+    local: new PartitionLookup(),
+    copyBytes: new PartitionLookup(),
+  };
   const read = async (node: number): Promise<void> => {
     const call = cluster.ask({ node }, DescribeLogDirs, { topics: null, includeTiering: true });
     const response = await ifResponding(cluster, call, timeoutMs);
@@ -37,6 +47,7 @@ export async function readReplicaSizes(
     }
   };
   const gate = staggered(cluster.clock);
-  await Promise.all(brokers.map((node) => gate(() => read(node))));
+  const missing = brokers.filter((node) => !directories.has(node));
+  await Promise.all(missing.map((node) => gate(() => read(node))));
   return { directories, local, copyBytes };
 }

@@ -9,6 +9,11 @@ const IN_FLIGHT_MAX = 4;
 /** A slow request then stops counting, so that dead brokers hardly delay the others. */
 const SLOT_MS = 500;
 
+/** The longest time for which the last of so many tasks waits for its start. */
+export function staggerMsMax(taskCount: number): number {
+  return SLOT_MS * Math.floor(Math.max(0, taskCount - 1) / IN_FLIGHT_MAX);
+}
+
 /** Starts a few tasks at a time. A task should start its timeout only when it is called. */
 export function staggered(clock: Clock): Gate {
   const slot = atMost(IN_FLIGHT_MAX);

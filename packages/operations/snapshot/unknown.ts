@@ -24,6 +24,15 @@ export const NO_QUORUM: Unknown = {
     "of the controllers",
 };
 
+export const ISOLATED_BROKER: Unknown = {
+  subject: "quorum",
+  cause: "response",
+  names: [],
+  message:
+    "A broker reaches no active controller, so its leaders and ISRs may be out of date. Find it " +
+    "with odradek doctor",
+};
+
 /** Explains a request that waits or has timed out. */
 export const QUORUM_LOST =
   "The cluster has no active controller: start a majority of the controllers to restore the " +

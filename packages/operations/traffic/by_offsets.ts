@@ -27,11 +27,9 @@ export async function measureByOffsets(
   const led = partitionsLedBy(node, topics);
   const before = await sample(async () => {
     const may = await accessAt(await cluster.link({ node }));
-    const [ends, sizes] = await Promise.all([
-      endOffsetsAt(cluster, node, led),
-      may("Describe") ? sizesAt(cluster, node, null) : undefined,
-    ]);
-    return { ends, sizes, atMs: cluster.clock.monotonic() };
+    const ends = await endOffsetsAt(cluster, node, led);
+    const atMs = cluster.clock.monotonic();
+    return { ends, atMs, sizes: may("Describe") ? await sizesAt(cluster, node, null) : undefined };
   });
   if (before === undefined) return undefined;
   await sleep(cluster.clock, windowMs, signal);
@@ -46,22 +44,34 @@ export async function measureByOffsets(
     return { ends, grown, sizes, atMs };
   });
   if (after === undefined) return undefined;
-  const rateOf = (first: number | undefined, last: number | undefined): number | null => {
-    // Retention and compaction shrink a log, which hides what was written to it.
-    if (first === undefined || last === undefined || last < first) return null;
-    return (1000 * (last - first)) / (after.atMs - before.atMs);
-  };
+  const sizesMs = (after.sizes?.atMs ?? 0) - (before.sizes?.atMs ?? 0);
   const partitions = after.grown.map((which): PartitionRates => {
     const key = keyOf(which);
-    const recordsInRate = rateOf(before.ends.get(key), after.ends.get(key));
-    const bytesInRate = rateOf(before.sizes?.bytes.get(which), after.sizes?.bytes.get(which));
+    const recordsInRate = rateOf(
+      before.ends.get(key),
+      after.ends.get(key),
+      after.atMs - before.atMs,
+    );
+    const bytesInRate = rateOf(
+      before.sizes?.bytes.get(which),
+      after.sizes?.bytes.get(which),
+      sizesMs,
+    );
     return { ...which, recordsInRate, bytesInRate, bytesOutRate: null };
   });
   const sizeBytes = before.sizes?.totalBytes ?? null;
   return { source: "offsets", partitions, clients: [], sizeBytes, connections: null };
 }
 
+function rateOf(first: number | undefined, last: number | undefined, ms: number): number | null {
+  // Retention and compaction shrink a log, which hides what was written to it.
+  if (first === undefined || last === undefined || last < first) return null;
+  return (1000 * (last - first)) / ms;
+}
+
 interface ReplicaSizes {
+  /** When they were requested, in monotonic ms. A long response arrives much later. */
+  readonly atMs: number;
   readonly bytes: PartitionLookup<number>;
   totalBytes: number;
 }
@@ -81,11 +91,12 @@ async function sizesAt(
         partitions: some.map(({ partition }) => partition),
       }),
     );
+  const atMs = cluster.clock.monotonic();
   try {
     const response = await cluster.ask({ node }, DescribeLogDirs, { topics });
     if (response.results.length === 0) return undefined;
     throwIfRefused(response.errorCode);
-    const sizes = { bytes: new PartitionLookup<number>(), totalBytes: 0 };
+    const sizes = { atMs, bytes: new PartitionLookup<number>(), totalBytes: 0 };
     for (const { name: topic, partitions } of response.results.flatMap((one) => one.topics)) {
       for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
         if (isFutureKey) continue;

@@ -221,7 +221,7 @@ export class ClusterReadings implements Disposable {
 
   async #readSizes(): Promise<PartitionSizes> {
     const ids = (await this.#cluster.nodes()).map(({ id }) => id);
-    const sizes = await readReplicaSizes(this.#cluster, ids, RESPONSE_TIMEOUT_MS);
+    const sizes = await readReplicaSizes(this.#cluster, ids, { timeoutMs: RESPONSE_TIMEOUT_MS });
     return { ...sizes, tiered: PartitionLookup.of(tieredPartitions(sizes.directories)) };
   }
 }

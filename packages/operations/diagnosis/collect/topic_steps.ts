@@ -15,7 +15,7 @@ import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
 import { accessAt } from "../../snapshot/access.ts";
 import { isEnabledOn } from "../../snapshot/broker_switch.ts";
 import { findHiddenConfigs, findHiddenTopics } from "../../snapshot/hidden_topics.ts";
-import { staggered } from "../../snapshot/staggered.ts";
+import { staggered, staggerMsMax } from "../../snapshot/staggered.ts";
 import { partitionsLedBy } from "../../topic_metadata.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, document, jsonLines } from "./lines.ts";
@@ -31,6 +31,7 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
   const common = { section: "topics", folder: "topics/", source: servers, limitMs: LIMIT_MS };
   const brokers = nodes.filter(({ role }) => role === "broker");
   const gate = staggered(live.cluster.clock);
+  const limitMs = LIMIT_MS + staggerMsMax(2 * brokers.length);
   return [
     {
       ...common,
@@ -61,6 +62,7 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
       {
         ...common,
         name: `offsets of ${nodeName(node)}`,
+        limitMs,
         source: nodeSource(node),
         async collect(save) {
           if (node.trouble !== undefined) throw new Error(node.trouble);
@@ -72,6 +74,7 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
       {
         ...common,
         name: `log directories of ${nodeName(node)}`,
+        limitMs,
         state: { subjects: ["log directories", "tiered storage"], needs: ["Describe"] },
         source: nodeSource(node),
         async collect(save) {
@@ -134,8 +137,8 @@ async function logDirectories(live: LiveCluster, node: number): Promise<Describe
 }
 
 /**
- * Reads the log start offsets, high watermarks and last stable offsets from one leader. The health
- * rules need only the partitions with open transactions.
+ * Reads the log start offsets, high watermarks and last stable offsets from one leader. No health
+ * rule needs the first.
  */
 async function* offsets(
   { cluster, admin, isBrief }: LiveCluster,
@@ -161,7 +164,7 @@ async function* offsets(
     }));
     const open = rows.filter(({ highWatermark, lastStable }) => highWatermark !== lastStable);
     const producers = open.length === 0 ? undefined : await admin.describeProducers(open);
-    for (const row of isBrief ? open : rows) {
+    for (const row of rows) {
       const told = producers?.get(row);
       const writing = told === undefined || told instanceof BrokerRefused ? [] : told;
       const transactions = writing.filter(({ transactionStart }) => transactionStart !== undefined);
