@@ -171,6 +171,17 @@ export interface ProducersAnswer {
   readonly producers: readonly ProducerState[];
 }
 
+export interface LocateCall extends PartitionRef {
+  readonly withLogEnd?: boolean | undefined;
+}
+
+/** `logEnd` of the protocol describes the fields. */
+export interface ReplicaLogEnd {
+  readonly currentLeaderEpoch: number;
+  readonly lastEpoch: number;
+  readonly endOffset: number;
+}
+
 /** The log directory and the size of a replica. */
 export interface LocatedAnswer {
   readonly directoryId: Uuid | undefined;
@@ -181,6 +192,8 @@ export interface LocatedAnswer {
   readonly future?: FutureReplica | undefined;
   /** Present if the topic is tiered. */
   readonly tiering?: TieringStatus | undefined;
+  /** Present if it was requested. */
+  readonly logEnd?: ReplicaLogEnd | undefined;
 }
 
 /** The copy of a replica in the log directory that it moves to. */
@@ -245,7 +258,7 @@ export interface PartitionService {
   /** The producers that any replica knows, leader or not. */
   producers(calls: readonly PartitionRef[]): MaybePromise<Outcomes<ProducersAnswer>>;
   /** Answers for any replica, leader or not. */
-  located(calls: readonly PartitionRef[]): MaybePromise<Outcomes<LocatedAnswer>>;
+  located(calls: readonly LocateCall[]): MaybePromise<Outcomes<LocatedAnswer>>;
   /** Starts moves between log directories. A replica that is not here yet will be created there. */
   moveToDirectory(calls: readonly DirectoryCall[]): MaybePromise<Outcomes<object>>;
   /** For partitions that do not exist yet. Their owner is unknown, so it goes to every reactor. */

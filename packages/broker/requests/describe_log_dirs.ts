@@ -40,6 +40,7 @@ export function describeLogDirsEndpoint(
       }
       const results = await describeLogDirs(services, request, {
         context,
+        withLogEnd: request.includeLogEnds,
         tieringOf: (replica) => (request.includeTiering ? tieringDraft(replica, services) : null),
       });
       const response = { errorCode: errors.NONE.code, results };
@@ -53,13 +54,14 @@ export function describeLogDirsEndpoint(
 
 interface DescribeOptions {
   readonly context?: SlicedRequest;
+  readonly withLogEnd?: boolean;
   readonly tieringOf?: (replica: Replica & LocatedAnswer) => TieringDraft;
 }
 
 export async function describeLogDirs(
   services: LogDirsSource,
   request: Pick<DescribeLogDirsRequest, "topics">,
-  { context, tieringOf = () => null }: DescribeOptions = {},
+  { context, withLogEnd = false, tieringOf = () => null }: DescribeOptions = {},
 ): Promise<DirectoryAnswer[]> {
   const { partitions, logDirs, image, nodeId, clock } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
@@ -68,7 +70,7 @@ export async function describeLogDirs(
   for (let at = 0; at < asked.length; at += SLICE_ENTRIES) {
     if (at > 0) await nextTurn(clock);
     const slice = asked.slice(at, at + SLICE_ENTRIES);
-    const refs = slice.map(({ topicId, partition }) => ({ topicId, partition }));
+    const refs = slice.map(({ topicId, partition }) => ({ topicId, partition, withLogEnd }));
     outcomes.push(...(await partitions.located(refs)));
   }
   const found = asked.flatMap((replica, i) => {
@@ -131,6 +133,10 @@ function byTopic(
       offsetLag: BigInt(one.lag),
       isFutureKey: one.isFuture,
       tiering: one.isFuture ? null : tieringOf(one),
+      logEnd:
+        one.isFuture || one.logEnd === undefined
+          ? null
+          : { ...one.logEnd, endOffset: BigInt(one.logEnd.endOffset) },
     })),
   }));
 }

@@ -1,5 +1,5 @@
 // odradek leader-election: gives partitions their preferred leader back, or where no replica is in
-// sync, any that lives (kafka-leader-election).
+// sync, any that lives (kafka-leader-election) or the most complete one.
 
 import type { TopicPartition } from "@odradek/base";
 import { Admin, BrokerRefused, type ElectedPartition, type ElectionType } from "@odradek/client";
@@ -7,6 +7,7 @@ import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { readJson } from "../input/json_file.ts";
@@ -23,6 +24,13 @@ export interface ElectionFlags {
   readonly json?: boolean;
 }
 
+interface CommandFlags extends Omit<ElectionFlags, "electionType"> {
+  readonly electionType: ElectionType | "most-complete";
+  readonly execute?: boolean;
+  readonly allowUnknown?: boolean;
+  readonly allowDataLoss?: boolean;
+}
+
 const WHICH = "--topic, --all-topic-partitions, --path-to-json-file";
 const FORM = '{"partitions":[{"topic":"t","partition":0}]}';
 
@@ -35,7 +43,8 @@ export const leaderElection: CliCommand = {
         new Option(
           "--election-type <type>",
           "preferred: elect the preferred replica; unclean: elect any live replica of a " +
-            "leaderless partition, which can lose records",
+            "leaderless partition, which can lose records; most-complete: show the replicas of " +
+            "leaderless partitions, and plan an unclean election of the most complete ones",
         ).makeOptionMandatory().argParser(electionType),
       )
       .option("--topic <name>", "the topic, with --partition")
@@ -43,18 +52,35 @@ export const leaderElection: CliCommand = {
       .option("--all-topic-partitions", "all eligible partitions")
       .option("--path-to-json-file <file>", `these partitions: ${FORM}`)
       .option("--json", "output as JSON")
-      .action((flags: ElectionFlags) => run(flags, terminal));
+      .option("--execute", "with most-complete: execute the plan (default: only print it)")
+      .option(
+        "--allow-data-loss",
+        "with most-complete: proceed even if a withheld replica has more records",
+      );
+    addAllowUnknownFlag(program).action((flags: CommandFlags) => run(flags, terminal));
   },
 };
 
-function electionType(text: string): ElectionType {
+function electionType(text: string): CommandFlags["electionType"] {
   const type = text.toLowerCase();
-  if (type === "preferred" || type === "unclean") return type;
-  throw new Failure(`--election-type must be preferred or unclean, not "${text}"`);
+  if (type === "preferred" || type === "unclean" || type === "most-complete") return type;
+  throw new Failure(`--election-type must be preferred, unclean or most-complete, not "${text}"`);
 }
 
-async function run(flags: ElectionFlags, terminal: Terminal): Promise<void> {
-  const partitions = await partitionsOf(flags, terminal);
+async function run(given: CommandFlags, terminal: Terminal): Promise<void> {
+  const partitions = await partitionsOf(given, terminal);
+  if (given.electionType === "most-complete") {
+    const { mostCompleteElection } = await import("../elections/most_complete.ts");
+    const { runOperation } = await import("../operations/run_operation.ts");
+    return await runOperation(given, terminal, mostCompleteElection(partitions, given));
+  }
+  if (given.execute || given.allowUnknown || given.allowDataLoss) {
+    throw new Failure(
+      "--execute, --allow-unknown and --allow-data-loss need --election-type most-complete. " +
+        "The other types elect at once",
+    );
+  }
+  const flags: ElectionFlags = { ...given, electionType: given.electionType };
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   tell(await new Admin(cluster).electLeaders(flags.electionType, partitions), flags, terminal);
@@ -64,7 +90,7 @@ async function run(flags: ElectionFlags, terminal: Terminal): Promise<void> {
 
 /** Failure unless exactly one of the ways to name them is used. */
 export async function partitionsOf(
-  flags: ElectionFlags,
+  flags: CommandFlags,
   terminal: Terminal,
 ): Promise<TopicPartition[] | "all"> {
   const { topic, partition, allTopicPartitions, pathToJsonFile } = flags;

@@ -109,7 +109,11 @@ test("leader-election wants a type, and one way to name the partitions", async (
   assert.match(await saidOf("--all-topic-partitions"), /--election-type/);
   assert.match(
     await saidOf("--election-type", "fair", "--all-topic-partitions"),
-    /must be preferred or unclean, not "fair"$/,
+    /must be preferred, unclean or most-complete, not "fair"$/,
+  );
+  assert.match(
+    await saidOf("--election-type", "unclean", "--all-topic-partitions", "--execute"),
+    /need --election-type most-complete/,
   );
   assert.match(await saidOf(...type), /^Exactly one of these is required: --topic, /);
   assert.match(

@@ -14,6 +14,7 @@ import type { ElectLeaders } from "@odradek/protocol/messages/elect_leaders";
 import type { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
 import type { CompleteCopy, CreateCopy } from "@odradek/protocol/messages/odradek/copies";
 import type { AlterMirror, UpdateMirror } from "@odradek/protocol/messages/odradek/mirrors";
+import { DESIGNATED_ELECTION } from "@odradek/protocol/messages/odradek/unclean_recovery";
 import type { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import type { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import type { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
@@ -96,7 +97,10 @@ export const CLUSTER_RULES: AuditRules = {
       partitionResources(topics, responses, ({ replicas }) => ({ replicas })),
   }),
   ElectLeaders: rule<typeof ElectLeaders>({
-    details: ({ electionType }) => ({ election: ["preferred", "unclean"][electionType] }),
+    details: ({ electionType }) => ({
+      election:
+        electionType === DESIGNATED_ELECTION ? "unclean" : ["preferred", "unclean"][electionType],
+    }),
     *resources({ topicPartitions }, { replicaElectionResults: results }) {
       if (topicPartitions === null && results.every((one) => one.partitionResult.length === 0)) {
         yield { type: "Topic", name: "*" };

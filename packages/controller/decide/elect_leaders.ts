@@ -1,5 +1,5 @@
 // Leaders are elected on request: the preferred replicas, or where no replica that is in sync is
-// left, any that lives (KIP-460).
+// left, any that lives (KIP-460) or one that the request designates.
 
 import { NO_NODE } from "@odradek/base";
 import { forEachInSteps, mapInSteps, type Steps } from "@odradek/base/steps";
@@ -15,17 +15,20 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { type ElectionGround, electionRules, preferredLeader } from "./election_rules.ts";
+import { electDesignated, type TopicDesignations } from "./elections/designated.ts";
 import { partitionChange } from "./partition_change.ts";
 import { offlineTopics, topicsToRebalance } from "./periodic_elections.ts";
 
 type Answer = ElectLeadersResponse["replicaElectionResults"][number];
 type PartitionAnswer = Answer["partitionResult"][number];
 
-export type ElectionKind = "preferred" | "unclean";
+export type ElectionKind = "preferred" | "unclean" | "designated";
 
 interface TopicPartitions {
   readonly topic: string;
   readonly partitions: readonly number[];
+  /** Only a designated election reads them. */
+  readonly designations?: TopicDesignations | null;
 }
 
 export interface ElectLeadersCommand {
@@ -41,9 +44,14 @@ export function* decideElectLeaders(
 ): SlicedDecision<readonly Answer[]> {
   const records: MetadataRecordDraft[] = [];
   const ground = { image: next, config };
-  const electOne = (topic: string, partitionId: number): PartitionAnswer => {
+  const electOne = (topic: string, partitionId: number, elect: Elect): PartitionAnswer => {
     try {
-      records.push(elect(ground, find(next, topic, partitionId), type));
+      const found = find(next, topic, partitionId);
+      if (!needsElection(next, found.partition, type)) {
+        const why = "Leader election not needed for topic partition.";
+        throw new Refusal("ELECTION_NOT_NEEDED", why);
+      }
+      records.push(elect(found));
       return { partitionId, errorCode: errors.NONE.code, errorMessage: null };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -51,8 +59,11 @@ export function* decideElectLeaders(
     }
   };
   const reply: Answer[] = [];
-  for (const { topic, partitions } of topics ?? (yield* dueOfAll(next, type))) {
-    const partitionResult = yield* mapInSteps(partitions, (one) => electOne(topic, one));
+  for (const { topic, partitions, designations } of topics ?? (yield* dueOfAll(next, type))) {
+    const elect: Elect = type === "designated"
+      ? byDesignation(ground, designations)
+      : (found) => electByRules(ground, found, type);
+    const partitionResult = yield* mapInSteps(partitions, (one) => electOne(topic, one, elect));
     reply.push({ topic, partitionResult });
   }
   return { records, reply };
@@ -101,15 +112,23 @@ function find(image: ClusterImage, name: string, number: number): Found {
   return { topic, partition };
 }
 
-function elect(
+/** Throws Refusal if no leader can be elected. */
+type Elect = (found: Found) => MetadataRecordDraft;
+
+function byDesignation(ground: ElectionGround, all: TopicPartitions["designations"]): Elect {
+  const byPartition = new Map(all?.partitions.map((one) => [one.partition, one] as const));
+  return (found) => {
+    const designation = byPartition.get(found.partition.partition);
+    if (!all || !designation) throw new Refusal("INVALID_REQUEST", "No replica is designated");
+    return electDesignated(ground, found, { ...designation, topicId: all.topicId });
+  };
+}
+
+function electByRules(
   { image, config }: ElectionGround,
   { topic, partition }: Found,
-  election: ElectionKind,
+  election: Exclude<ElectionKind, "designated">,
 ): MetadataRecordDraft {
-  if (!needsElection(image, partition, election)) {
-    const why = "Leader election not needed for topic partition.";
-    throw new Refusal("ELECTION_NOT_NEEDED", why);
-  }
   const rules = electionRules({ image, config, election }, topic, partition);
   const record = partitionChange(topic.id, partition, { target: {}, rules });
   if (record !== undefined) return record;

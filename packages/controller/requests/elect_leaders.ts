@@ -9,6 +9,7 @@ import {
 } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { ElectLeaders, type ElectLeadersRequest } from "@odradek/protocol/messages/elect_leaders";
+import { DESIGNATED_ELECTION } from "@odradek/protocol/messages/odradek/unclean_recovery";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Controller } from "../controller.ts";
 import {
@@ -17,7 +18,11 @@ import {
   refusedElection,
 } from "../decide/elect_leaders.ts";
 
-const TYPES: readonly ElectionKind[] = ["preferred", "unclean"];
+const TYPES: Readonly<Record<number, ElectionKind>> = {
+  0: "preferred",
+  1: "unclean",
+  [DESIGNATED_ELECTION]: "designated",
+};
 
 /** Before that an answer has no error of its own, only those of partitions. */
 const ERROR_SINCE = 1;
@@ -33,6 +38,10 @@ export function electLeadersEndpoint(controller: Controller, hooks: Hooks): Endp
     const type = TYPES[electionType];
     if (type === undefined) {
       throw new Refusal("INVALID_REQUEST", `Unknown election type ${electionType}`);
+    }
+    // A broker of an older release drops the designations when it forwards the request.
+    if (type === "designated" && topics?.every((one) => one.designations !== null) !== true) {
+      throw new Refusal("INVALID_REQUEST", "A designated election must name the replicas to elect");
     }
     const replicaElectionResults = await controller.decide((next, given) =>
       decideElectLeaders(next, { type, topics }, given)

@@ -13,6 +13,7 @@ import {
   string,
 } from "../schema/mod.ts";
 import { TIERING_TAG, tieringStatus } from "./odradek/tiering_status.ts";
+import { logEnd, RECOVERY_TAG } from "./odradek/unclean_recovery.ts";
 
 const logDir = {
   errorCode: int16,
@@ -29,6 +30,8 @@ const logDir = {
       isFutureKey: boolean,
       /** An extension of this project. Null unless it is requested and the replica is tiered. */
       tiering: tieringStatus.since(2).nullable().default(null).tag(TIERING_TAG).ignorable(),
+      /** An extension of this project. Null unless it is requested and the replica is current. */
+      logEnd: logEnd.since(2).nullable().default(null).tag(RECOVERY_TAG).ignorable(),
     }),
   }),
   /** Of the volume (KIP-827); -1: not known. */
@@ -49,6 +52,8 @@ export const DescribeLogDirs = api({
     topics: array({ topic: string, partitions: array(int32) }).nullable(),
     /** An extension of this project. */
     includeTiering: boolean.since(2).default(false).tag(TIERING_TAG).ignorable(),
+    /** An extension of this project. */
+    includeLogEnds: boolean.since(2).default(false).tag(RECOVERY_TAG).ignorable(),
   },
   response: {
     throttleTimeMs: int32.default(0),

@@ -11,6 +11,7 @@ import {
   type ResponseDraft,
   string,
 } from "../schema/mod.ts";
+import { designations, RECOVERY_TAG } from "./odradek/unclean_recovery.ts";
 
 export const ElectLeaders = api({
   key: 43,
@@ -21,7 +22,12 @@ export const ElectLeaders = api({
     /** 0: the preferred replica; 1: a live replica where no in-sync one is left (KIP-460). */
     electionType: int8.since(1),
     /** null: all. */
-    topicPartitions: array({ topic: string, partitions: array(int32) }).nullable(),
+    topicPartitions: array({
+      topic: string,
+      partitions: array(int32),
+      /** An extension of this project, for the election type `DESIGNATED_ELECTION`. */
+      designations: designations.since(2).nullable().default(null).tag(RECOVERY_TAG),
+    }).nullable(),
     timeoutMs: int32.default(60000),
   },
   response: {

@@ -32,6 +32,7 @@ import type {
   FetchAnswer,
   FetchCall,
   FetchLimits,
+  LocateCall,
   LocatedAnswer,
   MaybePromise,
   OffsetCall,
@@ -208,15 +209,20 @@ export class OwnPartitions implements PartitionService {
     );
   }
 
-  located(calls: readonly PartitionRef[]): Outcomes<LocatedAnswer> {
+  located(calls: readonly LocateCall[]): Outcomes<LocatedAnswer> {
     return calls.map((call) =>
       attempt(() => {
-        const { directory, log, highWatermark, tiering } = this.#access.find(call);
+        const { directory, log, highWatermark, tiering, leaderEpoch } = this.#access.find(call);
         const lag = Math.max(0, highWatermark - log.endOffset);
         const future = this.#partitions.moves.futureOf(call);
         const located = { directoryId: directory.id, sizeBytes: log.sizeBytes, lag };
         const tiered = tiering && { tiering: tiering.status() };
-        return { ...located, ...tiered, ...(future && { future }) };
+        const answer = { ...located, ...tiered, ...(future && { future }) };
+        if (call.withLogEnd !== true) return answer;
+        // The latest epoch would not do: a leader records its epoch before it has any record of it.
+        const { endOffset } = log;
+        const lastEpoch = log.epochs.epochAt(endOffset - 1);
+        return { ...answer, logEnd: { currentLeaderEpoch: leaderEpoch, lastEpoch, endOffset } };
       }),
     );
   }

@@ -21,7 +21,9 @@ export const offline: Rule = ({ partitions, changes }) => {
         `${counted("partition", without.map(placeName))} without a leader: clients cannot ` +
         "produce or consume",
       sinceMs: firstOf(without.map(changedPlace), changes.leaderLost),
-      remedy: `start ${nodes}, which can become leader without losing records`,
+      remedy:
+        `start ${nodes}, which can become leader without losing records; failing that, see ` +
+        "odradek leader-election --election-type most-complete",
       files: FILES,
     },
   ];

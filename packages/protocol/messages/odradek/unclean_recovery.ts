@@ -1,0 +1,35 @@
+// The tagged fields with which a tool compares the replicas of an offline partition, and then
+// elects one of them. Kafka and older releases ignore these tags (KIP-482).
+
+import { array, int32, int64, struct, uuid } from "../../schema/mod.ts";
+
+/** Far above Kafka's tags, which count up from 0. */
+export const RECOVERY_TAG = 30_110;
+
+/**
+ * The election type of an ElectLeaders request with designations. A controller that would ignore
+ * them rejects this type, and so cannot elect another replica.
+ */
+export const DESIGNATED_ELECTION = 100;
+
+/** In a DescribeLogDirs response. */
+export const logEnd = struct({
+  /** The partition's leader epoch in this broker's metadata. */
+  currentLeaderEpoch: int32,
+  /** The leader epoch of the last record; -1 if the log is empty or has no epochs. */
+  lastEpoch: int32,
+  endOffset: int64,
+});
+
+/** In a topic of an ElectLeaders request. */
+export const designations = struct({
+  topicId: uuid,
+  partitions: array({
+    partition: int32,
+    leader: int32,
+    /** The partition's leader epoch when its replicas were compared. */
+    leaderEpoch: int32,
+    /** The replicas that were available then. The election fails if another one is now. */
+    considered: array(int32),
+  }),
+});
