@@ -1,55 +1,76 @@
 // Opens the object store of backups without a cluster. It reads the keys of a node, from a file and
 // from the environment, so no credential appears on a command line.
 
-import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
-import { ResolvedConfig } from "@odradek/metadata/configs/resolved_config";
-import { merged } from "@odradek/metadata/configs/sources/merged";
-import { inOrder, settingsOf } from "@odradek/metadata/configs/sources/node_sources";
+import { readStore } from "@odradek/metadata/configs/node/object_store";
+import {
+  BACKUP_STORE_KEYS,
+  TIERED_STORE_KEYS,
+} from "@odradek/metadata/configs/node/object_store_keys";
 import type { Objects } from "@odradek/tiered/objects/objects";
 import { openObjects } from "@odradek/tiered/objects/open";
 import type { Command } from "commander";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
-import { withReferencedFiles } from "./references.ts";
-import { readPropertiesText } from "./text_file.ts";
+import { type BucketConfig, KEY_PREFIX, readBucketConfig } from "./bucket_config.ts";
 
 export interface BucketFlags {
   readonly config?: string | undefined;
   readonly fromCluster?: string | undefined;
+  /** The bucket then has no secret, whatever is configured. */
+  readonly withoutSecrets?: boolean | undefined;
 }
 
 export interface BackupBucket extends Disposable {
   readonly objects: Objects;
   readonly keyPrefix: string;
-  /** `odradek.backup.secret`. */
+  /**
+   * `odradek.backup.secret`. If its reference cannot be resolved, this getter throws Fault
+   * "configuration", so only a command that needs the secret fails.
+   */
   readonly secret: string | undefined;
 }
 
-const BUCKET = "rsm.config.storage.s3.bucket.name";
-const ROOT = "rsm.config.storage.root";
+const SECRET = "odradek.backup.secret";
+const SHARED_KEYS = [KEY_PREFIX, "odradek.tiered.instance.metadata.enable"];
 
 export function addBucketFlags(command: Command): Command {
   return command
-    .option("--config <file>", "properties with the bucket's rsm.config.* keys, as a node has them")
+    .option("--config <file>", "properties with the keys of the backup bucket, as a node has them")
     .option("--from-cluster <id>", "the cluster that was backed up, if the bucket has several");
 }
 
 /** Sends no request. */
 export async function openBucket(
-  { config: file }: BucketFlags,
-  { environment }: Pick<Terminal, "environment">,
+  flags: BucketFlags,
+  terminal: Pick<Terminal, "environment" | "remark">,
 ): Promise<BackupBucket> {
-  const sources = await withReferencedFiles({
-    ...(file !== undefined && { properties: await readPropertiesText(file), propertiesName: file }),
-    environment,
-    overrides: ["remote.log.storage.system.enable=true", "process.roles=broker"],
-  });
-  const config = new ResolvedConfig(merged(inOrder(settingsOf(sources))));
-  const store = config.value(BUCKET) || config.value(ROOT) ? readObjectStore(config) : undefined;
+  const config = await readBucketConfig(flags.config, terminal);
+  const { keys } = config;
+  const store =
+    keys && readStore(await config.resolve([...Object.values(keys), ...SHARED_KEYS]), keys);
   if (store === undefined) {
-    throw new Failure(`No bucket is configured: pass --config with a file that sets ${BUCKET}`);
+    const names = `${BACKUP_STORE_KEYS.bucket} or ${TIERED_STORE_KEYS.bucket}`;
+    throw new Failure(`No bucket is configured: pass --config with a file that sets ${names}`);
   }
+  const secretOf = flags.withoutSecrets ? () => undefined : await deferredSecret(config);
   const objects = await openObjects(store);
-  const secret = config.value("odradek.backup.secret") || undefined;
-  return { objects, keyPrefix: store.keyPrefix, secret, [Symbol.dispose]: () => objects.close() };
+  return {
+    objects,
+    keyPrefix: store.keyPrefix,
+    get secret() {
+      return secretOf();
+    },
+    [Symbol.dispose]: () => objects.close(),
+  };
+}
+
+async function deferredSecret(config: BucketConfig): Promise<() => string | undefined> {
+  try {
+    const secret = (await config.resolve([SECRET])).value(SECRET) || undefined;
+    return () => secret;
+  } catch (error) {
+    return () => {
+      throw error;
+    };
+  }
 }

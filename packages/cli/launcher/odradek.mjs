@@ -38,6 +38,7 @@ const IMPORTS = new URL("imports.mjs", import.meta.url).href;
 /** As in node/hosts.ts. */
 const DEFAULT_REACTORS_MAX = 32;
 const FEW_REACTORS = 8;
+const STORE_ROOTS = ["rsm.config.storage.root", "odradek.backup.storage.root"];
 
 function main() {
   const args = process.argv.slice(2);
@@ -53,9 +54,8 @@ function main() {
     if (problem !== undefined) throw new Error(problem);
     // The main thread allocates little, so a larger young generation would only hold garbage.
     flags.push("--max-semi-space-size=2");
-    const storeRoot = values.get("rsm.config.storage.root");
-    const store = storeRoot ? [resolve(storeRoot)] : [];
-    flags.push(...permissions([...logDirs(ofStart, process.env), ...store, cache]));
+    const stores = STORE_ROOTS.flatMap((key) => values.get(key) || []).map((root) => resolve(root));
+    flags.push(...permissions([...logDirs(ofStart, process.env), ...stores, cache]));
     flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
   }
   const configuredReactors = ofStart === undefined ? "" : reactors(ofStart);

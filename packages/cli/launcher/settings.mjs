@@ -61,6 +61,7 @@ const OF_LAUNCHER = [
   "metadata.log.dir",
   "odradek.audit.log.dir",
   "rsm.config.storage.root",
+  "odradek.backup.storage.root",
   "odradek.reactors",
   "odradek.metrics.listener",
 ];

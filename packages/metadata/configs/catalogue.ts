@@ -15,6 +15,7 @@ import { SECURITY } from "./tables/security.ts";
 import { SHARE_GROUPS } from "./tables/share_groups.ts";
 import { STREAMS_GROUPS } from "./tables/streams_groups.ts";
 import { BACKUP } from "./tables/backup.ts";
+import { BACKUP_STORAGE } from "./tables/backup_storage.ts";
 import { TIERED } from "./tables/tiered.ts";
 import { TOPIC_KEYS } from "./tables/topic_keys.ts";
 import { TOPICS } from "./tables/topics.ts";
@@ -28,6 +29,7 @@ export const BROKER_CONFIGS = {
   ...LOG,
   ...TIERED,
   ...BACKUP,
+  ...BACKUP_STORAGE,
   ...MIRRORING,
   ...GROUPS,
   ...SHARE_GROUPS,

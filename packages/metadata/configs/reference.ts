@@ -16,6 +16,7 @@ import { SHARE_GROUPS } from "./tables/share_groups.ts";
 import { STREAMS_GROUPS } from "./tables/streams_groups.ts";
 import { MIRRORING } from "./tables/mirroring.ts";
 import { BACKUP } from "./tables/backup.ts";
+import { BACKUP_STORAGE } from "./tables/backup_storage.ts";
 import { TIERED } from "./tables/tiered.ts";
 import { TOPIC_KEYS } from "./tables/topic_keys.ts";
 import { TOPICS } from "./tables/topics.ts";
@@ -37,6 +38,7 @@ const SECTIONS: readonly (readonly [string, Keys])[] = [
   ["Metrics", METRICS],
   ["Tiered storage", TIERED],
   ["Backup", BACKUP],
+  ["Backup storage", BACKUP_STORAGE],
   ["Mirroring", MIRRORING],
   ["Odradek-specific keys", OWN],
 ];

@@ -11,13 +11,14 @@ import { StorageService } from "@odradek/tiered/service";
 import type { StorageThreadOptions } from "./messages.ts";
 
 async function host(main: MessagePort, options: StorageThreadOptions): Promise<void> {
-  const { store, clusterId, tuning, termCounter } = options;
+  const { store, backupStore, clusterId, tuning, termCounter } = options;
   // Checksums and signatures must not delay a reactor that shares the core.
   runInBackground();
   const lines = new RareLines(clock, createLogger(options.logging));
   const backup = options.takesBackups ? await import("@odradek/tiered/backup/service") : undefined;
   const service = new StorageService({
     objects: await openObjects(store),
+    ...(backupStore && { backupObjects: await openObjects(backupStore) }),
     keyPrefix: store.keyPrefix,
     clusterId,
     tuning,
@@ -32,7 +33,7 @@ async function host(main: MessagePort, options: StorageThreadOptions): Promise<v
     port.on("message", ({ notice }: { notice?: Notice }) => notice && service.notify(notice));
   }
   portCalls(main, { ping: () => undefined, storageMetrics: () => service.metrics() });
-  await service.probe();
+  await service.probe(options.logging.node);
 }
 
 assert(parentPort !== null, "Tiered storage runs on its own thread");

@@ -8,6 +8,8 @@ import type { Tuning } from "@odradek/tiered/tuning";
 export interface StorageSettings {
   /** It contains secrets. */
   readonly store: StoreOptions & { readonly keyPrefix: string };
+  /** Absent: backups use `store`. It contains secrets. */
+  readonly backupStore?: StoreOptions | undefined;
   readonly clusterId: string;
   readonly takesBackups?: boolean;
   readonly tuning: Partial<Tuning>;

@@ -3,8 +3,10 @@
 
 import { moduleBeside, systemClock } from "@odradek/base";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
+import { readBackupStore } from "@odradek/metadata/configs/node/object_store";
 import type { Logger } from "@odradek/network";
 import type { StorageMetrics, TieredPartitionStatus } from "@odradek/tiered";
+import { DEFAULT_TUNING } from "@odradek/tiered/tuning";
 import { memoryBytes } from "../hosts.ts";
 import type { Family } from "../metrics/family.ts";
 import { briefly } from "../supervision.ts";
@@ -34,16 +36,32 @@ function cacheBytesOf({ config, logger }: NodeStorageOptions): number {
   return bytesMax;
 }
 
+/** Up to 16 parts are buffered, and Aiven's plugin allows parts of 2 GiB. */
+function partBytesOf({ config, logger }: NodeStorageOptions): number {
+  const key = "rsm.config.storage.s3.multipart.upload.part.size";
+  const bytes = config.value(key);
+  const bytesMax = Math.max(DEFAULT_TUNING.partBytes, Math.floor(memoryBytes() / 64));
+  if (bytes <= bytesMax) return bytes;
+  logger.warn(`${key}=${bytes} exceeds 1/64 of the memory, so ${bytesMax} is used; lower it`);
+  return bytesMax;
+}
+
 export function startNodeStorage(options: NodeStorageOptions): NodeStorage {
   const { config, threads, logger, ...settings } = options;
   const tuning = {
     cacheBytes: cacheBytesOf(options),
+    partBytes: partBytesOf(options),
     readAheadBytes: config.value("rsm.config.fetch.chunk.cache.prefetch.max.size"),
     deleteDelayMs: config.value("odradek.tiered.delete.delay.ms"),
   };
   const supervisor = new StorageSupervisor({
     entry: moduleBeside(import.meta.url, "main"),
-    settings: { ...settings, tuning, takesBackups: config.value("odradek.backup.enable") },
+    settings: {
+      ...settings,
+      tuning,
+      backupStore: readBackupStore(config),
+      takesBackups: config.value("odradek.backup.enable"),
+    },
     reactorCount: threads.reactorCount,
     connect: threads.connectStorage,
     clock: systemClock,

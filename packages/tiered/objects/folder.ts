@@ -22,16 +22,19 @@ export class FolderObjects implements Objects {
   readonly #root: string;
   readonly #incomplete: string;
   readonly #pageKeys: number;
+  /** The configuration key that errors name. */
+  readonly #rootKey: string;
   readonly #reads = atMost(READS_MAX);
   readonly #others = atMost(OTHER_OPERATIONS_MAX);
   /** Serializes access to names: `readdir` could miss both a new manifest and the deleted one. */
   readonly #names = atMost(1);
   #isPrepared = false;
 
-  constructor(root: string, pageKeys = 1000) {
+  constructor(root: string, pageKeys = 1000, configPrefix = "rsm.config.storage.") {
     this.#root = resolve(root);
     this.#incomplete = join(this.#root, ".incomplete");
     this.#pageKeys = pageKeys;
+    this.#rootKey = `${configPrefix}root`;
   }
 
   put(key: string, bytes: Uint8Array): Promise<void> {
@@ -115,7 +118,7 @@ export class FolderObjects implements Objects {
       if (error instanceof StorageError) throw error;
       this.#isPrepared = false;
       const { message } = diskFault(verb, path, error);
-      throw new StorageError("unavailable", `${message}; check rsm.config.storage.root`);
+      throw new StorageError("unavailable", `${message}; check ${this.#rootKey}`);
     }
   }
 

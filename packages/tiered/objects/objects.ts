@@ -3,6 +3,8 @@
 export interface ListedObject {
   readonly key: string;
   readonly sizeBytes: number;
+  /** Set if the object is in an archive, from which it must be restored before it can be read. */
+  readonly isArchived?: true;
 }
 
 export interface ListingPage {
@@ -36,7 +38,10 @@ export interface Objects {
   beginUpload(key: string): Promise<MultipartUpload>;
   /** Discards the unfinished uploads of a key. MinIO cannot list them by prefix. */
   abortUploads(key: string): Promise<void>;
-  /** Fills `target`, which is not empty. Rejects with "missing", or "corrupt" if it is short. */
+  /**
+   * Fills `target`, which is not empty. Rejects with "missing", also for an archived object, or
+   * with "corrupt" if the object is short.
+   */
   get(key: string, position: number, target: Uint8Array): Promise<void>;
   /** Lists all keys under a prefix that ends with "/". The keys of one folder ascend. */
   list(prefix: string, token?: string): Promise<ListingPage>;

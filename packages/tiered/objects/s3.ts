@@ -1,5 +1,4 @@
-// An S3-compatible object store. The SDK signs requests, retries them with identical bytes,
-// corrects clock skew and renews credentials. This driver adds timeouts and resumes downloads.
+// An S3-compatible object store: the requests of each operation. Failed downloads resume.
 
 import { hash } from "node:crypto";
 import type { Readable } from "node:stream";
@@ -12,86 +11,68 @@ import {
   GetObjectCommand,
   ListMultipartUploadsCommand,
   ListObjectsV2Command,
+  type ListObjectsV2CommandInput,
+  type ListObjectsV2CommandOutput,
+  type _Object as S3Entry,
   PutObjectCommand,
-  S3Client,
+  type PutObjectRequest,
+  type S3Client,
+  type StorageClass,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import { missingObject, StorageError, truncatedObject } from "../failure.ts";
-import type { ListingPage, MultipartUpload, Objects } from "./objects.ts";
-import { readBody, UNSHARED_READS } from "./response_body.ts";
-import { codeOf, explainS3Error, isMd5Required, type S3Location } from "./s3_errors.ts";
+import type { ListedObject, ListingPage, MultipartUpload, Objects } from "./objects.ts";
+import { readBody } from "./response_body.ts";
+import { S3Clients, type S3Options } from "./s3_client.ts";
+import {
+  archivedObject,
+  areCredentialsRejected,
+  codeOf,
+  explainS3Error,
+  isMd5Required,
+  statusOf,
+} from "./s3_errors.ts";
+import { ATTEMPTS_MAX } from "./s3_retries.ts";
 
-export interface S3Options extends S3Location {
-  readonly isPathStyle: boolean;
-  /** Undefined selects the SDK's default credential chain. */
-  readonly credentials:
-    | { readonly accessKeyId: string; readonly secretAccessKey: string }
-    | undefined;
-  readonly allowsInstanceMetadata: boolean;
-  /** An attempt fails when its connection has been silent for this time. */
-  readonly stallMs?: number;
-  readonly pageKeys?: number;
-}
+export type { S3Options };
 
 interface RequestBody {
   readonly Body: Uint8Array;
   readonly ContentMD5?: string;
 }
 
-const STALL_MS = 15_000;
-const ATTEMPTS_MAX = 3;
-
-/** The default credential chain ends at the instance metadata, and has no other switch for it. */
-export function sdkEnvironment(options: Pick<S3Options, "allowsInstanceMetadata">) {
-  return options.allowsInstanceMetadata ? {} : { AWS_EC2_METADATA_DISABLED: "true" };
-}
-
-function createClient(options: S3Options): S3Client {
-  const { region, endpoint, credentials, stallMs = STALL_MS } = options;
-  // A worker thread has its own copy of the environment.
-  Object.assign(process.env, sdkEnvironment(options));
-  // The caller limits requests. Waiting for a socket here would count as connection time.
-  const agent = { keepAlive: true, maxSockets: Number.POSITIVE_INFINITY };
-  return new S3Client({
-    region,
-    ...(endpoint !== undefined && { endpoint }),
-    ...(credentials !== undefined && { credentials: { ...credentials } }),
-    forcePathStyle: options.isPathStyle,
-    // The mode "auto", which the environment could select, queries the instance metadata.
-    defaultsMode: "standard",
-    maxAttempts: ATTEMPTS_MAX,
-    // Many stores reject these checksums. The signed SHA-256 of each body protects uploads.
-    requestChecksumCalculation: "WHEN_REQUIRED",
-    responseChecksumValidation: "WHEN_REQUIRED",
-    // With this header, the SDK opens a new connection for each part.
-    expectContinueHeader: false,
-    requestHandler: {
-      connectionTimeout: stallMs,
-      socketTimeout: stallMs,
-      httpAgent: agent,
-      httpsAgent: { ...agent, onread: UNSHARED_READS },
-    },
-  });
-}
+type NewObject = Pick<PutObjectRequest, "StorageClass" | "ServerSideEncryption" | "SSEKMSKeyId">;
 
 export class S3Objects implements Objects {
   readonly #options: S3Options;
+  readonly #clients: S3Clients;
   readonly #client: S3Client;
+  /** The headers of requests that create an object. S3 rejects them on all others. */
+  readonly #newObject: NewObject;
   #sendsMd5 = false;
 
   constructor(options: S3Options) {
     this.#options = options;
-    this.#client = createClient(options);
+    this.#clients = new S3Clients(options);
+    this.#client = this.#clients.standard;
+    this.#newObject = {
+      // Other stores have classes that Amazon S3 lacks.
+      StorageClass: options.storageClass as StorageClass | undefined,
+      ServerSideEncryption: options.encryption,
+      SSEKMSKeyId: options.kmsKeyId,
+    };
   }
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
     await this.#write(key, bytes, (body) =>
-      this.#client.send(new PutObjectCommand({ ...this.#address(key), ...body })),
+      this.#client.send(
+        new PutObjectCommand({ ...this.#address(key), ...this.#newObject, ...body }),
+      ),
     );
   }
 
   async beginUpload(key: string): Promise<MultipartUpload> {
-    const create = new CreateMultipartUploadCommand(this.#address(key));
+    const create = new CreateMultipartUploadCommand({ ...this.#address(key), ...this.#newObject });
     const { UploadId, $metadata } = await this.#run("write", key, () => this.#client.send(create));
     // An attempt whose response was lost may have begun another upload.
     if (($metadata.attempts ?? 1) > 1) await this.abortUploads(key, UploadId);
@@ -108,7 +89,7 @@ export class S3Objects implements Objects {
       complete: async () => {
         const input = { ...upload, MultipartUpload: { Parts } };
         const command = new CompleteMultipartUploadCommand(input);
-        await this.#run("write", key, () => this.#client.send(command));
+        await this.#run("write", key, () => this.#clients.completing.send(command));
       },
     };
   }
@@ -148,9 +129,8 @@ export class S3Objects implements Objects {
     const { bucket: Bucket, pageKeys: MaxKeys } = this.#options;
     const input = { Bucket, Prefix: prefix, ContinuationToken: token, MaxKeys };
     return this.#run("list", prefix, async () => {
-      const page = await this.#client.send(new ListObjectsV2Command(input));
-      const { Contents = [], IsTruncated, NextContinuationToken: next } = page;
-      const objects = Contents.map(({ Key = "", Size = 0 }) => ({ key: Key, sizeBytes: Size }));
+      const { Contents = [], IsTruncated, NextContinuationToken: next } = await this.#list(input);
+      const objects = Contents.map(listedObject);
       // Any web server can return 200, which must not look like an empty bucket.
       const isPaged = IsTruncated === false || (IsTruncated && next && next !== token);
       if (!isPaged || objects.some(({ key }) => !key.startsWith(prefix))) {
@@ -167,7 +147,21 @@ export class S3Objects implements Objects {
   }
 
   close(): void {
-    this.#client.destroy();
+    this.#clients.close();
+  }
+
+  /** Not every store can list whether objects are restored, so that is requested only if needed. */
+  async #list(input: ListObjectsV2CommandInput): Promise<ListObjectsV2CommandOutput> {
+    const page = await this.#client.send(new ListObjectsV2Command(input));
+    if (!page.Contents?.some(isArchived)) return page;
+    const command = new ListObjectsV2Command({
+      ...input,
+      OptionalObjectAttributes: ["RestoreStatus"],
+    });
+    return await this.#client.send(command).catch((error: unknown) => {
+      if (statusOf(error) === 400 || statusOf(error) === 501) return page;
+      throw error;
+    });
   }
 
   /** MD5 is expensive, so it is sent only once the store requires it, as Object Lock does. */
@@ -188,6 +182,7 @@ export class S3Objects implements Objects {
     const command = new GetObjectCommand({ ...this.#address(key), Range });
     const response = await this.#client.send(command).catch((error: unknown) => {
       if (codeOf(error) === "NoSuchKey") throw missingObject(key);
+      if (codeOf(error) === "InvalidObjectState") throw archivedObject(key);
       throw codeOf(error) === "InvalidRange" ? truncatedObject(key, end) : error;
     });
     const body = response.Body as Readable;
@@ -204,10 +199,11 @@ export class S3Objects implements Objects {
 
   async #run<T>(verb: string, key: string, send: () => Promise<T>): Promise<T> {
     try {
-      // The SDK discards credentials that the store rejects as expired, but does not retry.
-      return await send().catch((error: unknown) => {
-        if (codeOf(error) === "ExpiredToken") return send();
-        throw error;
+      return await send().catch(async (error: unknown) => {
+        const { rotating } = this.#clients;
+        if (rotating === undefined || !areCredentialsRejected(error)) throw error;
+        await rotating.reload();
+        return await send();
       });
     } catch (error) {
       if (error instanceof StorageError) throw error;
@@ -215,6 +211,17 @@ export class S3Objects implements Objects {
       throw new StorageError("unavailable", `Cannot ${verb} "${key}": ${explanation}`);
     }
   }
+}
+
+function listedObject(entry: S3Entry): ListedObject {
+  const { Key: key = "", Size: sizeBytes = 0 } = entry;
+  return isArchived(entry) ? { key, sizeBytes, isArchived: true } : { key, sizeBytes };
+}
+
+/** A restored object keeps its storage class. */
+function isArchived({ StorageClass: name, RestoreStatus: status }: S3Entry): boolean {
+  const isRestored = status?.RestoreExpiryDate !== undefined;
+  return (name === "GLACIER" || name === "DEEP_ARCHIVE") && !isRestored;
 }
 
 function ignoring(code: string): (error: unknown) => void {

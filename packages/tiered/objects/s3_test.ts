@@ -3,69 +3,22 @@
 // Runs in its own process.
 
 import { hash, randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { hasKind } from "../failure.ts";
 import { rejection } from "../testing/objects_contract.ts";
+import { fail, type Handler, keyIdOf, mock } from "../testing/s3_mock.ts";
 import { getBytes } from "./objects.ts";
-import { S3Objects, type S3Options, sdkEnvironment } from "./s3.ts";
+import { sdkEnvironment } from "./s3_client.ts";
 
 const test = suite("S3Objects");
 
 const BYTES = Buffer.from("abcdef");
 const HOUR_MS = 3_600_000;
 const CHAIN = { credentials: undefined };
-
-type Handler = (request: IncomingMessage, response: ServerResponse, body: string) => unknown;
-
-/** Every address and file that the SDK could use belongs to the mock. */
-async function mock(handle: Handler, options: Partial<S3Options> = {}) {
-  const server = createServer(async (request, response) => {
-    handle(request, response, await text(request));
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  for (const name of Object.keys(process.env))
-    if (name.startsWith("AWS_")) delete process.env[name];
-  Object.assign(process.env, {
-    AWS_EC2_METADATA_DISABLED: "true",
-    AWS_EC2_METADATA_SERVICE_ENDPOINT: endpoint,
-    AWS_ENDPOINT_URL: endpoint,
-    AWS_CONFIG_FILE: "/dev/null",
-    AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
-  });
-  const credentials = { accessKeyId: "key", secretAccessKey: "hunter2" };
-  const location = { endpoint, bucket: "bucket", region: "us-east-1", isPathStyle: true };
-  const objects = new S3Objects({
-    ...location,
-    credentials,
-    allowsInstanceMetadata: false,
-    ...options,
-  });
-  const close = (): void => {
-    objects.close();
-    server.close().closeAllConnections();
-  };
-  return Object.assign(objects, { endpoint, [Symbol.dispose]: close });
-}
-
-/** `error` is a code, optionally followed by " | " and a message. */
-function fail(response: ServerResponse, status: number, error: string): void {
-  const [code, message = "No."] = error.split(" | ");
-  response
-    .writeHead(status)
-    .end(`<Error><Code>${code}</Code><Message>${message}</Message></Error>`);
-}
-
-function keyIdOf({ headers }: IncomingMessage): string | undefined {
-  return /Credential=(\w+)/.exec(headers.authorization ?? "")?.[1];
-}
 
 test("a PUT is retried with identical bytes, and without optional checksums", async () => {
   const bodies: string[] = [];
@@ -155,13 +108,61 @@ test("errors name the setting, and no secret", async () => {
     [403, "AccessDenied", "s3:ListBucket"],
     [403, "AccessDenied | User: x is not authorized to perform: kms:Decrypt", "KMS key"],
     [400, "KMS.DisabledException", "KMS key"],
-    [403, "InvalidObjectState", "restore the archived object"],
     [307, "TemporaryRedirect", "rsm.config.storage.s3.region"],
   ] as const) {
     using s3 = await mock((_, response) => fail(response, status, code));
     const { message } = await rejection(s3.put("a", BYTES));
     assert.ok(message.includes(expected) && !message.includes("hunter2"), message);
   }
+});
+
+test("errors of the backup store name its keys", async () => {
+  const configPrefix = "odradek.backup.storage.";
+  using s3 = await mock((_, response) => fail(response, 403, "AccessDenied"), { configPrefix });
+  const { message } = await rejection(s3.put("a", BYTES));
+  assert.match(message, `${configPrefix}s3.bucket.name="bucket"`);
+  assert.not.match(message, "rsm.config");
+});
+
+test("only requests that create an object have its storage class and encryption", async () => {
+  const seen: string[] = [];
+  const names = [
+    "storage-class",
+    "server-side-encryption",
+    "server-side-encryption-aws-kms-key-id",
+  ];
+  const handle: Handler = ({ method, headers }, response) => {
+    seen.push(names.flatMap((name) => headers[`x-amz-${name}`] ?? []).join());
+    response.end(method === "POST" ? "<Result><UploadId>1</UploadId></Result>" : "");
+  };
+  using s3 = await mock(handle, { storageClass: "COLD", encryption: "aws:kms", kmsKeyId: "k" });
+  await s3.put("a", BYTES);
+  const upload = await s3.beginUpload("b");
+  await upload.putPart({ index: 0, position: 0, bytes: BYTES });
+  await upload.complete();
+  assert.equal(seen, ["COLD,aws:kms,k", "COLD,aws:kms,k", "", ""]);
+});
+
+test("an archived object is missing, and listed as archived unless it is restored", async () => {
+  let listsRestores = true;
+  using s3 = await mock(({ url, headers }, response) => {
+    if (!url?.includes("list-type")) return fail(response, 403, "InvalidObjectState");
+    const wantsStatus = "x-amz-optional-object-attributes" in headers;
+    if (wantsStatus && !listsRestores) return fail(response, 501, "NotImplemented");
+    const date = "<RestoreExpiryDate>2030-01-01T00:00:00Z</RestoreExpiryDate>";
+    const entries = ["GLACIER_IR", "GLACIER", "DEEP_ARCHIVE"].map((name, i) => {
+      const status = wantsStatus && i === 2 ? `<RestoreStatus>${date}</RestoreStatus>` : "";
+      return `<Contents><Key>a/${i}</Key><StorageClass>${name}</StorageClass>${status}</Contents>`;
+    });
+    return response.end(`<Result><IsTruncated>false</IsTruncated>${entries.join("")}</Result>`);
+  });
+  const archived = async () => (await s3.list("a/")).objects.map(({ isArchived }) => isArchived);
+  assert.equal(await archived(), [undefined, true, undefined]);
+  listsRestores = false;
+  assert.equal(await archived(), [undefined, true, true]);
+  const error = await rejection(getBytes(s3, "a/1", { length: 1 }));
+  assert.ok(hasKind(error, "missing"));
+  assert.match(error.message, "is archived; restore it");
 });
 
 test("instance metadata is opt-in, and the error without credentials says so", async () => {

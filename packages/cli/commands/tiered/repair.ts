@@ -3,6 +3,7 @@
 import { systemClock, systemRandom } from "@odradek/base";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
+import { BACKUP_STORE_KEYS } from "@odradek/metadata/configs/node/object_store_keys";
 import type { OperationContext, OperationPlan } from "@odradek/operations/operation";
 import { StorageError } from "@odradek/tiered/failure";
 import { stateOf } from "@odradek/tiered/format/manifest";
@@ -25,11 +26,20 @@ export interface TieredRepairFlags extends OperationFlags {
   readonly startOffset: number;
 }
 
+const { keyId, secret, sessionToken, proxy } = BACKUP_STORE_KEYS;
+/** The references in overridden keys are not resolved, so the secrets of backups may be absent. */
+const WITHOUT_BACKUPS = [
+  "odradek.backup.enable=false",
+  "odradek.backup.secret=",
+  ...[keyId, secret, sessionToken, proxy].map((key) => `${key}=`),
+];
+
 export async function repairTiered(flags: TieredRepairFlags, terminal: Terminal): Promise<void> {
   const { startOffset } = flags;
   if (startOffset < 0)
     throw new Failure(`Invalid --start-offset ${startOffset}: expected 0 or more`);
-  const { node } = readNodeConfig(await readSources(flags.config, flags.override ?? []));
+  const overrides = [...(flags.override ?? []), ...WITHOUT_BACKUPS];
+  const { node } = readNodeConfig(await readSources(flags.config, overrides));
   const store = readObjectStore(node.config);
   if (store === undefined) {
     throw new Failure("No object store is configured: pass a broker's properties with --config");

@@ -1,43 +1,35 @@
-// Reads and checks the settings of the object store for tiered storage. The keys are those of
-// Aiven's plugin for Kafka.
+// Reads and checks the settings of the object stores for tiered storage and for backups. The keys
+// of the first are those of Aiven's plugin for Kafka.
 
-import { Fault } from "@odradek/base";
 import type { ResolvedConfig } from "../resolved_config.ts";
+import { BACKUP_STORE_KEYS, type StoreKeys, TIERED_STORE_KEYS } from "./object_store_keys.ts";
 import { refuseKeys } from "./refuse.ts";
+import { readS3Access, type S3Access } from "./s3_access.ts";
 
 /** It can be cloned to another thread. It contains secrets, and must not be logged. */
 export type ObjectStoreConfig = FolderStoreConfig | S3StoreConfig;
 
-export interface FolderStoreConfig {
-  readonly kind: "folder";
+interface StoreConfig {
   /** Precedes every key as it is, without an added slash. */
   readonly keyPrefix: string;
+  /** The start of the store's configuration keys, which errors name. */
+  readonly configPrefix: string;
+}
+
+export interface FolderStoreConfig extends StoreConfig {
+  readonly kind: "folder";
   readonly root: string;
 }
 
-export interface S3StoreConfig {
+export interface S3StoreConfig extends StoreConfig, S3Access {
   readonly kind: "s3";
-  readonly keyPrefix: string;
   readonly bucket: string;
-  readonly region: string;
-  /** Undefined selects Amazon S3. */
-  readonly endpoint: string | undefined;
-  readonly isPathStyle: boolean;
-  /** Undefined selects the SDK's default credential chain. */
-  readonly credentials:
-    | { readonly accessKeyId: string; readonly secretAccessKey: string }
-    | undefined;
-  readonly allowsInstanceMetadata: boolean;
 }
 
 const ENABLE = "remote.log.storage.system.enable";
 const BACKEND = "rsm.config.storage.backend.class";
 const PREFIX = "rsm.config.key.prefix";
-const ROOT = "rsm.config.storage.root";
-const BUCKET = "rsm.config.storage.s3.bucket.name";
-const ENDPOINT = "rsm.config.storage.s3.endpoint.url";
-const KEY_ID = "rsm.config.storage.aws.access.key.id";
-const SECRET = "rsm.config.storage.aws.secret.access.key";
+const { bucket: BUCKET, root: ROOT } = TIERED_STORE_KEYS;
 const ENCRYPTION = "rsm.config.encryption.enabled";
 const BACKUP = "odradek.backup.enable";
 const BACKUP_SECRET = "odradek.backup.secret";
@@ -57,16 +49,62 @@ export function readObjectStore(config: ResolvedConfig): ObjectStoreConfig | und
     const remedy = "remove the key, and enable the bucket's default encryption";
     refuseKeys(config, [ENCRYPTION], `client-side encryption is not supported; ${remedy}`);
   }
-  const [root, bucket, backend] = [config.value(ROOT), config.value(BUCKET), config.value(BACKEND)];
+  const backend = config.value(BACKEND);
   if (backend && !/\.(S3|FileSystem)Storage$/.test(backend)) {
     const remedy = `remove the key, and set ${BUCKET}`;
     refuseKeys(config, [BACKEND], `only S3-compatible stores and folders are supported; ${remedy}`);
   }
-  const keyPrefix = readKeyPrefix(config);
-  if (root && !bucket) return { kind: "folder", keyPrefix, root };
-  if (bucket && !root) return { kind: "s3", keyPrefix, bucket, ...readS3Access(config) };
-  const why = "tiered storage needs one object store, and Java plugins cannot be loaded";
-  refuseKeys(config, [ENABLE, BUCKET, ROOT], `${why}; set either the bucket or the root folder`);
+  const store = readStore(config, TIERED_STORE_KEYS);
+  if (store === undefined) {
+    const why = "tiered storage needs one object store, and Java plugins cannot be loaded";
+    refuseKeys(config, [ENABLE, BUCKET, ROOT], `${why}; set either the bucket or the root folder`);
+  }
+  checkSharedCredentials(config, store, readBackupStore(config));
+  return store;
+}
+
+/** Undefined if backups are off or use the store of tiered storage. Throws like `readStore`. */
+export function readBackupStore(config: ResolvedConfig): ObjectStoreConfig | undefined {
+  return config.value(BACKUP) ? readStore(config, BACKUP_STORE_KEYS) : undefined;
+}
+
+/**
+ * Identifies the store of backups: "s3:BUCKET", "folder:ROOT", or "" for that of tiered storage.
+ * It omits the endpoint, since brokers may reach one store at several addresses.
+ */
+export function backupStoreId(config: ResolvedConfig): string {
+  const bucket = config.value(BACKUP_STORE_KEYS.bucket);
+  if (bucket) return `s3:${bucket}`;
+  const root = config.value(BACKUP_STORE_KEYS.root);
+  return root ? `folder:${root}` : "";
+}
+
+/** Undefined if neither a bucket nor a root is set. Throws Fault "configuration". */
+export function readStore(config: ResolvedConfig, keys: StoreKeys): ObjectStoreConfig | undefined {
+  const [root, bucket] = [config.value(keys.root), config.value(keys.bucket)];
+  if (root && bucket) {
+    refuseKeys(config, [keys.bucket, keys.root], "set either the bucket or the root folder");
+  }
+  const configPrefix = keys.root.replace(/root$/, "");
+  const shared = { keyPrefix: readKeyPrefix(config), configPrefix };
+  if (root) return { kind: "folder", ...shared, root };
+  return bucket ? { kind: "s3", ...shared, bucket, ...readS3Access(config, keys) } : undefined;
+}
+
+/** The credentials of the environment belong to one endpoint, and must not reach a second. */
+function checkSharedCredentials(
+  config: ResolvedConfig,
+  tiered: ObjectStoreConfig,
+  backup: ObjectStoreConfig | undefined,
+): void {
+  if (tiered.kind !== "s3" || backup?.kind !== "s3") return;
+  if (tiered.credentials !== undefined || backup.credentials !== undefined) return;
+  const originOf = ({ endpoint }: S3Access) => endpoint && new URL(endpoint).origin;
+  if (originOf(tiered) === originOf(backup)) return;
+  const { endpoint, keyId, credentialsFile } = BACKUP_STORE_KEYS;
+  const why = "the AWS credentials of the environment would be sent to two endpoints";
+  const remedy = `set ${keyId} and its secret, or ${credentialsFile}`;
+  refuseKeys(config, [TIERED_STORE_KEYS.endpoint, endpoint], `${why}; ${remedy}`);
 }
 
 function checkBackup(config: ResolvedConfig): void {
@@ -84,27 +122,4 @@ function readKeyPrefix(config: ResolvedConfig): string {
   if (isPortable && prefix.length <= PREFIX_LENGTH_MAX) return prefix;
   const expected = `at most ${PREFIX_LENGTH_MAX} letters, digits and ._=-/`;
   refuseKeys(config, [PREFIX], `expected a relative path of ${expected}, such as kafka/`);
-}
-
-function readS3Access(config: ResolvedConfig) {
-  const endpoint = config.value(ENDPOINT) || undefined;
-  if (endpoint?.includes("@")) {
-    // The message must not show the value.
-    throw new Fault("configuration", `${ENDPOINT} has credentials: use ${KEY_ID} and ${SECRET}`);
-  }
-  if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint))) {
-    refuseKeys(config, [ENDPOINT], "expected a URL such as https://minio.example.com:9000");
-  }
-  const [accessKeyId, secretAccessKey] = [config.value(KEY_ID), config.value(SECRET)];
-  if (!accessKeyId !== !secretAccessKey) {
-    refuseKeys(config, [KEY_ID, SECRET], "set both, or neither to use those of the environment");
-  }
-  const isPathStyle = config.value("rsm.config.storage.s3.path.style.access.enabled");
-  return {
-    region: config.value("rsm.config.storage.s3.region"),
-    endpoint,
-    isPathStyle: isPathStyle ?? endpoint !== undefined,
-    credentials: accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey } : undefined,
-    allowsInstanceMetadata: config.value("odradek.tiered.instance.metadata.enable"),
-  };
 }

@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { describeBroker } from "../describe.ts";
 import { readNodeConfig } from "../node_config.ts";
 import { redactConfigFile, redactVariable } from "../redaction/settings.ts";
-import { readObjectStore } from "./object_store.ts";
+import { backupStoreId, readBackupStore, readObjectStore } from "./object_store.ts";
 
 const test = suite("readObjectStore");
 
@@ -28,6 +28,14 @@ test("an endpoint implies path-style URLs, and instance metadata is opt-in", () 
     isPathStyle: true,
     credentials: undefined,
     allowsInstanceMetadata: false,
+    configPrefix: "rsm.config.storage.",
+    ignoresEnvironmentEndpoint: false,
+    proxyUrl: undefined,
+    storageClass: undefined,
+    encryption: undefined,
+    kmsKeyId: undefined,
+    callTimeoutMs: undefined,
+    attemptTimeoutMs: undefined,
   });
 });
 
@@ -36,6 +44,46 @@ test("backups need a store and a long secret, which no message shows", () => {
   assert.throws(() => read(backup), /set remote.log.storage.system.enable=true/);
   assert.throws(() => read(ENABLE, BUCKET, backup, secret), /^(?!.*hunter2).*at least 32 random/s);
   assert.ok(readObjectStore(read(ENABLE, BUCKET, backup, secret + "0".repeat(25))));
+});
+
+test("the keys of Aiven's plugin cause no warning, and a KMS key implies its type", () => {
+  const overrides = [
+    "aws.session.token=t",
+    "aws.credentials.file=/keys",
+    "s3.storage.class=GLACIER_IR",
+    "s3.multipart.upload.part.size=26214400",
+    "s3.api.call.timeout=9000",
+    "s3.api.call.attempt.timeout=3000",
+    "s3.sse.kms.key.id=k",
+    "s3.proxy.url=http://user:a%2Fb@proxy:80",
+  ].map((setting) => `rsm.config.storage.${setting}`);
+  overrides.push(ENABLE, BUCKET);
+  assert.equal(readNodeConfig({ environment: {}, overrides }).warnings, []);
+  const [store, withKeys] = [[], [KEY_ID, SECRET]].map((more) =>
+    readObjectStore(read(...overrides, ...more)),
+  );
+  assert.ok(store?.kind === "s3" && withKeys?.kind === "s3");
+  assert.equal([store.credentials, store.encryption], [{ file: "/keys" }, "aws:kms"]);
+  assert.equal([store.callTimeoutMs, store.attemptTimeoutMs], [9000, 3000]);
+  const keys = { accessKeyId: "hunter1", secretAccessKey: "hunter2", sessionToken: "t" };
+  assert.equal(withKeys.credentials, keys);
+  assert.throws(() => read(...overrides, "rsm.config.storage.s3.sse.type=AES256"), /no KMS key/);
+});
+
+test("a backup bucket inherits only the key prefix, and no credentials reach two endpoints", () => {
+  const shared = [ENABLE, BUCKET, "rsm.config.key.prefix=p/", "odradek.backup.enable=true"];
+  shared.push(`odradek.backup.secret=${"0".repeat(32)}`);
+  assert.equal([readBackupStore(read(...shared)), backupStoreId(read(...shared))], [undefined, ""]);
+  assert.is(backupStoreId(read(...shared, "odradek.backup.storage.root=/b")), "folder:/b");
+  const separate = [...shared, "odradek.backup.storage.s3.bucket.name=own"];
+  assert.is(backupStoreId(read(...separate)), "s3:own");
+  separate.push("rsm.config.storage.s3.endpoint.url=http://127.0.0.1:9000");
+  assert.throws(() => read(...separate), /would be sent to two endpoints/);
+  const store = readBackupStore(read(...separate, KEY_ID, SECRET));
+  assert.ok(store?.kind === "s3");
+  assert.equal([store.keyPrefix, store.endpoint, store.credentials], ["p/", undefined, undefined]);
+  const own = readBackupStore(read(...separate, "odradek.backup.storage.aws.credentials.file=/k"));
+  assert.ok(own?.kind === "s3" && own.ignoresEnvironmentEndpoint);
 });
 
 test("a mistake names its key, and prevents startup only if tiered storage is enabled", () => {
@@ -50,6 +98,12 @@ test("a mistake names its key, and prevents startup only if tiered storage is en
     "rsm.config.key.prefix=/a",
     "rsm.config.encryption.enabled=true",
     "remote.log.manager.task.interval.ms=0",
+    "rsm.config.storage.s3.storage.class=DEEP_ARCHIVE",
+    "rsm.config.storage.s3.sse.type=kms",
+    "rsm.config.storage.s3.proxy.url=user:hunter2@proxy:3128",
+    "rsm.config.storage.s3.proxy.url=http://user:hunter2%@proxy:3128",
+    "rsm.config.storage.s3.proxy.url=http://user:1/hunter2@proxy:3128",
+    "rsm.config.storage.s3.multipart.upload.part.size=1000",
     SECRET,
   ];
   for (const mistake of mistakes) {
@@ -65,6 +119,8 @@ test("DescribeConfigs and reports hide the credentials", () => {
     describeBroker(read(ENABLE, BUCKET, KEY_ID, SECRET)),
     redactConfigFile(`${KEY_ID}\n${SECRET}\n`),
     redactVariable("KAFKA_RSM_CONFIG_STORAGE_AWS_SECRET_ACCESS_KEY=hunter2"),
+    redactVariable("KAFKA_ODRADEK_BACKUP_STORAGE_AWS_SECRET_ACCESS_KEY=hunter2"),
+    redactVariable("KAFKA_RSM_CONFIG_STORAGE_S3_PROXY_URL=http://user:hunter2@proxy"),
     redactVariable("AWS_SECRET_ACCESS_KEY=hunter2"),
     redactVariable("AWS_SESSION_TOKEN=hunter2"),
   ];
