@@ -12,7 +12,6 @@ import {
 import type { ClusterImage } from "@odradek/metadata";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
-import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
 import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
 import type { NodeParts, NodeThreads } from "./parts.ts";
 
@@ -24,13 +23,12 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
   const { clusterId, incarnationId, places, opened } = prepared;
   const { clock, files, random } = ports;
   const { config, nodeId } = node;
-  const store = readObjectStore(config);
   return new Broker({
     nodeId,
     clusterId,
     incarnationId,
     rack: node.rack,
-    storeFeatures: store ? storeFeatures(store, config.value("odradek.backup.enable")) : [],
+    storeFeatures: storeFeatures(config),
     listeners: places.advertised.map(({ name, host, port, protocol }) => ({
       name,
       host,

@@ -27,6 +27,7 @@ export class StorageClient implements TieredStorage {
   readonly publish = this.#method("publish");
   readonly retentionStart = this.#method("retentionStart");
   readonly advanceStart = this.#method("advanceStart");
+  readonly storeHalt = this.#method("storeHalt");
   readonly describe = this.#method("describe");
   readonly findByTimestamp = this.#method("findByTimestamp");
   readonly findLargestTimestamp = this.#method("findLargestTimestamp");

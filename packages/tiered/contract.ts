@@ -3,6 +3,7 @@
 
 import type { Lease } from "@odradek/base";
 import type { AbortedTransaction, EpochEntry, TimestampedOffset } from "@odradek/log";
+import type { BatchFingerprint } from "@odradek/log/history/fingerprint";
 import type { BackupCall } from "./backup/contract.ts";
 
 /** One period in which a topic is tiered. It determines a prefix in the bucket. */
@@ -67,6 +68,10 @@ export interface RemoteLogState {
   readonly maxTimestamp: number;
   /** The leader epochs of [startOffset, endOffset). */
   readonly epochs: readonly EpochEntry[];
+  /** Absent if the manifest does not record it. */
+  readonly lastBatch?: BatchFingerprint | undefined;
+  /** Present once a leader has served a log that contradicts these records. */
+  readonly haltReason?: string | undefined;
 }
 
 /** Identifies a writer. Any reactor may use it, so it survives a move between reactors. */
@@ -79,6 +84,11 @@ export interface RemoteLeadership {
 export interface LeadRequest extends RemoteLeadership {
   /** A manifest that ends below it may be outdated, and permits no sweep. Default: 0. */
   readonly localStartOffset?: number | undefined;
+  /**
+   * Nothing is written while the manifest ends below it. The objects may still be on their way to
+   * this bucket, and a manifest of a higher term would hide them. Default: 0.
+   */
+  readonly requiredEndOffset?: number | undefined;
   /** Present if the leader may have lost records: only segments can show an outdated manifest. */
   readonly recovering?: LocalLogEnd | undefined;
 }
@@ -91,6 +101,8 @@ export interface LocalLogEnd {
 export interface LeadResult extends RemoteLogState {
   /** Present while records are unreadable, once a read, verification or sweep has noticed it. */
   readonly readError?: string;
+  /** Set if there is no writer, because of `requiredEndOffset`. */
+  readonly isUnconfirmed?: true;
 }
 
 export interface UploadRequest extends RemoteLeadership {
@@ -240,6 +252,10 @@ export interface TieredStorage {
    */
   advanceStart(
     request: RemoteLeadership & { readonly startOffset: number },
+  ): Promise<StorageOutcome<RemoteLogState>>;
+  /** Sets or clears `RemoteLogState.haltReason`. */
+  storeHalt(
+    request: RemoteLeadership & { readonly haltReason: string | undefined },
   ): Promise<StorageOutcome<RemoteLogState>>;
 
   /** The newest manifest. Unlike the result of `lead`, it does not permit any deletion. */

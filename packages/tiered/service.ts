@@ -7,6 +7,8 @@ import type { BackupStorage } from "./backup/service.ts";
 import type { CallName, Notice, RequestOf, StorageConnection, CallValue } from "./calls.ts";
 import type {
   FailureKind,
+  LeadRequest,
+  RemoteLogState,
   RemoteLeadership,
   StorageOutcome,
   RebuildState,
@@ -16,7 +18,7 @@ import type {
 } from "./contract.ts";
 import { StorageCounters, type StorageMetrics } from "./counters.ts";
 import { failureOf, hasKind, StorageError } from "./failure.ts";
-import { clusterPrefix, MANIFEST_FOLDER, partitionPrefix, topicPrefix } from "./format/keys.ts";
+import { clusterPrefix, partitionPrefix, topicPrefix } from "./format/keys.ts";
 import { stateOf } from "./format/manifest.ts";
 import { epochsWithin } from "./format/manifest_tree.ts";
 import {
@@ -27,6 +29,7 @@ import {
 } from "./format/stored_log.ts";
 import { intercepted } from "./objects/intercepted.ts";
 import type { Objects } from "./objects/objects.ts";
+import { probeStore } from "./objects/probe.ts";
 import { Quota } from "./quota.ts";
 import { Catalog, type RemoteLog } from "./reading/catalog.ts";
 import { ChunkCache } from "./reading/chunk_cache.ts";
@@ -43,6 +46,8 @@ import { Writers, type WritersOptions } from "./writing/writers.ts";
 
 export interface StorageServiceOptions {
   readonly objects: Objects;
+  /** Absent: backups share `objects`. */
+  readonly backupObjects?: Objects | undefined;
   readonly keyPrefix?: string;
   readonly clusterId: string;
   readonly clock: Clock;
@@ -87,6 +92,9 @@ export class StorageService implements StorageConnection {
   readonly #tuning: Tuning;
   readonly #cluster: string;
   readonly #objects: Objects;
+  readonly #backupObjects: Objects | undefined;
+  /** Resolves once it is known whether the store is read-only. */
+  readonly #configured = Promise.withResolvers<void>();
   readonly #counters = new StorageCounters();
   readonly #copyQuota: Quota;
   readonly #fetchQuota: Quota;
@@ -135,7 +143,10 @@ export class StorageService implements StorageConnection {
     const caches = { catalog: this.#catalog, chunks: this.#chunks, recordBytes, metadataBytes };
     this.#reader = new RecordReader({ ...reads, ...caches, quota: this.#fetchQuota });
     const checkWritable = (): void => this.#checkWritable();
-    const host = { ...shared, keyPrefix, clusterId, openSource, termCounter, checkWritable };
+    this.#backupObjects = options.backupObjects && this.#metered(options.backupObjects);
+    const stores = { objects: this.#backupObjects ?? this.#objects, tieredObjects: this.#objects };
+    const location = { ...shared, ...stores, keyPrefix, clusterId };
+    const host = { ...location, openSource, termCounter, checkWritable };
     const reportBackup = (error: unknown): void => void this.#report(error, undefined, true);
     this.#backup = options.Backup && new options.Backup({ ...host, report: reportBackup });
   }
@@ -166,13 +177,21 @@ export class StorageService implements StorageConnection {
       this.#copyQuota.bytesPerSecond = notice.limits.copyBytesPerSecond;
       this.#fetchQuota.bytesPerSecond = notice.limits.fetchBytesPerSecond;
       this.#readOnlyReason = notice.limits.readOnlyReason;
+      this.#configured.resolve();
       if (this.#readOnlyReason !== undefined) this.#writers.endUnder(this.#cluster);
     } else this.#reader.release(notice.releasedLeaseId);
   }
 
-  /** Lists an empty folder, so that wrong settings are logged before any topic is tiered. */
-  async probe(): Promise<void> {
-    await this.#objects.list(this.#cluster + MANIFEST_FOLDER).catch((error) => this.#report(error));
+  /** Tests each store, so that wrong settings are logged before anything depends on them. */
+  async probe(nodeId: number): Promise<void> {
+    await this.#configured.promise;
+    const isReadOnly = this.#readOnlyReason !== undefined;
+    const options = { prefix: this.#cluster, nodeId, isReadOnly };
+    await probeStore(this.#objects, options).catch((error) => this.#report(error));
+    if (this.#backupObjects === undefined) return;
+    await probeStore(this.#backupObjects, options).catch((error: unknown) =>
+      this.#report(error, undefined, true),
+    );
   }
 
   metrics(): StorageMetrics {
@@ -196,6 +215,8 @@ export class StorageService implements StorageConnection {
   readonly #handlers: Handlers = {
     lead: async (request) => {
       this.#checkWritable();
+      const outdated = await this.#outdatedState(request);
+      if (outdated !== undefined) return { ...outdated, isUnconfirmed: true };
       if (request.recovering) await checkManifestIsCurrent(this.#stored(request));
       const state = stateOf(await this.#writers.lead(this.#prefix(request), request));
       const readError = this.#unreadable.poll(this.#prefix(request));
@@ -210,6 +231,8 @@ export class StorageService implements StorageConnection {
     retentionStart: (request) => this.#writer(request).retentionStart(request),
     advanceStart: async (request) =>
       stateOf(await this.#writer(request).advanceStart(request.startOffset)),
+    storeHalt: async (request) =>
+      stateOf(await this.#writer(request).storeHalt(request.haltReason)),
     describe: async (query) => stateOf((await readNewestManifest(this.#stored(query))).manifest),
     read: async (request) => {
       const counters = this.#counters.of(request.partition);
@@ -248,6 +271,14 @@ export class StorageService implements StorageConnection {
       return this.#backup.call(call);
     },
   };
+
+  /** The state of a manifest that ends below `requiredEndOffset`, and so must not be continued. */
+  async #outdatedState(request: LeadRequest): Promise<RemoteLogState | undefined> {
+    const { requiredEndOffset = 0 } = request;
+    if (requiredEndOffset === 0 || this.#writers.confirmed(this.#prefix(request))) return undefined;
+    const state = stateOf((await readNewestManifest(this.#stored(request))).manifest);
+    return state.endOffset < requiredEndOffset ? state : undefined;
+  }
 
   #prefix({ partition }: OfPartition): string {
     return partitionPrefix(this.#cluster, partition);

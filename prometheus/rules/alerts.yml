@@ -296,6 +296,13 @@ groups:
         annotations:
           summary: The last backup of cluster {{ $labels.cluster }} may not be restorable
           description: A verification has failed, or the catalog was repaired. Run `odradek backup create`, and check what changes objects in the bucket.
+      - alert: BackupIncomplete
+        expr: max by (cluster) (odradek_backup_incomplete_partitions) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The last backup of cluster {{ $labels.cluster }} lacks records of {{ $value }} partitions
+          description: They are offline or damaged. `odradek backup list` names them and the cause.
 
   - name: odradek-mirroring
     rules:

@@ -29,3 +29,13 @@ tests:
         eval_time: 20m
         exp_samples:
           - { labels: '{cluster="damaged"}', value: 1 }
+  - name: the last backup of one cluster is incomplete
+    interval: 5m
+    input_series:
+      - { series: 'odradek_backup_incomplete_partitions{cluster="partial",broker="1"}', values: "0 2x3" }
+      - { series: 'odradek_backup_incomplete_partitions{cluster="well",broker="1"}', values: "0x4" }
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertstate="firing",alertname="BackupIncomplete"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{cluster="partial"}', value: 1 }

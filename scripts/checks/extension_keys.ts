@@ -16,6 +16,7 @@ const NOT_STORED = [
   "odradek.extensions",
   "odradek.tiered.store",
   "odradek.backup.store",
+  "odradek.backup.version",
   "odradek.principals",
 ];
 

@@ -43,7 +43,7 @@ export async function metricTables(port: number): Promise<string[]> {
   const tls = certificateFamilies(new Map([["", [{ expiryMs: 0, hasReloadFailed: false }]]]));
   const storage = { ...new StorageCounters().snapshot(), cacheBytes: 0, isReadOnly: false };
   const tiered = tieredFamilies({ partitions: [], storage, failures: 0 });
-  const counts = { intervalMs: 0, points: 1, uploadedBytes: 0, errors: 0 };
+  const counts = { intervalMs: 0, points: 1, uploadedBytes: 0, errors: 0, exceptions: 0 };
   const backup = backupFamilies(
     { ...counts, lastPointMs: 1, isInProgress: false, needsFullPoint: false },
     1,

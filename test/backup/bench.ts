@@ -8,7 +8,6 @@ import { connect } from "@odradek/client";
 import { createBackup, deleteBackup, describeBackups } from "@odradek/operations/backup/backups";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { wholeNumber } from "../harness/command_line.ts";
-import { nearlyAnonymousBytes, ofAll } from "../harness/costs.ts";
 import { removeFolder } from "../harness/folders.ts";
 import { LoadProcess } from "../harness/load_process.ts";
 import { startMinio } from "../harness/minio.ts";
@@ -19,10 +18,10 @@ import { pause } from "../harness/wait.ts";
 import { Backlog } from "../tiered/bench/backlog.ts";
 import { judge, printResults, type Result } from "../tiered/bench/part.ts";
 import { MB, megabytes, progress } from "../tiered/progress.ts";
-import { backUp, backupConfig, commandPids, limitRate, NEW_CLUSTER_ID, restore } from "./bucket.ts";
+import { backUp, backupConfig, limitRate, NEW_CLUSTER_ID, restore } from "./bucket.ts";
+import { withMemoryPeak } from "./memory_peak.ts";
 
 const TOPIC = { name: "backlog", partitions: 4, segmentBytes: 1024 * MB };
-const MEMORY = { against: "limit", baseline: 200, atMost: 1 };
 
 const { values } = parseArgs({
   options: {
@@ -41,7 +40,8 @@ const remote = `:s3:${minio.options.bucket}/rclone`;
 const segmentsOf = (node: TestCluster) => ["--include", `/${TOPIC.name}-*/*.log`, node.folderOf(1)];
 
 function rclone(...args: string[]): Promise<string> {
-  const { endpoint = "", region = "", credentials } = minio.options;
+  const { endpoint = "", region = "", credentials: access } = minio.options;
+  const credentials = access && "accessKeyId" in access ? access : undefined;
   const env = {
     RCLONE_CONFIG: "/dev/null",
     RCLONE_S3_PROVIDER: "Minio",
@@ -77,31 +77,13 @@ async function rcloneSpeeds(node: TestCluster): Promise<{ up: number; down: numb
   return { up, down };
 }
 
-/** The memory is the peak of the node's growth plus all anonymous memory of the command. */
 async function measure(
   what: string,
   { node, baseline }: { node: TestCluster; baseline: number },
   copy: () => Promise<unknown>,
 ): Promise<Result[]> {
-  const used = (): number => ofAll([node.pidOf(1), ...commandPids], memoryOf) / MB;
-  const before = used();
-  let peak = before;
-  using _ = setInterval(() => (peak = Math.max(peak, used())), 50);
-  const value = await speedOf(what, copy);
-  return [
-    { what: `${what}, MB/s`, value, against: "rclone", baseline, atLeast: 0.5 },
-    { what: `${what}, additional MB of node and command`, value: peak - before, ...MEMORY },
-  ];
-}
-
-function memoryOf(pid: number): number {
-  try {
-    return nearlyAnonymousBytes(pid);
-  } catch (error) {
-    // The command may just have exited.
-    if (commandPids.has(pid)) return 0;
-    throw error;
-  }
+  const [value, memory] = await withMemoryPeak(what, node, () => speedOf(what, copy));
+  return [{ what: `${what}, MB/s`, value, against: "rclone", baseline, atLeast: 0.5 }, memory];
 }
 
 /** Uploads for one phase, at the default rate of backups. */

@@ -229,6 +229,11 @@ export class DataPlane {
     });
   }
 
+  /** Has the scrubber verify and repair a log. */
+  suspect(partition: Parameters<Scrubber["suspect"]>[0]): void {
+    this.#scrubber.suspect(partition);
+  }
+
   #makeScrubber(warn: Warn): Scrubber {
     const { reactor, route, config, isGathered } = this.#options;
     const { broker, ports, shared, neighbours, diagnostics } = reactor;

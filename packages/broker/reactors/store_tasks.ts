@@ -45,6 +45,7 @@ export class StoreTasks {
       brokerEpoch: shared.brokerEpoch,
       partition: ({ topicId, partition }) => data.partitions.get(topicId, partition),
       partitions: () => data.partitions.all(),
+      damaged: (partition) => data.suspect(partition),
       shareState: share.state,
       storage: ports.tiered,
       clock: ports.clock,

@@ -9,12 +9,16 @@ import {
 } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
 import { accepted } from "../calls/refused.ts";
+import { settingsProof } from "../features/backup/settings_proof.ts";
 import type { Services } from "./services.ts";
 
 /** Each partition of a request holds files open. */
 const PARTITIONS_MAX = 64;
 
-export function backupEndpoints({ hooks, backup }: Pick<Services, "hooks" | "backup">): Endpoint[] {
+export function backupEndpoints(
+  services: Pick<Services, "hooks" | "backup" | "config">,
+): Endpoint[] {
+  const { hooks, backup } = services;
   const authorized = (
     context: RequestContext,
     operation: Parameters<typeof hooks.authorize>[1],
@@ -27,7 +31,7 @@ export function backupEndpoints({ hooks, backup }: Pick<Services, "hooks" | "bac
     endpoint(DescribeBackups, {
       handle: async (_, context) =>
         accepted(await authorized(context, "DescribeConfigs").describe({ thread: 0 })),
-      refuse: (_, refusal) => ({ ...failure(refusal), points: [], running: null }),
+      refuse: (_, refusal) => ({ ...failure(refusal), points: [], running: null, exceptions: [] }),
     }),
     endpoint(AlterBackups, {
       handle: async (request, context) =>
@@ -49,7 +53,8 @@ export function backupEndpoints({ hooks, backup }: Pick<Services, "hooks" | "bac
         }
         const results = await service.poll(partitions, run);
         const metadataOffset = Math.max(...(await service.announce(run.pointId)));
-        return { metadataOffset, partitions: results.map(accepted) };
+        const settings = settingsProof(services.config, run.runId);
+        return { metadataOffset, ...settings, partitions: results.map(accepted) };
       },
       refuse: (_, refusal) => ({ ...failure(refusal), partitions: [] }),
     }),

@@ -3,6 +3,7 @@
 
 import { int64Of } from "@odradek/base";
 import type { ClusterImage, TopicImage } from "@odradek/metadata";
+import { isPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/backup/paused_topics";
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -30,7 +31,8 @@ type PartitionAnswer = TopicAnswer["partitionResponses"][number];
 type ProduceServices = Pick<
   Services,
   "image" | "partitions" | "hooks" | "ownerOf" | "schemas" | "floods"
->;
+> &
+  Partial<Pick<Services, "config" | "clock">>;
 
 /** From here on a request names topics by id (KIP-516). */
 const BY_ID_SINCE = 13;
@@ -170,6 +172,7 @@ function prepare(
         `Clients cannot write to internal topic ${topic.name}`,
       );
     }
+    checkNotPaused(services, topic);
     part.call = { topicId: topic.id, partition: part.index, batch: batch.bytes, acks };
     if (floods?.isFlooding(context, batch)) part.call = { ...part.call, isFlooding: true };
   } catch (error) {
@@ -198,6 +201,12 @@ function checkProducer(parts: readonly Part[]): void {
       throw new Refusal("INVALID_PRODUCER_ID_MAPPING");
     }
   }
+}
+
+function checkNotPaused({ config, clock }: ProduceServices, { id, name }: TopicImage): void {
+  const entries = config?.value(PAUSED_TOPICS_KEY);
+  if (!entries?.length || !isPaused(entries, id, clock?.now() ?? 0)) return;
+  throw new Refusal("NOT_ENOUGH_REPLICAS", `A restore is replacing topic ${name}`);
 }
 
 function checkAcks(acks: number): void {

@@ -1,4 +1,4 @@
-// odradek backup create|list|verify|delete|repair: manages the backup points of a cluster.
+// odradek backup create|list|verify|hold|delete|repair: manages the backup points of a cluster.
 
 import { positiveInteger } from "../balance/flags.ts";
 import type { CliCommand } from "../command.ts";
@@ -7,9 +7,17 @@ import { addConnectionFlags } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { addOperationFlags, addPlanFlags } from "../operations/run_operation.ts";
 import type { CatalogFlags } from "./backup/catalog.ts";
-import { type CreateFlags, createPoint, type DeleteFlags, deletePoint } from "./backup/change.ts";
+import {
+  type CreateFlags,
+  createPoint,
+  type DeleteFlags,
+  deletePoint,
+  type HoldFlags,
+  holdPoint,
+} from "./backup/change.ts";
 import { checkPoint, listPoints, type VerifyFlags } from "./backup/inspect.ts";
 import { type BackupRepairFlags, repairCatalog } from "./backup/repair.ts";
+import { listTopic } from "./backup/topic_history.ts";
 
 export const backup: CliCommand = {
   name: "backup",
@@ -34,13 +42,20 @@ export const backup: CliCommand = {
         600,
       )
       .action((flags: CreateFlags) => createPoint(flags, terminal));
-    addBucketFlags(verb("list", "list the backups; with --config, without a cluster")).action(
-      (flags: CatalogFlags) => listPoints(flags, terminal),
-    );
+    addBucketFlags(verb("list", "list the backups; with --config, without a cluster"))
+      .option("--topic <name>", "show what each point has of this topic; needs the bucket's keys")
+      .action(({ topic, ...flags }: CatalogFlags & { readonly topic?: string }) =>
+        topic === undefined ? listPoints(flags, terminal) : listTopic(topic, flags, terminal),
+      );
     addBucketFlags(verb("verify", "check a backup's objects; exits with 1 if any is damaged"))
       .option("--point <id>", "the backup point (default: the newest)", integer)
       .option("--records", "also download every segment and verify its checksums")
+      .option("--without-secrets", "with --config: do not check odradek.backup.secret")
       .action((flags: VerifyFlags) => checkPoint(flags, terminal));
+    verb("hold", "keep a backup from expiring and from being deleted")
+      .requiredOption("--point <id>", "the backup point", integer)
+      .option("--release", "end the hold; the point may then expire at once")
+      .action((flags: HoldFlags) => holdPoint(flags, terminal));
     addOperationFlags(program.command("delete"))
       .description("delete a backup, or cancel one in progress")
       .requiredOption("--point <id>", "the backup point", integer)

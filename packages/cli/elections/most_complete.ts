@@ -5,8 +5,8 @@ import type { TopicPartition } from "@odradek/base";
 import { executeRecovery } from "@odradek/operations/elections/execute";
 import {
   type PlannedElection,
-  type RecoveryOptions,
-  type RecoveryPlan,
+  type ElectionOptions,
+  type ElectionPlan,
   readRecoveryPlan,
 } from "@odradek/operations/elections/plan";
 import { partitionName } from "@odradek/operations/snapshot/snapshot";
@@ -27,8 +27,8 @@ const UNREAD: Readonly<Record<Survivor["standing"], string>> = {
 
 export function mostCompleteElection(
   partitions: readonly TopicPartition[] | "all",
-  { allowUnknown, allowDataLoss, execute }: OperationFlags & RecoveryOptions,
-): PlannedCommand<RecoveryPlan> {
+  { allowUnknown, allowDataLoss, execute }: OperationFlags & ElectionOptions,
+): PlannedCommand<ElectionPlan> {
   const options = { allowUnknown, allowDataLoss, isPreview: execute !== true };
   return {
     plan: (context) => readRecoveryPlan(context, partitions, options),
@@ -37,7 +37,7 @@ export function mostCompleteElection(
   };
 }
 
-function printReplicas({ partitions }: RecoveryPlan, terminal: Terminal): void {
+function printReplicas({ partitions }: ElectionPlan, terminal: Terminal): void {
   if (partitions.length === 0) return;
   const rows = partitions.flatMap((partition) =>
     partition.replicas.map((one) => [

@@ -6,7 +6,7 @@ import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
 import {
   BACKUP_STORE_KEYS,
   credentialKeys,
-  type StoreKeys,
+  type ObjectStoreKeys,
   TIERED_STORE_KEYS,
 } from "@odradek/metadata/configs/node/object_store_keys";
 import { ResolvedConfig } from "@odradek/metadata/configs/resolved_config";
@@ -19,7 +19,7 @@ import { readPropertiesText } from "./text_file.ts";
 
 export interface BucketConfig {
   /** The keys of the store that has the backups; undefined if none is configured. */
-  readonly keys: StoreKeys | undefined;
+  readonly keys: ObjectStoreKeys | undefined;
   /** Resolves the references of only these keys. Throws Fault "configuration". */
   resolve(names: readonly string[]): Promise<ResolvedConfig>;
 }
@@ -67,15 +67,15 @@ function textsOf(settings: readonly { readonly name: string; readonly text: stri
   return new Map(settings.map(({ name, text }) => [name, text.trim()]));
 }
 
-function namesStore(texts: Texts, keys: StoreKeys): boolean {
+function namesStore(texts: Texts, keys: ObjectStoreKeys): boolean {
   return Boolean(texts.get(keys.bucket) || texts.get(keys.root));
 }
 
-function hasCredentials(texts: Texts, keys: StoreKeys): boolean {
+function hasCredentials(texts: Texts, keys: ObjectStoreKeys): boolean {
   return Boolean(texts.get(keys.keyId) || texts.get(keys.credentialsFile));
 }
 
-function storeNamedIn(texts: Texts): StoreKeys | undefined {
+function storeNamedIn(texts: Texts): ObjectStoreKeys | undefined {
   return [BACKUP_STORE_KEYS, TIERED_STORE_KEYS].find((keys) => namesStore(texts, keys));
 }
 
@@ -99,7 +99,7 @@ function variablesToIgnore(
   return { overridden, unrelated };
 }
 
-function isOtherStore(file: Texts, variables: Texts, keys: StoreKeys): boolean {
+function isOtherStore(file: Texts, variables: Texts, keys: ObjectStoreKeys): boolean {
   const differs = (key: string): boolean => (file.get(key) ?? "") !== (variables.get(key) ?? "");
   if (!namesStore(variables, keys)) {
     return file.has(keys.endpoint) && variables.has(keys.endpoint) && differs(keys.endpoint);

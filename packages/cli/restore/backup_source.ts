@@ -1,40 +1,32 @@
-// Selects a backup point in a bucket, and presents it as the source of a restore.
+// Presents a backup point in a bucket as the source of a restore.
 
-import { assert, Fault, idKeyOf } from "@odradek/base";
+import { assert, Fault, idKeyOf, type PartitionRef } from "@odradek/base";
 import { decodeBackupImage } from "@odradek/metadata/backup/image";
-import { PointDeleted, type RestoreSource } from "@odradek/operations/restore/source";
-import { counted } from "@odradek/operations/texts";
-import type {
-  BackedUpTopic,
-  BackupCatalog,
-  BackupPoint,
-  CatalogEntry,
-} from "@odradek/protocol/schemas/backup";
+import {
+  PointDeleted,
+  type RestoreSource,
+  type SkippedRange,
+} from "@odradek/operations/restore/source";
+import type { BackupPoint } from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { downloadPartition } from "@odradek/tiered/backup/download";
 import type { BackupLocation } from "@odradek/tiered/backup/format";
-import {
-  listClusters,
-  partitionsOf,
-  readCatalog,
-  readCurrentCatalog,
-  readPoint,
-} from "@odradek/tiered/backup/reader";
+import { listClusters, partitionsOf, readCurrentCatalog } from "@odradek/tiered/backup/reader";
 import { unsealSecrets } from "@odradek/tiered/backup/secrets";
+import { offsetAfter } from "@odradek/tiered/backup/time_search";
 import { hasKind, StorageError } from "@odradek/tiered/failure";
+import { cutAt } from "./as_of.ts";
+import { findPoint, isDeleted, type PointCriteria } from "./point_choice.ts";
 
 type Store = Omit<BackupLocation, "clusterId">;
 
-export interface PointChoice {
+export interface PointChoice extends PointCriteria {
   /** Default: the only cluster in the bucket. */
   readonly clusterId?: string | undefined;
-  /** Default: the newest point that has `topic`. */
-  readonly pointId?: number | undefined;
-  readonly topic?: string | undefined;
   /** Without it, the source has no secrets. */
   readonly secret?: string | undefined;
-  /** With it, a lost or corrupt catalog is reported, and the points are found by a listing. */
-  readonly warn?: ((message: string) => void) | undefined;
+  /** Whether a partition keeps the records that its leader has not confirmed for this point. */
+  readonly allowUnconfirmed?: boolean | undefined;
   /** The size of each download and append. */
   readonly chunkBytes?: number | undefined;
 }
@@ -43,10 +35,25 @@ export interface PointChoice {
 export async function openBackup(store: Store, choice: PointChoice = {}): Promise<RestoreSource> {
   try {
     const location = await locateBackups(store, choice.clusterId);
-    return sourceOf(location, await findPoint(location, choice), choice);
+    const found = await findPoint(location, choice);
+    const point = choice.allowUnconfirmed === true ? found : withoutUnconfirmed(found);
+    const source = sourceOf(location, point, choice);
+    return choice.asOfMs === undefined ? source : await cutAt(source, point, choice);
   } catch (error) {
     throw asFault(error);
   }
+}
+
+/** After a rollback or a resync, the records of an earlier point are of another history. */
+function withoutUnconfirmed(point: BackupPoint): BackupPoint {
+  const none = { manifest: null, sizeBytes: 0, openTransactions: [] };
+  const topics = point.topics.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.map((one) =>
+      one.isUnconfirmed ? { ...one, ...none, startOffset: one.endOffset } : one,
+    ),
+  }));
+  return { ...point, topics };
 }
 
 export async function locateBackups(store: Store, wanted?: string): Promise<BackupLocation> {
@@ -62,83 +69,6 @@ export async function locateBackups(store: Store, wanted?: string): Promise<Back
   );
 }
 
-async function findPoint(location: BackupLocation, choice: PointChoice): Promise<BackupPoint> {
-  const { pointId, topic } = choice;
-  const catalog = await readCatalog(location, choice.warn);
-  const points = catalog.points.toReversed();
-  for (const entry of points.filter(({ id }) => id === (pointId ?? id))) {
-    const point = await readPoint(location, entry.object).catch((error: unknown) => {
-      if (!hasKind(error, "missing", "corrupt")) throw error;
-      throw new Fault("corrupt", `${error.message}. Select another --point than ${entry.id}`);
-    });
-    if (entry.id < catalog.suspectBelowId) {
-      const state = entry.isDamaged ? "is" : "may be";
-      choice.warn?.(`Point ${entry.id} ${state} damaged: see odradek backup verify --records`);
-    }
-    if (topic === undefined) return point;
-    const found = point.topics.find(({ name }) => name === topic);
-    if (found === undefined) continue;
-    const older = pointId === undefined ? points.filter(({ id }) => id < entry.id) : [];
-    const previous = await findPredecessor(location, found, older);
-    if (previous !== undefined) {
-      choice.warn?.(`Topic ${topic} was created again: the deleted one is in --point ${previous}`);
-    }
-    return point;
-  }
-  throw await noSuchPoint(location, catalog, choice);
-}
-
-async function noSuchPoint(
-  location: BackupLocation,
-  catalog: BackupCatalog,
-  { pointId, topic }: PointChoice,
-): Promise<Fault> {
-  const which = pointId === undefined ? "complete backup point" : `backup point ${pointId}`;
-  const content = topic === undefined ? "" : ` with topic ${topic}`;
-  const ids = catalog.points.map(({ id }) => String(id)).reverse();
-  const others = ids.length === 0 ? "" : `; it has ${counted("point", ids)}`;
-  const cause =
-    pointId !== undefined && isDeleted(catalog, pointId)
-      ? ". That point has expired or was deleted. If its restore is incomplete, delete the " +
-        "topics of that restore, and restore another --point"
-      : "";
-  const clusters = (await listClusters(location)).filter((id) => id !== location.clusterId);
-  const elsewhere =
-    clusters.length === 0 ? "" : `. --from-cluster selects other backups: ${clusters.join(", ")}`;
-  return new Fault(
-    "configuration",
-    `Cluster ${location.clusterId} has no ${which}${content}${others}${cause}${elsewhere}`,
-  );
-}
-
-function isDeleted({ points, pending, nextId }: BackupCatalog, pointId: number): boolean {
-  return (
-    pointId >= 1 && pointId < nextId && ![...points, pending].some((one) => one?.id === pointId)
-  );
-}
-
-/**
- * The newest point with another topic of this name, since a client may have created a deleted topic
- * again. A topic's points are consecutive, so a binary search finds the one before them.
- */
-async function findPredecessor(
-  location: BackupLocation,
-  { name, topicId }: BackedUpTopic,
-  newestFirst: readonly CatalogEntry[],
-): Promise<number | undefined> {
-  let found: number | undefined;
-  for (let [low, high] = [0, newestFirst.length]; low < high; ) {
-    const middle = (low + high) >>> 1;
-    const { id, object } = newestFirst[middle] as CatalogEntry;
-    // Damage to another point must not prevent this restore.
-    const point = await readPoint(location, object).catch(() => undefined);
-    const other = point?.topics.find((topic) => topic.name === name);
-    if (other?.topicId === topicId) low = middle + 1;
-    else [high, found] = [middle, other === undefined ? found : id];
-  }
-  return found;
-}
-
 function sourceOf(
   location: BackupLocation,
   point: BackupPoint,
@@ -146,15 +76,33 @@ function sourceOf(
 ): RestoreSource {
   const secrets = choice.secret === undefined ? undefined : unsealSecrets(point, choice.secret);
   const partitions = new Map(partitionsOf(location, point).map((one) => [idKeyOf(one), one]));
+  const partitionOf = (ref: PartitionRef) => {
+    const partition = partitions.get(idKeyOf(ref));
+    assert(partition !== undefined, "A restored partition is in its point");
+    return partition;
+  };
   return {
     point,
     image: decodeBackupImage(point.metadata, secrets),
     hasSecrets: secrets !== undefined,
-    async *read(ref, offset) {
-      const partition = partitions.get(idKeyOf(ref));
-      assert(partition !== undefined, "A restored partition is in its point");
+    offsetAfter: (ref, timestamp) =>
+      offsetAfter(partitionOf(ref), timestamp).catch((error) => Promise.reject(asFault(error))),
+    async *read(ref, offset, skipped) {
+      const found: SkippedRange[] = [];
+      // The objects of a point that was deleted meanwhile must not be skipped as damaged.
+      const confirmDamage = async (): Promise<void> => {
+        const ranges = found.splice(0);
+        if (ranges.length > 0) await checkNotDeleted(location, point.summary.id, undefined);
+        for (const range of ranges) skipped?.(range);
+      };
+      const collect = skipped && ((range: SkippedRange) => void found.push(range));
+      const options = { chunkBytes: choice.chunkBytes, skipped: collect };
       try {
-        yield* downloadPartition(partition, offset, choice.chunkBytes);
+        for await (const chunk of downloadPartition(partitionOf(ref), offset, options)) {
+          await confirmDamage();
+          yield chunk;
+        }
+        await confirmDamage();
       } catch (error) {
         if (hasKind(error, "missing")) await checkNotDeleted(location, point.summary.id, error);
         throw asFault(error);

@@ -42,9 +42,10 @@ export const CLUSTER_RULES: AuditRules = {
     },
   }),
   CreateCopy: rule<typeof CreateCopy>({
-    resources: ({ name, source, sourceTopic }) => [
-      { type: "Topic", name, values: () => ({ source, sourceTopic }) },
-    ],
+    resources: ({ name, source, sourceTopic, replacedId }) => {
+      const replaced = replacedId === ZERO_UUID ? {} : { replacedId };
+      return [{ type: "Topic", name, values: () => ({ source, sourceTopic, ...replaced }) }];
+    },
   }),
   CompleteCopy: rule<typeof CompleteCopy>({
     resources: ({ topicId }, _, view) => [

@@ -59,14 +59,7 @@ export function* decideDeleteTopics(
     try {
       const { id, name, partitions } = find(next, one, given);
       if (!rightsOn(name).mayDelete) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-      const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
-      checkReadable(resourceState(next, resource).values());
-      if (isMirror(storedTopicConfigs(next, name))) {
-        throw new Refusal("POLICY_VIOLATION", readOnlyMessage(name));
-      }
-      // Deleting an incomplete copy cancels its restore, and loses nothing.
-      const isCopy = copySourceOf(storedTopicConfigs(next, name)) !== undefined;
-      if (!isCopy) checkTopicChanges(name, [{ kind: "delete" }], config);
+      checkDeletion(next, name, config);
       budget.take(partitions.length);
       records.push({ type: "RemoveTopicRecord", topicId: id });
       reply.push({ name, topicId: id, errorCode: errors.NONE.code, errorMessage: null });
@@ -79,6 +72,22 @@ export function* decideDeleteTopics(
     }
   }
   return { records: withSweeps(next, records), reply, violations };
+}
+
+/** Throws Refusal if the topic is a mirror, or if a guard or policy protects it. */
+export function checkDeletion(
+  next: ClusterImage,
+  name: string,
+  config: Circumstances["config"],
+): void {
+  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
+  checkReadable(resourceState(next, resource).values());
+  if (isMirror(storedTopicConfigs(next, name))) {
+    throw new Refusal("POLICY_VIOLATION", readOnlyMessage(name));
+  }
+  // Deleting an incomplete copy cancels its restore, and loses nothing.
+  const isCopy = copySourceOf(storedTopicConfigs(next, name)) !== undefined;
+  if (!isCopy) checkTopicChanges(name, [{ kind: "delete" }], config);
 }
 
 /** How often each name is given, and each id without a name. */

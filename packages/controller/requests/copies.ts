@@ -1,6 +1,7 @@
 // CreateCopy, CompleteCopy and CopyScramCredentials. They need Alter on the cluster, which is the
 // permission to change ACLs: a copy under another name is not protected by those of its source.
 
+import { ZERO_UUID } from "@odradek/base";
 import {
   CLUSTER,
   type Endpoint,
@@ -13,6 +14,7 @@ import {
   CopyScramCredentials,
   CreateCopy,
 } from "@odradek/protocol/messages/odradek/copies";
+import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Controller } from "../controller.ts";
 
@@ -28,7 +30,11 @@ export function copyEndpoints(controller: Controller, hooks: Hooks): Endpoint[] 
     if (hooks.authorize(context, "Alter", CLUSTER)) return;
     throw new Refusal("CLUSTER_AUTHORIZATION_FAILED", "Alter on the cluster is required");
   };
-  const authorizeTopic = (context: RequestContext, operation: "Read" | "Write", name: string) => {
+  const authorizeTopic = (
+    context: RequestContext,
+    operation: "Read" | "Write" | "Delete",
+    name: string,
+  ) => {
     if (hooks.authorize(context, operation, { type: "Topic", name })) return;
     throw new Refusal("TOPIC_AUTHORIZATION_FAILED", `${operation} on topic ${name} is required`);
   };
@@ -38,6 +44,9 @@ export function copyEndpoints(controller: Controller, hooks: Hooks): Endpoint[] 
         authorize(context);
         authorizeTopic(context, "Read", request.sourceTopic);
         authorizeTopic(context, "Write", request.name);
+        if (request.replacedId !== ZERO_UUID && request.name !== SCHEMAS_TOPIC) {
+          authorizeTopic(context, "Delete", request.name);
+        }
         const { decideCreateCopy } = await loadCopyDecisions();
         return await controller.decide((next, given) => decideCreateCopy(next, request, given));
       },

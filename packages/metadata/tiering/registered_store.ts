@@ -3,11 +3,18 @@
 
 import { crcOf } from "@odradek/protocol/plain/crc";
 import type { RegisteredFeature } from "../compatibility.ts";
-import type { ObjectStoreConfig } from "../configs/node/object_store.ts";
+import type { ResolvedConfig } from "../configs/mod.ts";
+import {
+  type ObjectStoreConfig,
+  readBackupStore,
+  readObjectStore,
+} from "../configs/node/object_store.ts";
 import type { BrokerImage } from "../image.ts";
 
 const STORE_FEATURE = "odradek.tiered.store";
 export const BACKUP_FEATURE = "odradek.backup.store";
+/** Absent up to 0.4.0, which knows neither held nor incomplete backup points. */
+export const BACKUP_VERSION_FEATURE = "odradek.backup.version";
 
 /** The fingerprint of every folder. Those of buckets are larger. */
 export const FOLDER_STORE = 1;
@@ -24,12 +31,15 @@ export function storeFeature(store: ObjectStoreConfig): RegisteredFeature {
   return { ...feature, maxSupportedVersion: FOLDER_STORE + 1 + (hash % BUCKET_FINGERPRINTS) };
 }
 
-export function storeFeatures(
-  store: ObjectStoreConfig,
-  takesBackups: boolean,
-): RegisteredFeature[] {
-  const feature = storeFeature(store);
-  return takesBackups ? [feature, { ...feature, name: BACKUP_FEATURE }] : [feature];
+export function storeFeatures(config: ResolvedConfig): RegisteredFeature[] {
+  const store = readObjectStore(config);
+  if (store === undefined) return [];
+  if (!config.value("odradek.backup.enable")) return [storeFeature(store)];
+  return [
+    storeFeature(store),
+    { ...storeFeature(readBackupStore(config) ?? store), name: BACKUP_FEATURE },
+    { name: BACKUP_VERSION_FEATURE, minSupportedVersion: 0, maxSupportedVersion: 1 },
+  ];
 }
 
 /** The fingerprint of the broker's store; undefined if it has none. */

@@ -1,4 +1,4 @@
-// Lists, creates, verifies and deletes the backups of a running cluster. Every call needs
+// Lists, creates, holds, verifies and deletes the backups of a running cluster. Every call needs
 // DescribeConfigs on the cluster, and all but `describeBackups` also need Alter.
 
 import { type Clock, Fault, sleep } from "@odradek/base";
@@ -57,7 +57,10 @@ export async function describeBackups(cluster: Cluster): Promise<BackupStatus | 
   return coordinator === undefined ? undefined : await readStatus(cluster);
 }
 
-/** Resolves with a point that began after this call, so it first waits for one in progress. */
+/**
+ * Resolves with a point that began after this call, so it first waits for one in progress. The
+ * point is incomplete if it has an `exceptionCount`.
+ */
 export async function createBackup(
   cluster: Cluster,
   options: CreateBackupOptions = {},
@@ -105,6 +108,21 @@ export async function deleteBackup(cluster: Cluster, pointId: number): Promise<v
   await send(cluster, AlterBackups, { pointId, isDeletion: true });
 }
 
+/** Retention and `deleteBackup` spare a point that is held. */
+export async function holdBackup(cluster: Cluster, pointId: number, isHeld = true): Promise<void> {
+  const find = async (): Promise<PointSummary> => {
+    const point = (await readKnownStatus(cluster)).points.find(({ id }) => id === pointId);
+    if (point !== undefined) return point;
+    throw new BrokerRefused("RESOURCE_NOT_FOUND", `Backup ${pointId} does not exist`);
+  };
+  // Up to 0.4.0, a request with the next id would begin a point.
+  await find();
+  await send(cluster, AlterBackups, { pointId, hold: isHeld ? 1 : -1 });
+  if ((await find()).isHeld === isHeld) return;
+  const problem = "The backup coordinator cannot hold points: upgrade all brokers";
+  throw new BrokerRefused("UNSUPPORTED_VERSION", problem);
+}
+
 export function verifyBackup(
   cluster: Cluster,
   pointId: number,
@@ -133,8 +151,10 @@ export async function verifyInSlices(
 
 async function readStatus(cluster: Cluster): Promise<BackupStatus> {
   const response = await send(cluster, DescribeBackups, {});
-  const { intervalMs, retentionMs, nextId, points, running, problem, needsFullPoint } = response;
-  return { intervalMs, retentionMs, nextId, points, running, problem, needsFullPoint };
+  const { intervalMs, retentionMs, nextId, points, running, problem } = response;
+  const { needsFullPoint, exceptions } = response;
+  const schedule = { intervalMs, retentionMs, grace: response.grace };
+  return { ...schedule, nextId, points, running, problem, needsFullPoint, exceptions };
 }
 
 function readKnownStatus(cluster: Cluster): Promise<BackupStatus> {

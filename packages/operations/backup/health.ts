@@ -5,7 +5,15 @@ import type { BackupStatus } from "./backups.ts";
 
 export interface BackupHealth {
   /** "failing": an error is being retried, but the last backup is not overdue. */
-  readonly state: "off" | "unknown" | "none" | "damaged" | "overdue" | "failing" | "ok";
+  readonly state:
+    | "off"
+    | "unknown"
+    | "none"
+    | "incomplete"
+    | "damaged"
+    | "overdue"
+    | "failing"
+    | "ok";
   readonly summary: string;
   /** The error that is being retried. */
   readonly problem?: string;
@@ -19,11 +27,23 @@ export function backupHealth(status: BackupStatus | undefined, nowMs: number): B
   return { ...stateOf(status, nowMs), ...(status.problem !== null && { problem: status.problem }) };
 }
 
+function lackOf({ points, exceptions }: BackupStatus, nowMs: number): string {
+  const count = points.at(-1)?.exceptionCount ?? 0;
+  const good = points.findLast(({ exceptionCount }) => exceptionCount === 0);
+  const complete = good
+    ? `the last complete one is ${durationText(nowMs - good.startedMs)} old`
+    : "none is complete";
+  const noun = count === 1 ? "partition" : "partitions";
+  const lack = `The last backup is incomplete in ${count} ${noun}`;
+  return [`${lack}, and ${complete}`, ...exceptions.slice(0, 1)].join(". ");
+}
+
 function stateOf(status: BackupStatus, nowMs: number): BackupHealth {
   const { nextId, points, intervalMs, problem } = status;
   if (nextId === 0) return { state: "unknown", summary: "The list of backups cannot be read" };
   const last = points.at(-1);
   if (last === undefined) return { state: "none", summary: "No complete backup" };
+  if (last.exceptionCount > 0) return { state: "incomplete", summary: lackOf(status, nowMs) };
   const ageMs = nowMs - last.startedMs;
   const summary = `Last backup ${durationText(ageMs)} ago`;
   if (status.needsFullPoint) {
@@ -39,4 +59,12 @@ function stateOf(status: BackupStatus, nowMs: number): BackupHealth {
   }
   if (problem !== null) return { state: "failing", summary: `${summary}; retrying after an error` };
   return { state: "ok", summary };
+}
+
+/** Describes a shorter retention that does not apply yet; empty if there is none. */
+export function graceText({ grace, retentionMs }: BackupStatus): string {
+  if (!grace) return "";
+  const before = grace.retentionMs < 0 ? "unlimited" : durationText(grace.retentionMs);
+  const change = `The retention of backups falls from ${before} to ${durationText(retentionMs)}`;
+  return `${change} at ${new Date(grace.untilMs).toJSON()}`;
 }

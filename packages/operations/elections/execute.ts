@@ -10,7 +10,7 @@ import { DESIGNATED_ELECTION } from "@odradek/protocol/messages/odradek/unclean_
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { counted } from "../texts.ts";
-import type { PlannedElection, RecoveryPlan } from "./plan.ts";
+import type { PlannedElection, ElectionPlan } from "./plan.ts";
 
 export interface RecoveryResult {
   readonly elected: readonly TopicPartition[];
@@ -27,7 +27,7 @@ const ELECTIONS_PER_REQUEST = 1000;
 /** Elects all that it can, and then throws OperationFailed if a partition is still offline. */
 export async function executeRecovery(
   { cluster, signal, report }: OperationContext,
-  { partitions }: RecoveryPlan,
+  { partitions }: ElectionPlan,
 ): Promise<RecoveryResult> {
   const due = partitions.filter(({ candidate }) => candidate !== null);
   const elected: TopicPartition[] = [];

@@ -17,7 +17,7 @@ import { counted, nodeNames } from "../texts.ts";
 import { readSurvivors } from "./read_survivors.ts";
 import { mostComplete, type OfflinePartition, type Survivor } from "./survivors.ts";
 
-export interface RecoveryOptions extends UnknownOptions, PreviewOptions {
+export interface ElectionOptions extends UnknownOptions, PreviewOptions {
   /** Elects a live replica even if a withheld one has more. */
   readonly allowDataLoss?: boolean | undefined;
 }
@@ -27,7 +27,7 @@ export interface PlannedElection extends OfflinePartition {
   readonly candidate: number | null;
 }
 
-export interface RecoveryPlan extends OperationPlan {
+export interface ElectionPlan extends OperationPlan {
   readonly partitions: readonly PlannedElection[];
 }
 
@@ -35,8 +35,8 @@ export interface RecoveryPlan extends OperationPlan {
 export async function readRecoveryPlan(
   { cluster, signal }: OperationContext,
   selected: readonly TopicPartition[] | "all",
-  options: RecoveryOptions = {},
-): Promise<RecoveryPlan> {
+  options: ElectionOptions = {},
+): Promise<ElectionPlan> {
   const snapshot = await readSnapshot(cluster, { withSizes: false, signal });
   const { clusterId, partitions, quorum, unknown = [] } = snapshot;
   if (quorum === null) return { ...planRecovery([]), clusterId, obstacles: [NO_QUORUM.message] };
@@ -60,9 +60,9 @@ export async function readRecoveryPlan(
 /** `hidden` describes the topics that may have more offline partitions. */
 export function planRecovery(
   offline: readonly OfflinePartition[],
-  options: RecoveryOptions = {},
+  options: ElectionOptions = {},
   hidden: readonly Unknown[] = [],
-): RecoveryPlan {
+): ElectionPlan {
   const partitions = offline.map((one): PlannedElection => {
     const best = mostComplete(one.replicas.filter(({ state }) => state === "live"));
     return { ...one, candidate: best?.broker ?? null };
@@ -76,7 +76,7 @@ export function planRecovery(
     (names) => `No replica of ${names} can be elected. Start or repair a broker that has one`,
   );
   const judged = judgeConsequences(withheldLosses(electable), options);
-  const plan: RecoveryPlan = {
+  const plan: ElectionPlan = {
     steps,
     warnings: [...lossWarnings(electable), ...judged.warnings, ...(steps[0] ? stranded : [])],
     obstacles: [...judged.obstacles, ...(steps[0] ? [] : stranded)],

@@ -29,11 +29,14 @@ export async function* appendsOf(
   { startOffset, endOffset, leaderEpoch, fromOffset, retiresProducers }: AppendOptions,
 ): AsyncGenerator<CopyAppend> {
   let next = fromOffset;
+  let isCut = false;
   for await (const chunk of chunks) {
     // The bytes [first, end) of the chunk are not yielded yet.
     let [first, end] = [0, 0];
     for (const batch of readBatches(chunk)) {
       const { nextOffset } = batch;
+      isCut = nextOffset > endOffset;
+      if (isCut) break;
       if (nextOffset <= Math.max(fromOffset, startOffset)) {
         first = end += batch.bytes.length;
         continue;
@@ -49,6 +52,7 @@ export async function* appendsOf(
       next = nextOffset;
     }
     if (first < end) yield { records: chunk.subarray(first, end), endOffset: next };
+    if (isCut) break;
   }
   yield* fillers(next, endOffset, leaderEpoch);
 }

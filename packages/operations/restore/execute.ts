@@ -2,10 +2,12 @@
 // place. Every step can be repeated, so running it again resumes an interrupted restore.
 
 import { unlessAborted } from "@odradek/base";
+import { holdBackup } from "../backup/backups.ts";
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { restoreGroups } from "./groups.ts";
 import { findRestoreWork } from "./plan.ts";
 import { type CreatedCopy, restoreRecords, type RestoreResult } from "./records.ts";
+import { holdSource, whenSaved } from "./replacement.ts";
 import { persist } from "./requests.ts";
 import { changeConfigs } from "./resumed_configs.ts";
 import { restoreAccess, restoreConfigs } from "./settings.ts";
@@ -20,13 +22,16 @@ export async function executeRestore(
   const { cluster, signal, report } = context;
   const step = (message: string): void => report({ type: "step", message });
   const work = await unlessAborted(findRestoreWork(context, request), signal);
-  const { plan, topics, groups, settings } = work;
+  const { plan, topics, groups, settings, existing, replaced } = work;
   if (plan.obstacles.length > 0) throw new OperationFailed(plan.obstacles.join("\n"));
   const total = topics.reduce((sum, { stored }) => sum + stored.partitions.length, 0);
+  const needsSaving = replaced !== undefined && request.discardWrites !== true;
+  const hasHeld = needsSaving && (await holdSource(context, request.source));
   const created: CreatedCopy[] = [];
   let done = 0;
   for (const topic of topics) {
-    const topicId = await createCopy(context, topic.creation);
+    const create = () => createCopy(context, topic.creation);
+    const topicId = await (needsSaving ? whenSaved(context, replaced, create) : create());
     await persist(context, () => changeConfigs(cluster, topic));
     created.push({ ...topic, topicId });
     cluster.use(topic.name);
@@ -34,12 +39,21 @@ export async function executeRestore(
     report({ type: "progress", unit: "partitions", done, total });
   }
   cluster.invalidate();
-  await restoreGroups(context, groups, new Map(created.map((one) => [one.name, one.topicId])));
+  const topicIds = new Map([...created, ...existing].map((one) => [one.name, one.topicId]));
+  await restoreGroups(context, groups, topicIds);
   if (groups.length > 0) step("Restored the group offsets");
   if (settings !== undefined) {
     await restoreConfigs(context, settings);
     await restoreAccess(context, settings);
     step("Restored the cluster's settings");
   }
-  return await restoreRecords(context, request, created);
+  const result = await restoreRecords(context, request, created);
+  if (hasHeld) {
+    const { id } = request.source.point.summary;
+    await holdBackup(cluster, id, false).catch(() => {
+      const message = `Point ${id} is still held: run odradek backup hold --release --point ${id}`;
+      report({ type: "warning", message });
+    });
+  }
+  return result;
 }

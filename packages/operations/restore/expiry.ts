@@ -1,25 +1,87 @@
 // Finds the topics that would lose restored records as soon as they open.
 
+import { runAtMost } from "@odradek/base/async/at_most";
 import { storedTopicConfigs } from "@odradek/metadata";
 import type { BackedUpTopic } from "@odradek/protocol/schemas/backup";
 import { tighteningOf } from "../assessment/tightening.ts";
 import { counted, durationText } from "../texts.ts";
-import type { RestoreFindings, RestoreRequest, RestoreSource } from "./source.ts";
+import {
+  isDamage,
+  type RestoreFindings,
+  type RestoreRequest,
+  type RestoreSource,
+} from "./source.ts";
 import type { TopicRestore } from "./topics.ts";
+
+export interface ExpiringTopic {
+  readonly topic: TopicRestore;
+  /** The offsets with records that are older than the retention, and all offsets. */
+  readonly expired: number;
+  readonly total: number;
+  /** Whether the loss is large enough to need a flag. */
+  readonly isSevere: boolean;
+}
+
+type TimedRequest = RestoreRequest & { readonly nowMs: number };
 
 /** A point that is older than this share of a topic's retention loses a noticeable part. */
 const RETENTION_SHARE = 0.1;
+/**
+ * Retention deletes whole segments, so a healthy topic can have nearly this share of old records.
+ */
+const EXPIRED_SHARE_MAX = 0.5;
+const SEARCHES_MAX = 16;
+
+function isClosed({ state }: TopicRestore): boolean {
+  return state === "new" || state === "incomplete";
+}
+
+/** Judges by the timestamps of the records, and by the age of the point. */
+export async function findExpiring(
+  topics: readonly TopicRestore[],
+  { source, nowMs }: TimedRequest,
+): Promise<ExpiringTopic[]> {
+  const limited = topics.filter(isClosed).flatMap((topic) => {
+    const retentionMs = retentionOf(topic);
+    return retentionMs < 0 ? [] : [{ topic, retentionMs, expired: 0, total: 0 }];
+  });
+  const searches = limited.flatMap((one) =>
+    one.topic.stored.partitions.map(({ startOffset, endOffset }, partition) => async () => {
+      const ref = { topicId: one.topic.stored.topicId, partition };
+      // The copy reports a damaged object.
+      const kept = await source
+        .offsetAfter?.(ref, nowMs - one.retentionMs)
+        .catch((error: unknown) => {
+          if (!isDamage(error)) throw error;
+          return undefined;
+        });
+      one.expired += Math.min(kept ?? startOffset, endOffset) - startOffset;
+      one.total += endOffset - startOffset;
+    }),
+  );
+  await runAtMost(SEARCHES_MAX, searches);
+  const ageMs = nowMs - source.point.summary.startedMs;
+  return limited
+    .map(({ retentionMs, ...one }) => {
+      const isOld = ageMs > RETENTION_SHARE * retentionMs;
+      return { ...one, isSevere: isOld || one.expired > EXPIRED_SHARE_MAX * one.total };
+    })
+    .filter(({ expired, isSevere }) => isSevere || expired > 0);
+}
 
 export function assessExpiry(
-  topics: readonly TopicRestore[],
-  { source, topicConfigs, allowExpiry = false, nowMs }: RestoreRequest & { readonly nowMs: number },
+  {
+    topics,
+    expiring,
+  }: { readonly topics: readonly TopicRestore[]; readonly expiring: readonly ExpiringTopic[] },
+  { source, topic, topicConfigs, allowExpiry = false, nowMs }: TimedRequest,
   { warnings, obstacles }: RestoreFindings,
 ): void {
   const add = (risk: string, isAccepted: boolean): void => {
     if (isAccepted) warnings.push(risk);
     else obstacles.push(`${risk}; to let them expire, add --allow-expiry`);
   };
-  const closed = topics.filter(({ state }) => state === "new" || state === "incomplete");
+  const closed = topics.filter(isClosed);
   const stricter = closed.filter((one) => keepsLess(one, source)).map(({ name }) => name);
   if (stricter.length > 0) {
     const risk =
@@ -27,13 +89,23 @@ export function assessExpiry(
       "backup, and may at once delete restored records. To keep them, change --topic-config";
     add(risk, allowExpiry);
   }
-  const ageMs = nowMs - source.point.summary.startedMs;
-  const expiring = closed.filter((one) => expiresAt(one, ageMs)).map(({ name }) => name);
-  if (expiring.length > 0) {
+  const retention = topicConfigs?.get("retention.ms");
+  if (retention !== undefined && topic === undefined && closed.length > 1) {
+    warnings.push(
+      `All ${closed.length} topics keep retention.ms=${retention} after the restore. ` +
+        "--keep-expired changes only those whose records would expire",
+    );
+  }
+  const age = durationText(nowMs - source.point.summary.startedMs);
+  for (const [isSevere, some] of Map.groupBy(expiring, (one) => one.isSevere)) {
+    const names = some.map(({ topic: { name }, expired, total }) =>
+      expired === 0 ? name : `${name}: ${expired} of ${total} records`,
+    );
     const risk =
-      `The point is ${durationText(ageMs)} old, so retention may at once delete restored ` +
-      `records of ${counted("topic", expiring)}. To keep them, add --topic-config retention.ms=-1`;
-    add(risk, allowExpiry || topicConfigs?.has("retention.ms") === true);
+      `The point is ${age} old, and retention may at once delete restored records of ` +
+      `${counted("topic", names)}. To keep them, add --keep-expired or ` +
+      "--topic-config retention.ms=-1";
+    add(risk, !isSevere || allowExpiry || retention !== undefined);
   }
 }
 
@@ -46,11 +118,11 @@ function keepsLess({ stored, configs }: TopicRestore, { image }: RestoreSource):
   return tighteningOf(new Map(transitions)) !== undefined;
 }
 
-function expiresAt({ stored, configs }: TopicRestore, ageMs: number): boolean {
+/** Returns -1 if no record expires by its age. */
+export function retentionOf({ stored, configs }: TopicRestore): number {
   const effective = withInherited(stored, configs);
-  const retentionMs = Number(effective.get("retention.ms") ?? -1);
   const deletes = effective.get("cleanup.policy")?.includes("delete") === true;
-  return deletes && retentionMs >= 0 && ageMs > RETENTION_SHARE * retentionMs;
+  return deletes ? Number(effective.get("retention.ms") ?? -1) : -1;
 }
 
 function withInherited({ inheritedConfigs }: BackedUpTopic, own: ReadonlyMap<string, string>) {

@@ -4,7 +4,7 @@
 import { keyOf, type Uuid } from "@odradek/base";
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
-import { clampOffset } from "@odradek/metadata/copies";
+import { clampOffset, type LogExtent } from "@odradek/metadata/copies";
 import { clampRanges } from "../groups/copied_offsets.ts";
 import { commitGroupOffsets, readPositions } from "../groups/kinds.ts";
 import { listReachableGroups } from "../groups/listing.ts";
@@ -13,12 +13,18 @@ import { counted } from "../texts.ts";
 import { persist } from "./requests.ts";
 import { writeFinished } from "./share_state.ts";
 import type { RestoreFindings } from "./source.ts";
-import type { TopicRestore } from "./topics.ts";
+
+/** A topic whose group offsets are restored. */
+export interface OffsetsTarget {
+  readonly name: string;
+  /** Its name in the backup, and the offsets that it has or will have. */
+  readonly stored: { readonly name: string; readonly partitions: readonly LogExtent[] };
+}
 
 /** Returns the offsets to write, under the new names of the topics. */
 export async function planGroups(
   cluster: Cluster,
-  backup: { readonly groups: readonly BackedUpGroup[]; readonly topics: readonly TopicRestore[] },
+  backup: { readonly groups: readonly BackedUpGroup[]; readonly topics: readonly OffsetsTarget[] },
   { obstacles }: RestoreFindings,
 ): Promise<BackedUpGroup[]> {
   const topics = new Map(backup.topics.map((one) => [one.stored.name, one]));

@@ -7,9 +7,10 @@ import { mayRetry } from "@odradek/client/refused";
 import { AppendCopy } from "@odradek/protocol/messages/odradek/copies";
 import type { BackedUpPartition } from "@odradek/protocol/schemas/backup";
 import type { OperationContext } from "../operation.ts";
+import { placeName } from "../texts.ts";
 import { appendsOf, RETIRED_PRODUCER_IDS } from "./batches.ts";
 import { persist, send } from "./requests.ts";
-import { isDamage, type RestoreSource } from "./source.ts";
+import { isDamage, type RestoreSource, type SkippedRange } from "./source.ts";
 
 /** A transaction whose marker is not in a partition's backup. It is aborted there. */
 export interface CutTransaction extends TopicPartition {
@@ -23,6 +24,7 @@ export interface PartitionCopyOptions extends TopicPartition, PartitionRef {
   readonly sourceTopicId: Uuid;
   readonly stored: BackedUpPartition;
   readonly retiresProducers: boolean;
+  readonly skipsDamage: boolean;
   /** Receives changes of the restored bytes, which are estimated from offsets. */
   readonly progress: (bytes: number) => void;
 }
@@ -39,6 +41,8 @@ export class PartitionCopy {
   /** The leader epoch in which the partition was last sealed; -1 before. */
   sealedEpoch = -1;
   cutTransactions: readonly CutTransaction[] = [];
+  /** By start offset, since a resumed download finds a range again. */
+  readonly skipped = new Map<number, SkippedRange>();
   readonly options: PartitionCopyOptions;
   #endOffset = 0;
   #damagedReads = 0;
@@ -72,7 +76,15 @@ export class PartitionCopy {
   async #fill(context: WorkerContext): Promise<void> {
     const { source, sourceTopicId, partition, stored, retiresProducers } = this.options;
     const fromOffset = this.#endOffset;
-    const chunks = source.read({ topicId: sourceTopicId, partition }, fromOffset);
+    const skip = (range: SkippedRange): void => {
+      if (range.startOffset >= stored.endOffset || this.skipped.has(range.startOffset)) return;
+      this.skipped.set(range.startOffset, range);
+      const offsets = `offsets ${range.startOffset} to ${range.endOffset - 1}`;
+      const message = `Skipped ${offsets} of ${placeName(this.options)}: ${range.problem}`;
+      context.report({ type: "warning", message });
+    };
+    const ref = { topicId: sourceTopicId, partition };
+    const chunks = source.read(ref, fromOffset, this.options.skipsDamage ? skip : undefined);
     const appends = appendsOf(chunks, { ...stored, fromOffset, retiresProducers });
     try {
       for await (const { records, endOffset } of appends) {

@@ -1,25 +1,34 @@
 // Plans the restore of a cluster or of one topic. All progress is in the target cluster, so the
 // plan of an interrupted restore has only what is left.
 
-import { unlessAborted } from "@odradek/base";
+import { unlessAborted, ZERO_UUID } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
-import { isTieredConfig } from "@odradek/metadata/compatibility";
-import { rollbackNotice } from "@odradek/metadata/extensions/messages";
-import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
-import { mirrorOf } from "@odradek/metadata/mirroring/state";
-import type { BackedUpGroup, BackedUpPartition } from "@odradek/protocol/schemas/backup";
+import {
+  type BackedUpGroup,
+  exceptionText,
+  type PointException,
+} from "@odradek/protocol/schemas/backup";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted, placeName, sizeText } from "../texts.ts";
-import { assessExpiry } from "./expiry.ts";
+import { assessRestoredAcls, assessTopicAccess } from "./access.ts";
+import { assessExpiry, findExpiring, retentionOf } from "./expiry.ts";
 import { planGroups } from "./groups.ts";
+import { type ExistingTopic, findExistingTopics, onlyParts } from "./parts.ts";
+import { planReplacement, type ReplacedTopic } from "./replacement.ts";
+import { exceptionsOf, restoresOffsets } from "./selection.ts";
 import { planSettings, type RestoredSettings } from "./settings.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
 import { planTopics, type TopicRestore } from "./topics.ts";
+import { ageWarnings, contentWarnings, rollbackWarnings } from "./warnings.ts";
+
+const EXCEPTIONS_SHOWN = 10;
 
 export interface RestorePlan extends OperationPlan {
   readonly point: { readonly clusterId: string; readonly id: number; readonly startedMs: number };
   readonly topics: readonly PlannedRestore[];
+  /** What the point lacks of the selection. */
+  readonly exceptions: readonly PointException[];
 }
 
 export interface PlannedRestore extends Pick<TopicRestore, "name" | "sizeBytes" | "state"> {
@@ -33,6 +42,9 @@ export interface RestoreWork {
   readonly topics: readonly TopicRestore[];
   readonly groups: readonly BackedUpGroup[];
   readonly settings: RestoredSettings | undefined;
+  /** The topics that get only their group offsets. */
+  readonly existing: readonly ExistingTopic[];
+  readonly replaced: ReplacedTopic | undefined;
 }
 
 export async function planRestore(
@@ -47,28 +59,24 @@ export async function findRestoreWork(
   request: RestoreRequest,
 ): Promise<RestoreWork> {
   const { cluster } = context;
-  const { source, withOffsets } = request;
-  const { point } = source;
-  const isCluster = request.topic === undefined;
+  const { point } = request.source;
   const findings: RestoreFindings = { warnings: [], obstacles: [] };
-  const allSettings = isCluster ? await planSettings(cluster, source, findings) : undefined;
-  const clusterConfigs = allSettings?.clusterConfigs ?? {};
-  const all = await planTopics(context, { ...request, clusterConfigs }, findings);
-  assessExpiry(all, { ...request, nowMs: cluster.clock.now() }, findings);
-  const topics = all.filter(({ state }) => state !== "complete");
-  // Settings precede the first complete topic, and may have been changed deliberately since.
-  const settings = topics.length === all.length ? allSettings : undefined;
-  const hasGroups = isCluster || withOffsets === true;
-  const groups = hasGroups ? await planGroups(cluster, { ...point, topics }, findings) : [];
-  if (isCluster) findings.obstacles.unshift(...(await clusterObstacles(cluster, request, all)));
-  findings.warnings.push(
-    ...contentWarnings(request, topics),
-    ...ageWarnings(request, all),
-    ...rollbackWarnings(topics),
-  );
+  const planWork = request.only === undefined ? planWithTopics : planParts;
+  const { all, steps, ...work } = await planWork(context, request, findings);
+  if (work.settings !== undefined) await assessRestoredAcls(cluster, work.settings.acls, findings);
+  const exceptions = exceptionsOf(point, request);
+  const lacks = exceptions.slice(0, EXCEPTIONS_SHOWN).map(exceptionText);
+  findings.warnings.push(...lacks);
+  if (exceptions.length > 0 && request.allowIncomplete !== true) {
+    const names = exceptions.map(placeName);
+    findings.obstacles.push(
+      `Point ${point.summary.id} is incomplete in ${counted("partition", names)}. Select another ` +
+        "--point, or add --allow-incomplete",
+    );
+  }
   const plan = {
     ...findings,
-    steps: [...stepsOf({ topics, groups, settings })],
+    steps: [...steps, ...stepsOf(work, request)],
     clusterId: cluster.view.clusterId,
     point: { clusterId: point.clusterId, id: point.summary.id, startedMs: point.summary.startedMs },
     topics: all.map(
@@ -76,8 +84,92 @@ export async function findRestoreWork(
         return { name, partitions: numPartitions, replicationFactor, sizeBytes, state };
       },
     ),
+    exceptions,
   };
-  return { plan, topics, groups, settings };
+  return { plan, ...work };
+}
+
+type PlannedWork = Omit<RestoreWork, "plan"> & {
+  /** Includes the topics that an earlier run has completed. */
+  readonly all: readonly TopicRestore[];
+  /** The steps that precede the usual ones. */
+  readonly steps: readonly string[];
+};
+
+async function planParts(
+  { cluster }: OperationContext,
+  request: RestoreRequest,
+  findings: RestoreFindings,
+): Promise<PlannedWork> {
+  const { source, only = [] } = request;
+  const hasSettings = only.some((part) => part !== "offsets");
+  const all = hasSettings ? await planSettings(cluster, source, { ...findings, only }) : undefined;
+  const existing = only.includes("offsets")
+    ? await findExistingTopics(cluster, request, findings)
+    : [];
+  const backup = { ...source.point, topics: existing };
+  const groups = existing.length > 0 ? await planGroups(cluster, backup, findings) : [];
+  if (groups.length > 0) {
+    findings.warnings.push("These groups lose their current offsets, and may read records again");
+  }
+  const settings = all && onlyParts(all, only);
+  return { all: [], topics: [], steps: [], groups, settings, existing, replaced: undefined };
+}
+
+async function planWithTopics(
+  context: OperationContext,
+  request: RestoreRequest,
+  findings: RestoreFindings,
+): Promise<PlannedWork> {
+  const { cluster } = context;
+  const { source } = request;
+  const isCluster = request.topic === undefined;
+  const allSettings = isCluster ? await planSettings(cluster, source, findings) : undefined;
+  const all = await planKeptTopics(context, { ...request, ...allSettings }, findings);
+  const topics = all.filter(({ state }) => state !== "complete");
+  // Settings precede the first complete topic, and may have been changed deliberately since.
+  const settings = topics.length === all.length ? allSettings : undefined;
+  const backup = { ...source.point, topics };
+  const groups = restoresOffsets(request) ? await planGroups(cluster, backup, findings) : [];
+  if (isCluster) findings.obstacles.unshift(...(await clusterObstacles(cluster, request, all)));
+  else await assessTopicAccess(cluster, request, findings);
+  findings.warnings.push(
+    ...contentWarnings(request, topics),
+    ...ageWarnings(request, all),
+    ...rollbackWarnings(topics),
+  );
+  const { name = "", replacedId: topicId = ZERO_UUID } = topics[0]?.creation ?? {};
+  const isReplacing = request.replace && topicId !== ZERO_UUID && topics[0]?.state === "new";
+  const replaced = isReplacing ? { name, topicId } : undefined;
+  const steps = replaced
+    ? [await planReplacement(cluster, { ...request, ...replaced }, findings)]
+    : [];
+  return { all, topics, steps, groups, settings, existing: [], replaced };
+}
+
+/** With `keepExpired`, the topics are planned a second time, once it is known which expire. */
+async function planKeptTopics(
+  context: OperationContext,
+  request: RestoreRequest & Partial<Pick<RestoredSettings, "clusterConfigs">>,
+  findings: RestoreFindings,
+): Promise<TopicRestore[]> {
+  const timed = { clusterConfigs: {}, ...request, nowMs: context.cluster.clock.now() };
+  const first: RestoreFindings = request.keepExpired ? { warnings: [], obstacles: [] } : findings;
+  let topics = await planTopics(context, { ...timed, unlimited: new Set() }, first);
+  let expiring = await findExpiring(topics, timed);
+  if (request.keepExpired) {
+    const unlimited = new Set(expiring.map(({ topic }) => topic.stored.name));
+    const names = expiring.map(({ topic }) => `${topic.name}: was ${retentionOf(topic)}`);
+    if (names.length > 0) {
+      findings.warnings.push(
+        `retention.ms becomes -1 for ${counted("topic", names)}. Set it back later`,
+      );
+    }
+    topics = await planTopics(context, { ...timed, unlimited }, findings);
+    expiring = [];
+  }
+  assessExpiry({ topics, expiring }, timed, findings);
+  return topics;
 }
 
 async function clusterObstacles(
@@ -91,66 +183,17 @@ async function clusterObstacles(
     return [`${problem}: restore into a new cluster with another id, or use --topic`];
   }
   if (topics.some(({ state }) => state === "incomplete" || state === "complete")) return [];
-  const names = (await cluster.admin.listTopics()).map(({ name }) => name);
-  const existing = names.filter((name) => !isStateTopic(name));
+  // An earlier restore may have selected other topics of this backup.
+  const restored = new Set<string>(source.point.topics.map(({ topicId }) => topicId));
+  const others = (await cluster.admin.listTopics()).filter(({ topicId }) => !restored.has(topicId));
+  const existing = others.map(({ name }) => name).filter((name) => !isStateTopic(name));
   return existing.length > 0 ? [`This cluster has ${counted("topic", existing)}: ${remedy}`] : [];
 }
 
-function* contentWarnings({ source, topic, as }: RestoreRequest, topics: readonly TopicRestore[]) {
-  const { skippedTopics } = source.point;
-  if (topic === undefined && skippedTopics.length > 0) {
-    const skipped = counted("topic", skippedTopics);
-    yield `The point lacks ${skipped}, deleted or being restored at the time`;
-  }
-  if (as !== undefined && as !== topic && source.image.acls.size > 0) {
-    yield `The ACLs of ${topic} do not protect its records in ${as}: check who may read that topic`;
-  }
-  const namesOf = (matches: (partition: BackedUpPartition) => boolean): string[] =>
-    topics.flatMap(({ name, stored }) =>
-      stored.partitions.flatMap((one, partition) =>
-        matches(one) ? placeName({ topic: name, partition }) : [],
-      ),
-    );
-  const shortened = namesOf(({ missedOffsets }) => missedOffsets > 0);
-  if (shortened.length > 0) {
-    yield `The oldest records of ${counted("partition", shortened)} were deleted while the point ` +
-      "was taken. An earlier --point may have them";
-  }
-  const cut = namesOf(({ openTransactions }) => openTransactions.length > 0);
-  if (cut.length === 0) return;
-  yield `Transactions are open at the end of ${counted("partition", cut)}. They will be aborted ` +
-    "there, even if another partition has their commit";
-}
-
-/** Names the topics whose records may be older than the point. */
-function* ageWarnings({ source: { image } }: RestoreRequest, topics: readonly TopicRestore[]) {
-  const complete = topics.filter(({ state }) => state === "complete").map(({ name }) => name);
-  if (complete.length > 0) {
-    yield `An earlier restore has completed ${counted("topic", complete)}. This one changes no ` +
-      "complete topic and no settings, even if its point is another";
-  }
-  const mirrors = topics.map(({ stored }) => stored.name).filter((name) => mirrorOf(image, name));
-  if (mirrors.length === 0) return;
-  yield `The point has ${counted("mirror", mirrors)}. A restored mirror is writable, and lacks ` +
-    "what its link had not copied yet";
-  const halted = mirrors.filter((name) => mirrorOf(image, name)?.haltReason !== undefined);
-  if (halted.length === 0) return;
-  yield `Mirroring had halted for ${counted("topic", halted)}, possibly long before the point`;
-}
-
-function* rollbackWarnings(topics: readonly TopicRestore[]): Generator<string> {
-  const { copySource, tieringId } = EXTENSION_STATE;
-  const names = topics.map(({ name }) => name);
-  if (names.length > 0) yield rollbackNotice(copySource.rollback, names);
-  const tiered = topics
-    .filter(({ creation }) =>
-      isTieredConfig(new Map(creation.configs.map(({ name, value }) => [name, value ?? ""]))),
-    )
-    .map(({ name }) => name);
-  if (tiered.length > 0) yield rollbackNotice(tieringId.rollback, tiered);
-}
-
-function* stepsOf({ topics, groups, settings }: Omit<RestoreWork, "plan">): Generator<string> {
+function* stepsOf(
+  { topics, groups, settings }: Omit<RestoreWork, "plan">,
+  { only }: RestoreRequest,
+): Generator<string> {
   const created = topics.filter(({ state }) => state !== "incomplete").map(({ name }) => name);
   if (created.length > 0) yield `Create ${counted("topic", created)}, closed to clients`;
   const changed = topics.filter(({ changes }) => changes.size > 0).map(({ name }) => name);
@@ -159,7 +202,8 @@ function* stepsOf({ topics, groups, settings }: Omit<RestoreWork, "plan">): Gene
   if (groups.length > 0) yield `Set the offsets of ${counted("group", groupIds)}`;
   if (settings !== undefined) {
     const { users, quotas, acls } = settings;
-    yield `Restore dynamic configs, SCRAM users (${users.length}), quotas (${quotas.length}) ` +
+    const configs = only?.includes("configs") === false ? "" : "dynamic configs, ";
+    yield `Restore ${configs}SCRAM users (${users.length}), quotas (${quotas.length}) ` +
       `and ACLs (${acls.length}); existing users keep their passwords`;
   }
   if (topics.length === 0) return;

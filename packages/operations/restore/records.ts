@@ -1,14 +1,14 @@
 // Copies the partitions of a restore, a few at a time, and opens each topic as soon as all of its
 // partitions are sealed. A damaged object keeps only its own topic closed.
 
-import { Fault, sleep, type Uuid } from "@odradek/base";
+import { Fault, sleep, type TopicPartition, type Uuid } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client/refused";
 import { CompleteCopy } from "@odradek/protocol/messages/odradek/copies";
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { counted, placeName } from "../texts.ts";
 import { type CutTransaction, PartitionCopy, type WorkerContext } from "./partition_copy.ts";
 import { persist, send } from "./requests.ts";
-import { isDamage, PointDeleted, type RestoreRequest } from "./source.ts";
+import { isDamage, PointDeleted, type RestoreRequest, type SkippedRange } from "./source.ts";
 import type { TopicRestore } from "./topics.ts";
 
 export interface CreatedCopy extends TopicRestore {
@@ -20,6 +20,7 @@ export interface RestoreResult {
   readonly topics: readonly string[];
   readonly bytes: number;
   readonly cutTransactions: readonly CutTransaction[];
+  readonly skippedRanges: readonly (SkippedRange & TopicPartition)[];
 }
 
 interface TopicCopy extends CreatedCopy {
@@ -32,14 +33,14 @@ const RESEAL_BACKOFF_MS = 100;
 
 export async function restoreRecords(
   context: OperationContext,
-  { source, topic: single }: RestoreRequest,
+  { source, topic: single, allowIncomplete: skipsDamage = false }: RestoreRequest,
   created: readonly CreatedCopy[],
 ): Promise<RestoreResult> {
   const total = created.reduce((sum, one) => sum + one.sizeBytes, 0);
   let done = 0;
   const progress = (bytes: number): void =>
     context.report({ type: "progress", unit: "bytes", done: (done += bytes), total });
-  const shared = { source, progress, retiresProducers: single !== undefined };
+  const shared = { source, progress, skipsDamage, retiresProducers: single !== undefined };
   const topics = created.map((one): TopicCopy => {
     const ids = { topic: one.name, topicId: one.topicId, sourceTopicId: one.stored.topicId };
     const partitions = one.stored.partitions.map(
@@ -66,7 +67,12 @@ export async function restoreRecords(
   await runWorkers(context, tasks);
   if (damaged.size > 0) throw damageFailure(damaged);
   const cutTransactions = topics.flatMap(cutTransactionsOf);
-  return { topics: topics.map(({ name }) => name), bytes: total, cutTransactions };
+  const skippedRanges = topics
+    .flatMap(({ partitions }) => partitions)
+    .flatMap(({ options: { topic, partition }, skipped }) =>
+      Array.from(skipped.values(), (range) => ({ topic, partition, ...range })),
+    );
+  return { topics: topics.map(({ name }) => name), bytes: total, cutTransactions, skippedRanges };
 }
 
 /** The first failure stops all workers. */
@@ -126,6 +132,7 @@ function damageFailure(damaged: ReadonlyMap<string, string>): OperationFailed {
   const [first] = damaged.values();
   return new OperationFailed(
     `${first}. Clients cannot use ${counted("incomplete topic", [...damaged.keys()])}. Repair ` +
-      "the objects and resume, or delete each topic and restore it from another --point",
+      "the objects and resume, or resume with --allow-incomplete to skip the damaged records, or " +
+      "delete each topic and restore it from another --point",
   );
 }

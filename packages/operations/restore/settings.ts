@@ -17,6 +17,7 @@ import { CopyScramCredentials } from "@odradek/protocol/messages/odradek/copies"
 import type { OperationContext } from "../operation.ts";
 import { counted } from "../texts.ts";
 import { persist, send } from "./requests.ts";
+import type { RestorePart, RestoreSelection } from "./selection.ts";
 import type { RestoreFindings, RestoreSource } from "./source.ts";
 
 export interface RestoredSettings {
@@ -31,17 +32,18 @@ export interface RestoredSettings {
 
 /** These describe the old cluster itself: its name, brokers, moves and backups. */
 const OLD_CLUSTER_KEYS =
-  /^odradek\.(backup\.|cluster\.name|balancing\.state|maintenance\.|tiered\.copies\.)|throttled/;
+  /^odradek\.(backup|restore|cluster\.name|balancing\.state|maintenance|tiered\.copies)|throttled/;
 const SCHEDULE_KEY = "odradek.backup.interval.ms";
 const ITEMS_PER_REQUEST = 500;
 
 export async function planSettings(
   cluster: Cluster,
   source: RestoreSource,
-  { warnings }: RestoreFindings,
+  { warnings, only }: RestoreFindings & Pick<RestoreSelection, "only">,
 ): Promise<RestoredSettings> {
   const { image, hasSecrets } = source;
-  let acls = [...image.acls.values()];
+  const has = (part: RestorePart): boolean => only?.includes(part) ?? true;
+  let acls = has("acls") ? [...image.acls.values()] : [];
   if (acls.length > 0 && !(await hasAuthorizer(cluster))) {
     warnings.push(
       "ACLs are not restored, so every client can read every topic: " +
@@ -49,10 +51,15 @@ export async function planSettings(
     );
     acls = [];
   }
-  if (!hasSecrets) warnings.push("SCRAM users are not restored without odradek.backup.secret");
-  if (image.delegationTokens.size > 0) warnings.push("Delegation tokens are not restored");
-  warnings.push(...(await featureWarnings(cluster, image)));
-  const brokerConfigs = await planBrokerConfigs(cluster, source, warnings);
+  if (has("users") && !hasSecrets) {
+    const later = "Restore them later with --only users";
+    warnings.push(`SCRAM users are not restored without odradek.backup.secret. ${later}`);
+  }
+  if (has("users") && image.delegationTokens.size > 0) {
+    warnings.push("Delegation tokens are not restored");
+  }
+  if (only === undefined) warnings.push(...(await featureWarnings(cluster, image)));
+  const brokerConfigs = has("configs") ? await planBrokerConfigs(cluster, source, warnings) : [];
   return {
     clusterConfigs: brokerConfigs.find(({ name }) => name === "")?.set ?? {},
     otherConfigs: [
@@ -154,7 +161,8 @@ export async function restoreConfigs(
   const { cluster, report } = context;
   const change = { type: "broker", name: "", set: clusterConfigs } as const;
   // Topics rely on these defaults, so a failure is fatal.
-  await persist(context, async () => (await cluster.admin.alterConfigs([change])).forEach(unwrap));
+  const alter = async () => (await cluster.admin.alterConfigs([change])).forEach(unwrap);
+  if (Object.keys(clusterConfigs).length > 0) await persist(context, alter);
   for (const other of otherConfigs) {
     const problem = await persist(context, () => alterConfigs(cluster, other));
     if (problem === undefined) continue;

@@ -4,6 +4,7 @@
 import { Fault, type PartitionRef } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { BackupPoint } from "@odradek/protocol/schemas/backup";
+import type { RestoreSelection } from "./selection.ts";
 
 export interface RestoreSource {
   readonly point: Omit<BackupPoint, "metadata" | "sealedSecrets">;
@@ -13,9 +14,25 @@ export interface RestoreSource {
   /**
    * Yields verified, whole batches to the end of a partition; the first may lie below `offset`. The
    * caller owns each array until it takes the next. Rejects with Fault "corrupt", which names a
-   * missing or damaged object, with PointDeleted, or with Fault "network".
+   * missing or damaged object, with PointDeleted, or with Fault "network". With `skipped`, it omits
+   * what is damaged instead. Batches beyond the partition's end offset may follow.
    */
-  read(partition: PartitionRef, offset: number): AsyncIterable<Uint8Array>;
+  read(
+    partition: PartitionRef,
+    offset: number,
+    skipped?: (range: SkippedRange) => void,
+  ): AsyncIterable<Uint8Array>;
+  /** The first batch with a later timestamp, or the end; undefined if that is unknown. */
+  offsetAfter?(partition: PartitionRef, timestamp: number): Promise<number | undefined>;
+  /** Present if the partitions of `point` end at this time. */
+  readonly asOfMs?: number | undefined;
+}
+
+/** The offsets [startOffset, endOffset), which a damaged object had. */
+export interface SkippedRange {
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly problem: string;
 }
 
 /** The point was deleted after it was opened, so its restore cannot be resumed. */
@@ -23,8 +40,8 @@ export class PointDeleted extends Fault {
   constructor(pointId: number, options?: ErrorOptions) {
     const message =
       `Backup point ${pointId} was deleted during the restore, by retention or by odradek ` +
-      "backup delete. Delete the topics of this restore, and restore another --point. To suspend " +
-      "retention meanwhile, set odradek.backup.retention.ms=-1 on the source cluster";
+      "backup delete. Delete the topics of this restore, and restore another --point. To prevent " +
+      "its expiry, run odradek backup hold on the source cluster";
     super("configuration", message, options);
   }
 }
@@ -33,14 +50,20 @@ export function isDamage(error: unknown): boolean {
   return error instanceof Fault && error.kind === "corrupt";
 }
 
-export interface RestoreRequest {
+export interface RestoreRequest extends RestoreSelection {
   readonly source: RestoreSource;
-  /** Absent: the whole cluster. */
-  readonly topic?: string | undefined;
   /** Another name for `topic`. */
   readonly as?: string | undefined;
-  /** Whether the group offsets of `topic` are restored. Those of a cluster always are. */
-  readonly withOffsets?: boolean | undefined;
+  /** Whether an existing topic with that name is replaced. Its records are backed up first. */
+  readonly replace?: boolean | undefined;
+  /** Whether `replace` deletes those records without a backup. */
+  readonly discardWrites?: boolean | undefined;
+  /** Whether a point with exceptions is accepted, and damaged ranges are skipped. */
+  readonly allowIncomplete?: boolean | undefined;
+  /** Whether `topic` is restored although a principal that was denied can then read it. */
+  readonly allowAccess?: boolean | undefined;
+  /** Whether the topics whose records would expire at once get `retention.ms=-1`. */
+  readonly keepExpired?: boolean | undefined;
   /** Default: the original, limited to the number of live brokers. */
   readonly replicationFactor?: number | undefined;
   /** Whether topics are restored although their retention would at once delete many records. */

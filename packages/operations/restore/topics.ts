@@ -17,6 +17,7 @@ import type { OperationContext } from "../operation.ts";
 import { counted } from "../texts.ts";
 import { persist, send } from "./requests.ts";
 import { planResumedConfigs, type ResumedConfigs } from "./resumed_configs.ts";
+import { isSelected } from "./selection.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
 
 export interface TopicRestore extends ResumedConfigs {
@@ -30,6 +31,8 @@ export interface TopicRestore extends ResumedConfigs {
 export interface TopicsRequest extends RestoreRequest {
   /** The cluster-wide broker configs that the restore sets. */
   readonly clusterConfigs: Readonly<Record<string, string>>;
+  /** The original names of the topics that get `retention.ms=-1`. */
+  readonly unlimited: ReadonlySet<string>;
 }
 
 interface Planning extends TopicsRequest, RestoreFindings {
@@ -48,7 +51,7 @@ export async function planTopics(
   const { cluster } = context;
   // Consumers of the other topics need the schemas.
   const selected = request.source.point.topics
-    .filter(({ name }) => name === (request.topic ?? name))
+    .filter(({ name }) => isSelected(request, name))
     .sort((a, b) => Number(b.name === SCHEMAS_TOPIC) - Number(a.name === SCHEMAS_TOPIC));
   const keys = new Set(selected.flatMap((one) => one.inheritedConfigs.map(({ name }) => name)));
   const planning = {
@@ -79,9 +82,10 @@ function creationOf(stored: BackedUpTopic, planning: Planning): TopicRestore["cr
   const { clusterId, summary } = source.point;
   const isCluster = planning.topic === undefined;
   const point = `point ${summary.id} of cluster ${clusterId}`;
+  const asOf = source.asOfMs === undefined ? "" : ` as of ${new Date(source.asOfMs).toJSON()}`;
   return {
     name,
-    source: isCluster ? point : `topic ${stored.name} in ${point}`,
+    source: isCluster ? point : `topic ${stored.name} in ${point}${asOf}`,
     sourceTopic: stored.name,
     sourceEpoch: stored.partitions.reduce((max, one) => Math.max(max, one.leaderEpoch), 0),
     nextProducerId: BigInt(isCluster ? source.image.nextProducerId : -1),
@@ -119,8 +123,9 @@ function configsOf(stored: BackedUpTopic, planning: Planning): Map<string, strin
   return new Map([...configs, ...overridesOf(stored, planning)]);
 }
 
-function overridesOf({ name }: BackedUpTopic, request: RestoreRequest): Map<string, string> {
-  return new Map(name === SCHEMAS_TOPIC ? [] : request.topicConfigs);
+function overridesOf({ name }: BackedUpTopic, request: TopicsRequest): Map<string, string> {
+  const overrides = new Map(name === SCHEMAS_TOPIC ? [] : request.topicConfigs);
+  return request.unlimited.has(name) ? overrides.set("retention.ms", "-1") : overrides;
 }
 
 async function validated(
@@ -142,7 +147,9 @@ async function validated(
   } catch (error) {
     if (!(error instanceof BrokerRefused) || error.isRetriable) throw error;
     if (["CLUSTER_AUTHORIZATION_FAILED", "UNSUPPORTED_VERSION"].includes(error.error)) throw error;
-    const replacedId = await replaceableId(cluster, creation, error);
+    const replacedId = planning.replace
+      ? await existingId(cluster, creation, error)
+      : await replaceableId(cluster, creation, error);
     if (replacedId) return await validated(context, { ...creation, replacedId }, planning);
     const problem = error.message.replace(/\.$/, "");
     planning.obstacles.push(`Cannot restore topic ${name}: ${problem}${remedyOf(error, planning)}`);
@@ -164,6 +171,19 @@ export async function createCopy(
   }
 }
 
+/** The id of the topic that has caused the error. */
+async function existingId(
+  cluster: Cluster,
+  { name, replacedId }: TopicRestore["creation"],
+  { error }: BrokerRefused,
+): Promise<Uuid | undefined> {
+  if (error !== "TOPIC_ALREADY_EXISTS" || replacedId !== ZERO_UUID || isStateTopic(name)) {
+    return undefined;
+  }
+  cluster.invalidate();
+  return (await cluster.persist(() => cluster.topic(name))).topicId;
+}
+
 /**
  * The id of an empty `_schemas` that has caused the error. The registry of a new cluster creates
  * that topic when it starts, which may be after the plan.
@@ -182,10 +202,17 @@ async function replaceableId(
   return isEmpty ? topicId : undefined;
 }
 
-function remedyOf({ error, message }: BrokerRefused, { topic, as }: RestoreRequest): string {
+function remedyOf(
+  { error, message }: BrokerRefused,
+  { topic, as, replace }: RestoreRequest,
+): string {
   if (error === "TOPIC_ALREADY_EXISTS") {
     if (as !== undefined && isStateTopic(as)) return ". Choose another name with --as";
-    return `. A restore never overwrites a topic: delete it${topic ? ", or use --as NAME" : ""}`;
+    if (topic === undefined)
+      return ". A restore never overwrites a topic: delete it, or --exclude it";
+    if (message.includes("incomplete copy")) return ". Delete it, or use --as NAME";
+    if (replace) return ". This topic, or the controller's release, does not support --replace";
+    return ". A restore never overwrites a topic unasked: use --as NAME, or --replace";
   }
   if (error !== "INVALID_CONFIG") return "";
   const config = /tier/i.test(message) ? "remote.storage.enable=false" : "KEY=VALUE";

@@ -37,6 +37,22 @@ export const POINT_SUMMARY = {
   skippedTopicCount: int32.default(0).tag(0),
   /** Whether a broker's verification has found a missing or corrupt object. Only in the catalog. */
   isDamaged: boolean.default(false).tag(1),
+  /** The length of the point's `exceptions`. A point with any is incomplete. */
+  exceptionCount: int32.default(0).tag(2),
+  /** Whether retention and deletion must spare it. Only in the catalog. */
+  isHeld: boolean.default(false).tag(3),
+  /** When a broker last found all its records intact; 0 if none has. Only in the catalog. */
+  verifiedMs: quantity.default(0).tag(4),
+};
+
+/** A `BatchFingerprint`. */
+const LAST_BATCH = {
+  crc: quantity,
+  nextOffset: quantity,
+  leaderEpoch: int32,
+  maxTimestamp: quantity,
+  identity: string.nullable(),
+  isCleaned: boolean,
 };
 
 export const BACKED_UP_PARTITION = {
@@ -52,7 +68,23 @@ export const BACKED_UP_PARTITION = {
   manifest: struct(OBJECT_REF).nullable(),
   /** For plans only: it lacks transactions whose markers were written but not yet committed. */
   openTransactions: array({ producerId: quantity, firstOffset: quantity }),
+  /** The proof of its history. Without it, as from 0.4.0, the next point does not continue it. */
+  lastBatch: struct(LAST_BATCH).nullable().default(null).tag(0),
+  /** It shares no object with the points below this id. */
+  firstPointId: int32.default(0).tag(1),
+  /** Why it ends before the high watermark; null if it does not. */
+  problem: string.nullable().default(null).tag(2),
+  /** The largest timestamps of its first batch and of all batches; -1 if unknown. */
+  firstTimestamp: quantity.default(-1).tag(3),
+  maxTimestamp: quantity.default(-1).tag(4),
+  /** Whether it has the records of an earlier point, which its leader has not confirmed. */
+  isUnconfirmed: boolean.default(false).tag(5),
 };
+
+/**
+ * A partition whose records, group offsets or transaction states a point lacks, at least in part.
+ */
+const POINT_EXCEPTION = { topic: string, partition: int32, problem: string };
 
 const BACKED_UP_TOPIC = {
   name: string,
@@ -94,10 +126,23 @@ export const BackupPointSchema = schema({
     metadata: bytes,
     /** The other metadata records, encrypted. */
     sealedSecrets: bytes,
+    exceptions: array(POINT_EXCEPTION).tag(0),
+    /** The topics that `odradek.backup.exclude.topics` matched. */
+    excludedTopics: array(string).tag(1),
   },
 });
 
-const CATALOG_ENTRY = { ...POINT_SUMMARY, object: struct(OBJECT_REF) };
+const CATALOG_ENTRY = {
+  ...POINT_SUMMARY,
+  object: struct(OBJECT_REF),
+  /**
+   * The id of its predecessor when its objects were last swept: 0 for none, -1 if they never were.
+   */
+  sweptAfterId: int32.default(-1).tag(100),
+};
+
+/** The value of `retentionMs` in a catalog that has not recorded one. */
+export const UNKNOWN_RETENTION = -2;
 
 const PENDING_POINT = {
   id: int32,
@@ -117,18 +162,30 @@ export const BackupCatalogSchema = schema({
     /** Some directory and topic ids at that time. They tell clusters with the same id apart. */
     lineage: array(uuid),
     pending: struct(PENDING_POINT).nullable(),
-    /** The complete points, oldest first. */
+    /** The finished points, oldest first. */
     points: array(CATALOG_ENTRY),
     /** The points with lower ids were found by a repair, and may include deleted ones. */
     rebuiltBelowId: int32.default(0).tag(0),
     /** The points with lower ids may share the objects of a damaged one. None is continued. */
     suspectBelowId: int32.default(0).tag(1),
+    /** If it is not empty, the damage is limited to these partitions, and others are continued. */
+    suspects: array({ topicId: uuid, partition: int32 }).tag(2),
+    /** The retention that applies. */
+    retentionMs: quantity.default(UNKNOWN_RETENTION).tag(3),
+    /** A shorter retention that applies after its grace period. */
+    shorterRetention: struct({ ms: quantity, sinceMs: quantity }).nullable().default(null).tag(4),
+    /** A recent position of the background verification. */
+    verification: struct({ pointId: int32, partition: int32, offset: quantity })
+      .nullable()
+      .default(null)
+      .tag(5),
   },
 });
 
 export type ObjectRef = Decoded<typeof OBJECT_REF>;
 export type PointSummary = Decoded<typeof POINT_SUMMARY>;
 export type BackedUpPartition = Decoded<typeof BACKED_UP_PARTITION>;
+export type PointException = Decoded<typeof POINT_EXCEPTION>;
 export type BackedUpTopic = Decoded<typeof BACKED_UP_TOPIC>;
 export type BackedUpGroup = Decoded<typeof BACKED_UP_GROUP>;
 export type BackupPoint = MessageOf<typeof BackupPointSchema>;
@@ -139,4 +196,8 @@ export type BackupCatalog = MessageOf<typeof BackupCatalogSchema>;
 /** Whether the newest point is damaged, or may share objects with one that is. */
 export function needsFullPoint({ points, suspectBelowId }: BackupCatalog): boolean {
   return (points.at(-1)?.id ?? Infinity) < suspectBelowId;
+}
+
+export function exceptionText({ topic, partition, problem }: PointException): string {
+  return `Partition ${topic}-${partition}: ${problem}`;
 }

@@ -2,6 +2,7 @@
 
 import type { PartitionRef } from "@odradek/base";
 import type { EpochEntry } from "@odradek/log";
+import type { BatchFingerprint } from "@odradek/log/history/fingerprint";
 import type { SegmentRange } from "@odradek/log/tier/backup_source";
 import type {
   BackedUpPartition,
@@ -18,11 +19,13 @@ export interface BackupSettings {
 
 export interface BackupMetrics {
   readonly intervalMs: number;
-  /** The start of the newest complete point; 0 if none is known. */
+  /** The start of the newest point without exceptions; 0 if none is known. */
   readonly lastPointMs: number;
   readonly points: number;
   readonly isInProgress: boolean;
   readonly needsFullPoint: boolean;
+  /** The exceptions of the newest point. */
+  readonly exceptions: number;
   readonly uploadedBytes: number;
   readonly errors: number;
 }
@@ -41,17 +44,44 @@ export interface PointVerification {
   readonly next: VerifyCursor | null;
 }
 
+/** How far the damage that a verification has found reaches into later points. */
+export interface DamageExtent {
+  /** The partitions of the newest point that may share it; undefined if all may. */
+  readonly shared: readonly PartitionRef[] | undefined;
+  /** No point from this id on has the damage, except in those partitions. */
+  readonly renewedId: number;
+}
+
+export interface PreviousPartition {
+  readonly log: BackedUpPartition;
+  /** Whether a listing has all its objects. */
+  readonly isListed: boolean;
+}
+
+export interface SweepResult {
+  /** The number of deleted objects. */
+  readonly count: number;
+  /** The new `sweptAfterId` of each point, by the name of its object. */
+  readonly predecessors: ReadonlyMap<string, number>;
+}
+
 /** The manifest that a partition's upload can continue. */
 export interface UploadBase {
   readonly startOffset: number;
   readonly endOffset: number;
   /** The leader epoch of the last offset; -1 if it has none. */
   readonly lastEpoch: number;
+  readonly lastBatch: BatchFingerprint | undefined;
   readonly sizeBytes: number;
+  /** The segments after the last page. */
+  readonly tail: readonly { readonly startOffset: number; readonly sizeBytes: number }[];
 }
 
 export interface AppendRequest {
-  /** A range of a pinned file, or the tiered segment in which the manifest ends. */
+  /**
+   * A range of a pinned file, or the tiered segment in which the manifest ends. A range that begins
+   * with a segment of `UploadBase.tail` replaces that and the later ones.
+   */
   readonly source: SegmentRange | { readonly tieringId: string };
   readonly epochs: readonly EpochEntry[];
 }
@@ -65,7 +95,12 @@ export interface AppendedSegment {
 
 export type SavedUpload = Omit<
   BackedUpPartition,
-  "leaderEpoch" | "missedOffsets" | "openTransactions"
+  | "leaderEpoch"
+  | "missedOffsets"
+  | "openTransactions"
+  | "firstPointId"
+  | "problem"
+  | "isUnconfirmed"
 >;
 
 type OfUpload = { readonly uploadId: string };
@@ -86,17 +121,20 @@ export interface BackupCalls {
   writePoint(request: OfBroker & { readonly point: BackupPoint }): Promise<ObjectRef>;
   /** An intact point with this id that has already been written. */
   findPoint(pointId: number): Promise<CatalogEntry | undefined>;
-  /** The manifests of a point's partitions, by topic id. */
-  manifestsOf(point: ObjectRef): Promise<ReadonlyMap<string, readonly (ObjectRef | null)[]>>;
+  /** The partitions of a point by topic id; empty if its object is damaged. */
+  partitionsOf(point: ObjectRef): Promise<ReadonlyMap<string, readonly PreviousPartition[]>>;
+  /** Undefined if the point is damaged. */
+  exceptionsOf(point: ObjectRef): Promise<BackupPoint["exceptions"] | undefined>;
   /** Undefined if the point is damaged. */
   secretsOf(point: ObjectRef): Promise<Pick<BackupPoint, "metadata" | "sealedSecrets"> | undefined>;
   verify(request: {
     readonly point: ObjectRef;
     readonly from: VerifyCursor;
     readonly isDeep: boolean;
-  }): Promise<PointVerification>;
-  /** The catalog must be confirmed, but need not be the newest. Returns the deleted objects. */
-  sweep(catalog: BackupCatalog): Promise<number>;
+    readonly newest: ObjectRef;
+  }): Promise<PointVerification & { readonly damage?: DamageExtent }>;
+  /** The catalog must be confirmed, but need not be the newest. */
+  sweep(catalog: BackupCatalog): Promise<SweepResult>;
 
   /**
    * Loads an interrupted upload for this point, or else `previous`. If one of its objects is lost,
@@ -112,7 +150,7 @@ export interface BackupCalls {
   ): Promise<void>;
   /** Opens files, so that they outlast compaction and retention. It closes those pinned before. */
   pin(request: OfUpload & { readonly paths: readonly string[] }): Promise<void>;
-  /** Uploads a segment, and adds it to the manifest in memory. */
+  /** Uploads a segment, and adds it to the manifest in memory. A retry resumes a failed call. */
   append(request: OfUpload & AppendRequest): Promise<AppendedSegment>;
   /** Writes the manifest, unless it is unchanged or empty. */
   save(request: OfUpload): Promise<SavedUpload>;

@@ -6,7 +6,9 @@ import {
   BackupCatalogSchema,
   type BackupPoint,
   BackupPointSchema,
+  type CatalogEntry,
   type ObjectRef,
+  UNKNOWN_RETENTION,
 } from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { corruptObject } from "../failure.ts";
@@ -35,6 +37,10 @@ export const CATALOG: ManifestCodec<BackupCatalog> = {
     points: [],
     rebuiltBelowId: 0,
     suspectBelowId: 0,
+    suspects: [],
+    retentionMs: UNKNOWN_RETENTION,
+    shorterRetention: null,
+    verification: null,
   },
   encode: encodeCatalog,
   decode: decodeCatalog,
@@ -68,6 +74,11 @@ export function objectRefOf({ key, sizeBytes }: ListedObject): ObjectRef {
   return { name: key.slice(key.lastIndexOf("/") + 1), sizeBytes };
 }
 
+/** The entry of a point whose objects have not been swept. */
+export function catalogEntryOf({ summary }: BackupPoint, object: ObjectRef): CatalogEntry {
+  return { ...summary, object, sweptAfterId: -1 };
+}
+
 function encodeCatalog(catalog: BackupCatalog): Uint8Array {
   return encodeFrame("manifest", BackupCatalogSchema.encode(catalog, SCHEMA_VERSION));
 }
@@ -83,7 +94,8 @@ function decodeCatalog(key: string, bytes: Uint8Array): BackupCatalog {
 }
 
 export function encodePoint(point: BackupPoint): Uint8Array {
-  return encodeFrame("snapshot", BackupPointSchema.encode(point, SCHEMA_VERSION));
+  const frameVersion = point.exceptions.length === 0 ? 1 : 2;
+  return encodeFrame("snapshot", BackupPointSchema.encode(point, SCHEMA_VERSION), frameVersion);
 }
 
 /** Throws StorageError "corrupt". */

@@ -12,14 +12,19 @@ const test = suite("backup format");
 const object = { name: "1-2-3", sizeBytes: 100 };
 const sizes = { sizeBytes: 2 ** 50, uploadedBytes: 7 };
 const counts = { topicCount: 1, partitionCount: 1, shortenedPartitions: 1, skippedTopicCount: 1 };
-const summary = { id: 1, startedMs: 2, completedMs: 3, ...counts, isDamaged: true, ...sizes };
+const marks = { isDamaged: true, isHeld: true, exceptionCount: 1, verifiedMs: 5 };
+const summary = { id: 1, startedMs: 2, completedMs: 3, ...counts, ...marks, ...sizes };
 const offsets = {
   leaderEpoch: 4,
   startOffset: 5,
   missedOffsets: 2,
   endOffset: Number.MAX_SAFE_INTEGER,
 };
-const partitions = [{ ...offsets, ...sizes, manifest: object, openTransactions: [] }];
+const times = { firstTimestamp: 1, maxTimestamp: 2 };
+const batch = { crc: 2 ** 32 - 1, nextOffset: 9, leaderEpoch: 4, maxTimestamp: 2 };
+const lastBatch = { ...batch, identity: "8,1,0,0", isCleaned: false };
+const history = { ...times, lastBatch, firstPointId: 1, problem: "damaged", isUnconfirmed: true };
+const partitions = [{ ...offsets, ...sizes, ...history, manifest: object, openTransactions: [] }];
 const catalog = {
   nextId: 3,
   rebuiltBelowId: 2,
@@ -27,13 +32,19 @@ const catalog = {
   lastStartedMs: 4,
   lineage: [ZERO_UUID],
   pending: { id: 2, startedMs: 4, previous: object },
-  points: [{ ...summary, object }],
+  points: [{ ...summary, object, sweptAfterId: 0 }],
+  suspects: [{ topicId: ZERO_UUID, partition: 0 }],
+  retentionMs: -1,
+  shorterRetention: { ms: 30, sinceMs: 4 },
+  verification: { pointId: 1, partition: 0, offset: 7 },
 };
 const point = {
   clusterId: "cluster",
   summary,
   topics: [{ name: "orders", topicId: ZERO_UUID, inheritedConfigs: [], partitions }],
   skippedTopics: ["deleted"],
+  excludedTopics: ["scratch"],
+  exceptions: [{ topic: "orders", partition: 0, problem: "damaged" }],
   groups: [{ groupId: "readers", type: "classic", protocolType: "consumer", offsets: [] }],
   metadata: Uint8Array.of(1),
   sealedSecrets: Uint8Array.of(2),

@@ -1,6 +1,6 @@
 // The objects that a manifest names, and whether the bucket has them. It downloads no segment.
 
-import { corruptObject, missingObject } from "../failure.ts";
+import { corruptObject, missingObject, StorageError } from "../failure.ts";
 import { DATA_FOLDER, dataKey } from "../format/keys.ts";
 import { isPage, type LogManifest, type PageEntry } from "../format/manifest.ts";
 import { walkEntries } from "../format/manifest_tree.ts";
@@ -29,7 +29,10 @@ export async function checkInventory(log: StoredLog, inventory: Inventory): Prom
   const unseen = new Set(inventory.keys());
   if (unseen.size === 0) return;
   for await (const page of listPages(log.objects, log.prefix + DATA_FOLDER)) {
-    for (const { key, sizeBytes } of page) {
+    for (const { key, sizeBytes, isArchived } of page) {
+      if (isArchived && unseen.has(key)) {
+        throw new StorageError("missing", `Object "${key}" is archived, and cannot be read`);
+      }
       if (!unseen.delete(key) || sizeBytes === inventory.get(key)) continue;
       throw corruptObject(key, `it has ${sizeBytes} bytes instead of ${inventory.get(key)}`);
     }

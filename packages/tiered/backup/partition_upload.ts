@@ -21,12 +21,19 @@ import {
   EMPTY_MANIFEST,
   encodeManifest,
   endOffsetOf,
+  isPage,
   type LogManifest,
   type ManifestEntry,
   type PageEntry,
   stateOf,
 } from "../format/manifest.ts";
-import { spillPages, walkSegments, withSegment, withStartOffset } from "../format/manifest_tree.ts";
+import {
+  spillPages,
+  walkSegments,
+  withEndOffset,
+  withSegment,
+  withStartOffset,
+} from "../format/manifest_tree.ts";
 import {
   listManifests,
   readNewestManifest,
@@ -34,6 +41,7 @@ import {
   type StoredLog,
 } from "../format/stored_log.ts";
 import { cancellable } from "../objects/intercepted.ts";
+import { UploadProgress } from "../writing/upload_progress.ts";
 import type { Uploader, UploaderOptions } from "../writing/uploader.ts";
 import type { AppendedSegment, AppendRequest, SavedUpload, UploadBase } from "./contract.ts";
 import { objectRefOf, pointIdOf } from "./format.ts";
@@ -43,8 +51,8 @@ import { readManifest } from "./reader.ts";
 export interface PartitionUploadOptions extends Pick<UploaderOptions, "openSource"> {
   readonly log: StoredLog;
   readonly term: Term;
-  /** The partition's prefix in tiered storage. */
-  readonly tieredPrefix: (tieringId: string) => string;
+  /** The partition in tiered storage. */
+  readonly tieredLog: (tieringId: string) => StoredLog;
   readonly uploader: Uploader;
   readonly pageEntries: number;
   readonly clock: Clock;
@@ -52,8 +60,19 @@ export interface PartitionUploadOptions extends Pick<UploaderOptions, "openSourc
 
 type Source = Omit<SegmentRange, "position"> & Pick<PinnedFile, "read">;
 
+/** An `append` that has failed. Its retry writes the same bytes to the same keys. */
+interface Attempt {
+  readonly sourceId: string;
+  readonly firstSerial: number;
+  readonly modifiedMs: number;
+  readonly progress: UploadProgress;
+}
+
 /** A restore derives both from the batches. */
 const NO_PRODUCER_STATE = { aborted: [], producerSnapshot: new Uint8Array(0) };
+
+/** One for the segment, and one for a page of each level. */
+const SERIALS_PER_APPEND = 100;
 
 export class PartitionUpload {
   readonly #options: PartitionUploadOptions;
@@ -66,6 +85,9 @@ export class PartitionUpload {
   #manifest = EMPTY_MANIFEST;
   #saved: { readonly manifest: LogManifest; readonly object: ObjectRef } | undefined;
   #serial = 0;
+  #attempt: Attempt | undefined;
+  /** A manifest whose PUT has failed, and its key for the retry. */
+  #unsaved: { readonly manifest: LogManifest; readonly key: string } | undefined;
 
   constructor(options: PartitionUploadOptions) {
     this.#options = options;
@@ -73,8 +95,11 @@ export class PartitionUpload {
   }
 
   get base(): UploadBase {
-    const { startOffset, endOffset, sizeBytes, epochs } = stateOf(this.#manifest);
-    return { startOffset, endOffset, sizeBytes, lastEpoch: epochs.at(-1)?.epoch ?? -1 };
+    const { startOffset, endOffset, sizeBytes, epochs, lastBatch } = stateOf(this.#manifest);
+    const { entries } = this.#manifest;
+    const tail = entries.slice(entries.findLastIndex(isPage) + 1);
+    const lastEpoch = epochs.at(-1)?.epoch ?? -1;
+    return { startOffset, endOffset, sizeBytes, lastEpoch, lastBatch, tail };
   }
 
   /** If it rejects because an object is missing or damaged, the manifest stays empty. */
@@ -110,36 +135,52 @@ export class PartitionUpload {
   }
 
   async append({ source, epochs }: AppendRequest): Promise<AppendedSegment> {
-    const { uploader, clock, pageEntries } = this.#options;
+    const { uploader, pageEntries } = this.#options;
     const { read, ...range } =
       "tieringId" in source ? await this.#tiered(source.tieringId) : this.#local(source);
     const file = { read, size: async () => range.sizeBytes, close: async () => undefined };
-    const segment = { ...range, ...NO_PRODUCER_STATE, epochs, modifiedMs: clock.now() };
-    const name = this.#newName(range.startOffset);
-    const target = { ...this.#log, name, signal: this.#ending.signal };
+    const { modifiedMs, progress, firstSerial } = this.#attemptFor(range);
+    const segment = { ...range, ...NO_PRODUCER_STATE, epochs, modifiedMs };
+    let serial = firstSerial;
+    const newName = (startOffset: number): string =>
+      dataName({ startOffset, term: this.#options.term, serial: serial++ });
+    const name = newName(range.startOffset);
+    const target = { ...this.#log, name, progress, signal: this.#ending.signal };
     const { entry, recordCount } = await this.#usingFiles(() =>
       uploader.uploadFrom(async () => file, segment, target),
     );
-    const extended = withSegment(this.#manifest, entry, epochs);
+    const extended = withSegment(withEndOffset(this.#manifest, entry.startOffset), entry, epochs);
     this.#manifest = await spillPages(extended, pageEntries, async (offset, bytes) => {
-      const page = this.#newName(offset);
+      const page = newName(offset);
       await this.#log.objects.put(dataKey(this.#log.prefix, page, "page"), bytes);
       return page;
     });
+    this.#attempt = undefined;
     const { startOffset, endOffset, sizeBytes } = entry;
     return { endOffset, sizeBytes, isGapless: recordCount === endOffset - startOffset };
   }
 
+  #attemptFor(range: Omit<Source, "read">): Attempt {
+    const sourceId = JSON.stringify([range, this.#manifest.startOffset]);
+    if (this.#attempt?.sourceId === sourceId) return this.#attempt;
+    const [firstSerial, modifiedMs] = [this.#serial + 1, this.#options.clock.now()];
+    this.#serial += SERIALS_PER_APPEND;
+    return (this.#attempt = { sourceId, firstSerial, modifiedMs, progress: new UploadProgress() });
+  }
+
   async save(): Promise<SavedUpload> {
     const manifest = this.#manifest;
-    const { startOffset, endOffset, sizeBytes } = stateOf(manifest);
+    const { startOffset, endOffset, sizeBytes, maxTimestamp, lastBatch } = stateOf(manifest);
     const isNew = ({ name }: ManifestEntry) => this.#isOfThisPoint(parseDataName(name)?.term ?? "");
     let uploadedBytes = 0;
     for await (const segment of walkSegments(manifest, this.#loadPage, isNew)) {
       uploadedBytes += segment.sizeBytes;
     }
     const object = startOffset === endOffset ? null : await this.#write(manifest);
-    return { startOffset, endOffset, sizeBytes, uploadedBytes, manifest: object };
+    const times = { firstTimestamp: manifest.entries[0]?.firstTimestamp ?? -1, maxTimestamp };
+    const proof = lastBatch ? { ...lastBatch, identity: lastBatch.identity ?? null } : null;
+    const sizes = { startOffset, endOffset, sizeBytes, uploadedBytes };
+    return { ...sizes, ...times, manifest: object, lastBatch: proof };
   }
 
   end(): Promise<void> {
@@ -159,7 +200,11 @@ export class PartitionUpload {
   async #write(manifest: LogManifest): Promise<ObjectRef> {
     if (this.#saved?.manifest === manifest) return this.#saved.object;
     const { objects, prefix } = this.#log;
-    const key = manifestKey(prefix, { term: this.#options.term, sequence: ++this.#serial });
+    if (this.#unsaved?.manifest !== manifest) {
+      const name = { term: this.#options.term, sequence: ++this.#serial };
+      this.#unsaved = { manifest, key: manifestKey(prefix, name) };
+    }
+    const { key } = this.#unsaved;
     const bytes = encodeManifest(manifest);
     // A manifest that cannot be read back must fail the backup, not its restore.
     decodeManifest(key, bytes);
@@ -182,7 +227,8 @@ export class PartitionUpload {
   }
 
   async #tiered(tieringId: string): Promise<Source> {
-    const log = { objects: this.#log.objects, prefix: this.#options.tieredPrefix(tieringId) };
+    const { objects, prefix } = this.#options.tieredLog(tieringId);
+    const log = { objects: cancellable(objects, this.#ending.signal), prefix };
     const startOffset = endOffsetOf(this.#manifest);
     const { manifest } = await readNewestManifest(log);
     const contains = (entry: ManifestEntry): boolean =>
@@ -194,10 +240,6 @@ export class PartitionUpload {
       return { path, startOffset, endOffset: entry.endOffset, sizeBytes: entry.sizeBytes, read };
     }
     throw new StorageError("deleted", `Tiered storage no longer has offset ${startOffset}`);
-  }
-
-  #newName(startOffset: number): string {
-    return dataName({ startOffset, term: this.#options.term, serial: ++this.#serial });
   }
 
   #isOfThisPoint(term: Term): boolean {

@@ -27,6 +27,7 @@ import {
   type BackupLocation,
   CATALOG,
   CATALOGS_FOLDER,
+  catalogEntryOf,
   catalogLog,
   decodePoint,
   objectRefOf,
@@ -116,7 +117,7 @@ export async function scanPoints(
     // If two coordinators have written a point, the segments of one may have been swept.
     const read = points.has(pointIdOf(object.name)) ? readIntactPoint : readPoint;
     const point = await read(location, object).catch(skippingDamage(warn));
-    if (point !== undefined) points.set(point.summary.id, { ...point.summary, object });
+    if (point !== undefined) points.set(point.summary.id, catalogEntryOf(point, object));
     doneBytes += object.sizeBytes;
     progress?.(doneBytes, totalBytes);
   }

@@ -35,7 +35,8 @@ export async function rebuildCatalog(
   const lastStartedMs = points.at(-1)?.startedMs ?? 0;
   // Only the lost catalog knew which points have failed a verification.
   const limits = { rebuiltBelowId: nextId, suspectBelowId: nextId };
-  return { nextId, ...limits, lastStartedMs, pending: null, points };
+  // It also had the holds. The retention now counts as shortened, and so has its grace period.
+  return { ...CATALOG.empty, nextId, ...limits, lastStartedMs, points, retentionMs: -1 };
 }
 
 /** Rejects with StorageError "conflict" or "fenced" after a concurrent repair. */

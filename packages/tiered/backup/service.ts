@@ -3,10 +3,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, reason } from "@odradek/base";
-import { needsFullPoint } from "@odradek/protocol/schemas/backup";
+import { needsFullPoint, type ObjectRef } from "@odradek/protocol/schemas/backup";
 import { hasKind, StorageError } from "../failure.ts";
 import { clusterPrefix, leaderEpochOf, partitionPrefix, termOf } from "../format/keys.ts";
 import { listManifests } from "../format/stored_log.ts";
+import type { Objects } from "../objects/objects.ts";
 import { Quota } from "../quota.ts";
 import type { Tuning } from "../tuning.ts";
 import { FencedManifest } from "../writing/fenced_manifest.ts";
@@ -16,26 +17,32 @@ import type { BackupCall, BackupCalls, BackupMetrics } from "./contract.ts";
 import {
   type BackupLocation,
   CATALOG,
+  catalogEntryOf,
   catalogLog,
   encodePoint,
   partitionLog,
   pointIdOf,
   pointsPrefix,
 } from "./format.ts";
+import { InventoryCache } from "./inventory_cache.ts";
+import { findListed } from "./listed_partitions.ts";
 import { PartitionUpload } from "./partition_upload.ts";
 import {
   listPoints,
   partitionsOf,
+  type PointPartition,
   readCatalog,
   readCurrentCatalog,
   readIntactPoint,
   readPoint,
 } from "./reader.ts";
 import { BackupSweeper } from "./sweeper.ts";
-import { verifyPoint } from "./verify.ts";
+import { damageExtent, verifyPoint } from "./verify.ts";
 
 /** What the storage service shares with backups. */
 export interface BackupHost extends BackupLocation, Pick<UploaderOptions, "openSource"> {
+  /** The store of tiered storage, which may be another one than `objects`. */
+  readonly tieredObjects: Objects;
   readonly tuning: Tuning;
   /** As `WritersOptions.termCounter`. */
   readonly termCounter: BigInt64Array;
@@ -54,6 +61,9 @@ export class BackupStorage {
   /** Separate from that of tiered storage, whose uploads must not wait for the backup's quota. */
   readonly #uploader: Uploader;
   readonly #sweeper: BackupSweeper;
+  readonly #inventories = new InventoryCache();
+  /** The point that is being verified, which would otherwise be read again for each slice. */
+  #verified: { readonly name: string; readonly partitions: PointPartition[] } | undefined;
   readonly #uploads = new Map<string, PartitionUpload>();
   readonly #counts = { uploadedBytes: 0, errors: 0 };
   #catalog = CATALOG.empty;
@@ -64,7 +74,9 @@ export class BackupStorage {
     this.#host = host;
     this.#quota = new Quota(host.clock);
     this.#uploader = new Uploader({ ...host, quota: this.#quota });
-    this.#sweeper = new BackupSweeper(host, (error) => this.#reportDamage(error));
+    this.#sweeper = new BackupSweeper(host, this.#inventories, (error) =>
+      this.#reportDamage(error),
+    );
   }
 
   async call({ name, request }: BackupCall): Promise<unknown> {
@@ -83,7 +95,8 @@ export class BackupStorage {
     return {
       ...this.#counts,
       intervalMs: this.#intervalMs,
-      lastPointMs: points.at(-1)?.startedMs ?? 0,
+      lastPointMs: points.findLast(({ exceptionCount }) => exceptionCount === 0)?.startedMs ?? 0,
+      exceptions: points.at(-1)?.exceptionCount ?? 0,
       points: points.length,
       isInProgress: pending !== null,
       needsFullPoint: needsFullPoint(catalog),
@@ -111,12 +124,9 @@ export class BackupStorage {
       return { name, sizeBytes: bytes.length };
     },
     findPoint: (pointId) => this.#findPoint(pointId),
-    manifestsOf: async (object) => {
-      const point = await readPoint(this.#host, object).catch((error) => this.#reportDamage(error));
-      return new Map(
-        point?.topics.map((topic) => [topic.topicId, topic.partitions.map((one) => one.manifest)]),
-      );
-    },
+    partitionsOf: (object) => this.#partitionsOf(object),
+    exceptionsOf: async (object) =>
+      (await readPoint(this.#host, object).catch((error) => this.#reportDamage(error)))?.exceptions,
     secretsOf: async (object) => {
       const point = await readPoint(this.#host, object).catch((error) => this.#reportDamage(error));
       return point && { metadata: point.metadata, sealedSecrets: point.sealedSecrets };
@@ -164,18 +174,50 @@ export class BackupStorage {
     for (const object of await listPoints(host)) {
       if (pointIdOf(object.name) !== pointId) continue;
       const point = await readIntactPoint(host, object).catch((error) => this.#reportDamage(error));
-      if (point !== undefined) return { ...point.summary, object };
+      if (point !== undefined) return catalogEntryOf(point, object);
     }
     return undefined;
   }
 
-  async #verify({ point, ...options }: RequestOf<"verify">) {
+  /** Empty if the point is damaged. */
+  async #readPartitions(object: ObjectRef): Promise<PointPartition[]> {
+    const point = await readPoint(this.#host, object).catch((error) => this.#reportDamage(error));
+    return point === undefined ? [] : partitionsOf(this.#host, point);
+  }
+
+  async #partitionsOf(object: ObjectRef) {
+    const partitions = await this.#readPartitions(object);
+    this.#inventories.dropUnused();
+    const listed = await findListed(this.#host, partitions, this.#inventories);
+    const previousOf = (one: PointPartition) => {
+      const { log: _, topic: _name, topicId: _id, partition: _index, ...log } = one;
+      return { log, isListed: listed.has(one) };
+    };
+    const byTopic = Map.groupBy(partitions, ({ topicId }) => topicId);
+    return new Map(Array.from(byTopic, ([id, some]) => [id, some.map(previousOf)]));
+  }
+
+  async #verify({ point, newest, ...options }: RequestOf<"verify">) {
+    const host = this.#host;
     try {
-      const partitions = partitionsOf(this.#host, await readPoint(this.#host, point));
-      return await verifyPoint(partitions, { ...options, clock: this.#host.clock });
+      const { from } = options;
+      const isKnown = this.#verified?.name === point.name && from.partition + from.offset > 0;
+      const known = isKnown ? this.#verified?.partitions : undefined;
+      const partitions = known ?? partitionsOf(host, await readPoint(host, point));
+      const { damaged, ...result } = await verifyPoint(partitions, {
+        ...options,
+        clock: host.clock,
+      });
+      this.#verified = result.next === null ? undefined : { name: point.name, partitions };
+      if (damaged.length === 0) return result;
+      const ids = { damagedId: pointIdOf(point.name), newestId: pointIdOf(newest.name) };
+      return { ...result, damage: damageExtent(damaged, await this.#readPartitions(newest), ids) };
     } catch (error) {
       if (!hasKind(error, "missing", "corrupt")) throw error;
-      return { segments: 0, bytes: 0, problems: [error.message], next: null };
+      // No other point shares the point's own object.
+      const shared = point.name === newest.name ? undefined : [];
+      const damage = { shared, renewedId: 0 };
+      return { segments: 0, bytes: 0, problems: [error.message], next: null, damage };
     }
   }
 
@@ -186,7 +228,10 @@ export class BackupStorage {
     const upload = new PartitionUpload({
       log: partitionLog(this.#host, partition),
       term,
-      tieredPrefix: (tieringId) => partitionPrefix(cluster, { ...partition, topic: "", tieringId }),
+      tieredLog: (tieringId) => ({
+        objects: this.#host.tieredObjects,
+        prefix: partitionPrefix(cluster, { ...partition, topic: "", tieringId }),
+      }),
       uploader: this.#uploader,
       pageEntries: tuning.pageEntries,
       openSource,

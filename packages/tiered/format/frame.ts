@@ -8,18 +8,19 @@ import { corruptObject, StorageError } from "../failure.ts";
 
 export type FrameKind = "manifest" | "page" | "index" | "snapshot";
 
-const VERSION = 1;
+/** Version 2 is only for incomplete backup points, which 0.4.0 would take for complete ones. */
+const VERSION_MAX = 2;
 const HEADER_BYTES_MAX = 40;
 
 /** The limit for any piece of an object that must be in memory at once: a frame or a block. */
 export const PIECE_BYTES_MAX = 256 * 2 ** 20;
 
-export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
+export function encodeFrame(kind: FrameKind, payload: Uint8Array, version = 1): Uint8Array {
   if (payload.length + HEADER_BYTES_MAX > PIECE_BYTES_MAX) {
     const problem = `${payload.length} bytes exceed the limit of ${PIECE_BYTES_MAX}`;
     throw new StorageError("unavailable", `Cannot store the ${kind}: ${problem}`);
   }
-  const header = new TextEncoder().encode(`odradek-${kind} ${VERSION} ${checksumOf(payload)}\n`);
+  const header = new TextEncoder().encode(`odradek-${kind} ${version} ${checksumOf(payload)}\n`);
   return Buffer.concat([header, payload]);
 }
 
@@ -28,8 +29,9 @@ export function decodeFrame(kind: FrameKind, key: string, bytes: Uint8Array): Ui
   const start = String.fromCharCode(...bytes.subarray(0, HEADER_BYTES_MAX));
   const [header, found, version, checksum] = /^odradek-(\w+) (\d+) (\w{8})\n/.exec(start) ?? [];
   if (header === undefined || found !== kind) throw corruptObject(key, `it has no ${kind} header`);
-  if (Number(version) !== VERSION) {
-    const remedy = `this release reads version ${VERSION}; upgrade the broker`;
+  const versionMax = kind === "snapshot" ? VERSION_MAX : 1;
+  if (!(Number(version) >= 1 && Number(version) <= versionMax)) {
+    const remedy = `this release reads up to version ${versionMax}; upgrade the broker`;
     throw corruptObject(key, `it has format version ${version}, but ${remedy}`);
   }
   const payload = bytes.subarray(header.length);

@@ -1,12 +1,18 @@
 // The content of manifests and their pages, and its JSON encoding.
 
 import type { EpochEntry } from "@odradek/log";
+import type { BatchFingerprint } from "@odradek/log/history/fingerprint";
 import type { RemoteLogState, RemoteSegmentSummary } from "../contract.ts";
 import { corruptObject } from "../failure.ts";
 import { decodeFrame, encodeFrame, PIECE_BYTES_MAX } from "./frame.ts";
 import { dataKey, parseDataName } from "./keys.ts";
 
-export interface SegmentEntry extends RemoteSegmentSummary {
+interface EntryExtent extends RemoteSegmentSummary {
+  /** The proof of its history. Absent after a repair, and from releases up to 0.4.0. */
+  readonly lastBatch?: BatchFingerprint | undefined;
+}
+
+export interface SegmentEntry extends EntryExtent {
   /** A `dataName`. It is relative, so a partition's objects can be copied to another prefix. */
   readonly name: string;
   /** As `UploadRequest.modifiedMs`. */
@@ -23,7 +29,7 @@ export interface EntryTotals {
 }
 
 /** Stands for consecutive entries that are stored in an immutable page. */
-export interface PageEntry extends RemoteSegmentSummary, EntryTotals {
+export interface PageEntry extends EntryExtent, EntryTotals {
   readonly name: string;
   /** 1 for a page of segments, 2 for a page of such pages, and so on. */
   readonly level: number;
@@ -37,6 +43,8 @@ export interface LogManifest {
   readonly epochs: readonly EpochEntry[];
   /** Each begins where the previous one ends. The first is the segment with `startOffset`. */
   readonly entries: readonly ManifestEntry[];
+  /** As `RemoteLogState.haltReason`. */
+  readonly haltReason?: string | undefined;
 }
 
 export const EMPTY_MANIFEST: LogManifest = { startOffset: 0, epochs: [], entries: [] };
@@ -74,8 +82,10 @@ export function totalsOf(entries: readonly ManifestEntry[]): EntryTotals {
 }
 
 export function stateOf(manifest: LogManifest): RemoteLogState {
-  const { startOffset, epochs, entries } = manifest;
-  return { startOffset, endOffset: endOffsetOf(manifest), epochs, ...totalsOf(entries) };
+  const { entries, ...fields } = manifest;
+  const { lastBatch } = entries.at(-1) ?? {};
+  const proof = lastBatch && { lastBatch };
+  return { ...fields, endOffset: endOffsetOf(manifest), ...totalsOf(entries), ...proof };
 }
 
 export function encodeManifest(manifest: LogManifest): Uint8Array {
@@ -89,7 +99,8 @@ export function encodePage(entries: readonly ManifestEntry[]): Uint8Array {
 /** Throws StorageError "corrupt". */
 export function decodeManifest(key: string, bytes: Uint8Array): LogManifest {
   checkManifestSize(key, bytes.length);
-  const { startOffset, epochs, entries } = parseJson(key, decodeFrame("manifest", key, bytes));
+  const fields = parseJson(key, decodeFrame("manifest", key, bytes));
+  const { startOffset, epochs, entries, haltReason } = fields;
   if (!isCount(startOffset) || !areEpochs(epochs) || !areEntries(entries)) {
     throw corruptObject(key, "its start offset, epochs or entries are invalid");
   }
@@ -97,7 +108,7 @@ export function decodeManifest(key: string, bytes: Uint8Array): LogManifest {
   if (first && (first.startOffset > startOffset || first.endOffset <= startOffset)) {
     throw corruptObject(key, `its first entry does not contain the start offset ${startOffset}`);
   }
-  return { startOffset, epochs, entries };
+  return { startOffset, epochs, entries, ...(typeof haltReason === "string" && { haltReason }) };
 }
 
 export function checkManifestSize(key: string, sizeBytes: number): void {

@@ -80,6 +80,7 @@ export function withSegment(
   const latest = manifest.epochs.at(-1)?.epoch ?? -1;
   const added = epochsWithin(logEpochs, from, segment.endOffset);
   return {
+    ...manifest,
     startOffset: manifest.entries.length === 0 ? from : manifest.startOffset,
     epochs: [...manifest.epochs, ...added.filter(({ epoch }) => epoch > latest)],
     entries: [...manifest.entries, segment],
@@ -103,6 +104,7 @@ export async function spillPages(
     const first = run[0] as ManifestEntry;
     if (run.some((entry) => levelOf(entry) !== levelOf(first))) break;
     const bytes = encodePage(run);
+    const { lastBatch } = run.at(-1) as ManifestEntry;
     const page: PageEntry = {
       name: await storePage(first.startOffset, bytes),
       startOffset: first.startOffset,
@@ -111,6 +113,7 @@ export async function spillPages(
       level: levelOf(first) + 1,
       pageBytes: bytes.length,
       ...totalsOf(run),
+      ...(lastBatch && { lastBatch }),
     };
     entries = [...entries.slice(0, -count), page];
     count = Math.min(pageEntries, CHILD_PAGES_MAX);
@@ -129,7 +132,14 @@ export async function withStartOffset(
     entries = [...(await loadPage(first)).filter(isKept), ...entries.slice(1)];
   }
   const epochs = epochsWithin(manifest.epochs, startOffset, endOffsetOf(manifest));
-  return { startOffset, epochs, entries };
+  return { ...manifest, startOffset, epochs, entries };
+}
+
+/** Drops the segments from an offset on, where one begins. No page may follow it. */
+export function withEndOffset(manifest: LogManifest, endOffset: number): LogManifest {
+  const entries = manifest.entries.filter(({ startOffset }) => startOffset < endOffset);
+  const epochs = epochsWithin(manifest.epochs, manifest.startOffset, endOffset);
+  return { ...manifest, epochs, entries };
 }
 
 /** The log start offset after dropping whole segments from the front, by Kafka's rules. */

@@ -150,6 +150,19 @@ export async function readIndex(log: StoredLog, segment: SegmentEntry): Promise<
   return new SegmentIndex(key, frame, segment);
 }
 
+/** Like `readIndex`, but also verifies the producer snapshot, in the same request. */
+export async function readIndexObject(
+  log: StoredLog,
+  segment: SegmentEntry,
+): Promise<SegmentIndex> {
+  const { name, indexBytes, snapshotBytes } = segment;
+  const key = dataKey(log.prefix, name, "index");
+  const bytes = await getBytes(log.objects, key, { length: indexBytes + snapshotBytes });
+  const index = new SegmentIndex(key, bytes.subarray(0, indexBytes), segment);
+  decodeFrame("snapshot", key, bytes.subarray(indexBytes));
+  return index;
+}
+
 export async function readSnapshot(log: StoredLog, segment: SegmentEntry): Promise<Uint8Array> {
   const key = dataKey(log.prefix, segment.name, "index");
   const range = { position: segment.indexBytes, length: segment.snapshotBytes };

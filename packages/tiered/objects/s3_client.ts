@@ -24,7 +24,7 @@ export interface S3Options extends S3Location {
   readonly storageClass?: string | undefined;
   readonly encryption?: ServerSideEncryption | undefined;
   readonly kmsKeyId?: string | undefined;
-  /** As `RetryOptions.callTimeoutMs`. */
+  /** As `S3RetryOptions.callTimeoutMs`. */
   readonly callTimeoutMs?: number | undefined;
   /** An attempt fails if its response has not begun after this time. */
   readonly attemptTimeoutMs?: number | undefined;

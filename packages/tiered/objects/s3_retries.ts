@@ -4,7 +4,7 @@
 import { type Clock, sleep, systemRandom } from "@odradek/base";
 import { exponentialBackoff, withJitter } from "@odradek/base/async/backoff";
 
-export interface RetryOptions {
+export interface S3RetryOptions {
   readonly clock: Clock;
   /** Cancels the backoff, which then fails the request. */
   readonly signal: AbortSignal;
@@ -42,9 +42,9 @@ const BACKOFF_MS_MAX = 5000;
 
 /** Implements the SDK's `RetryStrategyV2`. */
 export class S3Retries {
-  readonly #options: RetryOptions;
+  readonly #options: S3RetryOptions;
 
-  constructor(options: RetryOptions) {
+  constructor(options: S3RetryOptions) {
     this.#options = options;
   }
 

@@ -57,7 +57,9 @@ test("it finds the same segments and epochs among the orphans of many leaders", 
   lose(store, "/manifest/");
   const repaired = await repairManifest(...argumentsOf(store));
   assert.equal(repaired.epochs, before.manifest.epochs);
-  assert.equal(store.inspect().segments.slice(0, -1), before.segments.slice(0, -1));
+  // The indexes do not have the last batches, so a leader reads those when it needs them.
+  const expected = before.segments.map(({ lastBatch: _, ...segment }) => segment);
+  assert.equal(store.inspect().segments.slice(0, -1), expected.slice(0, -1));
   await expectOffsets(store, 0, end);
 });
 

@@ -2,7 +2,6 @@
 // sweeps. It has no timer and sends no request while nothing changes.
 
 import { type Clock, sleep } from "@odradek/base";
-import type { EpochEntry } from "@odradek/log";
 import { atMost, type Gate } from "@odradek/base/async/at_most";
 import type { LeadRequest, LocalLogEnd, RetentionRequest } from "../contract.ts";
 import type { TopicCounters } from "../counters.ts";
@@ -16,6 +15,7 @@ import { copyUnlistedSegment } from "../repair/unlisted_segment.ts";
 import type { Tuning } from "../tuning.ts";
 import { FencedManifest } from "./fenced_manifest.ts";
 import { deleteObjects, type SweepBasis, sweepPartition, type VerifyOffset } from "./sweeps.ts";
+import { UploadProgress } from "./upload_progress.ts";
 import type { LocalSegment, Uploader } from "./uploader.ts";
 
 export interface PartitionWriterOptions extends StoredLog {
@@ -35,12 +35,17 @@ export interface PartitionWriterOptions extends StoredLog {
 
 interface Upload {
   readonly name: string;
-  readonly epochs: readonly EpochEntry[];
+  /** The request of the first attempt, since a key must always get the same bytes. */
+  readonly source: LocalSegment;
   readonly cancel: AbortController;
+  readonly progress: UploadProgress;
+  /** Whether it has failed, and waits for a retry. */
+  isSuspended: boolean;
   /** Set when its objects are stored. */
   segment?: SegmentEntry;
 }
 
+const SOURCE_FIELDS = ["path", "sizeBytes", "startOffset", "endOffset"] as const;
 const NO_SWEEP = -1;
 const SWEEP_BACKOFF_MS = 1000;
 
@@ -91,28 +96,37 @@ export class PartitionWriter {
     return this.#current();
   }
 
-  /** Returns the name to publish. */
+  /** Returns the name to publish. It resumes a failed upload of the same segment. */
   async upload(segment: LocalSegment): Promise<string> {
     tree.checkContinues(this.#current(), segment);
-    this.#discardUpload(new StorageError("conflict", "A later upload has replaced this one"));
+    const upload = this.#uploadOf(segment);
     const { objects, prefix, uploader } = this.#options;
-    const name = this.#newName(segment.startOffset);
-    const upload: Upload = { name, epochs: segment.epochs, cancel: new AbortController() };
-    this.#upload = upload;
+    const { name, source, progress } = upload;
     const { signal } = upload.cancel;
+    upload.isSuspended = false;
     try {
-      const target = { objects: cancellable(objects, signal), prefix, name, signal };
-      const stored = await uploader.upload(segment, target);
+      const target = { objects: cancellable(objects, signal), prefix, name, signal, progress };
+      const stored = await uploader.upload(source, target);
       signal.throwIfAborted();
       upload.segment = stored;
       return name;
     } catch (error) {
+      upload.isSuspended = this.#upload === upload && hasKind(error, "unavailable");
+      if (upload.isSuspended) throw error;
       if (this.#upload === upload) this.#upload = undefined;
-      // A failed request may still take effect, so its objects are deleted after the delay.
-      if (hasKind(error, "unavailable") && this.confirmed) this.#scheduleSweep(segment.startOffset);
-      else this.#deleteUpload(name);
+      this.#deleteUpload(upload);
       throw error;
     }
+  }
+
+  #uploadOf(source: LocalSegment): Upload {
+    const earlier = this.#upload;
+    const isSame = SOURCE_FIELDS.every((field) => earlier?.source[field] === source[field]);
+    if (earlier?.isSuspended && isSame) return earlier;
+    this.#discardUpload(new StorageError("conflict", "A later upload has replaced this one"));
+    const name = this.#newName(source.startOffset);
+    const [cancel, progress] = [new AbortController(), new UploadProgress()];
+    return (this.#upload = { name, source, cancel, progress, isSuspended: false });
   }
 
   publish(name: string): Promise<LogManifest> {
@@ -121,11 +135,11 @@ export class PartitionWriter {
       if (upload?.name !== name || upload.segment === undefined) {
         throw new StorageError("conflict", `Upload "${name}" was discarded or already published`);
       }
-      const extended = tree.withSegment(current, upload.segment, upload.epochs);
+      const extended = tree.withSegment(current, upload.segment, upload.source.epochs);
       this.#upload = undefined;
       await this.#write(async () => this.#manifests.publish(await this.#spill(extended)));
       this.#options.counters.copyBytes += upload.segment.sizeBytes;
-      this.#startSweeps();
+      this.#scheduleSweep(upload.progress.hasFailed ? upload.source.startOffset : NO_SWEEP);
       return this.#current();
     });
   }
@@ -143,7 +157,19 @@ export class PartitionWriter {
       const [before, after] = [totalsOf(current.entries), totalsOf(next.entries)];
       const expired = before.segmentCount - after.segmentCount;
       this.#addDeleteLag(before.sizeBytes - after.sizeBytes, expired);
+      if (this.#upload?.isSuspended && this.#upload.source.startOffset < startOffset) {
+        this.#discardUpload(new StorageError("conflict", "The segment has expired"));
+      }
       this.#scheduleSweep(expired > 0 ? startOffset : NO_SWEEP);
+      return this.#current();
+    });
+  }
+
+  storeHalt(haltReason: string | undefined): Promise<LogManifest> {
+    return this.#turn(async () => {
+      const { haltReason: stored, ...manifest } = this.#current();
+      const next = haltReason === undefined ? manifest : { ...manifest, haltReason };
+      if (stored !== haltReason) await this.#write(() => this.#manifests.publish(next));
       return this.#current();
     });
   }
@@ -205,15 +231,19 @@ export class PartitionWriter {
   }
 
   #discardUpload(cause: StorageError): void {
-    this.#upload?.cancel.abort(cause);
-    if (this.#upload?.segment !== undefined) this.#deleteUpload(this.#upload.name);
+    const upload = this.#upload;
     this.#upload = undefined;
+    upload?.cancel.abort(cause);
+    if (upload?.segment !== undefined || upload?.isSuspended) this.#deleteUpload(upload);
   }
 
   /** This is safe even for a fenced writer, whose successor may have finished its sweep. */
-  #deleteUpload(name: string): void {
-    const suffixes = ["pending", "log", "index"] as const;
+  #deleteUpload({ name, source, progress }: Upload): void {
+    // A failed request may still take effect, so a sweep follows, which needs the marker.
+    const isSwept = progress.hasFailed && this.confirmed !== undefined;
+    const suffixes = [...(isSwept ? [] : ["pending" as const]), "log", "index"] as const;
     this.#deleteInBackground(suffixes.map((suffix) => dataKey(this.#log.prefix, name, suffix)));
+    if (isSwept) this.#scheduleSweep(source.startOffset);
   }
 
   #deleteInBackground(keys: readonly string[]): void {

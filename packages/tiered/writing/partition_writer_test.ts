@@ -1,6 +1,6 @@
 // Tests uploads, retention and sweeps through the calls of a reactor.
 
-import { sleep } from "@odradek/base";
+import { seededRandom, sleep } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Quota } from "../quota.ts";
@@ -18,6 +18,7 @@ import {
   UNLIMITED,
   valueIn,
 } from "../testing/test_store.ts";
+import { UploadProgress } from "./upload_progress.ts";
 import { Uploader } from "./uploader.ts";
 
 const tests = suite("PartitionWriter");
@@ -114,17 +115,68 @@ test("an idle partition sends no request", async (store) => {
   assert.is(store.requestCount, before);
 });
 
-test("KAFKA-17062: a failed upload leaves nothing, even if its PUT lands late", async (store) => {
-  const leader = await store.broker().fill(1, 1);
-  for (const failing of range(0, 7)) {
-    let puts = 0;
-    store.bucket.intercept = ({ kind }) => {
-      store.bucket.faults = { latePutRate: Number(kind === "put" && puts++ >= failing) };
+for (const [fate, length] of [
+  ["resumed", 29],
+  ["replaced", 2],
+] as const) {
+  test(`KAFKA-17062: an upload that is ${fate} leaves no late PUT behind`, async (store) => {
+    const leader = await store.broker().fill(1, 1);
+    for (const failing of range(0, 7)) {
+      const from = 1 + failing * length;
+      let puts = 0;
+      store.bucket.intercept = ({ kind }) => {
+        store.bucket.faults = { latePutRate: Number(kind === "put" && puts++ >= failing) };
+      };
+      assert.is(await kindOf(leader.upload(from, from + 29)), "unavailable");
+      [store.bucket.intercept, store.bucket.faults] = [undefined, {}];
+      await leader.append(from, from + length);
+      await assertSwept(store);
+    }
+    assert.equal(await leader.consume(0, 1 + 7 * length), range(0, 1 + 7 * length));
+    assert.is(leader.metrics().total.copyErrors, 7);
+  });
+}
+
+for (const [kind, suffix] of [
+  ["put", ".log"],
+  ["any", ""],
+] as const) {
+  test(`failed requests (${kind}) leave at most twice the segment's size`, async (store) => {
+    const { bucket } = store;
+    const leader = await store.broker().fill(1, 1);
+    const random = seededRandom(1);
+    const storedBytes = (): number =>
+      [...bucket.objects.values(), ...bucket.unfinishedUploads.values().flatMap((one) => one.parts)]
+        .map((bytes) => bytes?.length ?? 0)
+        .reduce((sum, length) => sum + length, 0);
+    const limit = storedBytes() + 2 * 59 * batchAt(1).bytes.length;
+    bucket.intercept = (request) => {
+      const isChosen = request.kind === kind && request.key.endsWith(suffix);
+      const isFailing = kind === "any" ? random.below(2) === 0 : isChosen && random.below(4) > 0;
+      const isLast = request.kind === "delete" || request.key.endsWith(".index");
+      bucket.faults = { lostResponseRate: Number(isFailing || isLast) };
     };
-    assert.is(await kindOf(leader.upload(1, 30)), "unavailable");
+    for (const _ of range(0, 200)) {
+      assert.is(await kindOf(leader.upload(1, 60)), "unavailable");
+      await sleep(store.clock, 1000);
+      assert.ok(storedBytes() <= limit, `${storedBytes()} bytes are stored`);
+    }
+    [bucket.intercept, bucket.faults] = [undefined, {}];
+    // If the response to an abort was lost, one more attempt fails.
+    await leader.append(1, 60).catch(() => leader.append(1, 60));
     await assertSwept(store);
-  }
-  assert.is(leader.metrics().total.copyErrors, 7);
+    assert.equal(await leader.consume(0, 60), range(0, 60));
+  });
+}
+
+test("an upload succeeds in a bucket that rejects deletions", async (store) => {
+  const leader = store.broker();
+  store.bucket.intercept = ({ kind }) => {
+    store.bucket.faults = { isDown: kind === "delete" };
+  };
+  await leader.append(0, 60);
+  assert.is(leader.metrics().total.copyErrors, 0);
+  assert.equal(await leader.consume(0, 60), range(0, 60));
 });
 
 test("KAFKA-17428: a failed deletion is retried", async (store) => {
@@ -176,7 +228,9 @@ test("AutoMQ 2938: failed uploads leak no buffer, descriptor or slot", async (st
   const { signal } = new AbortController();
   const target = { objects: bucket.connect(), prefix: "", name: "", signal };
   const segment = localSegment("/0", 0, 1);
-  await Promise.allSettled(range(0, 50).map(() => uploader.upload(segment, target)));
+  await Promise.allSettled(
+    range(0, 50).map(() => uploader.upload(segment, { ...target, progress: new UploadProgress() })),
+  );
   assert.equal([bucket.requests.put, buffers.size, openFiles], [50, 4, 0]);
 });
 

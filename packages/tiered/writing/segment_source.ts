@@ -3,6 +3,7 @@
 
 import type { PinnedFile } from "@odradek/log/disk/pinned_file";
 import { LeaderEpochs } from "@odradek/log/epochs";
+import { type BatchFingerprint, fingerprintOf } from "@odradek/log/history/fingerprint";
 import {
   type Batch,
   batchBytes,
@@ -26,6 +27,7 @@ export class SegmentSource {
   /** The blocks that `read` has yielded. */
   readonly blocks: IndexedBlock[] = [];
   firstTimestamp = -1;
+  lastBatch: BatchFingerprint | undefined;
   /** The records in those blocks. A message of the old formats counts as one. */
   recordCount = 0;
   readonly #file: PinnedFile;
@@ -82,6 +84,7 @@ export class SegmentSource {
 
   *#blocksOf(window: Uint8Array): Generator<Uint8Array> {
     let [start, end, maxTimestamp] = [0, 0, -1];
+    let last: Batch | undefined;
     for (const batch of readBatches(window)) {
       const { length } = batch.bytes;
       if (end > start && end - start + length > this.#blockBytes) {
@@ -89,10 +92,12 @@ export class SegmentSource {
         [start, maxTimestamp] = [end, -1];
       }
       end += length;
-      if (this.#accept(batch)) maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
+      last = this.#accept(batch) ? batch : undefined;
+      if (last !== undefined) maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp);
       else start = end;
       this.#position += length;
     }
+    if (last !== undefined) this.lastBatch = fingerprintOf(last);
     if (end > start) yield this.#addBlock(window.subarray(start, end), maxTimestamp);
   }
 

@@ -5,7 +5,7 @@ import { Fault } from "@odradek/base";
 import type { PinnedFile } from "@odradek/log/disk/pinned_file";
 import { atMost } from "@odradek/base/async/at_most";
 import type { RemoteLeadership, UploadRequest } from "../contract.ts";
-import { StorageError } from "../failure.ts";
+import { hasKind, StorageError } from "../failure.ts";
 import { encodeFrame } from "../format/frame.ts";
 import { dataKey } from "../format/keys.ts";
 import type { SegmentEntry } from "../format/manifest.ts";
@@ -15,6 +15,7 @@ import type { Quota } from "../quota.ts";
 import type { Tuning } from "../tuning.ts";
 import { ObjectSink } from "./object_sink.ts";
 import { SegmentSource } from "./segment_source.ts";
+import type { UploadProgress } from "./upload_progress.ts";
 
 export interface UploaderOptions {
   readonly openSource: (path: string) => Promise<PinnedFile>;
@@ -27,6 +28,8 @@ export type LocalSegment = Omit<UploadRequest, keyof RemoteLeadership>;
 export interface UploadTarget extends StoredLog {
   readonly name: string;
   readonly signal: AbortSignal;
+  /** After a failure "unavailable", the same target and segment resume the upload. */
+  readonly progress: UploadProgress;
 }
 
 const UPLOADS_MAX = 4;
@@ -43,7 +46,7 @@ export class Uploader {
     this.#options = options;
   }
 
-  /** After a failure, the caller must delete the objects with the target's name. */
+  /** After a failure, the caller must resume it, or delete the objects with the target's name. */
   async upload(segment: LocalSegment, target: UploadTarget): Promise<SegmentEntry> {
     return (await this.uploadFrom(this.#options.openSource, segment, target)).entry;
   }
@@ -55,20 +58,24 @@ export class Uploader {
   ): Promise<{ readonly entry: SegmentEntry; readonly recordCount: number }> {
     const { tuning } = this.#options;
     return this.#slots(async () => {
-      target.signal.throwIfAborted();
+      const { objects, prefix, name, progress, signal } = target;
+      const key = dataKey(prefix, name, "log");
+      signal.throwIfAborted();
       try {
+        await progress.resume(objects, key);
         const file = await openSource(segment.path);
         const source = new SegmentSource(file, segment, tuning.blockBytes);
         await this.#putRecords(source, segment.sizeBytes, target).finally(() => file.close());
         return { entry: await putIndex(source, segment, target), recordCount: source.recordCount };
       } catch (error) {
+        if (hasKind(error, "unavailable")) await progress.noteFailure(objects, key);
         throw error instanceof Fault ? new StorageError("source unreadable", error.message) : error;
       }
     });
   }
 
   async #putRecords(source: SegmentSource, sizeBytes: number, target: UploadTarget): Promise<void> {
-    const { objects, prefix, name, signal } = target;
+    const { objects, prefix, name, signal, progress } = target;
     const { quota, tuning } = this.#options;
     const partBytes = Math.min(sizeBytes, tuning.partBytes);
     const totalBytes = 2 * partBytes + Math.min(sizeBytes, WINDOW_BLOCKS * tuning.blockBytes);
@@ -79,10 +86,13 @@ export class Uploader {
       key: dataKey(prefix, name, "log"),
       pendingKey: dataKey(prefix, name, "pending"),
       buffers: [memory.subarray(0, partBytes), memory.subarray(partBytes, 2 * partBytes)],
+      progress,
     });
     try {
       for await (const block of source.read(memory.subarray(2 * partBytes, totalBytes))) {
-        await quota.take(block.length, signal);
+        const { blocks } = source;
+        const isNew = progress.noteBlock(blocks.length - 1, blocks.at(-1)?.crc ?? 0);
+        if (isNew) await quota.take(block.length, signal);
         await sink.write(block);
       }
       await sink.finish();
@@ -94,7 +104,7 @@ export class Uploader {
 }
 
 async function putIndex(
-  { blocks, firstTimestamp }: SegmentSource,
+  { blocks, firstTimestamp, lastBatch }: SegmentSource,
   segment: LocalSegment,
   { objects, prefix, name }: UploadTarget,
 ): Promise<SegmentEntry> {
@@ -111,5 +121,6 @@ async function putIndex(
     modifiedMs: Math.floor(segment.modifiedMs),
     indexBytes: index.length,
     snapshotBytes: snapshot.length,
+    ...(lastBatch && { lastBatch }),
   };
 }

@@ -2,7 +2,7 @@
 // Runs in test:full, for about 5 s.
 
 import { reason } from "@odradek/base";
-import { withoutExpired } from "@odradek/broker/features/backup/catalog_changes";
+import { withoutExpired } from "@odradek/broker/features/backup/retention";
 import { unwrap } from "@odradek/client";
 import { createBackup, deleteBackup, describeBackups } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";
@@ -184,9 +184,10 @@ test("a point from a wrong clock neither expires all others nor counts as recent
   const catalog = await backups.cluster.run(readCatalog(backups.location));
   const [point] = catalog.points;
   assert.ok(point);
+  const options = { intervalMs: 0, verifies: true, verifyingId: undefined };
   const kept = (times: number[], retentionMs = 40) => {
     const points = times.map((completedMs, id) => ({ ...point, id, completedMs }));
-    const result = withoutExpired({ ...catalog, points }, { retentionMs, intervalMs: 0 });
+    const result = withoutExpired({ ...catalog, points, retentionMs }, options);
     return result.points.map(({ completedMs }) => completedMs);
   };
   assert.equal(kept([0, 10, 20, 30, 40, 9999]), [10, 20, 30, 40, 9999]);

@@ -3,6 +3,7 @@
 
 import { reason } from "@odradek/base";
 import { unwrap } from "@odradek/client";
+import { textBatch } from "@odradek/log/testing/batches";
 import { createBackup, deleteBackup, verifyBackup } from "@odradek/operations/backup/backups";
 import { backupHealth } from "@odradek/operations/backup/health";
 import { suite } from "uvu";
@@ -92,11 +93,85 @@ test("an offline partition delays a point, and the health names it", async () =>
   }
 });
 
+const IMPATIENT = { "odradek.backup.partition.timeout.ms": 2000 };
+
+test("an offline partition makes points incomplete, and the last good one stays", async () => {
+  const settings = { ...IMPATIENT, "odradek.backup.retention.ms": 1 };
+  const backups = await BackupCluster.start({ brokers: 3, settings });
+  const { cluster } = backups;
+  const topics = [{ name: "single", replicas: [[3]] }];
+  (await cluster.run(cluster.admin.createTopics(topics))).forEach(unwrap);
+  await backups.create();
+  await cluster.stop(3);
+  for (const id of [2, 3, 4]) {
+    await cluster.produce(1);
+    assert.is((await backups.create()).exceptionCount, 1);
+    await backups.expectRecords(id, 0, id - 1);
+  }
+  await cluster.pass(1000);
+  const status = await backups.status();
+  assert.is(status.points[0]?.id, 1);
+  assert.not(status.points.some(({ id }) => id === 2));
+  assert.match(status.exceptions.join(), /single-0.*It is offline/);
+  assert.is(backupHealth(status, cluster.world.clock.now()).state, "incomplete");
+  // Release 0.4.0 reads only version 1.
+  const versions = backups
+    .keys(/catalog.*\/data\//)
+    .sort()
+    .map((key) => {
+      return /^odradek-snapshot (\d)/.exec(
+        Buffer.from(cluster.bucket.objects.get(key) ?? []).toString(),
+      )?.[1];
+    });
+  assert.equal([versions[0], versions.at(-1)], ["1", "2"]);
+  await cluster.start(3);
+  assert.is((await backups.create()).exceptionCount, 0);
+  assert.is(backupHealth(await backups.status(), cluster.world.clock.now()).state, "ok");
+});
+
+test("a lost remote segment ends one partition early, and does not fill the bucket", async () => {
+  const backups = await BackupCluster.start({ configs: { "remote.storage.enable": "true" } });
+  const { cluster } = backups;
+  const { objects } = cluster.bucket;
+  await cluster.produce(17);
+  await cluster.tiered();
+  const [key = "", bytes] = [...objects].filter(([one]) => one.endsWith(".log"))[1] ?? [];
+  objects.delete(key);
+  for (const id of [1, 2, 3]) {
+    assert.is((await backups.create()).exceptionCount, 1);
+    await backups.expectRecords(id, 0, 5);
+  }
+  assert.is(backups.keys(/\.log$/).length, 1);
+  objects.set(key, bytes as Uint8Array);
+  assert.is((await backups.create()).exceptionCount, 0);
+  await backups.expectRecords(4, 0, 17);
+});
+
+test("the background verification finds a changed byte, and the next point is intact", async () => {
+  const settings = { "odradek.backup.verify.interval.ms": 5000 };
+  const backups = await BackupCluster.start({ settings });
+  const { cluster } = backups;
+  const states = async (): Promise<string> => {
+    const { points } = await backups.status();
+    return points.map((one) => (one.isDamaged ? "damaged" : one.verifiedMs > 0)).join();
+  };
+  await cluster.produce(12);
+  await backups.create();
+  cluster.bucket.objects.get(backups.keys(/\.log$/)[0] ?? "")?.fill(1, 70, 80);
+  await cluster.pass(40_000);
+  assert.is(await states(), "damaged");
+  assert.is((await backups.create()).uploadedBytes, 12 * BATCH_BYTES);
+  await cluster.pass(40_000);
+  assert.is(await states(), "damaged,true");
+});
+
 test("a topic that is deleted during a long backup is reported, but not as a delay", async () => {
   const backups = await BackupCluster.start();
   const { cluster } = backups;
   (await cluster.run(cluster.admin.createTopics([{ name: "slow" }]))).forEach(unwrap);
   await cluster.pass(500);
+  await cluster.produce(1);
+  await cluster.append(textBatch(["slow"]).bytes, "slow");
   const { topicId } = cluster.leader;
   const [deleted, slow] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   cluster.bucket.intercept = ({ key }) =>

@@ -1,6 +1,7 @@
 // A restore source with handwritten logs, for shapes that are hard to produce in a real backup.
 
 import { Fault, type Uuid } from "@odradek/base";
+import { emptyLogAt } from "@odradek/broker/features/backup/log_upload";
 import { textBatch } from "@odradek/log/testing/batches";
 import { type ClusterImage, EMPTY_IMAGE } from "@odradek/metadata";
 import type { RestoreSource } from "@odradek/operations/restore/source";
@@ -50,7 +51,8 @@ export class MemorySource implements RestoreSource {
     const topics = Object.entries(logs).map(([name, log], i) => {
       const { batches, startOffset = 0, endOffset = batches.at(-1)?.nextOffset ?? 0 } = log;
       const extent = { ...sizes, startOffset, endOffset, leaderEpoch: SOURCE_EPOCH };
-      const partitions = [{ ...extent, missedOffsets: 0, manifest: null, openTransactions: [] }];
+      const rest = { missedOffsets: 0, openTransactions: [], firstPointId: 1, problem: null };
+      const partitions = [{ ...emptyLogAt(0), ...extent, ...rest, isUnconfirmed: false }];
       return { name, topicId: `source${i}`.padEnd(22, "A") as Uuid, inheritedConfigs, partitions };
     });
     const counts = {
@@ -58,10 +60,14 @@ export class MemorySource implements RestoreSource {
       partitionCount: topics.length,
       shortenedPartitions: 0,
       skippedTopicCount: 0,
+      exceptionCount: 0,
       isDamaged: false,
+      isHeld: false,
+      verifiedMs: 0,
     };
     const summary = { ...sizes, ...counts, id: 1, startedMs: 0, completedMs: 0 };
-    this.point = { clusterId: "source", summary, topics, skippedTopics: [], groups };
+    const omitted = { skippedTopics: [], excludedTopics: [], exceptions: [] };
+    this.point = { clusterId: "source", summary, topics, groups, ...omitted };
     this.image = image;
     this.#logs = Object.values(logs);
   }

@@ -146,6 +146,29 @@ test("a diverged leader halts until the records in the store are deleted", async
   await cluster.expectRecords(20, 27);
 });
 
+test("a restart does not end a halt, although the log has grown past the store", async () => {
+  const cluster = await diverged();
+  for (const _ of ["first", "second"]) {
+    await restart(cluster);
+    await halted(cluster, /the store reaches offset 20/);
+    await cluster.pass(3000);
+    assert.equal([cluster.status.uploadedOffset, cluster.status.localStartOffset], [-1, 10]);
+  }
+});
+
+test("a start before the objects are copied hides no remote record", async () => {
+  const cluster = await filled();
+  const { objects } = cluster.bucket;
+  const copied = [...objects];
+  await restart(cluster, () => objects.clear());
+  await halted(cluster, /neither on this broker nor in the store/);
+  for (const [key, bytes] of copied) objects.set(key, bytes);
+  await restart(cluster);
+  await cluster.tiered();
+  await cluster.pass(5000);
+  await cluster.expectRecords(0, 12);
+});
+
 test("a diverged leader halts until its own log is removed", async () => {
   const cluster = await diverged();
   await restart(cluster, () => cluster.machine(1).disk.tree.remove("/data/tiered-0"));

@@ -165,8 +165,8 @@ export class TieredCluster extends ScriptedCluster {
   }
 
   /** Writes a batch with acks=all and without retries. Returns its offset. */
-  async append(records: Uint8Array): Promise<number> {
-    const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records }] }];
+  async append(records: Uint8Array, name = TOPIC): Promise<number> {
+    const topicData = [{ name, partitionData: [{ index: 0, records }] }];
     const body = { acks: -1, timeoutMs: 10_000, topicData };
     const { responses } = await this.send(this.leader.leaderId, Produce, { version: 11, body });
     const result = responses[0]?.partitionResponses[0];

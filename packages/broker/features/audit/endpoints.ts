@@ -54,7 +54,10 @@ const named = <T extends { readonly topicName: string }>(one: T) => ({
 
 const RULES: AuditRules = {
   AlterBackups: rule<typeof AlterBackups>({
-    details: ({ isDeletion }) => ({ action: isDeletion ? "delete" : "create" }),
+    details: ({ isDeletion, hold }) => {
+      if (hold !== 0) return { action: hold > 0 ? "hold" : "release" };
+      return { action: isDeletion ? "delete" : "create" };
+    },
     resources: ({ pointId }) => [{ type: "Backup", name: String(pointId) }],
   }),
   DeleteRecords: rule<typeof DeleteRecords>({

@@ -1,13 +1,17 @@
 // The changes of the backup catalog, as pure functions. Each returns the same object if there is
 // nothing to change.
 
+import { isDeepStrictEqual } from "node:util";
+import { idKeyOf } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { hasLineage, lineageOf } from "@odradek/metadata/backup/lineage";
+import { Refusal } from "@odradek/protocol/refusal";
 import {
   type BackupCatalog,
   type CatalogEntry,
   needsFullPoint,
 } from "@odradek/protocol/schemas/backup";
+import type { DamageExtent } from "@odradek/tiered/backup/contract";
 
 export interface BeginOptions {
   readonly nowMs: number;
@@ -15,14 +19,14 @@ export interface BeginOptions {
   readonly image: ClusterImage;
 }
 
-/** The share of the retention that one unscheduled gap between points can use up. */
-const GAP_SHARE_MAX = 0.25;
+/** With more damaged partitions, the next point is full. */
+const SUSPECTS_MAX = 10_000;
 
 export function withPending(catalog: BackupCatalog, options: BeginOptions): BackupCatalog {
   if (catalog.pending !== null) return catalog;
   const { nextId: id, points } = catalog;
   const startedMs = Math.floor(options.nowMs);
-  const isFull = options.isFull || needsFullPoint(catalog);
+  const isFull = options.isFull || (needsFullPoint(catalog) && catalog.suspects.length === 0);
   const previous = isFull ? null : (points.at(-1)?.object ?? null);
   return {
     ...catalog,
@@ -39,43 +43,46 @@ export function withCompleted(catalog: BackupCatalog, point: CatalogEntry): Back
   return { ...catalog, pending: null, points: [...catalog.points, point] };
 }
 
-/** Later points, including a pending one, may share the damaged objects until one is full. */
-export function withDamaged(catalog: BackupCatalog, objectName: string): BackupCatalog {
-  const { points, pending, nextId, suspectBelowId } = catalog;
-  const damaged = points.find(({ object }) => object.name === objectName);
-  if (damaged === undefined || damaged.isDamaged) return catalog;
-  const full =
-    points.find((point) => point.id > damaged.id && point.uploadedBytes >= point.sizeBytes) ??
-    (pending?.previous === null ? pending : undefined);
-  return {
-    ...catalog,
-    points: points.map((point) => (point === damaged ? { ...point, isDamaged: true } : point)),
-    suspectBelowId: Math.max(suspectBelowId, full?.id ?? nextId),
-  };
+/** Later points, including a pending one, may share the damaged objects until they are replaced. */
+export function withDamaged(
+  catalog: BackupCatalog,
+  objectName: string,
+  { shared, renewedId }: DamageExtent,
+): BackupCatalog {
+  const marked = withPoint(catalog, objectName, { isDamaged: true, verifiedMs: 0 });
+  if (shared?.length === 0) {
+    const isKnown = renewedId <= catalog.suspectBelowId;
+    return isKnown ? marked : { ...marked, suspectBelowId: renewedId };
+  }
+  const isOpen = needsFullPoint(catalog);
+  const all = [...(isOpen ? catalog.suspects : []), ...(shared ?? [])];
+  const suspects = [...new Map(all.map((one) => [idKeyOf(one), one])).values()];
+  const isWhole = shared === undefined || (isOpen && catalog.suspects.length === 0);
+  const isListed = !isWhole && suspects.length <= SUSPECTS_MAX;
+  return { ...marked, suspectBelowId: catalog.nextId, suspects: isListed ? suspects : [] };
 }
 
+export function withPoint(
+  catalog: BackupCatalog,
+  objectName: string,
+  fields: Partial<CatalogEntry>,
+): BackupCatalog {
+  const index = catalog.points.findIndex(({ object }) => object.name === objectName);
+  const point = catalog.points[index];
+  if (point === undefined || isDeepStrictEqual(point, { ...point, ...fields })) return catalog;
+  return { ...catalog, points: catalog.points.with(index, { ...point, ...fields }) };
+}
+
+/** Throws Refusal if the point is held. */
 export function withoutPoint(catalog: BackupCatalog, pointId: number): BackupCatalog {
   if (catalog.pending?.id === pointId) return { ...catalog, pending: null };
-  return keeping(catalog, ({ id }) => id !== pointId);
-}
-
-/**
- * A point's age is the sum of the gaps up to the newest point. Each gap is limited, so that neither
- * stalled backups nor a wrong clock expire all older points. Jumps forward and back cancel out.
- */
-export function withoutExpired(
-  catalog: BackupCatalog,
-  { retentionMs, intervalMs }: { readonly retentionMs: number; readonly intervalMs: number },
-): BackupCatalog {
-  if (retentionMs < 0) return catalog;
-  const gapMsMax = Math.max(1, intervalMs, GAP_SHARE_MAX * retentionMs);
-  let ageMs = 0;
-  const expired = catalog.points.findLast(({ completedMs }, i, points) => {
-    const gapMs = (points[i + 1]?.completedMs ?? completedMs) - completedMs;
-    ageMs += Math.max(-gapMsMax, Math.min(gapMsMax, gapMs));
-    return ageMs > retentionMs;
-  });
-  return expired === undefined ? catalog : keeping(catalog, ({ id }) => id > expired.id);
+  if (catalog.points.some(({ id, isHeld }) => id === pointId && isHeld)) {
+    const remedy = `first run odradek backup hold --release --point ${pointId}`;
+    throw new Refusal("POLICY_VIOLATION", `Backup ${pointId} is held: ${remedy}`);
+  }
+  const kept = keeping(catalog, ({ id }) => id !== pointId);
+  // Its predecessor may have damage that the list no longer names.
+  return catalog.points.at(-1)?.id === pointId ? { ...kept, suspects: [] } : kept;
 }
 
 /** The time until the next scheduled point. A start far in the future came from a wrong clock. */
@@ -93,7 +100,10 @@ export function isForeign({ lineage, points }: BackupCatalog, image: ClusterImag
   return lineage.length > 0 && points.length > 0 && !hasLineage(image, lineage);
 }
 
-function keeping(catalog: BackupCatalog, isKept: (point: CatalogEntry) => boolean): BackupCatalog {
+export function keeping(
+  catalog: BackupCatalog,
+  isKept: (point: CatalogEntry) => boolean,
+): BackupCatalog {
   const points = catalog.points.filter(isKept);
   return points.length === catalog.points.length ? catalog : { ...catalog, points };
 }

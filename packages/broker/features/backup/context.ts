@@ -7,12 +7,13 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { BackupCatalog } from "@odradek/protocol/schemas/backup";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { BackupCall, BackupCalls } from "@odradek/tiered/backup/contract";
-import type { TieredStorage } from "@odradek/tiered/contract";
+import type { FailureKind, StorageFailure, TieredStorage } from "@odradek/tiered/contract";
 import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import type { CoordinatorService } from "../../coordinators/service.ts";
 import type { MetadataFeed } from "../../cluster/metadata_feed.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { ShareStateServices } from "../share/services.ts";
+import { StoreFault } from "../tiering/context.ts";
 import { isForeign } from "./catalog_changes.ts";
 
 export interface BackupContext {
@@ -26,7 +27,9 @@ export interface BackupContext {
   readonly partitions: () => Iterable<Replica>;
   readonly coordinators: Pick<CoordinatorService, "query">;
   readonly shareState: Pick<ShareStateServices["state"], "summary" | "read">;
-  readonly storage: Pick<TieredStorage, "backup">;
+  readonly storage: Pick<TieredStorage, "backup" | "read">;
+  /** Has the scrubber verify and repair a log. */
+  readonly damaged: (partition: Replica) => void;
   readonly links: BrokerLinks;
   readonly clock: Clock;
   readonly random: Random;
@@ -36,14 +39,29 @@ export interface BackupContext {
 /** The reason of every abort signal in this folder. */
 export const STOPPED = new Refusal("NOT_COORDINATOR", "The backup has stopped on this broker");
 
-/** Rejects with Refusal KAFKA_STORAGE_ERROR. */
+/** A failed call of the storage thread. */
+export class StoreRefusal extends Refusal {
+  readonly failure: FailureKind;
+
+  constructor({ kind, message }: StorageFailure) {
+    super("KAFKA_STORAGE_ERROR", message);
+    this.failure = kind;
+  }
+}
+
+export function hasFailure(error: unknown, ...kinds: FailureKind[]): boolean {
+  const isOfStore = error instanceof StoreRefusal || error instanceof StoreFault;
+  return isOfStore && kinds.includes(error.failure);
+}
+
+/** Rejects with StoreRefusal. */
 export async function callStore<Name extends keyof BackupCalls>(
   { storage }: BackupContext,
   name: Name,
   request: BackupCall<Name>["request"],
 ): Promise<Awaited<ReturnType<BackupCalls[Name]>>> {
   const outcome = await storage.backup({ name, request });
-  if (!outcome.ok) throw new Refusal("KAFKA_STORAGE_ERROR", outcome.message);
+  if (!outcome.ok) throw new StoreRefusal(outcome);
   return outcome.value as Awaited<ReturnType<BackupCalls[Name]>>;
 }
 

@@ -5,6 +5,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { sleep } from "@odradek/base";
 import { atMost } from "@odradek/base/async/at_most";
+import { withTimeout } from "@odradek/base/async/deadline";
+import { outdatedBackupBroker } from "@odradek/metadata/backup/brokers";
 import type {
   AlterBackups,
   DescribeBackups,
@@ -14,25 +16,25 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { Request, ResponseDraft } from "@odradek/protocol/schema/mod";
 import {
   type BackupCatalog,
+  exceptionText,
   needsFullPoint,
-  type ObjectRef,
-  type PendingPoint,
 } from "@odradek/protocol/schemas/backup";
-import { unsealSecrets } from "@odradek/tiered/backup/secrets";
 import {
   isForeign,
   msUntilDue,
   withCompleted,
-  withDamaged,
-  withoutExpired,
   withoutPoint,
   withPending,
+  withPoint,
 } from "./catalog_changes.ts";
 import { type BackupContext, callStore, problemOf, refreshCatalog, STOPPED } from "./context.ts";
-import { PointRun } from "./point_run.ts";
+import { type PlannedPoint, PointRun } from "./point_run.ts";
+import { withoutExpired, withRetention } from "./retention.ts";
+import { type CatalogChange, PointVerifier } from "./verifier.ts";
 
 const RETRY_MS = 1000;
 const WARNING_INTERVAL_MS = 60_000;
+const EXCEPTIONS_SHOWN = 10;
 const NO_PROGRESS = { partitionCount: 0, completedPartitions: 0, uploadedBytes: 0 };
 const FOREIGN =
   "The backups in the store are those of another cluster with the same cluster id. " +
@@ -42,8 +44,14 @@ export class BackupCoordinator {
   readonly #context: BackupContext;
   readonly #stopping = new AbortController();
   readonly #updating = atMost(1);
-  /** The object names of the points that have failed a verification. */
-  readonly #damaged = new Set<string>();
+  readonly #verifier: PointVerifier;
+  /** The results of verifications that the catalog does not have yet. */
+  readonly #unrecorded: CatalogChange[] = [];
+  /** As `SweepResult.predecessors`. The catalog gets them with its next change. */
+  #swept: ReadonlyMap<string, number> = new Map();
+  /** The first exceptions of the point with this object. */
+  #exceptions = { objectName: "", texts: [] as string[] };
+  #secretProblem: string | undefined;
   #confirmed: BackupCatalog | undefined;
   /** What a coordinator that cannot write can still list and verify. */
   #unconfirmed: BackupCatalog | undefined;
@@ -55,18 +63,33 @@ export class BackupCoordinator {
 
   constructor(context: BackupContext) {
     this.#context = context;
+    this.#verifier = new PointVerifier(context, {
+      signal: this.#stopping.signal,
+      catalog: () => {
+        const catalog = this.#visibleCatalog();
+        if (catalog === undefined) throw new Refusal("KAFKA_STORAGE_ERROR", this.#catalogProblem);
+        return catalog;
+      },
+      record: async (change) => {
+        this.#unrecorded.push(change);
+        await this.tick();
+      },
+    });
   }
 
   /** Applies the schedule and the retention. Returns the ms until it has more to do. */
   async tick(): Promise<number> {
     const { clock, config } = this.#context;
     const intervalMs = config().value("odradek.backup.interval.ms");
-    const retentionMs = config().value("odradek.backup.retention.ms");
     try {
+      let before: BackupCatalog["points"] = [];
       const updated = await this.#update((catalog) => {
-        const kept = withoutExpired(catalog, { retentionMs, intervalMs });
+        const kept = this.#withoutExpired(catalog);
+        before = catalog.points;
         return msUntilDue(kept, intervalMs, clock.now()) > 0 ? kept : this.#begin(kept, false);
       });
+      this.#auditExpired(before, updated);
+      this.#verifier.startIfDue(updated);
       return Math.min(intervalMs || Infinity, msUntilDue(updated, intervalMs, clock.now()));
     } catch (error) {
       this.#catalogProblem = problemOf(error);
@@ -76,10 +99,40 @@ export class BackupCoordinator {
     }
   }
 
-  describe(): ResponseDraft<typeof DescribeBackups> {
+  #withoutExpired(catalog: BackupCatalog): BackupCatalog {
     const config = this.#context.config();
+    const current = withRetention(catalog, {
+      retentionMs: config.value("odradek.backup.retention.ms"),
+      graceMs: config.value("odradek.backup.retention.grace.ms"),
+      nowMs: this.#context.clock.now(),
+    });
+    return withoutExpired(current, {
+      intervalMs: config.value("odradek.backup.interval.ms"),
+      verifies: config.value("odradek.backup.verify.interval.ms") > 0,
+      verifyingId: (this.#verifier.position ?? catalog.verification)?.pointId,
+    });
+  }
+
+  #auditExpired(before: BackupCatalog["points"], { points, retentionMs }: BackupCatalog): void {
+    if (before.length === points.length) return;
+    const kept = new Set(points.map(({ id }) => id));
+    this.#context.logger.audit?.record({
+      kind: "retention",
+      api: "DeleteBackups",
+      outcome: "success",
+      details: { reason: `odradek.backup.retention.ms=${retentionMs}` },
+      resources: before.flatMap(({ id }) =>
+        kept.has(id) ? [] : { type: "Backup", name: `${id}` },
+      ),
+    });
+  }
+
+  async describe(): Promise<ResponseDraft<typeof DescribeBackups>> {
+    const config = this.#context.config();
+    const exceptions = await this.#newestExceptions();
     const catalog = this.#visibleCatalog();
-    const { nextId = 0, points = [], pending = null } = catalog ?? {};
+    const { nextId = 0, points = [], pending = null, shorterRetention } = catalog ?? {};
+    const graceMs = config.value("odradek.backup.retention.grace.ms");
     const isDelayed = (this.#catalogProblem ?? this.#running?.run.polls.problem) !== undefined;
     return {
       intervalMs: config.value("odradek.backup.interval.ms"),
@@ -93,36 +146,48 @@ export class BackupCoordinator {
       },
       problem: this.#problem ?? null,
       needsFullPoint: catalog !== undefined && needsFullPoint(catalog),
+      grace:
+        catalog && shorterRetention
+          ? { retentionMs: catalog.retentionMs, untilMs: shorterRetention.sinceMs + graceMs }
+          : null,
+      exceptions,
     };
   }
 
-  async alter({ pointId, isDeletion, isFull }: Request<typeof AlterBackups>): Promise<object> {
+  /** The point is read once, and a slow store delays the response only briefly. */
+  async #newestExceptions(): Promise<string[]> {
+    const { object, exceptionCount = 0 } = this.#visibleCatalog()?.points.at(-1) ?? {};
+    if (object === undefined || exceptionCount === 0) return [];
+    if (this.#exceptions.objectName === object.name) return this.#exceptions.texts;
+    const known = (this.#exceptions = { objectName: object.name, texts: [] as string[] });
+    const reading = callStore(this.#context, "exceptionsOf", object).then(
+      (all = []) => void (known.texts = all.slice(0, EXCEPTIONS_SHOWN).map(exceptionText)),
+      () => void (known.objectName = ""),
+    );
+    await withTimeout(reading, { clock: this.#context.clock, timeoutMs: RETRY_MS });
+    return known.texts;
+  }
+
+  async alter(request: Request<typeof AlterBackups>): Promise<object> {
+    const { pointId, isDeletion, isFull, hold } = request;
+    const outdated = hold > 0 ? outdatedBackupBroker(this.#context.metadata.newest) : undefined;
+    if (outdated !== undefined) {
+      const problem = `Broker ${outdated} would drop the hold: upgrade it, or unregister it`;
+      throw new Refusal("UNSUPPORTED_VERSION", problem);
+    }
     await this.#update((catalog) => {
+      if (hold !== 0) {
+        const { name = "" } = catalog.points.find(({ id }) => id === pointId)?.object ?? {};
+        return withPoint(catalog, name, { isHeld: hold > 0 });
+      }
       if (isDeletion) return withoutPoint(catalog, pointId);
       return pointId === catalog.nextId ? this.#begin(catalog, isFull) : catalog;
     });
     return {};
   }
 
-  async verify({ pointId, from, isDeep }: Request<typeof VerifyBackup>) {
-    const find = () => {
-      const catalog = this.#visibleCatalog();
-      if (catalog === undefined) throw new Refusal("KAFKA_STORAGE_ERROR", this.#catalogProblem);
-      const point = catalog.points.find(({ id }) => id === pointId);
-      if (point !== undefined) return point.object;
-      throw new Refusal("RESOURCE_NOT_FOUND", `Backup ${pointId} does not exist or is incomplete`);
-    };
-    if (from.partition === 0 && from.offset === 0) await this.#checkSecret(find());
-    const result = await callStore(this.#context, "verify", { point: find(), from, isDeep });
-    // Objects that were swept with their point are not damage.
-    const { name } = find();
-    if (result.problems.length > 0 && !this.#damaged.has(name)) {
-      this.#damaged.add(name);
-      this.#context.logger.warn(`Backup ${pointId} is damaged: ${result.problems[0]}`);
-      // The caller gets its result even if the catalog cannot be written. Each update retries that.
-      await this.tick();
-    }
-    return result;
+  verify(request: Request<typeof VerifyBackup>): Promise<ResponseDraft<typeof VerifyBackup>> {
+    return this.#verifier.verify(request);
   }
 
   stop(): void {
@@ -131,19 +196,8 @@ export class BackupCoordinator {
   }
 
   get #problem(): string | undefined {
-    return this.#catalogProblem ?? this.#running?.run.polls.problem ?? this.#sweepProblem;
-  }
-
-  /** A changed secret must show before a restore needs the old one. */
-  async #checkSecret(point: ObjectRef): Promise<void> {
-    const sealed = await callStore(this.#context, "secretsOf", point);
-    const secret = this.#context.config().value("odradek.backup.secret");
-    if (sealed === undefined || secret === null) return;
-    try {
-      unsealSecrets(sealed, secret);
-    } catch (error) {
-      throw new Refusal("INVALID_CONFIG", problemOf(error));
-    }
+    const delay = this.#catalogProblem ?? this.#running?.run.polls.problem;
+    return delay ?? this.#sweepProblem ?? this.#verifier.problem ?? this.#secretProblem;
   }
 
   #visibleCatalog(): BackupCatalog | undefined {
@@ -157,7 +211,7 @@ export class BackupCoordinator {
     return withPending(catalog, { nowMs: clock.now(), isFull, image: metadata.newest });
   }
 
-  #update(change: (catalog: BackupCatalog) => BackupCatalog): Promise<BackupCatalog> {
+  #update(change: CatalogChange): Promise<BackupCatalog> {
     const context = this.#context;
     const { signal } = this.#stopping;
     return this.#updating(async () => {
@@ -165,16 +219,28 @@ export class BackupCoordinator {
       signal.throwIfAborted();
       if (isForeign(expected, context.metadata.newest))
         throw new Refusal("INVALID_CONFIG", FOREIGN);
-      const next = change([...this.#damaged].reduce(withDamaged, expected));
+      const recorded = [...this.#unrecorded];
+      const changed = change(recorded.reduce((catalog, record) => record(catalog), expected));
+      const verification = this.#verifier.position;
+      const isIdle = changed === expected;
+      const next = isIdle ? expected : { ...this.#withSwept(changed), verification };
       if (next !== expected || !isDeepStrictEqual(next, this.#confirmed)) {
         const brokerEpoch = context.brokerEpoch();
         await callStore(context, "replaceCatalog", { expected, next, brokerEpoch });
         signal.throwIfAborted();
         this.#follow(next);
       }
+      this.#unrecorded.splice(0, recorded.length);
       this.#catalogProblem = undefined;
       return next;
     });
+  }
+
+  #withSwept(catalog: BackupCatalog): BackupCatalog {
+    const points = catalog.points.map((point) => {
+      return { ...point, sweptAfterId: this.#swept.get(point.object.name) ?? point.sweptAfterId };
+    });
+    return { ...catalog, points };
   }
 
   #follow(catalog: BackupCatalog): void {
@@ -191,10 +257,13 @@ export class BackupCoordinator {
     if (catalog.pending?.id === this.#running?.id) return;
     this.#running?.stopping.abort(STOPPED);
     this.#running = undefined;
-    if (catalog.pending !== null) void this.#take(catalog.pending).catch(problemOf);
+    if (catalog.pending === null) return;
+    const isRenewing = needsFullPoint(catalog) && catalog.pending.id >= catalog.suspectBelowId;
+    const suspects = isRenewing ? catalog.suspects : [];
+    void this.#take({ ...catalog.pending, suspects }).catch(problemOf);
   }
 
-  async #take(pending: PendingPoint): Promise<void> {
+  async #take(pending: PlannedPoint): Promise<void> {
     const { logger } = this.#context;
     const { id } = pending;
     const stopping = new AbortController();
@@ -202,14 +271,28 @@ export class BackupCoordinator {
     this.#running = { id, run, stopping };
     logger.info(`Taking backup ${id}`);
     const point = await run.take();
+    this.#noteSecrets(run.polls.otherSecrets);
     const publish = () => this.#update((catalog) => withCompleted(catalog, point));
     if ((await run.polls.retry(publish)).points.at(-1)?.id !== id) return;
     const { partitionCount, sizeBytes, uploadedBytes } = point;
     const sizes = `${sizeBytes} bytes, of which ${uploadedBytes} were uploaded`;
-    logger.info(`Completed backup ${id}: ${partitionCount} partitions with ${sizes}`);
+    if (point.exceptionCount === 0) {
+      logger.info(`Completed backup ${id}: ${partitionCount} partitions with ${sizes}`);
+    } else {
+      const [first = "see odradek backup list"] = await this.#newestExceptions();
+      logger.error(`Backup ${id} is incomplete in ${point.exceptionCount} partitions: ${first}`);
+    }
     if (point.shortenedPartitions === 0) return;
     const shortened = `${point.shortenedPartitions} of its partitions`;
     logger.warn(`Backup ${id} lacks the oldest records of ${shortened}, deleted while it ran`);
+  }
+
+  #noteSecrets(brokers: ReadonlySet<number>): void {
+    this.#secretProblem =
+      brokers.size === 0
+        ? undefined
+        : `odradek.backup.secret differs between broker ${this.#context.nodeId} and broker ` +
+          `${[...brokers].join(", ")}, so a restore may need either. Set the same on all brokers`;
   }
 
   /** Runs beside a backup, until the latest confirmed catalog is swept. */
@@ -221,7 +304,9 @@ export class BackupCoordinator {
       const delayMs = Math.max(RETRY_MS, config().value("odradek.tiered.delete.delay.ms"));
       await sleep(clock, delayMs, this.#stopping.signal);
       try {
-        const count = await callStore(this.#context, "sweep", catalog);
+        const request = this.#withSwept(catalog);
+        const { count, predecessors } = await callStore(this.#context, "sweep", request);
+        if (predecessors.size > 0) this.#swept = predecessors;
         if (count > 0) logger.info(`Deleted ${count} objects that no backup uses`);
         this.#sweepProblem = undefined;
         swept = catalog;

@@ -1,21 +1,33 @@
 // The coordinator's requests to the brokers for one point. They are retried until they succeed or
-// the signal aborts, and they follow leader changes.
+// the signal aborts, and they follow leader changes. A partition that stays offline or keeps
+// failing is given up, so that it does not block the backup of all others.
 
-import { Fault, type NodeId, randomUuid, sleep, type Uuid, unlessAborted } from "@odradek/base";
+import {
+  Fault,
+  idKeyOf,
+  type NodeId,
+  randomUuid,
+  sleep,
+  type Uuid,
+  unlessAborted,
+} from "@odradek/base";
 import { atMost, type Gate } from "@odradek/base/async/at_most";
 import type { ClusterImage } from "@odradek/metadata";
-import { backupProblemOf } from "@odradek/metadata/backup/brokers";
+import { backupProblemOf, outdatedBackupBroker } from "@odradek/metadata/backup/brokers";
 import { errorName } from "@odradek/protocol/errors";
 import { BackUpPartitions } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
 import { backoffMs, QUERY_WAIT_MS } from "../tiering/context.ts";
 import { type BackupContext, problemOf } from "./context.ts";
 import type { PartitionPoll, PollResult } from "./service.ts";
+import { hasOtherSecret, settingsProof } from "./settings_proof.ts";
 
 export interface LeaderTask extends Omit<PartitionPoll, "leaderEpoch"> {
   readonly topic: string;
   /** Returns whether the task is done. If it throws Refusal, it is retried after a backoff. */
   readonly accept: (result: PollResult) => boolean;
+  /** Called instead once the task is given up. */
+  readonly giveUp: (problem: string) => void;
 }
 
 /** The partitions that one broker works on at a time. */
@@ -23,15 +35,18 @@ const WINDOW = 16;
 const VERSION = 0;
 const NO_LEADER = -1;
 const OFFLINE =
-  "It is offline, and no backup completes without it: " +
-  "start one of its replicas, or elect a leader with odradek leader-election";
+  "It is offline: start one of its replicas, or elect a leader with odradek leader-election";
 
 export class LeaderPolls {
+  /** The brokers whose `odradek.backup.secret` is not the coordinator's. */
+  readonly otherSecrets = new Set<NodeId>();
   readonly #context: BackupContext;
   readonly #pointId: number;
   readonly #signal: AbortSignal;
   /** The last failure of each step or task that has made no progress since. */
   readonly #problems = new Map<LeaderTask | (() => unknown), string>();
+  /** By `idKeyOf`, since when a partition has been failing for another cause than the store. */
+  readonly #failingSinceMs = new Map<string, number>();
   /** A broker gets one pass at a time, so that `WINDOW` holds. */
   readonly #turns = new Map<NodeId, Gate>();
 
@@ -46,7 +61,11 @@ export class LeaderPolls {
     const [first, ...others] = this.#problems
       .entries()
       .filter(([source]) => typeof source === "function" || this.#imageOf(source) !== undefined)
-      .map(([, message]) => message);
+      .map(([source, message]) =>
+        typeof source === "function"
+          ? message
+          : `Partition ${source.topic}-${source.partition}: ${message}`,
+      );
     return others.length > 0 ? `${first} (and ${others.length} more)` : first;
   }
 
@@ -89,6 +108,10 @@ export class LeaderPolls {
     };
     for (let pass = 0; remaining.size > 0; pass++) {
       if (pass > 0) await sleep(this.#context.clock, backoffMs(pass - 1), this.#signal);
+      for (const task of remaining.values().filter((one) => this.#isOverdue(one))) {
+        task.giveUp(this.#problems.get(task) ?? OFFLINE);
+        finish(task);
+      }
       const byLeader = Map.groupBy(remaining, (task) => this.#imageOf(task)?.leader);
       if (byLeader.size > 1) {
         // The retries for one leader do not wait for the uploads of another.
@@ -102,7 +125,7 @@ export class LeaderPolls {
       await turn(async () => {
         for await (const task of this.#pollLeader(leader, runId, [...remaining])) finish(task);
       }).catch((error: unknown) => {
-        for (const task of remaining) this.#failed(task, error);
+        for (const task of remaining) this.#failed(task, error, leader === NO_LEADER);
       });
     }
   }
@@ -128,16 +151,34 @@ export class LeaderPolls {
   #deliver(task: LeaderTask, result: PollResult | undefined): "done" | "running" | "failed" {
     try {
       if (result?.problem !== null) throw new Refusal("UNKNOWN_SERVER_ERROR", result?.problem);
-      if (result.uploadedBytes > 0) this.#problems.delete(task);
-      return task.accept(result) ? "done" : "running";
+      if (result.delay !== null) this.#problems.set(task, result.delay);
+      else if (result.uploadedBytes > 0) this.#problems.delete(task);
+      const isDone = task.accept(result);
+      if (isDone || result.uploadedBytes > 0) this.#failingSinceMs.delete(idKeyOf(task));
+      return isDone ? "done" : "running";
     } catch (error) {
-      this.#failed(task, error);
+      this.#failed(task, error, result?.isStoreProblem === false);
       return "failed";
     }
   }
 
-  #failed(task: LeaderTask, error: unknown): void {
-    this.#problems.set(task, `Partition ${task.topic}-${task.partition}: ${problemOf(error)}`);
+  #failed(task: LeaderTask, error: unknown, isOfPartition: boolean): void {
+    const key = idKeyOf(task);
+    this.#problems.set(task, problemOf(error));
+    if (!isOfPartition) this.#failingSinceMs.delete(key);
+    else if (!this.#failingSinceMs.has(key)) {
+      this.#failingSinceMs.set(key, this.#context.clock.monotonic());
+    }
+  }
+
+  /** Each task gets one attempt, even if its partition was given up in an earlier step. */
+  #isOverdue(task: LeaderTask): boolean {
+    const { clock, config, metadata } = this.#context;
+    const sinceMs = this.#failingSinceMs.get(idKeyOf(task));
+    if (sinceMs === undefined || !this.#problems.has(task)) return false;
+    const timeoutMs = config().value("odradek.backup.partition.timeout.ms");
+    if (clock.monotonic() - sinceMs < timeoutMs) return false;
+    return outdatedBackupBroker(metadata.newest) === undefined;
   }
 
   #imageOf({ topicId, partition }: LeaderTask) {
@@ -156,8 +197,18 @@ export class LeaderPolls {
     const body = { pointId: this.#pointId, runId, partitions };
     const request = { version: VERSION, body, timeoutMs: QUERY_WAIT_MS };
     const response = await links.ask(brokerId, BackUpPartitions, request);
-    if (response.errorCode === 0) return response;
-    const error = errorName(response.errorCode);
-    throw new Refusal(error, `Broker ${brokerId} has responded with ${error}`);
+    if (response.errorCode !== 0) {
+      const error = errorName(response.errorCode);
+      throw new Refusal(error, `Broker ${brokerId} has responded with ${error}`);
+    }
+    const own = settingsProof(this.#context.config(), runId);
+    if (hasOtherSecret(own, response)) this.otherSecrets.add(brokerId);
+    const isShared = brokerId === nodeId || !own.storeId.startsWith("folder:");
+    if (isShared && response.storeId === own.storeId) return response;
+    const brokers = `Brokers ${nodeId} and ${brokerId} have different stores for backups`;
+    throw new Fault(
+      "configuration",
+      `${brokers}: set the same S3 bucket in odradek.backup.storage.*`,
+    );
   }
 }

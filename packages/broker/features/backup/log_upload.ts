@@ -7,29 +7,39 @@
 // The same holds for transaction markers. So a segment with gaps is accepted only if everything
 // before it comes from this log, with no compaction in between. Otherwise the upload starts again.
 
-import { onAbort } from "@odradek/base";
+import { Fault, onAbort, sleep } from "@odradek/base";
 import { BackupSource } from "@odradek/log/tier/backup_source";
+import { outdatedBackupBroker } from "@odradek/metadata/backup/brokers";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { BackedUpPartition } from "@odradek/protocol/schemas/backup";
-import type { AppendRequest, UploadBase } from "@odradek/tiered/backup/contract";
+import type { AppendRequest, SavedUpload, UploadBase } from "@odradek/tiered/backup/contract";
 import type { Replica } from "../../replica/replica.ts";
 import { uploadedEndOf } from "../../replica/tiering.ts";
-import { type BackupContext, callStore, configureStore, problemOf } from "./context.ts";
+import { backoffMs } from "../tiering/context.ts";
+import { type BackupContext, callStore, configureStore, hasFailure, problemOf } from "./context.ts";
+import { continues, earlierLogOf, mergeStart } from "./continuation.ts";
 import type { PartitionPoll } from "./service.ts";
 
-export interface LogUploadOptions extends Pick<PartitionPoll, "leaderEpoch" | "previous"> {
+export interface LogUploadOptions extends Omit<PartitionPoll, "topicId" | "partition"> {
   readonly pointId: number;
   /** The log start offset when the point began. */
   readonly startOffset: number;
   readonly signal: AbortSignal;
   /** Called with the size of each uploaded segment. */
   readonly progress: (bytes: number) => void;
+  /** Called with a failure that is being retried, and with null once that has succeeded. */
+  readonly delayed: (problem: string | null) => void;
 }
 
-/** A compacted log is uploaded again once its backup is this many times as large. */
-const GROWTH_MAX = 2;
+/** A download from tiered storage can also be corrupted in transit. */
+const DAMAGED_READS_MAX = 3;
 const LOST_RACES_MAX = 5;
 const REMEDY = "If this recurs, raise odradek.backup.max.bytes.per.second";
+
+export function emptyLogAt(offset: number): SavedUpload {
+  const sizes = { startOffset: offset, endOffset: offset, sizeBytes: 0, uploadedBytes: 0 };
+  return { ...sizes, manifest: null, lastBatch: null, firstTimestamp: -1, maxTimestamp: -1 };
+}
 
 export class LogUpload {
   readonly #context: BackupContext;
@@ -46,6 +56,11 @@ export class LogUpload {
   #savedMs: number;
   /** The captures since the last upload whose segments changed before they were open. */
   #lostRaces = 0;
+  /** The segments that the next upload may replace. */
+  #tail: UploadBase["tail"] = [];
+  #firstPointId: number;
+  #damagedReads = 0;
+  #damage: string | undefined;
 
   constructor(context: BackupContext, partition: Replica, options: LogUploadOptions) {
     this.#context = context;
@@ -53,6 +68,8 @@ export class LogUpload {
     this.#options = options;
     this.#source = partition.log.extend(BackupSource);
     this.#savedMs = context.clock.monotonic();
+    const { previous, previousLog, pointId } = options;
+    this.#firstPointId = previous === null ? pointId : (previousLog?.firstPointId ?? 0);
   }
 
   /** Rejects with Refusal, or with Fault if the disk fails. */
@@ -61,6 +78,8 @@ export class LogUpload {
     const { pointId, previous, signal } = this.#options;
     const { topic, topicId, partition } = this.#partition;
     this.#checkLeader();
+    const unchanged = await this.#unchanged();
+    if (unchanged !== undefined) return unchanged;
     await configureStore(context);
     const request = { topicId, partition, pointId, previous, brokerEpoch: context.brokerEpoch() };
     const { uploadId, base, damage } = await callStore(context, "begin", request);
@@ -79,38 +98,92 @@ export class LogUpload {
     }
   }
 
+  /** The result for a partition that needs no request to the store. */
+  async #unchanged(): Promise<BackedUpPartition | undefined> {
+    const { previousLog, isPreviousListed } = this.#options;
+    const { log, highWatermark } = this.#partition;
+    const { logStartOffset } = log;
+    const target = this.#target();
+    if (logStartOffset >= highWatermark) return this.#result(emptyLogAt(logStartOffset), target);
+    if (previousLog === null || !isPreviousListed) return undefined;
+    if (previousLog.startOffset !== logStartOffset || previousLog.endOffset !== highWatermark) {
+      return undefined;
+    }
+    const isSame = await continues(this.#context, this.#partition, earlierLogOf(previousLog));
+    this.#checkLeader();
+    return isSame ? this.#result({ ...previousLog, uploadedBytes: 0 }, target) : undefined;
+  }
+
   async #upload(base: UploadBase): Promise<BackedUpPartition> {
     this.#checkLeader();
-    const { log, leaderEpoch } = this.#partition;
-    await this.#startFrom(this.#continues(base) ? base : undefined);
+    const { log } = this.#partition;
+    const isContinued =
+      (await continues(this.#context, this.#partition, base)) &&
+      base.lastEpoch === log.epochs.epochAt(base.endOffset - 1);
+    this.#checkLeader();
+    await this.#startFrom(isContinued ? base : undefined);
     let target = this.#target();
     let wasOvertaken = false;
-    while (this.#endOffset < target.endOffset) {
+    while (this.#endOffset < target.endOffset && this.#damage === undefined) {
       // Compaction may have removed records in favour of ones beyond the previous target.
       if (target.swaps !== this.#source.swaps) target = this.#target();
-      if (this.#endOffset >= log.logStartOffset) await this.#uploadNext(target.endOffset);
-      else {
+      if (this.#endOffset >= log.logStartOffset) {
+        await this.#uploadNext(target.endOffset).catch((error: unknown) => this.#failed(error));
+      } else {
         // A target that moved every time might never be reached.
         if (!wasOvertaken) target = this.#target();
         wasOvertaken = true;
         await this.#skipDeleted();
       }
     }
-    const saved = await this.#save();
-    const missedOffsets = Math.max(0, saved.startOffset - this.#options.startOffset);
-    return { ...saved, leaderEpoch, missedOffsets, openTransactions: target.openTransactions };
+    return this.#result(await this.#save(), target);
   }
 
-  /** Logs with the same leader epoch at an offset have had the same records up to it. */
-  #continues(base: UploadBase): boolean {
-    const { log, highWatermark, config } = this.#partition;
-    return (
-      base.startOffset <= log.logStartOffset &&
-      base.endOffset > log.logStartOffset &&
-      base.endOffset <= highWatermark &&
-      base.lastEpoch === log.epochs.epochAt(base.endOffset - 1) &&
-      !(config.cleanup.compact && base.sizeBytes > GROWTH_MAX * log.sizeBytes)
-    );
+  #result(
+    saved: SavedUpload,
+    { openTransactions }: Pick<BackedUpPartition, "openTransactions">,
+  ): BackedUpPartition {
+    return {
+      ...saved,
+      leaderEpoch: this.#options.leaderEpoch,
+      missedOffsets: Math.max(0, saved.startOffset - this.#options.startOffset),
+      openTransactions,
+      firstPointId: this.#firstPointId,
+      problem: this.#damage ?? null,
+      isUnconfirmed: false,
+    };
+  }
+
+  /** Damaged records end the upload before them. The next point tries to read them again. */
+  #failed(error: unknown): void {
+    const isLocal = error instanceof Fault && error.kind === "corrupt";
+    if (!isLocal && !hasFailure(error, "source corrupt", "missing", "corrupt")) throw error;
+    this.#checkLeader();
+    // The damage may be in records that the bucket has already.
+    this.#tail = [];
+    if (++this.#damagedReads < DAMAGED_READS_MAX) return;
+    if (outdatedBackupBroker(this.#context.metadata.newest) !== undefined) throw error;
+    this.#damage = `Its backup ends at offset ${this.#endOffset}. ${problemOf(error)}`;
+    if (this.#endOffset >= this.#partition.log.localStartOffset) {
+      this.#context.damaged(this.#partition);
+    }
+  }
+
+  /** Repeats a call while the store is unavailable, so that it resumes under the same keys. */
+  async #retrying<Value>(call: () => Promise<Value>): Promise<Value> {
+    const { signal, delayed } = this.#options;
+    for (let failures = 0; ; failures++) {
+      try {
+        const value = await call();
+        delayed(null);
+        return value;
+      } catch (error) {
+        if (!hasFailure(error, "unavailable")) throw error;
+        delayed(problemOf(error));
+      }
+      await sleep(this.#context.clock, backoffMs(failures), signal);
+      this.#checkLeader();
+    }
   }
 
   #target() {
@@ -126,6 +199,8 @@ export class LogUpload {
     const offset = this.#partition.log.logStartOffset;
     this.#endOffset = base?.endOffset ?? offset;
     this.#isEmpty = base === undefined;
+    this.#tail = base?.tail ?? [];
+    if (this.#isEmpty) this.#firstPointId = this.#options.pointId;
     const request = { uploadId: this.#uploadId, offset, keepsSegments: !this.#isEmpty };
     await callStore(this.#context, "startAt", request);
     this.#checkLeader();
@@ -153,13 +228,16 @@ export class LogUpload {
     const { clock, config } = this.#context;
     for (const source of await this.#nextSources(upTo)) {
       const request = { uploadId: this.#uploadId, source, epochs };
-      const { endOffset, sizeBytes, isGapless } = await callStore(this.#context, "append", request);
+      const append = () => callStore(this.#context, "append", request);
+      const { endOffset, sizeBytes, isGapless } = await this.#retrying(append);
       this.#checkLeader();
       this.#options.progress(sizeBytes);
       if (!isGapless && !allowsGaps) return await this.#startAgain();
       this.#endOffset = endOffset;
       this.#isEmpty = false;
+      this.#tail = [];
       this.#lostRaces = 0;
+      this.#damagedReads = 0;
       const intervalMs = config().value("remote.log.manager.task.interval.ms");
       if (clock.monotonic() - this.#savedMs >= intervalMs) await this.#save();
     }
@@ -168,7 +246,7 @@ export class LogUpload {
   async #nextSources(upTo: number): Promise<readonly AppendRequest["source"][]> {
     const { tier, localStartOffset } = this.#partition.log;
     if (tier !== undefined && this.#endOffset < localStartOffset) return [{ tieringId: tier.id }];
-    const captured = await this.#source.capture(this.#endOffset, upTo);
+    const captured = await this.#source.capture(this.#mergeStart() ?? this.#endOffset, upTo);
     const paths = captured?.ranges.map(({ path }) => path) ?? [];
     await callStore(this.#context, "pin", { uploadId: this.#uploadId, paths }).catch((error) => {
       if (captured?.isCurrent() !== false) throw error;
@@ -180,8 +258,15 @@ export class LogUpload {
     throw new Refusal("OFFSET_NOT_AVAILABLE", "The segments changed while they were opened");
   }
 
-  async #save() {
-    const saved = await callStore(this.#context, "save", { uploadId: this.#uploadId });
+  #mergeStart(): number | undefined {
+    const { log } = this.#partition;
+    const { baseOffset = Number.POSITIVE_INFINITY } = log.segmentOf(this.#endOffset) ?? {};
+    return mergeStart(this.#tail, Math.max(baseOffset, log.logStartOffset));
+  }
+
+  async #save(): Promise<SavedUpload> {
+    const request = { uploadId: this.#uploadId };
+    const saved = await this.#retrying(() => callStore(this.#context, "save", request));
     this.#savedMs = this.#context.clock.monotonic();
     this.#checkLeader();
     return saved;

@@ -5,7 +5,7 @@ import { idKeyOf, type Timer } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import { GROUPS } from "../../groups/coordinator_kind.ts";
 import { TRANSACTIONS } from "../../transactions/coordinator_kind.ts";
-import { type BackupContext, problemOf, STOPPED } from "./context.ts";
+import { type BackupContext, hasFailure, problemOf, STOPPED } from "./context.ts";
 import { readCommitting, readGroups } from "./coordinator_state.ts";
 import { LogUpload } from "./log_upload.ts";
 import type { PartitionPoll, PollResult, RunRef } from "./service.ts";
@@ -15,6 +15,8 @@ interface Job {
   readonly stopping: AbortController;
   /** The bytes uploaded since the last poll. */
   uploadedBytes: number;
+  /** As `PollResult.delay`. */
+  delay: string | null;
   result?: Partial<PollResult>;
   /** Ends the wait of the latest poll. */
   wake?: () => void;
@@ -26,6 +28,7 @@ const WAIT_MS = 200;
 /** A job that is not polled for this long belongs to a former coordinator or a cancelled point. */
 const EXPIRY_MS = 10_000;
 const IN_PROGRESS = { problem: null, committing: null, groups: null, log: null };
+const STORE_FAILURES = ["unavailable", "timeout", "read only", "not leading"] as const;
 
 export class PartitionJobs {
   readonly #context: BackupContext;
@@ -61,10 +64,10 @@ export class PartitionJobs {
       timer.cancel();
     }
     return jobs.map((job) => {
-      const { result, uploadedBytes } = job;
+      const { result, uploadedBytes, delay } = job;
       job.uploadedBytes = 0;
       if (result !== undefined) this.#remove(job);
-      return { ...IN_PROGRESS, ...result, uploadedBytes };
+      return { ...IN_PROGRESS, isStoreProblem: false, ...result, uploadedBytes, delay };
     });
   }
 
@@ -77,10 +80,13 @@ export class PartitionJobs {
     const key = `${runId} ${poll.topicId} ${poll.partition} ${poll.leaderEpoch}`;
     const known = this.#jobs.get(key);
     if (known !== undefined) return known;
-    const job: Job = { key, stopping: new AbortController(), uploadedBytes: 0 };
+    const job: Job = { key, stopping: new AbortController(), uploadedBytes: 0, delay: null };
     this.#jobs.set(key, job);
     void this.#run(job, poll, pointId)
-      .catch((error: unknown) => ({ problem: problemOf(error) }))
+      .catch((error: unknown) => ({
+        problem: problemOf(error),
+        isStoreProblem: hasFailure(error, ...STORE_FAILURES),
+      }))
       .then((result) => {
         job.result = result;
         job.wake?.();
@@ -101,10 +107,11 @@ export class PartitionJobs {
         return { groups: await readGroups(context, poll, signal) };
       default: {
         const progress = (bytes: number): void => void (job.uploadedBytes += bytes);
+        const delayed = (problem: string | null): void => void (job.delay = problem);
         this.announce(pointId);
         const startOffset =
           this.#announced.startOffsets.get(idKeyOf(poll)) ?? partition.log.logStartOffset;
-        const options = { ...poll, pointId, startOffset, signal, progress };
+        const options = { ...poll, pointId, startOffset, signal, progress, delayed };
         return { log: await new LogUpload(context, partition, options).run() };
       }
     }

@@ -1,7 +1,7 @@
 // One coordinator's attempt to take a point. Whatever refers to other data is read before that
 // data: group offsets before records, and records before their schemas.
 
-import { assert, type Uuid } from "@odradek/base";
+import { assert, idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
 import {
   type ClusterImage,
   storedTopicConfigs,
@@ -10,6 +10,7 @@ import {
 } from "@odradek/metadata";
 import { applyRecord } from "@odradek/metadata/apply";
 import { encodeBackupImage } from "@odradek/metadata/backup/image";
+import { matchesAny } from "@odradek/metadata/configs/key_pattern";
 import { inheritedOfTopic } from "@odradek/metadata/configs/topic_config";
 import { copySourceOf } from "@odradek/metadata/copies";
 import { isInternalTopicName } from "@odradek/metadata/topic_names";
@@ -21,15 +22,18 @@ import type {
   BackedUpTopic,
   BackupPoint,
   CatalogEntry,
-  ObjectRef,
   PendingPoint,
+  PointException,
 } from "@odradek/protocol/schemas/backup";
+import type { PreviousPartition } from "@odradek/tiered/backup/contract";
+import { catalogEntryOf } from "@odradek/tiered/backup/format";
 import { sealSecrets } from "@odradek/tiered/backup/secrets";
 import { Slices } from "../../calls/slices.ts";
 import { GROUPS } from "../../groups/coordinator_kind.ts";
 import { TRANSACTIONS } from "../../transactions/coordinator_kind.ts";
 import { type BackupContext, callStore } from "./context.ts";
 import { LeaderPolls, type LeaderTask } from "./leader_polls.ts";
+import { emptyLogAt } from "./log_upload.ts";
 
 /** Other defaults in the restored cluster would delete, reject or restamp records. */
 const INHERITED_KEYS = [
@@ -42,19 +46,29 @@ const INHERITED_KEYS = [
   "message.timestamp.type",
 ];
 
+const PROBLEM_LENGTH_MAX = 1000;
+
+export interface PlannedPoint extends PendingPoint {
+  /** The partitions that must not continue the previous point, since they are damaged there. */
+  readonly suspects: readonly PartitionRef[];
+}
+
 export class PointRun {
   readonly progress = { partitionCount: 0, completedPartitions: 0, uploadedBytes: 0 };
   readonly polls: LeaderPolls;
   readonly #context: BackupContext;
-  readonly #pending: PendingPoint;
+  readonly #pending: PlannedPoint;
   readonly #signal: AbortSignal;
   readonly #uploaded = new Map<Uuid, BackedUpPartition[]>();
-  #previous: ReadonlyMap<string, readonly (ObjectRef | null)[]> = new Map();
+  readonly #exceptions = new Map<string, PointException>();
+  readonly #suspects: ReadonlySet<string>;
+  #previous: ReadonlyMap<string, readonly PreviousPartition[]> = new Map();
 
-  constructor(context: BackupContext, pending: PendingPoint, signal: AbortSignal) {
+  constructor(context: BackupContext, pending: PlannedPoint, signal: AbortSignal) {
     this.#context = context;
     this.#pending = pending;
     this.#signal = signal;
+    this.#suspects = new Set(pending.suspects.map(idKeyOf));
     this.polls = new LeaderPolls(context, pending.id, signal);
   }
 
@@ -66,13 +80,18 @@ export class PointRun {
     const written = await this.polls.retry(() => callStore(context, "findPoint", id));
     if (written !== undefined) return written;
     if (previous !== null) {
-      this.#previous = await this.polls.retry(() => callStore(context, "manifestsOf", previous));
+      this.#previous = await this.polls.retry(() => callStore(context, "partitionsOf", previous));
     }
+    this.#exceptions.clear();
     const before = await this.#awaitMarkers();
     const groups = await this.#readGroups(before);
     // A transaction whose offsets were read may still lack the markers for its records.
     const image = await this.#awaitMarkers();
-    const all = [...image.topics.values()].filter(({ name }) => !isInternalTopicName(name));
+    const patterns = context.config().value("odradek.backup.exclude.topics");
+    const { all = [], excluded = [] } = Object.groupBy(
+      [...image.topics.values()].filter(({ name }) => !isInternalTopicName(name)),
+      ({ name }) => (name !== SCHEMAS_TOPIC && matchesAny(patterns, name) ? "excluded" : "all"),
+    );
     const wanted = all.filter(({ name }) => !isBeingRestored(image, name));
     this.progress.completedPartitions = 0;
     this.progress.partitionCount = sum(wanted, ({ partitions }) => partitions.length);
@@ -88,9 +107,14 @@ export class PointRun {
       const cause = isBeingRestored(image, name) ? "its restore is incomplete" : "it was deleted";
       context.logger.warn(`Backup ${id} omits topic ${name}: ${cause}`);
     }
+    const skipped = new Set(skippedTopics);
+    const exceptions = [...this.#exceptions.values()].filter(({ topic }) => !skipped.has(topic));
+    const counts = { skippedTopicCount: skipped.size, exceptionCount: exceptions.length };
     const point: BackupPoint = {
       clusterId: context.clusterId,
-      summary: this.#summaryOf(topics, skippedTopics.length),
+      summary: { ...this.#summaryOf(topics), ...counts },
+      exceptions,
+      excludedTopics: excluded.map(({ name }) => name),
       topics,
       skippedTopics,
       // Offsets must not apply to a topic that was created again since they were read.
@@ -99,7 +123,7 @@ export class PointRun {
     };
     const write = () =>
       callStore(context, "writePoint", { point, brokerEpoch: context.brokerEpoch() });
-    return { ...point.summary, object: await this.polls.retry(write) };
+    return catalogEntryOf(point, await this.polls.retry(write));
   }
 
   /**
@@ -136,13 +160,20 @@ export class PointRun {
     const tasks = topics.flatMap((topic) => {
       const partitions: BackedUpPartition[] = [];
       this.#uploaded.set(topic.id, partitions);
-      return this.#tasksOf(topic, (partition) => ({ log, uploadedBytes }) => {
-        this.progress.uploadedBytes += uploadedBytes;
-        if (log === null) return false;
+      const finish = (partition: number, log: BackedUpPartition): void => {
         partitions[partition] = log;
         this.progress.completedPartitions++;
-        return true;
+        if (log.problem !== null) this.#noteException(topic.name, partition, log.problem);
+      };
+      const own = this.#tasksOf(topic, (partition) => ({ log, uploadedBytes }) => {
+        this.progress.uploadedBytes += uploadedBytes;
+        if (log !== null) finish(partition, log);
+        return log !== null;
       });
+      return own.map((task) => ({
+        ...task,
+        giveUp: (problem: string) => finish(task.partition, this.#unread(task, problem)),
+      }));
     });
     return this.polls.complete(tasks);
   }
@@ -152,13 +183,42 @@ export class PointRun {
     acceptorOf: (partition: number) => LeaderTask["accept"],
   ): LeaderTask[] {
     if (topic === undefined) return [];
-    return topic.partitions.map(({ partition }) => ({
-      topic: topic.name,
-      topicId: topic.id,
-      partition,
-      previous: this.#previous.get(topic.id)?.[partition] ?? null,
-      accept: acceptorOf(partition),
-    }));
+    return topic.partitions.map(({ partition }) => {
+      const ref = { topicId: topic.id, partition };
+      const isSuspect = this.#suspects.has(idKeyOf(ref));
+      const previous = isSuspect ? undefined : this.#previous.get(topic.id)?.[partition];
+      return {
+        ...ref,
+        topic: topic.name,
+        previous: previous?.log.manifest ?? null,
+        previousLog: previous?.log ?? null,
+        isPreviousListed: previous?.isListed ?? false,
+        accept: acceptorOf(partition),
+        giveUp: (problem) => this.#noteException(topic.name, partition, problem),
+      };
+    });
+  }
+
+  /**
+   * A partition whose leader has not compared it with the previous point. It keeps those records,
+   * so that the next point need not upload them again, but they may be of another history.
+   */
+  #unread({ previousLog, isPreviousListed }: LeaderTask, cause: string): BackedUpPartition {
+    const unread = { uploadedBytes: 0, missedOffsets: 0 };
+    if (previousLog !== null && isPreviousListed) {
+      const problem =
+        "It has only the records of an earlier point, which a restore omits without " +
+        `--allow-unconfirmed. ${cause}`;
+      return { ...previousLog, ...unread, problem, isUnconfirmed: true };
+    }
+    const empty = { leaderEpoch: 0, openTransactions: [], firstPointId: this.#pending.id };
+    const problem = `It has no records. ${cause}`;
+    return { ...emptyLogAt(0), ...empty, ...unread, problem, isUnconfirmed: false };
+  }
+
+  #noteException(topic: string, partition: number, cause: string): void {
+    const problem = cause.slice(0, PROBLEM_LENGTH_MAX);
+    this.#exceptions.set(`${topic}-${partition}`, { topic, partition, problem });
   }
 
   /** Undefined if the topic was deleted before all its partitions were uploaded. */
@@ -173,15 +233,16 @@ export class PointRun {
     return { name: topic.name, topicId: topic.id, inheritedConfigs, partitions };
   }
 
-  #summaryOf(topics: readonly BackedUpTopic[], skippedTopicCount: number): BackupPoint["summary"] {
+  #summaryOf(topics: readonly BackedUpTopic[]) {
     const partitions = topics.flatMap((topic) => topic.partitions);
     return {
       id: this.#pending.id,
       startedMs: this.#pending.startedMs,
       completedMs: Math.floor(this.#context.clock.now()),
       topicCount: topics.length,
-      skippedTopicCount,
       isDamaged: false,
+      isHeld: false,
+      verifiedMs: 0,
       partitionCount: partitions.length,
       shortenedPartitions: partitions.filter(({ missedOffsets }) => missedOffsets > 0).length,
       sizeBytes: sum(partitions, ({ sizeBytes }) => sizeBytes),

@@ -22,7 +22,7 @@ const TICK_MS_MIN = 500;
 
 export class ReactorBackup implements ReplicaFeature {
   readonly service: BackupService = {
-    describe: () => this.#asCoordinator(async (coordinator) => coordinator.describe()),
+    describe: () => this.#asCoordinator((coordinator) => coordinator.describe()),
     alter: (request) => this.#asCoordinator((coordinator) => coordinator.alter(request)),
     verify: (request) => this.#asCoordinator((coordinator) => coordinator.verify(request)),
     announce: async (pointId) => {

@@ -16,7 +16,7 @@ import type { Replica } from "../../replica/replica.ts";
 import { replaceLog } from "../../replica/writing/copy.ts";
 import { auditDeletion } from "../../replica/writing/removal.ts";
 import { QUERY_WAIT_MS, resultOf, type TieringContext } from "./context.ts";
-import { divergence, missingRange } from "./lineage.ts";
+import { compareHistories, divergence, type HistoryComparison, missingRange } from "./lineage.ts";
 import { rewriteLostMarkers } from "./lost_markers.ts";
 
 export interface LedPartition {
@@ -24,6 +24,8 @@ export interface LedPartition {
   readonly tier: TieredLog;
   readonly leadership: RemoteLeadership;
 }
+
+const OWN_UPLOAD: HistoryComparison = { contradiction: undefined, lastSharedBatch: "same" };
 
 export function wakeAll({ waiters, followers }: Replica): void {
   waiters.wake();
@@ -40,6 +42,12 @@ export class ManifestWriter {
   readonly #context: TieringContext;
   readonly #led: LedPartition;
   readonly #signal: AbortSignal;
+  /** The last comparison of the log with a manifest, and the end of that manifest. */
+  #compared: (HistoryComparison & { readonly endOffset: number }) | undefined;
+  /** The conflict that the manifest must record. Appends do not end it. */
+  #contradiction: string | undefined;
+  /** As `LeadResult.isUnconfirmed`. */
+  #isUnconfirmed = false;
 
   constructor(context: TieringContext, led: LedPartition, signal: AbortSignal) {
     this.#context = context;
@@ -48,8 +56,9 @@ export class ManifestWriter {
   }
 
   /**
-   * Rebuilds the log if it is shorter than the store's, or diverges. The replica must not serve
-   * yet. One that cannot write to the store goes by the newest manifest.
+   * Rebuilds the log if it is shorter than the store's, or diverges, unless clients have written to
+   * it after a rollback. The replica must not serve yet. One that cannot write to the store goes by
+   * the newest manifest.
    */
   async restore(canWrite: boolean): Promise<void> {
     const { storage } = this.#context;
@@ -57,15 +66,28 @@ export class ManifestWriter {
     const query = { partition: leadership.partition, waitMs: QUERY_WAIT_MS };
     const { endOffset: localEnd, epochs } = partition.log;
     const recovering = { endOffset: localEnd, epochs: [...epochs.entries] };
-    const reading = canWrite ? this.#lead(recovering) : storage.describe(query);
+    const reading = canWrite ? this.#lead({ recovering }) : storage.describe(query);
     const state = resultOf(await reading, this.#signal);
     // Epochs must ascend, so a leader cannot continue the records of a later one.
     if ((state.epochs.at(-1)?.epoch ?? 0) > leadership.leaderEpoch) return;
-    const cause = divergence(partition.log, state);
+    const { contradiction: cause, lastSharedBatch } = await this.#compare(state);
+    const isInDoubt = state.haltReason !== undefined && partition.log.sizeBytes > 0;
+    if (lastSharedBatch === "replaced" || (isInDoubt && lastSharedBatch !== "same")) return;
     if (cause !== undefined) await this.#rebuild(state, cause);
+    if (cause !== undefined && state.haltReason !== undefined && canWrite) {
+      resultOf(await storage.storeHalt({ ...leadership, haltReason: undefined }), this.#signal);
+    }
     if (state.segmentCount === 0 || state.endOffset < partition.log.localStartOffset) return;
     const { endOffset } = state;
     await rewriteLostMarkers(this.#context, { ...this.#led, endOffset, signal: this.#signal });
+  }
+
+  async #compare(state: RemoteLogState): Promise<HistoryComparison> {
+    const { partition, leadership } = this.#led;
+    const remote = { storage: this.#context.storage, partition: leadership.partition };
+    const comparison = await compareHistories(partition.log, state, remote);
+    this.#signal.throwIfAborted();
+    return comparison;
   }
 
   async #rebuild(state: RemoteLogState, cause: string): Promise<void> {
@@ -90,10 +112,20 @@ export class ManifestWriter {
   }
 
   /** Fences earlier leaders. It sends no request if the storage thread has done that already. */
-  async confirm(): Promise<RemoteLogState> {
-    const outcome = await this.#lead();
-    if (outcome.ok) this.readError = outcome.value.readError;
-    const state = this.#adopt(outcome);
+  async confirm(deletedOffset = 0): Promise<RemoteLogState> {
+    // A mirror may have fetched the same records again, or scrubbing may have repaired the batch.
+    if (this.conflict !== undefined) this.#compared = undefined;
+    let led = resultOf(await this.#lead({ deletedOffset }), this.#signal);
+    // The manifest is read again, because an upload may have changed it during the comparison.
+    while (led.endOffset !== this.#compared?.endOffset) {
+      this.#compared = { ...(await this.#compare(led)), endOffset: led.endOffset };
+      led = resultOf(await this.#lead({ deletedOffset }), this.#signal);
+    }
+    this.readError = led.readError;
+    this.#isUnconfirmed = led.isUnconfirmed === true;
+    let state = this.#adopt(led);
+    const isStored = (state.haltReason === undefined) === (this.#contradiction === undefined);
+    if (!isStored && !this.#isUnconfirmed) state = await this.#storeHalt(this.#contradiction);
     const { localStartOffset } = this.#led.partition.log;
     if (this.conflict !== undefined || state.endOffset >= localStartOffset) return state;
     // A gap after a segment is a conflict, so this deletes nothing.
@@ -102,11 +134,20 @@ export class ManifestWriter {
 
   /** During a conflict, only the deletion of all offsets in question is accepted, which ends it. */
   async deleteRecords(offset: number): Promise<void> {
-    const { startOffset, endOffset } = await this.confirm();
+    const { startOffset, endOffset } = await this.confirm(offset);
     const isAll = offset >= Math.max(endOffset, this.#led.partition.log.localStartOffset);
     if (offset > startOffset && (this.conflict === undefined || isAll)) {
       await this.#advanceStart(offset);
     }
+    if (isAll && this.#contradiction !== undefined) await this.#storeHalt(undefined);
+  }
+
+  async #storeHalt(haltReason: string | undefined): Promise<RemoteLogState> {
+    const request = { ...this.#led.leadership, haltReason };
+    const state = resultOf(await this.#context.storage.storeHalt(request), this.#signal);
+    this.#contradiction = haltReason;
+    if (haltReason === undefined) this.#compared = { ...OWN_UPLOAD, endOffset: state.endOffset };
+    return this.#adopt(state);
   }
 
   /** Applies `retention.ms` and `retention.bytes` to both tiers. */
@@ -117,7 +158,7 @@ export class ManifestWriter {
     const localOnlyBytes = await tier.backlog.measure();
     const { config } = partition.log;
     const { ms = -1, bytes = -1 } = config.tiering?.retention ?? {};
-    if (state === undefined || (ms < 0 && bytes < 0)) return;
+    if (state === undefined || this.#isUnconfirmed || (ms < 0 && bytes < 0)) return;
     // Segments below the log start offset still expire, which ends that conflict.
     if (this.conflict !== undefined && state.endOffset >= partition.log.logStartOffset) return;
     const timestampMin = ms < 0 ? Number.NEGATIVE_INFINITY : clock.now() - ms;
@@ -158,14 +199,26 @@ export class ManifestWriter {
       throw new TaskCancelled("the segment has changed");
     }
     const { uploadId } = resultOf(uploaded, this.#signal);
-    this.#adopt(await storage.publish({ ...leadership, uploadId }));
+    const state = resultOf(await storage.publish({ ...leadership, uploadId }), this.#signal);
+    this.#compared = { ...OWN_UPLOAD, endOffset: state.endOffset };
+    this.#adopt(state);
     return true;
   }
 
-  #lead(recovering?: LocalLogEnd): Promise<StorageOutcome<LeadResult>> {
+  /** `deletedOffset`: the operator has given up the records below it. */
+  #lead({
+    recovering,
+    deletedOffset = 0,
+  }: {
+    readonly recovering?: LocalLogEnd;
+    readonly deletedOffset?: number;
+  }): Promise<StorageOutcome<LeadResult>> {
     const { partition, leadership } = this.#led;
-    const { localStartOffset } = partition.log;
-    return this.#context.storage.lead({ ...leadership, localStartOffset, recovering });
+    const { tier, logStartOffset, localStartOffset } = partition.log;
+    const hasRemoteRecords = Math.max(logStartOffset, deletedOffset) < localStartOffset;
+    const requiredEndOffset = tier?.isAttached && hasRemoteRecords ? localStartOffset : 0;
+    const request = { ...leadership, localStartOffset, requiredEndOffset, recovering };
+    return this.#context.storage.lead(request);
   }
 
   async #advanceStart(startOffset: number): Promise<RemoteLogState> {
@@ -174,21 +227,19 @@ export class ManifestWriter {
     if (startOffset > log.recoveryPoint) await log.flush();
     this.#signal.throwIfAborted();
     const request = { ...this.#led.leadership, startOffset };
-    return this.#adopt(await this.#context.storage.advanceStart(request));
+    return this.#adopt(resultOf(await this.#context.storage.advanceStart(request), this.#signal));
   }
 
-  #adopt(outcome: StorageOutcome<RemoteLogState>): RemoteLogState {
-    const state = resultOf(outcome, this.#signal);
+  #adopt(state: RemoteLogState): RemoteLogState {
     const { partition, tier, leadership } = this.#led;
     const { log } = partition;
     const { logStartOffset } = log;
-    const before = this.state;
     this.state = state;
-    // Appends do not end a conflict, even when they make the log longer than the store's.
-    if (before?.startOffset !== state.startOffset || before.endOffset !== state.endOffset) {
-      this.conflict = divergence(log, state);
-    }
-    this.conflict ??= missingRange(log, state);
+    const compared = this.#compared?.endOffset === state.endOffset ? this.#compared : undefined;
+    const found = compared?.contradiction ?? divergence(log, state);
+    const isProven = found === undefined && compared?.lastSharedBatch === "same";
+    this.#contradiction = isProven ? undefined : (this.#contradiction ?? state.haltReason ?? found);
+    this.conflict = this.#contradiction ?? missingRange(log, state);
     if (this.conflict !== undefined || state.endOffset < log.localStartOffset) {
       tier.revoke();
       return state;

@@ -82,7 +82,7 @@ async function catalogIn(
   const warn = (message: string) => terminal.remark(`Warning: ${message}`, "warning");
   const { points } = await readCatalog(location, warn);
   return {
-    points: points.map(({ object: _, ...summary }) => summary),
+    points: points.map(({ object: _, sweptAfterId: _id, ...summary }) => summary),
     async verify(pointId, { isDeep, progress }) {
       const point = await readPoint(location, findPoint(points, pointId).object);
       // A wrong secret must show before a restore needs it.

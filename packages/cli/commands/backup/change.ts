@@ -1,7 +1,12 @@
-// odradek backup create and delete.
+// odradek backup create, hold and delete.
 
 import { unlessAborted } from "@odradek/base";
-import { type BackupStatus, createBackup, deleteBackup } from "@odradek/operations/backup/backups";
+import {
+  type BackupStatus,
+  createBackup,
+  deleteBackup,
+  holdBackup,
+} from "@odradek/operations/backup/backups";
 import type { OperationPlan } from "@odradek/operations/operation";
 import { Failure } from "../../failure.ts";
 import { connection } from "../../flags/connection.ts";
@@ -43,11 +48,31 @@ export async function createPoint(flags: CreateFlags, terminal: Terminal): Promi
     display.clear();
     if (isJson) terminal.print(JSON.stringify(point));
     else printPoints([point], terminal);
+    if (point.exceptionCount === 0) return;
+    const { points, exceptions } = await readStatus(cluster);
+    const details = points.at(-1)?.id === point.id ? exceptions : [];
+    throw new Failure([`Backup point ${point.id} is incomplete.`, ...details].join("\n"));
   } catch (error) {
     if (!signal.aborted) throw error;
     const hint = "A backup that has begun continues: see odradek backup list and delete.";
     throw new Failure(`Interrupted. ${hint}`, { exitCode: INTERRUPTED });
   }
+}
+
+export interface HoldFlags {
+  readonly point: number;
+  readonly release?: boolean;
+  readonly json?: boolean;
+}
+
+export async function holdPoint(flags: HoldFlags, terminal: Terminal): Promise<void> {
+  const { cluster } = await connection({ ...flags }, { terminal });
+  await using _ = cluster;
+  const { point: id } = flags;
+  const isHeld = flags.release !== true;
+  await holdBackup(cluster, id, isHeld);
+  const text = `Backup point ${id} is ${isHeld ? "held" : "no longer held"}`;
+  terminal.print(flags.json === true ? JSON.stringify({ id, isHeld }) : text);
 }
 
 export function deletePoint(flags: DeleteFlags, terminal: Terminal): Promise<void> {
@@ -65,10 +90,14 @@ function planDeletion({ points, running }: BackupStatus, id: number): OperationP
   if (running?.id === id) {
     return { steps: [`Cancel backup ${runningText(running)}`], warnings: [], obstacles: [] };
   }
-  const time = new Date(findPoint(points, id).startedMs).toJSON();
+  const point = findPoint(points, id);
+  const time = new Date(point.startedMs).toJSON();
+  const good = points.filter(({ exceptionCount, isDamaged }) => exceptionCount === 0 && !isDamaged);
+  const isLast = points.length === 1 || (good.length === 1 && good[0] === point);
+  const release = `first run odradek backup hold --release --point ${id}`;
   return {
     steps: [`Delete backup point ${id} of ${time}, and the objects that no other point needs`],
-    warnings: points.length === 1 ? ["This is the only complete backup of the cluster"] : [],
-    obstacles: [],
+    warnings: isLast ? ["This is the only complete backup of the cluster"] : [],
+    obstacles: point.isHeld ? [`Backup point ${id} is held: ${release}`] : [],
   };
 }

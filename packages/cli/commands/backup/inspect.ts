@@ -2,7 +2,7 @@
 
 import { systemClock } from "@odradek/base";
 import type { BackupStatus } from "@odradek/operations/backup/backups";
-import { backupHealth } from "@odradek/operations/backup/health";
+import { backupHealth, graceText } from "@odradek/operations/backup/health";
 import { counted, durationText, sizeText } from "@odradek/operations/texts";
 import type { PointSummary } from "@odradek/protocol/schemas/backup";
 import { Failure } from "../../failure.ts";
@@ -17,6 +17,7 @@ export interface VerifyFlags extends CatalogFlags {
 }
 
 const TITLES = ["POINT", "STARTED", "DURATION", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED"];
+const FAILING_STATES: readonly (string | undefined)[] = ["overdue", "damaged", "incomplete"];
 
 export async function listPoints(flags: CatalogFlags, terminal: Terminal): Promise<void> {
   const { points, status } = await withCatalog(flags, terminal, (catalog) => catalog);
@@ -28,13 +29,22 @@ export async function listPoints(flags: CatalogFlags, terminal: Terminal): Promi
     if (status !== undefined) printSchedule(status, terminal);
   }
   if (status?.problem) terminal.remark(`Warning: ${status.problem}`, "warning");
-  if (health?.state === "overdue" || health?.state === "damaged") throw new Failure(health.summary);
+  if (status?.grace) terminal.remark(`Warning: ${graceText(status)}`, "warning");
+  for (const one of status?.exceptions.slice(1) ?? [])
+    terminal.remark(`Warning: ${one}`, "warning");
+  if (health && FAILING_STATES.includes(health.state)) throw new Failure(health.summary);
+}
+
+export function stateText(point: PointSummary): string {
+  const { exceptionCount, isDamaged, verifiedMs, isHeld } = point;
+  const marks = [isDamaged && "damaged", verifiedMs > 0 && "verified", isHeld && "held"];
+  return [exceptionCount > 0 ? "incomplete" : "complete", ...marks.filter(Boolean)].join(",");
 }
 
 export function printPoints(points: readonly PointSummary[], terminal: Terminal): void {
   if (points.length === 0) return terminal.print("No complete backup");
-  const columns = TITLES.map((title) => {
-    return { title, width: title.length, isRagged: title === TITLES.at(-1) };
+  const columns = [...TITLES, "STATE"].map((title) => {
+    return { title, width: title.length, isRagged: title === "STATE" };
   });
   const rows = points.map((point) => [
     point.id,
@@ -44,6 +54,7 @@ export function printPoints(points: readonly PointSummary[], terminal: Terminal)
     point.partitionCount,
     sizeText(point.sizeBytes),
     sizeText(point.uploadedBytes),
+    stateText(point),
   ]);
   printTable(terminal, columns, rows);
   const damaged = points.filter(({ isDamaged }) => isDamaged).map(({ id }) => `${id}`);
@@ -79,14 +90,14 @@ export function runningText(running: NonNullable<BackupStatus["running"]>): stri
 export async function checkPoint(flags: VerifyFlags, terminal: Terminal): Promise<void> {
   const { json: isJson = false, records: isDeep = false } = flags;
   const result = await withCatalog(flags, terminal, async ({ points, verify }) => {
-    const { id, sizeBytes: total } = findPoint(points, flags.point);
+    const { id, sizeBytes: total, exceptionCount } = findPoint(points, flags.point);
     using display = new OperationDisplay(terminal, { isJson });
     let done = 0;
     const progress = (bytes: number): void => {
       done += bytes;
       display.report({ type: "progress", unit: "bytes", done, total });
     };
-    return { id, ...(await verify(id, { isDeep, progress })) };
+    return { id, exceptionCount, ...(await verify(id, { isDeep, progress })) };
   });
   const { id, bytes, problems, isComplete } = result;
   if (isJson) terminal.print(JSON.stringify(result));
@@ -99,4 +110,7 @@ export async function checkPoint(flags: VerifyFlags, terminal: Terminal): Promis
   }
   const scope = isDeep ? "all records are intact" : "all objects exist (--records checks the data)";
   if (!isJson) terminal.print(`Backup point ${id}: ${sizeText(bytes)}, ${scope}`);
+  if (result.exceptionCount === 0) return;
+  const lack = `It lacks records of ${result.exceptionCount} partitions: see odradek backup list`;
+  throw new Failure(`Backup point ${id} is incomplete. ${lack}`);
 }

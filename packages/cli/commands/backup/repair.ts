@@ -65,7 +65,13 @@ export async function planCatalogRepair(
   const point = newest && (await readPoint(location, newest.object));
   const lineage = point ? lineageOf(decodeBackupImage(point.metadata)) : [];
   const ids = rebuilt.points.map(({ id }) => String(id));
-  if (point) warnings.push("Deleted points may reappear without data: run odradek backup verify");
+  if (point) {
+    warnings.push(
+      "Deleted points may reappear without data: run odradek backup verify",
+      "The holds are lost. No point expires for odradek.backup.retention.grace.ms: " +
+        "repeat odradek backup hold in that time",
+    );
+  }
   return {
     clusterId: location.clusterId,
     steps: [`Write a catalog with ${point ? counted("point", ids) : "no points"}`],

@@ -32,8 +32,10 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import { credentialRecord } from "../alter_user_scram_credentials.ts";
 import { newTopicRecords } from "../create_topics.ts";
 import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "../decision.ts";
+import { checkDeletion } from "../delete_topics.ts";
 import { checkNodes } from "../extensions/nodes.ts";
 import { newEpochRecords } from "../extensions/repairs.ts";
+import { withSweeps } from "../tiering/transitions.ts";
 import { jumpProducerIds } from "./producer_ids.ts";
 
 type CreateRequest = Request<typeof CreateCopy>;
@@ -52,10 +54,17 @@ export function decideCreateCopy(
   const records: MetadataRecordDraft[] = [];
   let image = next;
   if (existing !== undefined) {
-    const isReplaced = name === SCHEMAS_TOPIC && existing.id === request.replacedId;
-    if (!isReplaced) return { records, reply: findCopy(next, existing, request) };
+    const isCopy = copySourceOf(storedTopicConfigs(next, name)) !== undefined;
+    if (existing.id !== request.replacedId || (isCopy && name !== SCHEMAS_TOPIC)) {
+      return { records, reply: findCopy(next, existing, request) };
+    }
+    if (name !== SCHEMAS_TOPIC) {
+      const { config } = circumstances;
+      if (!config.value("delete.topic.enable")) throw new Refusal("TOPIC_DELETION_DISABLED");
+      checkDeletion(next, name, config);
+    }
     const removal = { type: "RemoveTopicRecord", topicId: existing.id } as const;
-    records.push(removal);
+    records.push(...withSweeps(next, [removal]));
     image = applyRecord(next, { ...removal, version: 0 });
   }
   checkNodes(next, EXTENSION_STATE.copySource.requires, circumstances);

@@ -1,4 +1,5 @@
-// Protects the state that Odradek keeps in cluster-wide broker configs from edits by clients.
+// Protects the state that Odradek keeps in cluster-wide broker configs from edits by clients, and
+// backups from a mistyped retention.
 
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { kindOf } from "@odradek/metadata/extensions/keys";
@@ -14,6 +15,9 @@ export interface BrokerConfigsChange extends ConfigsChange {
   readonly editedLists: readonly string[];
 }
 
+const BACKUP_RETENTION_KEY = "odradek.backup.retention.ms";
+const BACKUP_RETENTION_MS_MIN = 3_600_000;
+
 const PROBLEMS = new Map([
   [LEDGER_KEY, "only the controller may change it; odradek.balancing.enable=false stops new moves"],
   [MAINTENANCE_KEY, "change it with `odradek maintenance`"],
@@ -21,6 +25,7 @@ const PROBLEMS = new Map([
 
 export function checkClusterState(change: BrokerConfigsChange, config: ResolvedConfig): void {
   const { name, before, after, editedLists } = change;
+  checkBackupRetention(change, config);
   if (name !== "") return checkSingleBroker(change);
   for (const [key, remedy] of PROBLEMS) {
     if ((before.get(key) ?? "") === (after.get(key) ?? "") || isExempt(key, config)) continue;
@@ -30,6 +35,18 @@ export function checkClusterState(change: BrokerConfigsChange, config: ResolvedC
     const problem = `${key} holds the state of an operation in progress: ${remedy}`;
     throw new GuardViolation(problem, { kind: key, rule: "cluster-state", subject: key });
   }
+}
+
+/** Such a value is usually a number of days or hours. */
+function checkBackupRetention({ before, after }: ConfigsChange, config: ResolvedConfig): void {
+  const [key, value] = [BACKUP_RETENTION_KEY, after.get(BACKUP_RETENTION_KEY)];
+  if (value === undefined || value === before.get(key) || isExempt(key, config)) return;
+  const ms = Number(value);
+  if (!(ms >= 0 && ms < BACKUP_RETENTION_MS_MIN)) return;
+  const problem =
+    `${key}=${ms} is less than an hour, and would delete nearly all backups; the unit is ms, so ` +
+    "30 days are 2592000000";
+  throw new GuardViolation(problem, { kind: key, rule: "backup-retention", subject: key });
 }
 
 /** An operator repairs such a value without an exemption. */

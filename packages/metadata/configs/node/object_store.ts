@@ -2,7 +2,7 @@
 // of the first are those of Aiven's plugin for Kafka.
 
 import type { ResolvedConfig } from "../resolved_config.ts";
-import { BACKUP_STORE_KEYS, type StoreKeys, TIERED_STORE_KEYS } from "./object_store_keys.ts";
+import { BACKUP_STORE_KEYS, type ObjectStoreKeys, TIERED_STORE_KEYS } from "./object_store_keys.ts";
 import { refuseKeys } from "./refuse.ts";
 import { readS3Access, type S3Access } from "./s3_access.ts";
 
@@ -80,7 +80,10 @@ export function backupStoreId(config: ResolvedConfig): string {
 }
 
 /** Undefined if neither a bucket nor a root is set. Throws Fault "configuration". */
-export function readStore(config: ResolvedConfig, keys: StoreKeys): ObjectStoreConfig | undefined {
+export function readStore(
+  config: ResolvedConfig,
+  keys: ObjectStoreKeys,
+): ObjectStoreConfig | undefined {
   const [root, bucket] = [config.value(keys.root), config.value(keys.bucket)];
   if (root && bucket) {
     refuseKeys(config, [keys.bucket, keys.root], "set either the bucket or the root folder");

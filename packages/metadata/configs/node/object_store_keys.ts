@@ -36,8 +36,8 @@ export const BACKUP_STORE_KEYS = {
   attemptTimeout: "odradek.backup.storage.s3.api.call.attempt.timeout",
 } as const;
 
-export type StoreKeys = typeof TIERED_STORE_KEYS | typeof BACKUP_STORE_KEYS;
+export type ObjectStoreKeys = typeof TIERED_STORE_KEYS | typeof BACKUP_STORE_KEYS;
 
-export function credentialKeys(keys: StoreKeys): string[] {
+export function credentialKeys(keys: ObjectStoreKeys): string[] {
   return [keys.keyId, keys.secret, keys.sessionToken, keys.credentialsFile];
 }

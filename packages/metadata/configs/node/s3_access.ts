@@ -3,7 +3,7 @@
 import { Fault } from "@odradek/base";
 import type { BrokerConfigValue } from "../catalogue.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
-import { BACKUP_STORE_KEYS, type StoreKeys } from "./object_store_keys.ts";
+import { BACKUP_STORE_KEYS, type ObjectStoreKeys } from "./object_store_keys.ts";
 import { refuseKeys } from "./refuse.ts";
 
 interface AccessKeys {
@@ -25,7 +25,7 @@ export interface S3Access {
   /** It may contain a password. */
   readonly proxyUrl: string | undefined;
   readonly storageClass: string | undefined;
-  readonly encryption: NonNullable<BrokerConfigValue<StoreKeys["encryption"]>> | undefined;
+  readonly encryption: NonNullable<BrokerConfigValue<ObjectStoreKeys["encryption"]>> | undefined;
   readonly kmsKeyId: string | undefined;
   readonly callTimeoutMs: number | undefined;
   readonly attemptTimeoutMs: number | undefined;
@@ -34,7 +34,7 @@ export interface S3Access {
 const ARCHIVE_CLASSES = ["GLACIER", "DEEP_ARCHIVE"];
 
 /** Throws Fault "configuration". */
-export function readS3Access(config: ResolvedConfig, keys: StoreKeys): S3Access {
+export function readS3Access(config: ResolvedConfig, keys: ObjectStoreKeys): S3Access {
   const [endpoint, credentials] = [readEndpoint(config, keys), readCredentials(config, keys)];
   return {
     region: config.value(keys.region),
@@ -56,7 +56,7 @@ function isHttpUrl(text: string): boolean {
   return /^https?:\/\//.test(text) && URL.canParse(text);
 }
 
-function readEndpoint(config: ResolvedConfig, keys: StoreKeys): string | undefined {
+function readEndpoint(config: ResolvedConfig, keys: ObjectStoreKeys): string | undefined {
   const endpoint = config.value(keys.endpoint) || undefined;
   if (endpoint?.includes("@")) {
     // The message must not show the value.
@@ -67,7 +67,7 @@ function readEndpoint(config: ResolvedConfig, keys: StoreKeys): string | undefin
   refuseKeys(config, [keys.endpoint], "expected a URL such as https://minio.example.com:9000");
 }
 
-function readCredentials(config: ResolvedConfig, keys: StoreKeys): S3Access["credentials"] {
+function readCredentials(config: ResolvedConfig, keys: ObjectStoreKeys): S3Access["credentials"] {
   const [accessKeyId, secretAccessKey] = [config.value(keys.keyId), config.value(keys.secret)];
   if (accessKeyId && secretAccessKey) {
     const sessionToken = config.value(keys.sessionToken);
@@ -81,7 +81,7 @@ function readCredentials(config: ResolvedConfig, keys: StoreKeys): S3Access["cre
   return file ? { file } : undefined;
 }
 
-function readProxyUrl(config: ResolvedConfig, keys: StoreKeys): string | undefined {
+function readProxyUrl(config: ResolvedConfig, keys: ObjectStoreKeys): string | undefined {
   const text = config.value(keys.proxy);
   if (!text) return undefined;
   const url = isHttpUrl(text) ? new URL(text) : undefined;
@@ -102,7 +102,7 @@ function isDecodable(text: string): boolean {
   }
 }
 
-function readStorageClass(config: ResolvedConfig, keys: StoreKeys): string | undefined {
+function readStorageClass(config: ResolvedConfig, keys: ObjectStoreKeys): string | undefined {
   const name = config.value(keys.storageClass) || undefined;
   if (name === undefined || !ARCHIVE_CLASSES.includes(name.toUpperCase())) return name;
   const why = "objects of this class cannot be read without a restore";
@@ -111,7 +111,7 @@ function readStorageClass(config: ResolvedConfig, keys: StoreKeys): string | und
 
 function readEncryption(
   config: ResolvedConfig,
-  keys: StoreKeys,
+  keys: ObjectStoreKeys,
 ): Pick<S3Access, "encryption" | "kmsKeyId"> {
   const kmsKeyId = config.value(keys.kmsKeyId) || undefined;
   const encryption = config.value(keys.encryption) ?? (kmsKeyId ? "aws:kms" : undefined);

@@ -2,7 +2,7 @@
 // status command, so the two cannot disagree.
 
 import { unreadableMessage, unreadableRemedy } from "@odradek/metadata/extensions/messages";
-import { backupHealth } from "../../backup/health.ts";
+import { backupHealth, graceText } from "../../backup/health.ts";
 import { linkHealth } from "../../mirroring/health.ts";
 import { counted } from "../../texts.ts";
 import { tieredPartitions, tieringProblems } from "../../tiered/problems.ts";
@@ -13,8 +13,13 @@ export const stuckUploads: Rule = ({ logDirs }) => tieringProblems(tieredPartiti
 export const unhealthyBackups: Rule = ({ backups }) => {
   if (!backups) return [];
   const { state, summary, problem } = backupHealth(backups.status, backups.readMs);
-  if (state === "ok") return [];
   const common = { subject: "backups", files: ["features/backups.json"] };
+  const { grace } = backups.status;
+  if (state === "ok" && grace) {
+    const remedy = "if that is a mistake, correct odradek.backup.retention.ms before then";
+    return [{ ...common, severity: "warning", message: graceText(backups.status), remedy }];
+  }
+  if (state === "ok") return [];
   if (state === "none" && problem === undefined) {
     return [
       { ...common, severity: "warning", message: summary, remedy: "run odradek backup create" },

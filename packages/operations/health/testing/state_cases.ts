@@ -33,8 +33,8 @@ const rejecting: NodeVisit[] = way.nodes.map(({ node, visit }) => {
 const isolated = way.nodes.map((one) => ({ ...one, hasQuorum: one.node.id !== 2 }));
 const offsets = { error: "INVALID_REPLICATION_FACTOR", why: "too few brokers" } as const;
 const wanted = { offsets, named: undefined, isThere: false, isAutomatic: true };
-const schedule = { intervalMs: 0, retentionMs: 0, nextId: 1, needsFullPoint: false };
-const status = { ...schedule, points: [], running: null, problem: "AccessDenied" };
+const schedule = { intervalMs: 0, retentionMs: 0, nextId: 1, needsFullPoint: false, grace: null };
+const status = { ...schedule, points: [], exceptions: [], running: null, problem: "AccessDenied" };
 
 export const STATE_CASES: readonly RuleCase[] = [
   [

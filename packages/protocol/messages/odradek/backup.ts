@@ -2,7 +2,18 @@
 // Clients send theirs to the backup coordinator: the live broker with the lowest id among those
 // with `odradek.backup.enable`.
 
-import { api, array, boolean, int16, int32, string, struct, uuid } from "../../schema/mod.ts";
+import {
+  api,
+  array,
+  boolean,
+  bytes,
+  int8,
+  int16,
+  int32,
+  string,
+  struct,
+  uuid,
+} from "../../schema/mod.ts";
 import {
   BACKED_UP_GROUP,
   BACKED_UP_PARTITION,
@@ -17,7 +28,7 @@ const OUTCOME = {
   errorMessage: string.nullable().default(null),
 };
 
-/** The coordinator responds from memory. */
+/** The coordinator responds from memory, except once for an incomplete point. */
 export const DescribeBackups = api({
   key: 30_107,
   name: "DescribeBackups",
@@ -48,10 +59,14 @@ export const DescribeBackups = api({
     problem: string.nullable().default(null),
     /** Whether the newest point is damaged, or may share objects with one that is. */
     needsFullPoint: boolean.default(false).tag(0),
+    /** Present while an earlier, longer retention still applies. */
+    grace: struct({ retentionMs: quantity, untilMs: quantity }).nullable().default(null).tag(1),
+    /** The first few exceptions of the newest point, as sentences. */
+    exceptions: array(string).tag(2),
   },
 });
 
-/** Both changes are idempotent. */
+/** All changes are idempotent. */
 export const AlterBackups = api({
   key: 30_108,
   name: "AlterBackups",
@@ -64,6 +79,8 @@ export const AlterBackups = api({
     isDeletion: boolean.default(false),
     /** Whether the new point shares no objects with earlier ones. */
     isFull: boolean.default(false),
+    /** 1 holds the point, and -1 releases it. The other fields are then ignored. */
+    hold: int8.default(0).tag(0),
   },
   response: OUTCOME,
 });
@@ -109,6 +126,10 @@ export const BackUpPartitions = api({
       leaderEpoch: int32,
       /** The partition's manifest in the previous point. */
       previous: struct(OBJECT_REF).nullable(),
+      /** The rest of its state in that point. */
+      previousLog: struct(BACKED_UP_PARTITION).nullable().default(null).tag(0),
+      /** Whether the coordinator has found all objects of `previous` in a listing. */
+      isPreviousListed: boolean.default(false).tag(1),
     }),
   },
   response: {
@@ -126,6 +147,14 @@ export const BackUpPartitions = api({
       log: struct(BACKED_UP_PARTITION).nullable(),
       /** The bytes uploaded since the previous response. */
       uploadedBytes: quantity.default(0),
+      /** A failure of the store, which the upload in progress is retrying. */
+      delay: string.nullable().default(null).tag(0),
+      /** Whether `problem` is one of the store, and so says nothing about the partition. */
+      isStoreProblem: boolean.default(false).tag(1),
     }),
+    /** Identifies the broker's own bucket for backups; empty if they use that of tiered storage. */
+    storeId: string.default("").tag(0),
+    /** An HMAC of `runId` with `odradek.backup.secret`. */
+    secretProof: bytes.nullable().default(null).tag(1),
   },
 });

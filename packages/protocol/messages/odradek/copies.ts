@@ -40,7 +40,7 @@ export const CreateCopy = api({
     nextProducerId: int64,
     /** Zero: a random id. */
     topicId: uuid,
-    /** The id of the empty `_schemas` of a new cluster, which the copy replaces; otherwise zero. */
+    /** The id of a topic with this name that the copy replaces; otherwise zero. */
     replacedId: uuid,
     numPartitions: int32,
     replicationFactor: int16,

@@ -33,7 +33,9 @@ export class BackupPoints {
     try {
       for (const { object } of (await readCatalog(location)).points) {
         for (const partition of partitionsOf(location, await readPoint(location, object))) {
-          await Array.fromAsync(downloadPartition(partition, partition.startOffset, 65_536));
+          await Array.fromAsync(
+            downloadPartition(partition, partition.startOffset, { chunkBytes: 65_536 }),
+          );
         }
       }
     } catch (error) {

@@ -83,7 +83,7 @@ async function runToEnd(context: TieringContext, cluster: Cluster, request: Rest
     executeRestore({ cluster, signal, report: () => undefined }, expiring).catch((error) => {
       // An earlier attempt has opened the topic, but has not received the response.
       if (!request.topic || !/already exists/.test(`${error}`)) throw error;
-      return { topics: [], bytes: 0, cutTransactions: [] };
+      return { topics: [], bytes: 0, cutTransactions: [], skippedRanges: [] };
     });
   const interruption = new AbortController();
   const interrupt = () => interruption.abort(new Fault("network", "The restore is interrupted"));

@@ -1,5 +1,5 @@
-// Turns the bytes of a source's response into batches that a mirror's log and its followers accept,
-// and recognizes a batch again after compaction. Pure.
+// Turns the bytes of a source's response into batches that a mirror's log and its followers accept.
+// Pure.
 
 import { readMarker } from "@odradek/log/producers/markers";
 import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
@@ -17,17 +17,6 @@ export interface MirrorEnd {
   readonly lastEpoch: number;
   /** As `Mirror.firstEpoch`. */
   readonly firstEpoch: number;
-}
-
-/** What is kept of a batch to compare it with the source's. */
-export interface BatchFingerprint {
-  readonly crc: number;
-  readonly nextOffset: number;
-  readonly leaderEpoch: number;
-  readonly maxTimestamp: number;
-  /** The header fields that compaction keeps; undefined for the message formats before 0.11. */
-  readonly identity: string | undefined;
-  readonly isCleaned: boolean;
 }
 
 /** It limits the fillers, each pair of which needs a segment. */
@@ -78,33 +67,4 @@ function checkBatch(batch: Batch, next: number, firstEpoch: number): void {
 export function fillers(from: number, to: number, leaderEpoch: number): Batch[] {
   if (to > OFFSET_MAX) throw new Halt(`The source skips to offset ${to}; the limit is 2^43`);
   return [...fillerBatches(from, to, leaderEpoch)];
-}
-
-/** Whether compaction has removed records from these batches, or between them. */
-export function hasGaps(batches: readonly Batch[], fromOffset: number): boolean {
-  const records = batches.reduce((sum, batch) => sum + batch.recordCount, 0);
-  return records < (batches.at(-1)?.nextOffset ?? fromOffset) - fromOffset;
-}
-
-export function fingerprintOf(batch: Batch): BatchFingerprint {
-  const { crc, baseOffset, nextOffset, leaderEpoch, maxTimestamp } = batch;
-  const fields = [baseOffset, batch.producerId, batch.producerEpoch, batch.baseSequence];
-  const identity = batch.magic === MAGIC ? fields.join() : undefined;
-  const isCleaned = hasGaps([batch], baseOffset) || batch.deleteHorizonMs !== undefined;
-  return { crc, nextOffset, leaderEpoch, maxTimestamp, identity, isCleaned };
-}
-
-/** "unknown": compaction may explain the difference. */
-export function compareBatches(
-  own: BatchFingerprint,
-  source: BatchFingerprint,
-  isCompacted: boolean,
-): "same" | "different" | "unknown" {
-  // Compaction may convert the old message formats, and leaves no trace in them.
-  const isOldFormat = own.identity === undefined || source.identity === undefined;
-  if (isOldFormat && isCompacted && own.crc !== source.crc) return "unknown";
-  if (own.nextOffset !== source.nextOffset || own.identity !== source.identity) return "different";
-  if (source.leaderEpoch > own.leaderEpoch) return "different";
-  if (own.crc === source.crc) return "same";
-  return own.isCleaned || source.isCleaned ? "unknown" : "different";
 }

@@ -1,5 +1,6 @@
 // The pure rules of a mirror: which batches it accepts, when two logs differ, and its lag.
 
+import { compareBatches, fingerprintOf } from "@odradek/log/history/fingerprint";
 import { seededRandom } from "@odradek/base";
 import { textBatch } from "@odradek/log/testing/batches";
 import type { Batch } from "@odradek/protocol/records/batch";
@@ -8,7 +9,7 @@ import { Malformed } from "@odradek/protocol/wire/malformed";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Halt } from "../context.ts";
-import { compareBatches, mirroredBatches, fingerprintOf } from "./batches.ts";
+import { mirroredBatches } from "./batches.ts";
 import { compareRecords } from "./comparison.ts";
 import { FetchSizes } from "./fetch_sizes.ts";
 import { Lag } from "./lag.ts";

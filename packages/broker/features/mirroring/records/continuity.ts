@@ -1,6 +1,11 @@
 // Decides whether a source still continues a mirror's log. The check follows the fetch whose
 // records it admits: if the source has the mirror's last batch afterwards, it had it then too.
 
+import {
+  type BatchFingerprint,
+  compareBatches,
+  fingerprintOf,
+} from "@odradek/log/history/fingerprint";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Replica } from "../../../replica/replica.ts";
@@ -14,7 +19,6 @@ import {
   listOffset,
   type SourcePartition,
 } from "../source/partitions.ts";
-import { type BatchFingerprint, compareBatches, fingerprintOf } from "./batches.ts";
 
 export interface ContinuityCheck {
   readonly connection: SourceConnection;

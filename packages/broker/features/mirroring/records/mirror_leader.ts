@@ -2,6 +2,7 @@
 // response, and why it does not advance. One fetcher at a time calls it.
 
 import { safeInteger } from "@odradek/base";
+import { type BatchFingerprint, fingerprintOf, hasGaps } from "@odradek/log/history/fingerprint";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { PRODUCER_ID_RANGE, producerIdRange } from "@odradek/metadata/copies";
 import { issuedProducerIds, type MirrorLink, type Mirror } from "@odradek/metadata/mirroring/state";
@@ -17,13 +18,7 @@ import { failureText, Halt, type MirrorContext, updateMirror } from "../context.
 import { checked } from "../source/connection.ts";
 import type { SourceFetchResult, SourcePartition } from "../source/partitions.ts";
 import type { SourceCluster } from "../source/source_cluster.ts";
-import {
-  type BatchFingerprint,
-  fillers,
-  hasGaps,
-  mirroredBatches,
-  fingerprintOf,
-} from "./batches.ts";
+import { fillers, mirroredBatches } from "./batches.ts";
 import { checkContinuity, type ContinuityCheck, findLaterStart } from "./continuity.ts";
 import { Lag } from "./lag.ts";
 import { LocalLog } from "./local_log.ts";

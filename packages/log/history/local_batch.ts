@@ -1,0 +1,32 @@
+// Reads the fingerprint of a batch from the local segments of a log.
+
+import { Fault } from "@odradek/base";
+import { batchOf } from "@odradek/protocol/records/batch";
+import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { PartitionLog } from "../log.ts";
+import { whenWarm } from "../reading/cold.ts";
+import { type BatchFingerprint, fingerprintOf } from "./fingerprint.ts";
+
+/**
+ * Returns undefined if no intact local batch has the offset. Rejects with Fault if the disk fails.
+ */
+export async function localFingerprint(
+  log: PartitionLog,
+  offset: number,
+): Promise<BatchFingerprint | undefined> {
+  const lookup = (): BatchFingerprint | undefined => {
+    if (offset < log.localStartOffset || offset >= log.endOffset) return undefined;
+    const segment = log.segmentOf(offset);
+    const place = segment?.locate(offset);
+    if (segment === undefined || place === undefined) return undefined;
+    const batch = batchOf(segment.copy(place.position, place.sizeBytes));
+    return batch.isCrcValid() && batch.baseOffset <= offset ? fingerprintOf(batch) : undefined;
+  };
+  try {
+    return await whenWarm(log, lookup);
+  } catch (error) {
+    const isDamage = error instanceof Fault ? error.kind === "corrupt" : error instanceof Malformed;
+    if (!isDamage) throw error;
+    return undefined;
+  }
+}
