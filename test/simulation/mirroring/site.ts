@@ -45,6 +45,9 @@ const NAMES = ["a", "b", "c"] as const;
 export interface SiteOptions {
   readonly brokers?: number;
   readonly settings?: Properties;
+  /** Default with tiered storage: a new one. */
+  readonly bucket?: SimulatedBucket;
+  readonly isStopped?: boolean;
 }
 
 export class Site {
@@ -72,6 +75,7 @@ export class Site {
     this.world = world;
     this.name = name;
     this.settings = { ...defaultSettings(name, brokers), ...options.settings };
+    this.bucket = options.bucket;
     const tiered = this.settings["remote.log.storage.system.enable"] ? this.#storage() : undefined;
     const hooks = {
       propertiesOf: () => this.settings,
@@ -80,11 +84,13 @@ export class Site {
     this.nodes = new NodeSet(world, { brokers, hostPrefix: name, ...hooks });
     this.client = this.connect();
     this.context = { cluster: this.client, signal: new AbortController().signal, report() {} };
-    for (const machine of this.nodes.machines) machine.powerOn();
+    if (!options.isStopped) for (const machine of this.nodes.machines) machine.powerOn();
   }
 
   #storage(): NodeOptions["tiered"] {
-    const bucket = new SimulatedBucket({ clock: this.world.clock, random: this.world.chance() });
+    const { world } = this;
+    const bucket =
+      this.bucket ?? new SimulatedBucket({ clock: world.clock, random: world.chance() });
     this.bucket = bucket;
     const tuning = { cacheBytes: 1 << 20, blockBytes: 512, chunkBytes: 4096, partBytes: 4096 };
     const store = { clusterId: String(this.settings["cluster.id"]), tuning };
@@ -245,8 +251,11 @@ export class Site {
     await failOver(this.context, { link: this.#link });
   }
 
-  async resync(topic = TOPIC): Promise<void> {
-    const { obstacles, topicId, source } = await planResync(this.context, this.#link, { topic });
+  async resync(topic = TOPIC, discardWrites = false): Promise<void> {
+    const { obstacles, topicId, source } = await planResync(this.context, this.#link, {
+      topic,
+      discardWrites,
+    });
     if (obstacles.length > 0) throw new Error(obstacles.join("\n"));
     await alterLink(this.context, { link: this.#link, action: "resync", topicId, source });
   }

@@ -2,6 +2,7 @@
 
 import { CLIENT_BUGS } from "../client/planted_bugs.ts";
 import { GROUP_BUGS } from "../groups/planted_bugs.ts";
+import { HISTORY_BUGS } from "../histories/planted_bugs.ts";
 import { MIRROR_BUGS } from "../mirroring/planted_bugs.ts";
 import type { PlantedBug } from "../planted/planted_bug.ts";
 import {
@@ -100,6 +101,12 @@ export const SIMULATIONS = {
   mirroring: {
     load: async () => (await import("../mirroring/simulation.ts")).simulateMirroring,
     planted: MIRROR_BUGS,
+    plantedSeeds: 20,
+    hasReactors: true,
+  },
+  histories: {
+    load: async () => (await import("../histories/simulation.ts")).simulateHistories,
+    planted: HISTORY_BUGS,
     plantedSeeds: 20,
     hasReactors: true,
   },
