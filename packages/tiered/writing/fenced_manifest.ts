@@ -41,6 +41,7 @@ export class FencedManifest<Manifest> {
     await this.#writeFence();
     const { manifest, listed } = await readNewest(this.#log, this.#codec);
     this.#checkHighest(listed);
+    this.#checkUnused(listed);
     // Otherwise a predecessor's late manifest could become the newest, and name swept segments.
     await this.publish(manifest);
     return listed.some(({ term }) => term !== this.term);
@@ -89,6 +90,17 @@ export class FencedManifest<Manifest> {
     if (higher === undefined) return;
     const message = `Another writer has taken over the remote log with "${higher.key}"`;
     throw new StorageError("fenced", message, leaderEpochOf(higher.term));
+  }
+
+  /**
+   * After a rollback, a broker has its earlier epochs again. The manifests of that time would sort
+   * above this writer's, so it must take another term.
+   */
+  #checkUnused(listed: readonly ListedManifest[]): void {
+    const fence = this.#key(FENCE_SEQUENCE);
+    const used = listed.findLast(({ term, key }) => term === this.term && key !== fence);
+    if (used === undefined) return;
+    throw new StorageError("not leading", `An earlier writer has used the term of "${used.key}"`);
   }
 
   #key(sequence: number): string {

@@ -212,7 +212,7 @@ export class PartitionWriter {
       this.#deleteInBackground(this.#manifests.takeSuperseded());
       return result;
     } catch (error) {
-      if (hasKind(error, "fenced")) this.end(error);
+      if (hasKind(error, "fenced", "not leading")) this.end(error);
       else if (this.#manifests.hasPublished) this.end();
       throw error;
     }

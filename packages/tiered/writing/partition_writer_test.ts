@@ -169,6 +169,14 @@ for (const [kind, suffix] of [
   });
 }
 
+test("a term that a rollback has repeated is not used again", async (store) => {
+  (await store.broker().fill(4, 1)).close();
+  const leader = store.broker();
+  await leader.lead().catch(() => leader.lead());
+  await leader.append(4, 5);
+  assert.is((await store.broker(1).lead()).endOffset, 5);
+});
+
 test("an upload succeeds in a bucket that rejects deletions", async (store) => {
   const leader = store.broker();
   store.bucket.intercept = ({ kind }) => {

@@ -127,7 +127,11 @@ export class Administrator {
       (isFileCopy ? restore : rollBack)(disk, DATA, disks[i] ?? []);
     }
     own.history = history;
+    // A client ignores metadata with lower leader epochs than it has seen.
+    await own.site.client.close();
+    own.site.client = own.site.connect();
     own.label = `rollback${++this.#histories}`;
+    this.checker = "progress";
     await own.start();
     await confirmCopies(own.site);
     await own.adoptRebuiltLog();
@@ -145,10 +149,12 @@ export class Administrator {
     await this.#checkRecords();
   }
 
-  /** The documented remedy gives up the offsets that are in doubt. */
+  /** The documented remedies, the last of which gives up the offsets that are in doubt. */
   async #endHalt(): Promise<void> {
     const own = this.#own;
-    const reason = await own.haltReason();
+    let reason = await own.haltReason();
+    // Each restart raises the leader epoch, until it exceeds that of the abandoned history.
+    for (; reason?.includes("taken over"); reason = await own.haltReason()) await this.#restart();
     if (reason === undefined) return;
     this.#count("halt");
     const stored = /reaches offset (\d+)/.exec(reason)?.[1];

@@ -28,6 +28,7 @@ export interface Snapshot {
 
 export const DATA = "/data";
 const VALUE_LENGTH = 24;
+const PRODUCER_FAILURES_MAX = 3;
 
 export class Deployment {
   readonly site: Site;
@@ -48,10 +49,24 @@ export class Deployment {
   }
 
   async produce(topic: TopicName, count = between(this.#random, 1, 25)): Promise<void> {
+    const end = this.history[topic].size + count;
+    for (let failures = 0; this.history[topic].size < end; failures++) {
+      await this.#produceUntil(topic, end).catch((error: unknown) => {
+        // After a rollback, a new producer can have the id of one in tiered storage.
+        if (failures === PRODUCER_FAILURES_MAX) throw error;
+        this.site.world.transcript.note("producer", "fails", reason(error));
+      });
+    }
+  }
+
+  async #produceUntil(topic: TopicName, size: number): Promise<void> {
     await using producer = this.site.client.producer();
-    for (let i = 0; i < count; i++) {
+    while (this.history[topic].size < size) {
       const value = `${this.label}-${this.acknowledged++}`.padEnd(VALUE_LENGTH, ".");
       const { offset } = await producer.send({ ...partitionOf(topic), value });
+      const earlier = this.history[topic].get(offset);
+      const problem = () => `Offset ${offset} of ${topic} was acknowledged for ${earlier} before`;
+      this.site.world.expect(earlier === undefined, "acknowledged_records", problem);
       this.set(topic, new Map(this.history[topic]).set(offset, value));
     }
   }
@@ -89,7 +104,10 @@ export class Deployment {
 
   /** A leader that has noticed its rollback continues the records in the store. */
   async adoptRebuiltLog(): Promise<void> {
-    if ((await this.haltReason()) === undefined) this.set(TIERED, await this.#read(TIERED));
+    const isHalted = (await this.haltReason()) !== undefined;
+    const end = Math.max(-1, ...this.history.tiered.keys()) + 1;
+    const hasGrown = end > 0 && this.site.leader(TIERED).log.endOffset > end;
+    if (!isHalted || hasGrown) this.set(TIERED, await this.#read(TIERED));
   }
 
   async #read(topic: TopicName): Promise<Records> {

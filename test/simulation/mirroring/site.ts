@@ -54,8 +54,7 @@ export class Site {
   readonly world: World;
   readonly name: string;
   readonly nodes: NodeSet;
-  readonly client: Cluster;
-  readonly context: OperationContext;
+  client: Cluster;
   /** Read at each start of a node. */
   readonly settings: Record<string, unknown>;
   bucket: SimulatedBucket | undefined;
@@ -83,7 +82,6 @@ export class Site {
     };
     this.nodes = new NodeSet(world, { brokers, hostPrefix: name, ...hooks });
     this.client = this.connect();
-    this.context = { cluster: this.client, signal: new AbortController().signal, report() {} };
     if (!options.isStopped) for (const machine of this.nodes.machines) machine.powerOn();
   }
 
@@ -112,6 +110,10 @@ export class Site {
     const { clock, network } = this.world;
     const ports = { transport: network.transport("client"), clock, random: this.world.chance() };
     return new Cluster({ ...ports, ...timeouts, bootstrap: this.nodes.addresses, onWarning() {} });
+  }
+
+  get context(): OperationContext {
+    return { cluster: this.client, signal: new AbortController().signal, report() {} };
   }
 
   get admin(): Cluster["admin"] {

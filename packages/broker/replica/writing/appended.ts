@@ -31,11 +31,14 @@ export function appendedBefore(
   { producerId, maxTimestamp }: Batch,
   replica: { readonly log: PartitionLog; isSourceEpoch(batchEpoch: number): boolean },
 ): Appended {
-  const { logStartOffset, epochs } = replica.log;
-  // A producer that started before this log was copied can have the id of one at the source. Unlike
-  // a retry, its batch has another timestamp. The error makes it continue in a new producer epoch.
-  if (maxTimestamp !== timestamp && replica.isSourceEpoch(epochs.epochAt(lastOffset))) {
-    const cause = `A producer of another cluster wrote to this partition with id ${producerId}`;
+  const { logStartOffset, localStartOffset, epochs } = replica.log;
+  // A producer can have the id of one whose batch was copied from a source, or that tiered storage
+  // has kept across a rollback. Unlike a retry, its batch has another timestamp. The error makes it
+  // continue in a new producer epoch.
+  const isRemote = lastOffset >= logStartOffset && lastOffset < localStartOffset;
+  const mayBeForeign = isRemote || replica.isSourceEpoch(epochs.epochAt(lastOffset));
+  if (maxTimestamp !== timestamp && mayBeForeign) {
+    const cause = `An earlier producer wrote to this partition with id ${producerId}`;
     throw new Refusal("OUT_OF_ORDER_SEQUENCE_NUMBER", `${cause}: restart this producer`);
   }
   return {
