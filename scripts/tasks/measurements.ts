@@ -274,6 +274,17 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--mb 32 --rounds 1 --phase-ms 200"], seconds: 15 },
   },
   {
+    name: "bench-backup-points",
+    purpose: "Measures requests, verification and restore after many small incremental backups",
+    module: "test/backup/points_bench.ts",
+    usage: "[--partitions N] [--points N] [--changed-percent N] [--delay-ms N]",
+    details:
+      "By default a quarter of 1,000 partitions changes before each of 100 points. Requests to " +
+      "the in-memory S3 server take 30 ms during verification and restore. It runs for 15 minutes.",
+    needs: ["Linux"],
+    smoke: { runs: ["--partitions 8 --points 5 --delay-ms 1"], seconds: 20 },
+  },
+  {
     name: "bench-tiered",
     purpose: "Measures tiered storage: remote reads beside Kafka, latency, rebuilds and memory",
     module: "test/tiered/bench/main.ts",

@@ -1,4 +1,4 @@
-// A bucket on MinIO, the clusters that back up to it, and the commands that an operator runs.
+// A bucket, the clusters that back up to it, and the commands that an operator runs.
 
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -6,11 +6,15 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { connect, unwrap } from "@odradek/client";
+import type { BackupVerification } from "@odradek/operations/backup/backups";
 import type { RestoreResult } from "@odradek/operations/restore/records";
 import type { PointSummary } from "@odradek/protocol/schemas/backup";
 import type { TestCluster } from "../harness/cluster.ts";
 import type { Minio } from "../harness/minio.ts";
 import { ODRADEK_COMMAND } from "../harness/processes.ts";
+
+/** The part of an S3 server that the drill uses. */
+export type Store = Pick<Minio, "config" | "keys">;
 
 /** The configuration of a cluster that is restored into. */
 export const NEW_CLUSTER_ID = "cluster.id=AAAAAAAAQACAAAAAAAAAAg";
@@ -20,13 +24,37 @@ const SECRET = randomBytes(32).toString("hex");
 export const commandPids = new Set<number>();
 
 /** Clusters with different prefixes do not see each other's backups. */
-export function backupConfig(minio: Minio, prefix: string): string[] {
+export function backupConfig(store: Pick<Store, "config">, prefix: string): string[] {
   const keys = ["odradek.backup.enable=true", `odradek.backup.secret=${SECRET}`];
-  return [...minio.config, `rsm.config.key.prefix=${prefix}/`, ...keys];
+  return [...store.config, `rsm.config.key.prefix=${prefix}/`, ...keys];
 }
 
 export function backUp(nodes: TestCluster): Promise<PointSummary> {
   return odradek(nodes, ["backup", "create"]);
+}
+
+/** Checks all records, by default of the newest point. It also resolves if it finds damage. */
+export function verify(
+  nodes: TestCluster,
+  flags: readonly string[] = [],
+): Promise<BackupVerification> {
+  return odradek<BackupVerification>(nodes, ["backup", "verify", "--records", ...flags]).catch(
+    (error: { code?: number; stdout?: string }) => {
+      const result = error.code === 1 && error.stdout ? JSON.parse(error.stdout) : undefined;
+      if (result?.problems?.length > 0) return result;
+      throw error;
+    },
+  );
+}
+
+/** The flags with which a command reads the bucket itself. */
+export async function bucketFlags(
+  nodes: TestCluster,
+  config: readonly string[],
+): Promise<string[]> {
+  const file = join(nodes.folder, "bucket.properties");
+  await writeFile(file, config.join("\n"));
+  return ["--config", file];
 }
 
 /** `config` is the `backupConfig` of the source. */
@@ -35,9 +63,7 @@ export async function restore(
   config: readonly string[],
   flags: readonly string[] = [],
 ): Promise<RestoreResult> {
-  const file = join(target.folder, "bucket.properties");
-  await writeFile(file, config.join("\n"));
-  const args = ["restore", "--config", file, "--execute", ...flags];
+  const args = ["restore", ...(await bucketFlags(target, config)), "--execute", ...flags];
   return (await odradek<{ result: RestoreResult }>(target, args)).result;
 }
 
