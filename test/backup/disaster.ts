@@ -7,20 +7,32 @@ import { describeBackups } from "@odradek/operations/backup/backups";
 import { fetchLog, recordsOf } from "../harness/wire/partition_log.ts";
 import { untilHealthy } from "../harness/health.ts";
 import { CLUSTER_ID } from "../harness/layout.ts";
-import type { Minio } from "../harness/minio.ts";
 import { ensureTopics } from "../harness/topics.ts";
 import type { Verdicts } from "../harness/verdicts.ts";
 import { pause, until } from "../harness/wait.ts";
 import { readWithClient } from "../tiered/faults/readers.ts";
 import { PARTITIONS, TOPIC, TransactionWriter } from "../tiered/faults/writer.ts";
 import { MB, megabytes, progress } from "../tiered/progress.ts";
-import { backUp, backupConfig, limitRate, NEW_CLUSTER_ID, restore } from "./bucket.ts";
+import {
+  backUp,
+  backupConfig,
+  bucketFlags,
+  limitRate,
+  NEW_CLUSTER_ID,
+  restore,
+  type Store,
+  verify,
+} from "./bucket.ts";
 import { GROUP_TOPIC, type Group, HALF, readFirstHalf, readSecondHalf } from "./groups.ts";
 import { KEYED_TOPIC, KeyedWriter } from "./keyed_writer.ts";
+import { LARGE_TOPIC, largeSegmentDifferences, writeLargeSegment } from "./large_segment.ts";
 import { addUserAndSchemas, readUserAndSchemas, type Site, startSite } from "./site.ts";
+import type { StoreProxy } from "./store_proxy.ts";
 
 export interface DisasterOptions {
-  readonly minio: Minio;
+  readonly store: Store;
+  /** It is the `store`, if the drill imitates the behaviours of other stores. */
+  readonly proxy: StoreProxy | undefined;
   readonly verdicts: Verdicts;
   readonly groups: readonly Group[];
   /** The size of the transactions before the second backup. */
@@ -37,7 +49,7 @@ const DOUBLING_MS = 200_000;
 const BACKUP_SECONDS = 5;
 
 export async function drillDisaster(options: DisasterOptions): Promise<void> {
-  const config = backupConfig(options.minio, "disaster");
+  const config = backupConfig(options.store, "disaster");
   let drill: Drill;
   {
     await using source = await startSite(3, config);
@@ -66,7 +78,7 @@ class Drill {
 
   async prepare(): Promise<void> {
     const { nodes, cluster } = this.#source;
-    const { groups, bytes } = this.#options;
+    const { groups, bytes, proxy, verdicts } = this.#options;
     const segmentBytes = Math.max(MB, Math.floor(bytes / PARTITIONS / 16));
     const configs = {
       "remote.storage.enable": "true",
@@ -75,12 +87,22 @@ class Drill {
       "min.insync.replicas": "2",
     };
     const tiered = { name: TOPIC, partitions: PARTITIONS, configs };
-    await ensureTopics(cluster.admin, [tiered, KEYED_TOPIC, { name: OPEN_TOPIC, partitions: 1 }]);
+    const open = { name: OPEN_TOPIC, partitions: 1 };
+    await ensureTopics(cluster.admin, [tiered, KEYED_TOPIC, LARGE_TOPIC, open]);
+    await writeLargeSegment(cluster);
     await readFirstHalf(nodes, groups);
     await addUserAndSchemas(this.#source);
     await this.#keyed.send("erased", "only in the first backup");
     await this.#writer.write(bytes / 2);
     progress(`the first backup has ${megabytes((await backUp(nodes)).sizeBytes)}`);
+    if (proxy !== undefined) {
+      const large = unwrap(
+        (await cluster.admin.describeTopics([LARGE_TOPIC.name])).get(LARGE_TOPIC.name),
+      );
+      const { length } = proxy.backupUploads.filter((key) => key.includes(`/${large.topicId}/`));
+      verdicts.add("the large segment is uploaded once", length === 1, `${length} uploads`);
+      if (proxy.has("archive")) await this.#archiveSegments(proxy);
+    }
     await this.#writer.write(bytes / 2);
   }
 
@@ -98,6 +120,7 @@ class Drill {
     const operate = async (): Promise<void> => {
       await this.#keyed.erase("erased");
       await this.#backUpWithKill();
+      await this.#verify();
       await this.#restoreTopic();
     };
     const settings = { transactionalId: OPEN_TOPIC, transactionTimeoutMs: 900_000 };
@@ -109,9 +132,9 @@ class Drill {
   }
 
   async restoreCluster(count: number): Promise<void> {
-    const { minio, config, verdicts, groups } = this.#options;
+    const { store, config, verdicts, groups } = this.#options;
     const { committed, keyedEnd, userAndSchemas } = this.#before;
-    const sourceKeys = async () => new Set((await minio.keys()).filter(isOfSource));
+    const sourceKeys = async () => new Set((await store.keys()).filter(isOfSource));
     progress(`restoring into a cluster of ${count}`);
     await using target = await startSite(count, [...config, NEW_CLUSTER_ID]);
     const keys = await sourceKeys();
@@ -127,6 +150,7 @@ class Drill {
     verdicts.none("no aborted record is visible", [...read.difference(this.#writer.committed)]);
     const differences = await this.#keyed.differences(target.cluster, keyedEnd);
     verdicts.none("no key is lost or resurrected", differences);
+    verdicts.none("the large segment is intact", await largeSegmentDifferences(target.cluster));
     const seen = await readUserAndSchemas(target);
     verdicts.add("the user authenticates, and schema ids resolve", seen === userAndSchemas, seen);
     await readSecondHalf(target.nodes, groups, verdicts);
@@ -135,6 +159,33 @@ class Drill {
     await writer.write(1);
     verdicts.add("transactions commit", writer.committed.size > 0, `${writer.bytes} bytes`);
     verdicts.none("the backup is unchanged", [...keys.symmetricDifference(await sourceKeys())]);
+  }
+
+  /** The segments stay archived, so the later restores fail if a point still needs one. */
+  async #archiveSegments(proxy: StoreProxy): Promise<void> {
+    const { nodes, cluster } = this.#source;
+    const { verdicts } = this.#options;
+    const backUpAgain = async (what: string): Promise<void> => {
+      const { uploadedBytes, sizeBytes } = await backUp(nodes);
+      verdicts.add(what, uploadedBytes >= sizeBytes, `${uploadedBytes} of ${sizeBytes} bytes`);
+    };
+    await proxy.archiveBackupSegments({ isListed: false });
+    const { problems } = await verify(nodes);
+    const isReported = problems.some((problem) => problem.includes("is archived"));
+    verdicts.add("verify reports archived segments", isReported, `${problems.length} problems`);
+    const isDamaged = (await describeBackups(cluster))?.points.at(-1)?.isDamaged === true;
+    verdicts.add("their point is marked as damaged", isDamaged, `${isDamaged}`);
+    await backUpAgain("the next point uploads them again");
+    await proxy.archiveBackupSegments({ isListed: true });
+    await backUpAgain("a point uploads segments again that are listed as archived");
+  }
+
+  async #verify(): Promise<void> {
+    const { nodes } = this.#source;
+    const { config, verdicts } = this.#options;
+    verdicts.none("the cluster verifies the backup", (await verify(nodes)).problems);
+    const { problems } = await verify(nodes, await bucketFlags(nodes, config));
+    verdicts.none("verify --config verifies it", problems);
   }
 
   /** Kills the leader with the lowest id, which usually is also the backup coordinator. */

@@ -9,12 +9,11 @@ import { AUTHORIZER } from "../data_directory/archives.ts";
 import { ALL_FEATURES, type Contents, readContents } from "../data_directory/contents.ts";
 import { KEEP_ALL } from "../data_directory/keep_all.ts";
 import { formatCluster, startCluster, type TestCluster } from "../harness/cluster.ts";
-import type { Minio } from "../harness/minio.ts";
 import { runCommand } from "../harness/run_command.ts";
 import type { Verdicts } from "../harness/verdicts.ts";
 import { eventually } from "../harness/wait.ts";
 import { readSchemas, releaseLayout } from "../released/layout.ts";
-import { backUp, backupConfig, NEW_CLUSTER_ID, restore } from "./bucket.ts";
+import { backUp, backupConfig, NEW_CLUSTER_ID, restore, type Store } from "./bucket.ts";
 
 /** The paths of the facts that may differ: see "What is restored" in docs/recover/backup.md. */
 const EXEMPT = [
@@ -35,8 +34,8 @@ interface Rebuilt {
 }
 
 /** `archive` is a compressed tar file with one directory. */
-export async function drillRelease(minio: Minio, archive: string, verdicts: Verdicts) {
-  const bucket = backupConfig(minio, "released");
+export async function drillRelease(store: Store, archive: string, verdicts: Verdicts) {
+  const bucket = backupConfig(store, "released");
   const layout = { ...(await releaseLayout(ALL_FEATURES)), nodes: 1, quorum: "dynamic" } as const;
   const config = [...KEEP_ALL, ...AUTHORIZER];
   let expected: Contents;

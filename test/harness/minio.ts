@@ -6,6 +6,7 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import * as http from "node:http";
 import * as https from "node:https";
 import { delimiter, join } from "node:path";
+import type { S3Client } from "@aws-sdk/client-s3";
 import type { S3Options } from "@odradek/tiered/objects/s3";
 import { removeFolder, temporaryFolder } from "./folders.ts";
 import { freePort, LOOPBACK } from "./ports.ts";
@@ -25,9 +26,9 @@ export interface Minio extends AsyncDisposable {
   start(): Promise<void>;
 }
 
-const BUCKET = "odradek";
-const REGION = "us-east-1";
-const CREDENTIALS = { accessKeyId: "odradek", secretAccessKey: "odradek-secret" };
+export const BUCKET = "odradek";
+export const REGION = "us-east-1";
+export const CREDENTIALS = { accessKeyId: "odradek", secretAccessKey: "odradek-secret" };
 const ENVIRONMENT = {
   MINIO_ROOT_USER: CREDENTIALS.accessKeyId,
   MINIO_ROOT_PASSWORD: CREDENTIALS.secretAccessKey,
@@ -56,6 +57,12 @@ export function s3Config(endpoint: string): string[] {
   ];
 }
 
+export async function keysOf(client: S3Client): Promise<string[]> {
+  const { paginateListObjectsV2 } = await import("@aws-sdk/client-s3");
+  const pages = await Array.fromAsync(paginateListObjectsV2({ client }, { Bucket: BUCKET }));
+  return pages.flatMap(({ Contents = [] }) => Contents.map(({ Key = "" }) => Key));
+}
+
 /** PEM strings. */
 export interface MinioTls {
   readonly ca: string;
@@ -63,7 +70,17 @@ export interface MinioTls {
   readonly key: string;
 }
 
-export async function startMinio(tls?: MinioTls): Promise<Minio> {
+interface ServerOptions {
+  readonly folder: string;
+  readonly port: number;
+  readonly tls: MinioTls | undefined;
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+export async function startMinio(
+  tls?: MinioTls,
+  environment: NodeJS.ProcessEnv = {},
+): Promise<Minio> {
   const binary = minioBinary();
   if (binary === undefined) throw new Error("MinIO is missing: put minio on PATH, or set MINIO");
   // Nodes inherit this.
@@ -74,7 +91,8 @@ export async function startMinio(tls?: MinioTls): Promise<Minio> {
     region: REGION,
     credentials: CREDENTIALS,
   };
-  let server = await startServer(binary, { folder, port, tls });
+  const serverOptions = { folder, port, tls, environment };
+  let server = await startServer(binary, serverOptions);
   const sdk = await import("@aws-sdk/client-s3");
   const client = new sdk.S3Client({
     ...structuredClone(access),
@@ -86,12 +104,7 @@ export async function startMinio(tls?: MinioTls): Promise<Minio> {
     port,
     options: { ...access, bucket: BUCKET, isPathStyle: true, allowsInstanceMetadata: false },
     config: s3Config(access.endpoint),
-    keys: async () => {
-      const pages = await Array.fromAsync(
-        sdk.paginateListObjectsV2({ client }, { Bucket: BUCKET }),
-      );
-      return pages.flatMap(({ Contents = [] }) => Contents.map(({ Key = "" }) => Key));
-    },
+    keys: () => keysOf(client),
     uploads: async () => {
       const root = join(folder, "data/.minio.sys/multipart");
       const paths = await readdir(root, { recursive: true });
@@ -101,7 +114,7 @@ export async function startMinio(tls?: MinioTls): Promise<Minio> {
       return paths.filter((path) => path.endsWith("xl.meta") && isWritten(path));
     },
     stop: () => server.kill(),
-    start: async () => void (server = await startServer(binary, { folder, port, tls })),
+    start: async () => void (server = await startServer(binary, serverOptions)),
     [Symbol.asyncDispose]: async () => {
       client.destroy();
       await server.kill();
@@ -112,7 +125,7 @@ export async function startMinio(tls?: MinioTls): Promise<Minio> {
 
 async function startServer(
   binary: string,
-  { folder, port, tls }: { folder: string; port: number; tls: MinioTls | undefined },
+  { folder, port, tls, environment }: ServerOptions,
 ): Promise<NodeProcess> {
   if (tls !== undefined) {
     await mkdir(join(folder, "certs"), { recursive: true });
@@ -124,7 +137,7 @@ async function startServer(
   const command = [binary, "server", join(folder, "data"), ...flags];
   const server = await startCommand(command, {
     port,
-    environment: ENVIRONMENT,
+    environment: { ...ENVIRONMENT, ...environment },
     readyLine: /API: /,
   });
   await eventually(async () => {
