@@ -21,6 +21,7 @@ const SEEDS: Readonly<Record<string, SeedCounts>> = {
   "cluster --tiered": { scheduled: 300, ci: 8, failed: [31014] },
   "cluster --backup": { scheduled: 100, ci: 6 },
   mirroring: { scheduled: 100, ci: 15 },
+  histories: { scheduled: 100, ci: 8 },
   node: { scheduled: 200, ci: 25, failed: [31023] },
   queues: { scheduled: 200, ci: 25, failed: [4411, 9102, 9134] },
   controllers: { scheduled: 100, ci: 25, failed: [3, 9109, 9116, 9128, 20032] },
@@ -182,11 +183,16 @@ export const FAULT_TASKS: readonly Task[] = [
     purpose: "Backs up a cluster under load and a release's data to MinIO, and restores them",
     module: "test/backup/main.ts",
     usage:
-      "[--only disaster|released] [--mb N] [--targets NODES,…] [--clients NAME,…] [--archive FILE]",
-    details: "--archive is a tar file of one node's directory. By default it is that of 0.3.0.",
+      "[--only disaster|released] [--mb N] [--targets NODES,…] [--clients NAME,…] " +
+      "[--archive FILE] [--store minio|seaweedfs] [--behaviours all|NAME,…]",
+    details:
+      "--archive is a tar file of one node's directory. By default it is that of 0.3.0. " +
+      "SeaweedFS needs `weed` on PATH, or WEED. --behaviours puts a proxy before MinIO that " +
+      "imitates other stores: no-delete, slow-complete, slow-down, sse, archive, conflict and " +
+      "hung-put.",
     needs: ["MinIO", "Kafka", "kcat", "Go"],
     smoke: { runs: ["--only released"], seconds: 25 },
-    scheduled: [""],
+    scheduled: ["", "--only disaster --behaviours all --mb 64"],
   },
   {
     name: "report",

@@ -27,22 +27,6 @@ export const HISTORY_BUGS: readonly PlantedBug[] = [
     says: "Another history",
   },
   {
-    name: "term_used_again",
-    file: "packages/tiered/writing/fenced_manifest.ts",
-    text: "if (used === undefined) return;",
-    instead: "return;",
-    caughtBy: ["backup_progress", "acknowledged_records"],
-    seed: 16,
-  },
-  {
-    name: "abandoned_producer_deduplicates",
-    file: "packages/broker/replica/writing/appended.ts",
-    text: "isRemote || ",
-    instead: "",
-    caughtBy: ["acknowledged_records", "restored_points"],
-    seed: 36,
-  },
-  {
     name: "damaged_segment_stops_backups",
     file: "packages/broker/features/backup/log_upload.ts",
     text: "if (++this.#damagedReads < DAMAGED_READS_MAX) return;",

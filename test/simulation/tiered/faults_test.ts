@@ -3,13 +3,20 @@
 
 import { isFull } from "@odradek/broker/directories/free_space";
 import { unwrap } from "@odradek/client";
+import { textBatch } from "@odradek/log/testing/batches";
 import { FENCE_SEQUENCE, manifestKey, termOf } from "@odradek/tiered/format/keys";
 import { repairManifest } from "@odradek/tiered/repair/manifest_repair";
 import { partitionPrefixes } from "@odradek/tiered/testing/inspect";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { backUp, restore, rollBack } from "../cluster/outages/backups.ts";
-import { BATCH_BYTES, PARTITION, TieredCluster, type TieredOptions } from "./tiered_cluster.ts";
+import {
+  BATCH_BYTES,
+  PARTITION,
+  TieredCluster,
+  type TieredOptions,
+  valueAt,
+} from "./tiered_cluster.ts";
 
 const test = suite("tiered faults");
 
@@ -154,6 +161,19 @@ test("a restart does not end a halt, although the log has grown past the store",
     await cluster.pass(3000);
     assert.equal([cluster.status.uploadedOffset, cluster.status.localStartOffset], [-1, 10]);
   }
+});
+
+test("a repeated producer id is not taken for a retry of a remote batch", async () => {
+  const cluster = await TieredCluster.start();
+  const timestamp = Math.floor(cluster.world.clock.now());
+  const header = { producerId: 7, producerEpoch: 0, baseSequence: 0, timestamp };
+  await cluster.produce(1, header);
+  await cluster.produce(11);
+  await cluster.tiered();
+  assert.is(await cluster.append(textBatch([valueAt(0)], header).bytes), 0);
+  const other = textBatch(["other"], { ...header, timestamp: timestamp + 1 });
+  const failure = await cluster.append(other.bytes).catch((error) => error.actual);
+  assert.is(failure, "OUT_OF_ORDER_SEQUENCE_NUMBER");
 });
 
 test("a start before the objects are copied hides no remote record", async () => {
