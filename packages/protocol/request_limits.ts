@@ -35,6 +35,8 @@ const EXCEPTIONS: readonly [limit: number, names: string][] = [
   // The members or tasks of one group.
   [100_000, "StreamsGroupHeartbeat"],
   [50_000, "LeaveGroup SyncGroup StreamsGroupTopologyDescriptionUpdate"],
+  // One request of `leader-election --election-type most-complete`.
+  [FEW_ELEMENTS, "ElectLeaders.elections ElectLeaders.considered"],
   // These do not grow with the cluster.
   [LOWEST_LIMIT, "protocols"],
   [FEW_ELEMENTS, "components renewers owners clientTags featureUpdates resourceTypes"],

@@ -148,7 +148,7 @@ class PointSearch {
     if (next === undefined) return undefined;
     const after = await this.#read(next);
     const [earlier, later] = [before && this.#topicOf(before), this.#topicOf(after)];
-    if (later === undefined) return before;
+    if (later === undefined) return before ?? (await this.#oldest(newestFirst));
     if (earlier === undefined) return after;
     const isUsable =
       earlier.topicId === later.topicId &&
@@ -156,6 +156,11 @@ class PointSearch {
       !isCompacted(after, later) &&
       exceptionsOf(after, this.#criteria).length === 0;
     return isUsable ? after : before;
+  }
+
+  /** A topic that was restored or mirrored has records from before its creation. */
+  async #oldest(newestFirst: readonly CatalogEntry[]): Promise<BackupPoint | undefined> {
+    return await this.newest(newestFirst.toReversed());
   }
 
   async warnOfEarlier(point: BackupPoint, older: readonly CatalogEntry[]): Promise<void> {

@@ -116,7 +116,7 @@ function find(image: ClusterImage, name: string, number: number): Found {
 type Elect = (found: Found) => MetadataRecordDraft;
 
 function byDesignation(ground: ElectionGround, all: TopicPartitions["designations"]): Elect {
-  const byPartition = new Map(all?.partitions.map((one) => [one.partition, one] as const));
+  const byPartition = new Map(all?.elections.map((one) => [one.partition, one] as const));
   return (found) => {
     const designation = byPartition.get(found.partition.partition);
     if (!all || !designation) throw new Refusal("INVALID_REQUEST", "No replica is designated");

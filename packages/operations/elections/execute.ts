@@ -22,7 +22,8 @@ interface ElectionOutcome extends TopicPartition {
   readonly error: BrokerRefused | undefined;
 }
 
-const ELECTIONS_PER_REQUEST = 1000;
+/** A request may name 1,000 replicas. */
+const ELECTIONS_PER_REQUEST = 50;
 
 /** Elects all that it can, and then throws OperationFailed if a partition is still offline. */
 export async function executeRecovery(
@@ -70,7 +71,7 @@ function designate(
       partitions: some.map(({ partition }) => partition),
       designations: {
         topicId,
-        partitions: some.map(({ partition, candidate, leaderEpoch, replicas }) => ({
+        elections: some.map(({ partition, candidate, leaderEpoch, replicas }) => ({
           partition,
           leader: candidate ?? -1,
           leaderEpoch,

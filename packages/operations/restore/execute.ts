@@ -8,6 +8,7 @@ import { restoreGroups } from "./groups.ts";
 import { findRestoreWork } from "./plan.ts";
 import { type CreatedCopy, restoreRecords, type RestoreResult } from "./records.ts";
 import { holdSource, whenSaved } from "./replacement.ts";
+import { checkRecords } from "./replacement_checks.ts";
 import { persist } from "./requests.ts";
 import { changeConfigs } from "./resumed_configs.ts";
 import { restoreAccess, restoreConfigs } from "./settings.ts";
@@ -26,6 +27,9 @@ export async function executeRestore(
   if (plan.obstacles.length > 0) throw new OperationFailed(plan.obstacles.join("\n"));
   const total = topics.reduce((sum, { stored }) => sum + stored.partitions.length, 0);
   const needsSaving = replaced !== undefined && request.discardWrites !== true;
+  if (replaced !== undefined && request.allowIncomplete !== true) {
+    await checkRecords(context, request.source, topics);
+  }
   const hasHeld = needsSaving && (await holdSource(context, request.source));
   const created: CreatedCopy[] = [];
   let done = 0;

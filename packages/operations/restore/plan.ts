@@ -16,6 +16,7 @@ import { assessExpiry, findExpiring, retentionOf } from "./expiry.ts";
 import { planGroups } from "./groups.ts";
 import { type ExistingTopic, findExistingTopics, onlyParts } from "./parts.ts";
 import { planReplacement, type ReplacedTopic } from "./replacement.ts";
+import { groupObstacles } from "./replacement_checks.ts";
 import { exceptionsOf, restoresOffsets } from "./selection.ts";
 import { planSettings, type RestoredSettings } from "./settings.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
@@ -141,6 +142,7 @@ async function planWithTopics(
   const { name = "", replacedId: topicId = ZERO_UUID } = topics[0]?.creation ?? {};
   const isReplacing = request.replace && topicId !== ZERO_UUID && topics[0]?.state === "new";
   const replaced = isReplacing ? { name, topicId } : undefined;
+  if (replaced) findings.obstacles.push(...(await groupObstacles(cluster, groups)));
   const steps = replaced
     ? [await planReplacement(cluster, { ...request, ...replaced }, findings)]
     : [];

@@ -116,7 +116,8 @@ export async function whenSaved<T>(
       await holdBackup(cluster, pointId);
       const message =
         `Backup point ${pointId} is held, and has the records of the replaced topic. To get ` +
-        `them, run odradek restore --topic ${topic.name} --point ${pointId} --as NAME`;
+        `them, run odradek restore --config FILE --topic ${topic.name} --point ${pointId} ` +
+        "--as NAME, or with --replace instead of --as to undo this restore";
       report({ type: "warning", message });
     }
     return await replace();

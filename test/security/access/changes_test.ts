@@ -119,6 +119,8 @@ test("each API of a broker that takes topic ids has a row with an id", () => {
       !["CreateCopy", "AppendCopy", "CompleteCopy"].includes(api.name) &&
       // So does mirroring. A resync is authorized by name, and a verification returns no records.
       !["AlterMirror", "VerifyMirror"].includes(api.name) &&
+      // An election needs Alter on the cluster. Its id only confirms the topic that it names.
+      api.name !== "ElectLeaders" &&
       hasField(api.request.type, "topicId") &&
       // Its ids only report what the member already owns; it subscribes by name. As in Kafka, they
       // select no data and are not authorized.

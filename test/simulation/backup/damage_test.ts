@@ -29,6 +29,8 @@ for (const suffix of ["log", "index"]) {
     }
     assert.is((await backups.create()).uploadedBytes, 0);
     await backups.expectRecords(4, 0, 12);
+    const marks = (await backups.status()).points.map(({ isDamaged }) => isDamaged);
+    assert.equal(marks, [true, true, false, false]);
     assert.is(cluster.storages.get(1)?.metrics().backup?.errors, 2);
   });
 }

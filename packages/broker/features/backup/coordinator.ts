@@ -23,6 +23,7 @@ import {
   isForeign,
   msUntilDue,
   withCompleted,
+  withDamaged,
   withoutPoint,
   withPending,
   withPoint,
@@ -272,6 +273,10 @@ export class BackupCoordinator {
     logger.info(`Taking backup ${id}`);
     const point = await run.take();
     this.#noteSecrets(run.polls.otherSecrets);
+    if (run.isPreviousDamaged) {
+      const [name, extent] = [pending.previous?.name ?? "", { shared: [], renewedId: id }];
+      this.#unrecorded.push((catalog) => withDamaged(catalog, name, extent));
+    }
     const publish = () => this.#update((catalog) => withCompleted(catalog, point));
     if ((await run.polls.retry(publish)).points.at(-1)?.id !== id) return;
     const { partitionCount, sizeBytes, uploadedBytes } = point;

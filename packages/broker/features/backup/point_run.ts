@@ -10,6 +10,7 @@ import {
 } from "@odradek/metadata";
 import { applyRecord } from "@odradek/metadata/apply";
 import { encodeBackupImage } from "@odradek/metadata/backup/image";
+import { isPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/backup/paused_topics";
 import { matchesAny } from "@odradek/metadata/configs/key_pattern";
 import { inheritedOfTopic } from "@odradek/metadata/configs/topic_config";
 import { copySourceOf } from "@odradek/metadata/copies";
@@ -70,6 +71,12 @@ export class PointRun {
     this.#signal = signal;
     this.#suspects = new Set(pending.suspects.map(idKeyOf));
     this.polls = new LeaderPolls(context, pending.id, signal);
+  }
+
+  /** Whether the listing lacks objects of the previous point. */
+  get isPreviousDamaged(): boolean {
+    const isDamaged = ({ log, isListed }: PreviousPartition) => log.manifest !== null && !isListed;
+    return this.#previous.values().some((partitions) => partitions.some(isDamaged));
   }
 
   /** Writes all objects of the point. It rejects only if the signal aborts. */
@@ -183,9 +190,12 @@ export class PointRun {
     acceptorOf: (partition: number) => LeaderTask["accept"],
   ): LeaderTask[] {
     if (topic === undefined) return [];
+    const { config, clock } = this.#context;
+    // This point will have the only copy of the topic, so it must not inherit unnoticed damage.
+    const isReplaced = isPaused(config().value(PAUSED_TOPICS_KEY) ?? [], topic.id, clock.now());
     return topic.partitions.map(({ partition }) => {
       const ref = { topicId: topic.id, partition };
-      const isSuspect = this.#suspects.has(idKeyOf(ref));
+      const isSuspect = isReplaced || this.#suspects.has(idKeyOf(ref));
       const previous = isSuspect ? undefined : this.#previous.get(topic.id)?.[partition];
       return {
         ...ref,

@@ -67,7 +67,8 @@ export async function planCatalogRepair(
   const ids = rebuilt.points.map(({ id }) => String(id));
   if (point) {
     warnings.push(
-      "Deleted points may reappear without data: run odradek backup verify",
+      "Deleted points may reappear without data, and damaged ones lose their mark: run odradek " +
+        "backup verify",
       "The holds are lost. No point expires for odradek.backup.retention.grace.ms: " +
         "repeat odradek backup hold in that time",
     );

@@ -20,7 +20,7 @@ const READS_MAX = 4;
 
 type TopicRow = ReturnType<typeof rowOf>;
 
-function rowOf({ id, startedMs, isDamaged }: CatalogEntry, topic: BackedUpTopic) {
+function rowOf({ id, startedMs, isDamaged, isHeld }: CatalogEntry, topic: BackedUpTopic) {
   const { topicId, partitions } = topic;
   const firsts = partitions.map(({ firstTimestamp }) => firstTimestamp).filter((ms) => ms >= 0);
   const newestMs = partitions.reduce((max, one) => Math.max(max, one.maxTimestamp), -1);
@@ -34,6 +34,7 @@ function rowOf({ id, startedMs, isDamaged }: CatalogEntry, topic: BackedUpTopic)
     newestMs: newestMs < 0 ? null : newestMs,
     isComplete: partitions.every(({ problem }) => problem === null),
     isDamaged,
+    isHeld,
     partitions: partitions.map(({ startOffset, endOffset, problem }, partition) => {
       return { partition, startOffset, endOffset, problem };
     }),
@@ -58,12 +59,13 @@ async function readRows(location: BackupLocation, name: string, terminal: Termin
 }
 
 function cellsOf(row: TopicRow): (string | number)[] {
-  const { id, topicId, records, partitions, isComplete, isDamaged } = row;
+  const { id, topicId, records, partitions, isComplete, isDamaged, isHeld } = row;
   const time = (ms: number | null): string => (ms === null ? "-" : (new Date(ms).toJSON() ?? "-"));
   const start = partitions.reduce((min, one) => Math.min(min, one.startOffset), Infinity);
   const end = partitions.reduce((max, one) => Math.max(max, one.endOffset), 0);
   const offsets = records === 0 ? "-" : `${start}-${end - 1}`;
-  const state = (isComplete ? "complete" : "incomplete") + (isDamaged ? ",damaged" : "");
+  const marks = (isDamaged ? ",damaged" : "") + (isHeld ? ",held" : "");
+  const state = (isComplete ? "complete" : "incomplete") + marks;
   const content = [
     offsets,
     records,

@@ -18,7 +18,7 @@ export interface Designation {
 
 export interface TopicDesignations {
   readonly topicId: Uuid;
-  readonly partitions: readonly Designation[];
+  readonly elections: readonly Designation[];
 }
 
 /** The partition must have no leader. Throws Refusal if the designation is out of date. */

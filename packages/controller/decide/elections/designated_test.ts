@@ -28,7 +28,7 @@ const topic = topicNamed(image, "t") as TopicImage;
 function decided(draft: Partial<Designation>, topicId: Uuid = topic.id): unknown[] {
   const leaderEpoch = topic.partitions[0]?.leaderEpoch ?? 0;
   const one = { partition: 0, leader: 2, leaderEpoch, considered: [1, 2], ...draft };
-  const designations = { topicId, partitions: [one] };
+  const designations = { topicId, elections: [one] };
   const { records, reply } = decideElectLeaders(
     image,
     { type: "designated", topics: [{ topic: "t", partitions: [one.partition], designations }] },

@@ -24,7 +24,7 @@ export const logEnd = struct({
 /** In a topic of an ElectLeaders request. */
 export const designations = struct({
   topicId: uuid,
-  partitions: array({
+  elections: array({
     partition: int32,
     leader: int32,
     /** The partition's leader epoch when its replicas were compared. */
