@@ -46,9 +46,9 @@ test.after(async () => {
 test("create uploads only what is new, and delete acts only with --execute", async () => {
   assert.match(await odradek("backup verify"), /no complete backup point.*exit 1/s);
   assert.match(await odradek("doctor"), /backups.*No complete backup/);
-  assert.match(await odradek("backup create"), /^1 .* 586 kB +586 kB$/m);
+  assert.match(await odradek("backup create"), /^1 .* 586 kB +586 kB +complete$/m);
   assert.match(await odradek("backup delete --point 1"), "the only complete backup");
-  assert.match(await odradek("backup create"), /^2 .* 586 kB +0 bytes$/m);
+  assert.match(await odradek("backup create"), /^2 .* 586 kB +0 bytes +complete$/m);
   assert.match(await odradek("backup delete --point 1 --execute"), "Done.");
   assert.match(await odradek("backup delete --point 1"), /no complete backup point 1.*exit 1/s);
   assert.match(

@@ -93,6 +93,10 @@ async function query(state: KeyedState<string, unknown, unknown>, key: string): 
 }
 
 while ((await query(states.total, "round")) !== round) await sleep(20);
+// Values expire shortly after the record that has advanced the stream time.
+for (const key of round === 1 ? [] : ["tea", "jäm"]) {
+  while ((await query(states.recent, key)) !== undefined) await sleep(20);
+}
 const state: Record<string, unknown> = {};
 for (const name of ["price", "total", "recent"] as const) {
   for (const key of ["tea", "jäm"]) state[`${name} ${key}`] = await query(states[name], key);

@@ -101,7 +101,7 @@ test("a wrong invocation names its remedy", async () => {
     "--config @full --point 9": "no backup point 9; it has 1 point (1)",
     "--config @full --from-cluster x": "Set --from-cluster",
     "--config @public --topic x": "no complete backup point with topic x",
-    "--config @public --topic orders": "or use --as NAME",
+    "--config @public --topic orders": "use --as NAME, or --replace",
     "--config @public --topic orders --as a/b": "Topic name is invalid",
   };
   for (const [flags, text] of Object.entries(cases)) {

@@ -80,7 +80,8 @@ for (const [isEnabled, localStart] of [
         "remote.log.manager.task.interval.ms": 3_600_000,
       },
     });
-    const idempotent = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
+    const timestamp = Math.floor(cluster.world.clock.now());
+    const idempotent = { producerId: 7, producerEpoch: 0, baseSequence: 0, timestamp };
     await cluster.produce(1, idempotent);
     await cluster.produce(21);
     await cluster.alter({ "local.retention.bytes": `${10 * BATCH_BYTES}` });
