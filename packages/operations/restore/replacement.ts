@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { sleep, type Uuid } from "@odradek/base";
 import { type Cluster, type ConfigChange, unwrap } from "@odradek/client";
-import { PAUSED_TOPICS_KEY, pauseEntry } from "@odradek/metadata/backup/paused_topics";
+import { PAUSED_TOPICS_KEY, pauseEntry } from "@odradek/metadata/tiering/paused_topics";
 import { matchesAny } from "@odradek/metadata/configs/key_pattern";
 import { createBackup, describeBackups, holdBackup } from "../backup/backups.ts";
 import { permissionObstacles } from "../assessment/permissions.ts";

@@ -1,12 +1,17 @@
 // The six rules without which the manifest protocol loses records, each with the change of the
 // source that removes it. Simulations apply them to show that they detect the loss.
 
-export interface FencingRule {
-  readonly name: string;
+export interface RuleChange {
   /** Relative to the repository. */
   readonly file: string;
   readonly from: string;
   readonly to: string;
+}
+
+export interface FencingRule extends RuleChange {
+  readonly name: string;
+  /** Another place that enforces the rule. */
+  readonly more?: readonly RuleChange[];
 }
 
 const FENCED_MANIFEST = "packages/tiered/writing/fenced_manifest.ts";
@@ -17,6 +22,7 @@ export const FENCING_RULES: readonly FencingRule[] = [
     file: "packages/tiered/writing/writers.ts",
     from: "Number(Atomics.add(this.#options.termCounter, 0, 1n))",
     to: "0",
+    more: [{ file: FENCED_MANIFEST, from: "this.#checkUnused(listed);", to: "" }],
   },
   {
     name: "a writer lists again after it publishes",

@@ -19,7 +19,9 @@ registerHooks({
   },
   load(url, context, next) {
     const loaded = next(url, context);
-    const rule = FENCING_RULES.find(({ file }, i) => url.endsWith(`${file}?rule=${i}`));
+    const [rule] = FENCING_RULES.flatMap((one, i) =>
+      [one, ...(one.more ?? [])].filter(({ file }) => url.endsWith(`${file}?rule=${i}`)),
+    );
     if (rule === undefined) return loaded;
     const parts = String(loaded.source).split(rule.from);
     assert.is(parts.length, 2, `${rule.file} has "${rule.from}" once`);

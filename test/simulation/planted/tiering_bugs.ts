@@ -1,15 +1,16 @@
 // Each bug removes one of the six rules without which the manifest protocol loses records.
 
-import { FENCING_RULES } from "@odradek/tiered/testing/fencing_rules";
+import { FENCING_RULES, type RuleChange } from "@odradek/tiered/testing/fencing_rules";
 import type { Patch, PlantedBug } from "./planted_bug.ts";
 
 const UNCOVERED = { caughtBy: ["manifests"], says: "In neither tier" };
 const DANGLING = { caughtBy: ["manifests"], says: "Missing object" };
 
-function without(name: string): Patch {
+function without(name: string): Patch & Pick<PlantedBug, "more"> {
   const rule = FENCING_RULES.find((one) => one.name === name);
   if (rule === undefined) throw new Error(`Unknown fencing rule "${name}"`);
-  return { file: rule.file, text: rule.from, instead: rule.to };
+  const patchOf = ({ file, from, to }: RuleChange): Patch => ({ file, text: from, instead: to });
+  return { ...patchOf(rule), ...(rule.more && { more: rule.more.map(patchOf) }) };
 }
 
 export const TIERING_BUGS: readonly PlantedBug[] = [

@@ -10,7 +10,7 @@ import {
 } from "@odradek/metadata";
 import { applyRecord } from "@odradek/metadata/apply";
 import { encodeBackupImage } from "@odradek/metadata/backup/image";
-import { isPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/backup/paused_topics";
+import { isPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/tiering/paused_topics";
 import { matchesAny } from "@odradek/metadata/configs/key_pattern";
 import { inheritedOfTopic } from "@odradek/metadata/configs/topic_config";
 import { copySourceOf } from "@odradek/metadata/copies";

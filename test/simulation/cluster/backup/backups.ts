@@ -108,7 +108,10 @@ export class Backups {
       }
     }
     const isFull = this.#random.below(8) === 0;
-    const { id } = await resultOf(context, () => createBackup(cluster, { isFull }));
+    const take = () => resultOf(context, () => createBackup(cluster, { isFull }));
+    let { id, exceptionCount } = await take();
+    // Downloads that are corrupted several times in a row count as damage, which the point names.
+    while (exceptionCount > 0) ({ id, exceptionCount } = await take());
     world.transcript.note("backup", "complete", `point ${id}`);
     await this.#points.checkContents(id, { ends, groupId: GROUP, commits });
     await this.#points.checkObjects();

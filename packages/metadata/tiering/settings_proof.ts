@@ -2,8 +2,8 @@
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Uuid } from "@odradek/base";
-import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { backupStoreId } from "@odradek/metadata/configs/node/object_store";
+import type { ResolvedConfig } from "../configs/mod.ts";
+import { backupStoreId } from "../configs/node/object_store.ts";
 
 export interface SettingsProof {
   readonly storeId: string;
