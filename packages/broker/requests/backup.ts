@@ -9,7 +9,7 @@ import {
 } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
 import { accepted } from "../calls/refused.ts";
-import { settingsProof } from "@odradek/metadata/tiering/settings_proof";
+import { settingsProof } from "../cluster/backup_settings.ts";
 import type { Services } from "./services.ts";
 
 /** Each partition of a request holds files open. */

@@ -20,7 +20,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { backoffMs, QUERY_WAIT_MS } from "../tiering/context.ts";
 import { type BackupContext, problemOf } from "./context.ts";
 import type { PartitionPoll, PollResult } from "./service.ts";
-import { hasOtherSecret, settingsProof } from "@odradek/metadata/tiering/settings_proof";
+import { hasOtherSecret, settingsProof } from "../../cluster/backup_settings.ts";
 
 export interface LeaderTask extends Omit<PartitionPoll, "leaderEpoch"> {
   readonly topic: string;

@@ -1,9 +1,9 @@
-// Lets the coordinator find a broker with another bucket or secret, without disclosing the secret.
+// Lets the backup coordinator find a broker with another bucket or secret, without disclosing it.
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Uuid } from "@odradek/base";
-import type { ResolvedConfig } from "../configs/mod.ts";
-import { backupStoreId } from "../configs/node/object_store.ts";
+import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { backupStoreId } from "@odradek/metadata/configs/node/object_store";
 
 export interface SettingsProof {
   readonly storeId: string;
