@@ -38,6 +38,9 @@ export async function cutAt(
     const lack = `may lack the records after its start at ${new Date(startedMs).toJSON()}`;
     warn?.(`Point ${id} ${lack}: see odradek backup list --topic ${name}`);
   }
+  if (startedMs >= asOfMs && kept === all) {
+    warn?.(`Point ${id} has no record after that time, so a later --point may have more before it`);
+  }
   if (completedMs > asOfMs && isCompacted(point, whole)) {
     warn?.(
       `Compaction may have removed keys from point ${id} that were written again after that time`,

@@ -27,10 +27,13 @@ export async function executeRestore(
   if (plan.obstacles.length > 0) throw new OperationFailed(plan.obstacles.join("\n"));
   const total = topics.reduce((sum, { stored }) => sum + stored.partitions.length, 0);
   const needsSaving = replaced !== undefined && request.discardWrites !== true;
-  if (replaced !== undefined && request.allowIncomplete !== true) {
-    await checkRecords(context, request.source, topics);
-  }
   const hasHeld = needsSaving && (await holdSource(context, request.source));
+  if (replaced !== undefined && request.allowIncomplete !== true) {
+    await checkRecords(context, request.source, topics).catch(async (error: unknown) => {
+      if (hasHeld) await release(context, request);
+      throw error;
+    });
+  }
   const created: CreatedCopy[] = [];
   let done = 0;
   for (const topic of topics) {
@@ -52,12 +55,14 @@ export async function executeRestore(
     step("Restored the cluster's settings");
   }
   const result = await restoreRecords(context, request, created);
-  if (hasHeld) {
-    const { id } = request.source.point.summary;
-    await holdBackup(cluster, id, false).catch(() => {
-      const message = `Point ${id} is still held: run odradek backup hold --release --point ${id}`;
-      report({ type: "warning", message });
-    });
-  }
+  if (hasHeld) await release(context, request);
   return result;
+}
+
+async function release({ cluster, report }: OperationContext, { source }: RestoreRequest) {
+  const { id } = source.point.summary;
+  await holdBackup(cluster, id, false).catch(() => {
+    const message = `Point ${id} is still held: run odradek backup hold --release --point ${id}`;
+    report({ type: "warning", message });
+  });
 }

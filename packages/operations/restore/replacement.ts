@@ -90,6 +90,10 @@ export async function holdSource(
 ): Promise<boolean> {
   const { id, startedMs } = point.summary;
   const own = (await describeBackups(cluster))?.points.find((one) => one.id === id);
+  if (own === undefined && point.clusterId === cluster.view.clusterId) {
+    const remedy = "Select another --point: see odradek backup list";
+    throw new OperationFailed(`This cluster no longer lists point ${id}. ${remedy}`);
+  }
   if (own?.startedMs !== startedMs || own.isHeld) return false;
   await holdBackup(cluster, id);
   const release = `If it is interrupted, finally run odradek backup hold --release --point ${id}`;
@@ -108,8 +112,8 @@ export async function whenSaved<T>(
   await pause.begin();
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
     const ends = await stableEnds(context, topic.name);
-    const { offsetCount } = await readExtent(cluster, topic.name);
-    const pointId = offsetCount === 0 ? undefined : await takePoint(context);
+    // Until a leader has read tiered storage, its log start offset can be too high.
+    const pointId = ends.every((end) => end === 0n) ? undefined : await takePoint(context);
     await pause.renew();
     if (!isDeepStrictEqual(await stableEnds(context, topic.name), ends)) continue;
     if (pointId !== undefined) {

@@ -172,8 +172,11 @@ test("a repeated producer id is not taken for a retry of a remote batch", async 
   await cluster.tiered();
   assert.is(await cluster.append(textBatch([valueAt(0)], header).bytes), 0);
   const other = textBatch(["other"], { ...header, timestamp: timestamp + 1 });
-  const failure = await cluster.append(other.bytes).catch((error) => error.actual);
-  assert.is(failure, "OUT_OF_ORDER_SEQUENCE_NUMBER");
+  for (const startOffset of [0, 5]) {
+    assert.is(await cluster.deleteRecords(startOffset), "NONE");
+    const failure = await cluster.append(other.bytes).catch((error) => error.actual);
+    assert.is(failure, "OUT_OF_ORDER_SEQUENCE_NUMBER");
+  }
 });
 
 test("a start before the objects are copied hides no remote record", async () => {

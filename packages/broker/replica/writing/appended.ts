@@ -31,11 +31,11 @@ export function appendedBefore(
   { producerId, maxTimestamp }: Batch,
   replica: { readonly log: PartitionLog; isSourceEpoch(batchEpoch: number): boolean },
 ): Appended {
-  const { logStartOffset, localStartOffset, epochs } = replica.log;
+  const { logStartOffset, localStartOffset, epochs, tier } = replica.log;
   // A producer can have the id of one whose batch was copied from a source, or that tiered storage
   // has kept across a rollback. Unlike a retry, its batch has another timestamp. The error makes it
   // continue in a new producer epoch.
-  const isRemote = lastOffset >= logStartOffset && lastOffset < localStartOffset;
+  const isRemote = tier !== undefined && lastOffset < localStartOffset;
   const mayBeForeign = isRemote || replica.isSourceEpoch(epochs.epochAt(lastOffset));
   if (maxTimestamp !== timestamp && mayBeForeign) {
     const cause = `An earlier producer wrote to this partition with id ${producerId}`;
