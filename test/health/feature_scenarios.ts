@@ -153,7 +153,7 @@ export const FEATURE_SCENARIOS: readonly HealthScenario[] = [
     plant: beginSwitch,
     expected: { "fenced-topic": /fenced the producers of 1 topic \(moving\)/ },
     async verify(site) {
-      await site.succeed("mirror unfence --execute");
+      await site.succeed("mirror unfence --allow-data-loss --execute");
       await site.succeed("doctor");
     },
   },

@@ -75,8 +75,8 @@ function withTiering(config: LogConfig, tiering: TopicTiering | undefined): LogC
 /** Draws a new jitter each time, so that partitions do not all roll at the same time. */
 function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): LogConfig {
   const node = config();
-  const cleanup =
-    topic.isCopying || topic.isFenced ? { delete: false, compact: false } : topic.cleanup;
+  const keepsAll = topic.isCopying || topic.isFenced || !node.value("odradek.log.cleanup.enable");
+  const cleanup = keepsAll ? { delete: false, compact: false } : topic.cleanup;
   const isCompacted = cleanup.compact && node.value("log.cleaner.enable");
   // In Kafka the cleaner also expires compacted topics. Without it they keep everything.
   const isExpired = cleanup.delete && isCompacted === cleanup.compact;

@@ -160,8 +160,11 @@ function loginSourcesOf({ jaasFile, environment }: NodeConfigSources): LoginSour
   };
 }
 
-/** Warns if compaction is off, since compacted topics then grow until the disk is full. */
+/** Warns if retention or compaction is off, since topics then grow until the disk is full. */
 function cleanerWarnings(config: ResolvedConfig): string[] {
+  if (!config.value("odradek.log.cleanup.enable")) {
+    return ["odradek.log.cleanup.enable=false: retention and compaction are off, so disks fill up"];
+  }
   if (config.value("log.cleaner.enable")) return [];
   return ["log.cleaner.enable=false: compacted topics keep all records, __consumer_offsets too"];
 }

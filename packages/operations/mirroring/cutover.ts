@@ -17,6 +17,7 @@ import {
   waitUntil,
 } from "../operation.ts";
 import { counted, durationText, placeName } from "../texts.ts";
+import { assessBackfills } from "./backfills.ts";
 import { forEachTopic } from "./each_topic.ts";
 import { assessGroups, type GroupFinding, resetGroups } from "./groups.ts";
 import { failoverRemedy, partitionProblems, resyncRemedy, topicSummaries } from "./health.ts";
@@ -62,7 +63,7 @@ export async function planPromotion(
   request: CutoverRequest,
 ): Promise<CutoverPlan> {
   const status = await checkedStatus(context, request);
-  const plan = planCutover(context, status, request);
+  const plan = await planCutover(context, status, request);
   if (plan.steps.length === 0) return plan;
   const obstacles = [...plan.obstacles, ...lossesOf(request, plan.partitions)];
   const found = obstacles.length > 0 ? { obstacles, warnings: [] } : await flush(context, request);
@@ -152,7 +153,7 @@ export async function planFailover(
   request: CutoverRequest,
 ): Promise<CutoverPlan> {
   const status = await checkedStatus(context, request);
-  const plan = planCutover(context, status, request);
+  const plan = await planCutover(context, status, request);
   const { groups, consequences } = await assessGroups(context, status, plan.partitions);
   const losses = judgeConsequences(
     [...missingNewRecords(plan.partitions), ...consequences],
@@ -195,11 +196,11 @@ export async function failOver(
   return partitions;
 }
 
-function planCutover(
+async function planCutover(
   context: OperationContext,
   status: LinkStatus,
   { link, topics, allowDataLoss, isSwitch }: CutoverRequest,
-): CutoverPlan {
+): Promise<CutoverPlan> {
   const partitions = selected(status, { link, topics });
   const names = topicSummaries(partitions).map(({ topic }) => topic);
   const known = new Set([...names, ...status.promotedTopics]);
@@ -212,7 +213,12 @@ function planCutover(
     ({ topic }) => !topic || (topics?.includes(topic) ?? true),
   );
   const warnings = [...collisions(partitions), ...problems.map(({ message }) => message)];
-  const losses = judgeConsequences(missingOldRecords(partitions, isSwitch), { allowDataLoss });
+  // As for deleted records, only a reachable source needs the flag.
+  const running = partitions.flatMap(({ topic, state }) => (state === "mirroring" ? topic : []));
+  const backfills = await assessBackfills(context.cluster, status.settings, new Set(running));
+  const losses = judgeConsequences([...missingOldRecords(partitions, isSwitch), ...backfills], {
+    allowDataLoss,
+  });
   warnings.push(...losses.warnings);
   obstacles.push(...losses.obstacles);
   if (status.settings.copiesAcls) warnings.push(ACL_WARNING);

@@ -279,7 +279,7 @@ export class Site {
     const { obstacles, steps } = await planReversal(context, request);
     if (obstacles.length > 0) throw new Error(obstacles.join("\n"));
     source.#link = this.name;
-    return steps.length === 0 ? { saved: [] } : await reverseLink(context, request);
+    return steps.length === 0 ? { saved: [], lost: [] } : await reverseLink(context, request);
   }
 }
 

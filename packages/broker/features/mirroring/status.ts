@@ -2,6 +2,8 @@
 // so one without a report from its current leader is "unknown", never absent.
 
 import { idKeyOf, type NodeId } from "@odradek/base";
+import { storedTopicConfigs } from "@odradek/metadata";
+import { isReadOnly } from "@odradek/metadata/copies";
 import {
   detachedTopics,
   isLostLink,
@@ -61,7 +63,10 @@ export async function describeLink(context: MirrorContext, link: MirrorLink): Pr
     }),
   );
   const problems = reports.flatMap((one) => one.problems);
-  const promoted = [...detachedTopics(image, link.name)].filter(([, one]) => one.isPromoted);
+  const promoted = [...detachedTopics(image, link.name)].filter(
+    ([name, { isPromoted }]) =>
+      isPromoted && image.topicIds.has(name) && !isReadOnly(storedTopicConfigs(image, name)),
+  );
   return {
     ...link,
     settings: { excludedGroupPattern: "", startTimeMs: -1, ...link.settings },

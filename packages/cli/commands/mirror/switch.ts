@@ -52,9 +52,10 @@ export function addSwitchCommands(program: Command, terminal: Terminal): void {
     .action((flags) => reverse(flags, terminal));
   planned("unfence", "lift the fence of a switch without the other cluster")
     .option("--topic <name>", "only this topic; repeatable (default: all)", gather)
+    .option("--allow-data-loss", "proceed although both clusters may then accept writes")
     .action((flags) =>
       runOperation(flags, terminal, {
-        plan: (context) => planUnfence(context, flags.topic),
+        plan: (context) => planUnfence(context, flags),
         execute: ({ topics }, context) => unfenceTopics(context, topics),
       }),
     );

@@ -14,7 +14,11 @@ import {
   lostLinks,
   mirrorOf,
 } from "@odradek/metadata/mirroring/state";
-import type { AlterMirror, MirrorUpdate } from "@odradek/protocol/messages/odradek/mirrors";
+import {
+  type AlterMirror,
+  FORCED_RESYNC,
+  type MirrorUpdate,
+} from "@odradek/protocol/messages/odradek/mirrors";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Request } from "@odradek/protocol/schema/mod";
@@ -24,7 +28,7 @@ import { checkNodes } from "../extensions/nodes.ts";
 import { followAcls, followQuotas } from "./access.ts";
 import { removedOverrideRecords } from "./overrides.ts";
 import { mirrorRecord, producerJumpRecords, type Records } from "./records.ts";
-import { checkLeaderEpochs, replaceWithSettings } from "./replacement.ts";
+import { checkLeaderEpochs, checkUncomparedResync, replaceWithSettings } from "./replacement.ts";
 import { detachTopic, followTopic, haltTopic, type LinkContext, resyncTopic } from "./topics.ts";
 
 export function* decideAlterMirror(
@@ -53,6 +57,9 @@ export function* decideAlterMirror(
     const { topicId, leaderEpochs } = request;
     const replaced = image.topics.get(topicId);
     if (replaced && leaderEpochs.length > 0) checkLeaderEpochs(replaced, leaderEpochs);
+    else if (replaced && request.endOffsetSum !== FORCED_RESYNC) {
+      checkUncomparedResync(context, replaced, source);
+    }
     // The registry has chosen the settings that keep its topic durable.
     const replace = source.name === SCHEMAS_TOPIC ? replaceWithSettings : resyncTopic;
     return replace(context, topicId, source);

@@ -1,13 +1,19 @@
 // Mirroring. The address and credentials of a source are static, because a principal with
 // AlterConfigs could otherwise send the credentials to another address.
 
-import { type ConfigDefinition, list, string, table } from "../definition.ts";
+import { boolean, type ConfigDefinition, list, string, table } from "../definition.ts";
 
 export const MIRRORING = table({
   "odradek.mirror.links": list(
     [],
     {},
     "Names of mirroring links, each with client properties as odradek.mirror.NAME.PROPERTY.",
+  ),
+  "odradek.log.cleanup.enable": boolean(
+    true,
+    {},
+    "If false, neither retention nor compaction removes records. For an old primary until its " +
+      "failback.",
   ),
 });
 

@@ -19,6 +19,17 @@ export interface TopicDifference {
   /** The offsets that must be saved first, in order. */
   readonly ranges: readonly RecordSpan[];
   readonly truncations: readonly { readonly partition: number; readonly endOffset: number }[];
+  /** The least number of offsets that were deleted here, and never copied. */
+  readonly lostOffsets: number;
+}
+
+interface Cutover {
+  /** The time since the source was promoted. */
+  readonly apartMs: number;
+  /** The sum of its end offsets then; -1 if unknown. */
+  readonly endOffsetSum: number;
+  /** Whether it is known to have copied the fenced logs to their ends, which proves them equal. */
+  readonly isDrained: boolean;
 }
 
 export function offsetCount(ranges: readonly RecordSpan[]): number {
@@ -37,15 +48,15 @@ export function unsharedRanges(log: LogComparison, partition: number): RecordSpa
   return [head, tail].filter(({ from, to }) => from < to);
 }
 
-/** `apartMs` is the time since the source was promoted, with end offsets of `endOffsetSum`. */
 export function differenceOf(
   source: SourceTopic,
   logs: readonly LogComparison[],
-  { apartMs, endOffsetSum }: { readonly apartMs: number; readonly endOffsetSum: number },
+  cutover: Cutover,
 ): TopicDifference {
+  const { endOffsetSum } = cutover;
   const exceedsCutover = logs.reduce((sum, log) => sum + log.divergingOffset, 0) > endOffsetSum;
   const recopyCause = logs
-    .map((log) => historyProblem(log, exceedsCutover) ?? contentProblem(source, log, apartMs))
+    .map((log) => historyProblem(log, exceedsCutover) ?? contentProblem(source, log, cutover))
     .find((cause) => cause !== undefined);
   const ranges = logs.flatMap((log, partition) => {
     const tail = {
@@ -64,7 +75,20 @@ export function differenceOf(
       ? [{ partition, endOffset: divergingOffset }]
       : [],
   );
-  return { recopyCause, ranges, truncations };
+  return { recopyCause, ranges, truncations, lostOffsets: lostOffsetsOf(logs, endOffsetSum) };
+}
+
+/** Epochs show too little once the new primary has deleted the start of its own records. */
+function lostOffsetsOf(logs: readonly LogComparison[], endOffsetSum: number): number {
+  let [byEpochs, startSum] = [0, 0];
+  for (const { startOffset, divergingOffset, leaderEpoch, sourceEpoch } of logs) {
+    startSum += startOffset;
+    if (sourceEpoch < 0) byEpochs += startOffset;
+    if (isCopiedEpoch(leaderEpoch, sourceEpoch)) {
+      byEpochs += Math.max(0, startOffset - divergingOffset);
+    }
+  }
+  return Math.max(byEpochs, endOffsetSum < 0 ? 0 : startSum - endOffsetSum);
 }
 
 /** `exceedsCutover`: whether the logs seem to share more offsets than were known to be copied. */
@@ -87,12 +111,16 @@ function historyProblem(log: LogComparison, exceedsCutover: boolean): string | u
 function contentProblem(
   source: SourceTopic,
   log: LogComparison,
-  apartMs: number,
+  { apartMs, isDrained }: Cutover,
 ): string | undefined {
   const { divergingOffset, endOffset, sourceEndOffset, uploadedEndOffset } = log;
   if (uploadedEndOffset > divergingOffset) return "its diverged records are in tiered storage";
   if (source.name === SCHEMAS_TOPIC && divergingOffset < endOffset) {
     return "the registry has loaded its diverged schemas";
+  }
+  const sharesOffsets = divergingOffset > Math.max(log.startOffset, log.sourceStartOffset);
+  if (isCompacted(source) && sharesOffsets && !log.isProven && !isDrained) {
+    return "compaction has removed the batch that would prove a common history";
   }
   // The other half of the time remains for catching up.
   const isStale = apartMs > Number(configOf(source, "delete.retention.ms")) / 2;

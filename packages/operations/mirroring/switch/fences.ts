@@ -2,6 +2,7 @@
 
 import { unlessAborted } from "@odradek/base";
 import type { SwitchTopic } from "@odradek/protocol/messages/odradek/switches";
+import { judgeConsequences, type OverrideOptions } from "../../assessment/change.ts";
 import { type OperationContext, type OperationPlan, waitUntil } from "../../operation.ts";
 import { listExtensionState } from "../../snapshot/extension_state.ts";
 import { counted } from "../../texts.ts";
@@ -99,22 +100,24 @@ async function abortTransactions(
 /** It needs only the fenced cluster, and so cannot know whether the other one accepts writes. */
 export async function planUnfence(
   context: OperationContext,
-  names?: readonly string[],
+  { topic: names, ...overrides }: OverrideOptions & { readonly topic?: readonly string[] } = {},
 ): Promise<UnfencePlan> {
   const all = await readSwitchTopics(context, "");
   const topics = [...all.values()].filter(
     ({ name, fenceId }) => fenceId !== null && (names?.includes(name) ?? true),
   );
-  const risk =
-    "If the other cluster has promoted a topic, both then accept writes, and truncated records " +
-    "do not return. While that cluster is available, use odradek mirror reverse --abort";
+  const message =
+    "If the other cluster has promoted a topic, or is about to, both then accept writes, and " +
+    "their logs diverge. Truncated records do not return. While that cluster is available, use " +
+    "odradek mirror reverse --abort";
+  const risk = { kind: "data-loss", needsOverride: true, message } as const;
+  const { warnings, obstacles } = judgeConsequences(topics.length > 0 ? [risk] : [], overrides);
+  const missing = (names ?? []).filter((name) => !all.has(name));
   return {
     clusterId: context.cluster.view.clusterId,
     topics,
     steps: topics.length > 0 ? [`Make ${topicNames(topics)} writable again`] : [],
-    warnings: topics.length > 0 ? [risk] : [],
-    obstacles: (names ?? [])
-      .filter((name) => !all.has(name))
-      .map((name) => `Topic ${name} does not exist`),
+    warnings,
+    obstacles: [...missing.map((name) => `Topic ${name} does not exist`), ...obstacles],
   };
 }

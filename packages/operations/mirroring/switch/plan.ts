@@ -166,12 +166,21 @@ export function divergenceObstacle({ name, ranges }: ComparedTopic): string {
   );
 }
 
+/** No flag is needed, since no command can prevent this loss any more. */
+export function lostRecordsWarning({ name, lostOffsets }: ComparedTopic): string {
+  return (
+    `Retention or DeleteRecords at the old primary has deleted at least ${lostOffsets} offsets ` +
+    `of topic ${name} that were never copied. They cannot be saved: only a backup may have them`
+  );
+}
+
 async function planDifference(
   { old, next, saveDiverged }: Reversal,
   topic: ComparedTopic,
-  { steps, obstacles }: Draft,
+  { steps, warnings, obstacles }: Draft,
 ): Promise<void> {
   const { name, ranges, truncations, recopyCause } = topic;
+  if (topic.lostOffsets > 0) warnings.push(lostRecordsWarning(topic));
   if (ranges.length > 0) {
     const savedTopic = savedTopicName(name, topic.old.fenceId ?? "ID");
     steps.push(

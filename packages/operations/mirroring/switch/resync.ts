@@ -9,7 +9,11 @@ import { OFFSET_TIMES, unwrap } from "@odradek/client";
 import { isCopiedEpoch } from "@odradek/metadata/copies";
 import { isLostLink, lostLinkMessage } from "@odradek/metadata/mirroring/state";
 import { ReviewMirrorGroups } from "@odradek/protocol/messages/odradek/mirror_sync";
-import { CheckMirror, type SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
+import {
+  CheckMirror,
+  FORCED_RESYNC,
+  type SourceTopic,
+} from "@odradek/protocol/messages/odradek/mirrors";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import type { SwitchTopic } from "@odradek/protocol/messages/odradek/switches";
 import { previewChange } from "../../assessment/assess.ts";
@@ -98,7 +102,8 @@ export async function resync(context: OperationContext, plan: ResyncPlan): Promi
   const { link, topicId, source } = plan;
   const request = { link, action: "resync", topicId, source } as const;
   const isForced = plan.discardWrites && plan.isUnchecked === true;
-  if (isForced || topicId === ZERO_UUID) return await alterLink(context, request);
+  if (isForced) return await alterLink(context, { ...request, endOffsetSum: FORCED_RESYNC });
+  if (topicId === ZERO_UUID) return await alterLink(context, request);
   const writable = [await readTopic(context, plan)].filter(isWritable);
   try {
     await fenceTopics(context, writable);

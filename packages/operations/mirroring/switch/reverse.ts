@@ -4,15 +4,17 @@
 import { idKeyOf, sleep, type Uuid, ZERO_UUID } from "@odradek/base";
 import { TRUNCATIONS_MAX } from "@odradek/metadata/extensions/formats";
 import type { SwitchTopic } from "@odradek/protocol/messages/odradek/switches";
+import { judgeConsequences } from "../../assessment/change.ts";
 import { recordsText } from "../../assessment/expiry.ts";
 import { type OperationContext, OperationFailed } from "../../operation.ts";
 import { planPromotion, promote } from "../cutover.ts";
 import { forEachTopic } from "../each_topic.ts";
 import { alterLink } from "../requests.ts";
 import { abortSwitch } from "./abort.ts";
+import { assessDeletedOffsets } from "./deleted_offsets.ts";
 import { fenceTopics, settleTopics, topicNames } from "./fences.ts";
 import { resetDivergedGroups } from "./group_resets.ts";
-import { divergenceObstacle, pairObstacles, planAbort } from "./plan.ts";
+import { divergenceObstacle, lostRecordsWarning, pairObstacles, planAbort } from "./plan.ts";
 import { failureOf, readSwitchTopics, sendStep } from "./requests.ts";
 import { type SavedRecords, saveRecords } from "./saved_records.ts";
 import {
@@ -30,6 +32,14 @@ import {
 export interface ReversalResult {
   /** What this run has saved, or has found saved before it truncated. */
   readonly saved: readonly SavedRecords[];
+  /** What the old primary had deleted before it could be saved. */
+  readonly lost: readonly { readonly topic: string; readonly offsets: number }[];
+}
+
+/** By topic. */
+interface Totals {
+  readonly saved: Map<string, SavedRecords>;
+  readonly lost: Map<string, number>;
 }
 
 export const DRAIN_TIMEOUT_MS = 120_000;
@@ -47,7 +57,7 @@ export async function reverseLink(
   await fenceTopics(old, oldTopics(promoted));
   const usedTopics = promoted.map(({ name, next: { topicId } }) => ({ name, topicId }));
   await sendStep(old, { action: "link", link: sourceLink, settings, usedTopics });
-  const saved = new Map<string, SavedRecords>();
+  const totals: Totals = { saved: new Map(), lost: new Map() };
   for (let failedRounds = 0; ; ) {
     const state = await checkedState(reversal);
     if (state.mirrored.length > 0) {
@@ -55,7 +65,7 @@ export async function reverseLink(
       throw new OperationFailed(`${cause}: run the command again`);
     }
     if (state.promoted.length === 0) break;
-    const failures = await demoteAll(reversal, state, saved);
+    const failures = await demoteAll(reversal, state, totals);
     if (failures.length === 0) continue;
     if (++failedRounds === FAILED_ROUNDS_MAX) {
       const progress =
@@ -67,7 +77,8 @@ export async function reverseLink(
   // A link that was paused before its failover would stay unhealthy.
   if (status.isPaused) await alterLink(next, { link, action: "resume" });
   await sendStep(next, { action: "finish", link });
-  return { saved: [...saved.values()] };
+  const lost = Array.from(totals.lost, ([topic, offsets]) => ({ topic, offsets }));
+  return { saved: [...totals.saved.values()], lost };
 }
 
 async function checkedState(reversal: Reversal): Promise<ReversalState> {
@@ -85,6 +96,7 @@ async function promoteAll(reversal: Reversal): Promise<ReversalState> {
   const fenced = new Set<Uuid>();
   for (let failures = 0; ; ) {
     const state = await checkedState(reversal);
+    await restoreFences(reversal, liftedOf(oldTopics(state.promoted), fenced));
     checkFences(oldTopics(state.mirrored), fenced);
     if (state.mirrored.length === 0) {
       if (state.link.isClosed) return state;
@@ -102,8 +114,22 @@ async function promoteAll(reversal: Reversal): Promise<ReversalState> {
   }
 }
 
+function liftedOf(topics: readonly SwitchTopic[], fenced: ReadonlySet<Uuid>): SwitchTopic[] {
+  return topics.filter(({ topicId, fenceId }) => fenceId === null && fenced.has(topicId));
+}
+
+/** An unfence does not reach the new primary, so it cannot cancel a promotion in flight. */
+async function restoreFences({ old }: Reversal, lifted: readonly SwitchTopic[]): Promise<void> {
+  if (lifted.length === 0) return;
+  const message =
+    `Another command lifted the fence of ${topicNames(lifted)} during the promotion, ` +
+    "so both clusters have accepted writes";
+  old.report({ type: "warning", message });
+  await fenceTopics(old, lifted);
+}
+
 function checkFences(topics: readonly SwitchTopic[], fenced: ReadonlySet<Uuid>): void {
-  const lifted = topics.filter(({ topicId, fenceId }) => fenceId === null && fenced.has(topicId));
+  const lifted = liftedOf(topics, fenced);
   if (lifted.length === 0) return;
   throw new OperationFailed(
     `Another command has lifted the fence of ${topicNames(lifted)}, so the switch has stopped: ` +
@@ -113,7 +139,7 @@ function checkFences(topics: readonly SwitchTopic[], fenced: ReadonlySet<Uuid>):
 
 /** Promotes only fenced topics. One that the link adds meanwhile is left to the next round. */
 async function drain(
-  { old, next, link, allowDataLoss, timeoutMs }: Reversal,
+  { old, next, link, allowDataLoss, timeoutMs, drained }: Reversal,
   { mirrored }: ReversalState,
   fenced: Set<Uuid>,
 ): Promise<string | undefined> {
@@ -137,6 +163,7 @@ async function drain(
     const topics = mirrored.flatMap(({ name }) => current.get(name) ?? []);
     checkFences(topics, fenced);
   });
+  for (const { topicId } of oldTopics(mirrored)) drained.add(topicId);
   return undefined;
 }
 
@@ -157,7 +184,7 @@ async function giveUp(reversal: Reversal, failure: string): Promise<OperationFai
 async function demoteAll(
   reversal: Reversal,
   state: ReversalState,
-  saved: Map<string, SavedRecords>,
+  totals: Totals,
 ): Promise<string[]> {
   const { old, sourceLink: link } = reversal;
   const failures: string[] = [];
@@ -190,10 +217,11 @@ async function demoteAll(
       if (!topic.logs.every((log) => log.isSettled && !log.isSourceMirror)) {
         throw new OperationFailed("Its leaders have changed meanwhile");
       }
-      await save(reversal, topic, saved);
+      await save(reversal, topic, totals);
       compared.push(topic);
     });
   }
+  await checkDeletedOffsets(reversal, state, compared);
   // The link corrects only the groups that the new primary has too.
   await resetDivergedGroups(reversal, compared);
   for (const topic of compared) {
@@ -207,11 +235,28 @@ async function demoteAll(
   return failures;
 }
 
+/** Retention and compaction at the new primary can require a copy that the plan did not have. */
+async function checkDeletedOffsets(
+  reversal: Reversal,
+  { settings }: ReversalState,
+  topics: readonly ComparedTopic[],
+): Promise<void> {
+  const deleted = topics.flatMap(({ name, recopyCause }) => (recopyCause ? name : []));
+  const losses = await assessDeletedOffsets(reversal, settings, new Set(deleted));
+  const { obstacles } = judgeConsequences(losses, reversal);
+  if (obstacles.length > 0) throw new OperationFailed(obstacles.join(". "));
+}
+
 async function save(
   reversal: Reversal,
   topic: ComparedTopic,
-  saved: Map<string, SavedRecords>,
+  { saved, lost }: Totals,
 ): Promise<void> {
+  // Retention runs until the fence, so this can be more than the plan has counted.
+  if (topic.lostOffsets > 0 && !lost.has(topic.name)) {
+    lost.set(topic.name, topic.lostOffsets);
+    reversal.old.report({ type: "warning", message: lostRecordsWarning(topic) });
+  }
   if (topic.ranges.length === 0) return;
   if (!reversal.saveDiverged) throw new OperationFailed(divergenceObstacle(topic));
   const result = await saveRecords(reversal, topic);

@@ -8,7 +8,7 @@
 // | promoted    | fenced      | save, truncate, and demote   |
 // | promoted    | mirror      | none                         |
 
-import { unlessAborted } from "@odradek/base";
+import { unlessAborted, type Uuid } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { topicFilter } from "@odradek/metadata/mirroring/selection";
 import { isLostLink, lostLinkMessage } from "@odradek/metadata/mirroring/state";
@@ -21,7 +21,7 @@ import {
 import type { LogComparison, SwitchTopic } from "@odradek/protocol/messages/odradek/switches";
 import { type OperationContext, OperationFailed } from "../../operation.ts";
 import { DEFAULT_SETTINGS } from "../links.ts";
-import { describeLink, describeLinks, send } from "../requests.ts";
+import { describeLinks, findLink, send } from "../requests.ts";
 import { differenceOf, type TopicDifference } from "./difference.ts";
 import { compareTopic, readSwitchTopics } from "./requests.ts";
 
@@ -44,6 +44,8 @@ export interface Reversal extends ReversalRequest {
   readonly sourceLink: string;
   readonly old: OperationContext;
   readonly next: OperationContext;
+  /** The old primary's topics that this run has copied to their ends, and promoted. */
+  readonly drained: Set<Uuid>;
 }
 
 export interface TopicPair {
@@ -74,7 +76,7 @@ export interface ReversalState {
 
 export function reversalOf(next: OperationContext, request: ReversalRequest): Reversal {
   const { source: cluster, link, sourceLink = link } = request;
-  return { ...request, sourceLink, next, old: { ...next, cluster } };
+  return { ...request, sourceLink, next, old: { ...next, cluster }, drained: new Set() };
 }
 
 export function oldTopics(pairs: readonly TopicPair[]): SwitchTopic[] {
@@ -88,9 +90,7 @@ export async function readReversal({
   link: name,
   sourceLink,
 }: Reversal): Promise<ReversalState> {
-  const link = await describeLink(next, name);
-  if (isLostLink(link)) throw new OperationFailed(lostLinkMessage(name));
-  const oldLinks = await unlessAborted(describeLinks(old.cluster), old.signal);
+  const { link, oldLinks } = await readBothLinks(old, next, name);
   const [expected, found] = [link.settings.sourceClusterId, old.cluster.view.clusterId];
   if (found !== expected) {
     const remedy = "correct --source-bootstrap-server or --source-profile";
@@ -137,6 +137,22 @@ export async function readReversal({
   return { link, settings, mirrored, promoted, unrelated, isComplete };
 }
 
+async function readBothLinks(old: OperationContext, next: OperationContext, name: string) {
+  const links = await unlessAborted(describeLinks(next.cluster), next.signal);
+  const oldLinks = await unlessAborted(describeLinks(old.cluster), old.signal);
+  const { clusterId } = next.cluster.view;
+  const opposite = oldLinks.find(({ settings }) => settings.sourceClusterId === clusterId);
+  if (opposite !== undefined && !links.some((one) => one.name === name)) {
+    throw new OperationFailed(
+      `Link ${name} does not exist in cluster ${clusterId}, but the source has link ` +
+        `${opposite.name} to it: exchange the two clusters in this command, or correct --link`,
+    );
+  }
+  const link = findLink(links, name);
+  if (isLostLink(link)) throw new OperationFailed(lostLinkMessage(name));
+  return { link, oldLinks };
+}
+
 /** Both directions copy the same things. Throttles, replicas and overrides belong to a site. */
 function selectionOf(settings: LinkSettings): Partial<LinkSettings> {
   const { topicPattern, excludedTopicPattern, groupPattern, excludedGroupPattern = "" } = settings;
@@ -174,7 +190,7 @@ export async function readSources(
 }
 
 export async function comparePair(
-  { old: context, next: { cluster }, sourceLink: link }: Reversal,
+  { old: context, next: { cluster }, sourceLink: link, drained }: Reversal,
   pair: TopicPair & { readonly old: SwitchTopic },
   source: SourceTopic,
 ): Promise<ComparedTopic> {
@@ -184,5 +200,6 @@ export async function comparePair(
   });
   const apartMs = cluster.clock.now() - pair.next.cutoverMs;
   const { endOffsetSum } = pair.next;
-  return { ...pair, source, logs, ...differenceOf(source, logs, { apartMs, endOffsetSum }) };
+  const cutover = { apartMs, endOffsetSum, isDrained: drained.has(pair.old.topicId) };
+  return { ...pair, source, logs, ...differenceOf(source, logs, cutover) };
 }

@@ -94,9 +94,10 @@ const PARTITIONS = array({
 
 /**
  * Why a source has records below a mirror's start. `expired`: only segment boundaries differ, or
- * this cluster deleted them as the primary. `omitted`: by the link's settings. `kept`: neither.
+ * this cluster deleted them as the primary. `omitted`: by the link's settings. `unproven`: their
+ * timestamps have expired, but the source may count retention from arrival. `kept`: none of these.
  */
-export type OldRecordsVerdict = "unchecked" | "expired" | "omitted" | "kept";
+export type OldRecordsVerdict = "unchecked" | "expired" | "omitted" | "unproven" | "kept";
 
 export const MIRROR_STATES = ["halted", "unknown", "retrying", "paused", "mirroring"] as const;
 export type MirrorState = (typeof MIRROR_STATES)[number];
@@ -203,6 +204,12 @@ export const VerifyMirror = api({
 
 export type MirrorAction = "create" | "pause" | "resume" | "close" | "delete" | "detach" | "resync";
 
+/**
+ * The `endOffsetSum` of a resync that discards a topic without a comparison. A broker of release
+ * 0.4.0 would drop a tagged field when it forwards the request.
+ */
+export const FORCED_RESYNC = -2;
+
 /** An administrator's change of a link. Every action is idempotent. */
 export const AlterMirror = api({
   key: 30_125,
@@ -219,7 +226,7 @@ export const AlterMirror = api({
     topicId: uuid.default(ZERO_UUID),
     /** Unless empty, "detach" and "resync" require these epochs, by partition. */
     leaderEpochs: array(int32),
-    /** For "detach": the sum of the partitions' end offsets; -1 if unknown. */
+    /** For "detach": the sum of the end offsets; -1 if unknown. See `FORCED_RESYNC`. */
     endOffsetSum: quantity.default(-1),
     /** For "resync". */
     source: struct(SOURCE_TOPIC).nullable(),

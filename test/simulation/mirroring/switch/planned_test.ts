@@ -2,6 +2,7 @@
 // Runs in test:full.
 
 import { unwrap } from "@odradek/client";
+import { describeLink } from "@odradek/operations/mirroring/requests";
 import { planUnfence, unfenceTopics } from "@odradek/operations/mirroring/switch/fences";
 import { planAbort, planReversal } from "@odradek/operations/mirroring/switch/plan";
 import { reverseLink } from "@odradek/operations/mirroring/switch/reverse";
@@ -116,6 +117,7 @@ scenario("mistakes are found before any producer is fenced", {}, async (a, b) =>
   await link(a, b);
   await assertFails(b.reverse(a, { source: b.client }), /correct --source-bootstrap-server/);
   await assertFails(b.reverse(a, { sourceLink: "typo" }), /Link typo of cluster/);
+  await assertFails(a.reverse(b), /does not exist.*exchange the two clusters/);
   await b.alter("pause");
   await b.reports(/paused/);
   await assertFails(b.reverse(a), /paused/);
@@ -144,5 +146,28 @@ scenario(
     await a.eventually(async () => assert.equal(await a.admin.describeAcls(), []));
   },
 );
+
+scenario("the standby's status shows which topics accept writes", {}, async (a, b) => {
+  await link(a, b);
+  await assertFails(b.reverse(a, {}, interruptedAt(b, /Fenced/)), /Interrupted/);
+  await b.reports(/No cluster accepts writes to topic orders.*--abort/);
+  await b.reverse(a);
+  const { problems, promotedTopics } = await describeLink(b.context, "a");
+  assert.equal([problems, promotedTopics], [[], [TOPIC]]);
+  (await b.admin.deleteTopics([TOPIC])).forEach(unwrap);
+  await b.eventually(async () =>
+    assert.equal((await describeLink(b.context, "a")).promotedTopics, []),
+  );
+});
+
+scenario("a switch back does not warn of the cluster's own producers", {}, async (a, b) => {
+  await link(a, b);
+  await b.reverse(a);
+  await b.produce("d");
+  await a.catchUp(b);
+  const { warnings, obstacles } = await planReversal(a.context, a.reversalOf(b));
+  assert.equal(obstacles, []);
+  assert.not.match(warnings.join(), /producer id/);
+});
 
 test.run();

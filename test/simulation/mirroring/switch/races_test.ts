@@ -14,6 +14,7 @@ import { planAbort } from "@odradek/operations/mirroring/switch/plan";
 import type { OperationContext } from "@odradek/operations/operation";
 import { planReplay } from "@odradek/operations/mirroring/switch/replay";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
+import { AlterMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
@@ -30,7 +31,10 @@ async function abort(a: Site, b: Site, meanwhile?: () => Promise<void>): Promise
 }
 
 async function unfence({ context }: Site): Promise<void> {
-  await unfenceTopics(context, (await planUnfence(context)).topics);
+  assert.match((await planUnfence(context)).obstacles.join(), /both then.*--allow-data-loss/);
+  const { topics, obstacles } = await planUnfence(context, { allowDataLoss: true });
+  assert.equal(obstacles, []);
+  await unfenceTopics(context, topics);
 }
 
 for (const lift of [abort, unfence]) {
@@ -134,6 +138,31 @@ scenario("a partition below min.insync.replicas stops the plan", STRICT, async (
     await assertFails(b.reverse(a), /below min.insync.replicas in 1 partition \(orders-0\)/);
     assert.is(a.leader().origin, "local");
   });
+});
+
+scenario("a switch reports an unfence during its promotion, and fences again", {}, async (a, b) => {
+  await link(a, b);
+  b.edit(AlterMirror, async (response) => {
+    b.edit(AlterMirror, (one) => one);
+    await unfence(a);
+    await a.eventually(() => a.produce("x"));
+    return response;
+  });
+  const events: unknown[] = [];
+  const context = { ...b.context, report: (event: unknown) => void events.push(event) };
+  await assertFails(b.reverse(a, {}, context), /up to 1 record.*--save-diverged/);
+  assert.match(JSON.stringify(events), "both clusters have accepted writes");
+  await assertFails(a.produce("!"), /is fenced/);
+});
+
+scenario("a group is reset if its partition was truncated to nothing", {}, async (a, b) => {
+  await link(a, b, "");
+  await split(b, () => a.produce("xy"));
+  await b.produce("abc");
+  await assertFails(b.reverse(a, SAVE, interruptedAt(b, /Truncated/)), /Interrupted/);
+  await commit(a, "late", 2);
+  await b.reverse(a);
+  assert.is(await committed(a, "late"), 0);
 });
 
 test.run();

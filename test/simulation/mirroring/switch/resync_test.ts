@@ -9,7 +9,7 @@ import { CompareMirror } from "@odradek/protocol/messages/odradek/switches";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
-import { PARTITION, TOPIC } from "../site.ts";
+import { PARTITION, type Site, TOPIC } from "../site.ts";
 import { commit, committed, interruptedAt, link, split } from "./steps.ts";
 
 const test = suite("resync");
@@ -152,6 +152,27 @@ scenario("a cycle is found without a common id or batch", {}, async (a, b) => {
   await b.catchUp(a);
   await a.mirror(b);
   await assertFails(a.resync(), /mirror of this one/);
+});
+
+scenario("the request of a 0.4.0 tool deletes only what its flag covers", {}, async (a, b) => {
+  const resyncAsOldTool = async ({ context }: Site, link: string): Promise<void> => {
+    const { topicId, source } = await planResync(context, link, { topic: TOPIC });
+    await alterLink(context, { link, action: "resync", topicId, source });
+  };
+  await link(a, b);
+  await assertFails(resyncAsOldTool(b, "a"), /later release than 0.4.0/);
+  const plan = await planResync(b.context, "a", { topic: TOPIC, discardWrites: true });
+  await resync(b.context, { ...plan, isUnchecked: true });
+  await b.catchUp(a);
+  await b.promote([TOPIC]);
+  await resyncAsOldTool(b, "a");
+  await b.catchUp(a);
+  await a.mirror(b);
+  await assertFails(resyncAsOldTool(a, "b"), /later release than 0.4.0/);
+  await b.reverse(a);
+  await a.catchUp(b);
+  await assertFails(resyncAsOldTool(b, "a"), /later release than 0.4.0/);
+  assert.is(await b.produce("d"), 3);
 });
 
 test.run();

@@ -3,16 +3,19 @@
 
 import { unwrap } from "@odradek/client";
 import { planFailover, planPromotion } from "@odradek/operations/mirroring/cutover";
+import { planReversal } from "@odradek/operations/mirroring/switch/plan";
+import { planReplay, replay } from "@odradek/operations/mirroring/switch/replay";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
-import { PARTITION, type Site } from "../site.ts";
-import { commit, committed, link, SAVE, split, THREE } from "./steps.ts";
+import { PARTITION, type Site, WITH_STORE } from "../site.ts";
+import { imitate, REDPANDA } from "../vendors.ts";
+import { commit, committed, interruptedAt, link, SAVE, split, THREE } from "./steps.ts";
 
 const test = suite("switches with retention");
 const scenario = scenariosOf(test);
 const DAY_MS = 86_400_000;
-const SLOW = { a: { settings: { "log.retention.check.interval.ms": DAY_MS } } };
+const SLOW = { a: { settings: { "odradek.log.cleanup.enable": false } } };
 
 async function purge({ admin }: Site, offset: number): Promise<void> {
   (await admin.deleteRecords([{ ...PARTITION, offset }])).forEach(unwrap);
@@ -27,6 +30,7 @@ async function expireAtMirror(a: Site, b: Site, days: number): Promise<void> {
   await b.eventually(() => assert.is(b.leader().log.logStartOffset, 1));
   await a.produce("a");
   await b.eventually(() => assert.is(b.leader().highWatermark, 2));
+  assert.is(a.leader().log.logStartOffset, 0);
 }
 
 for (const [policy, days] of Object.entries({ delete: 8, "compact,delete": 30 })) {
@@ -114,5 +118,115 @@ scenario("a compacted partition without its proof is saved whole", COMPACTED, as
   assert.is(saved && (await b.readCommitted(saved.savedTopic)), "abcx");
   await a.catchUp(b);
 });
+
+scenario(
+  "an unproven compacted partition without a tail is copied again",
+  COMPACTED,
+  async (a, b) => {
+    await link(a, b);
+    const { topicId } = a.leader();
+    await split(b, async () => {});
+    for (const value of "cde") await b.pass(2000).then(() => b.produce(value));
+    await b.eventually(async () => assert.is(await b.readCommitted(), "abcde"));
+    await assertFails(b.reverse(a), /up to 3 records.*--save-diverged/);
+    const [saved] = (await b.reverse(a, SAVE)).saved;
+    assert.is(saved && (await b.readCommitted(saved.savedTopic)), "abc");
+    await a.catchUp(b);
+    assert.is.not(a.leader().topicId, topicId);
+  },
+);
+
+for (const isRemoved of [false, true]) {
+  const limits = {
+    "max.compaction.lag.ms": "1000",
+    "delete.retention.ms": isRemoved ? "5000" : "900000",
+  };
+  const options = { configs: { ...COMPACTED.configs, ...limits } };
+  scenario(
+    `a switch keeps a log that ends in a tombstone; removed: ${isRemoved}`,
+    options,
+    async (a, b) => {
+      await link(a, b);
+      const { topicId } = a.leader();
+      await a.client.producer().send({ ...PARTITION, key: "a", value: null });
+      await a.pass(30_000);
+      for (const site of [a, b]) assert.is(site.leader().log.compactedTo, 4);
+      // A resumed switch has only the logs as proof.
+      if (!isRemoved)
+        await assertFails(b.reverse(a, {}, interruptedAt(b, /is writable/)), /Interrupted/);
+      await b.reverse(a);
+      await a.catchUp(b);
+      assert.is(a.leader().topicId, topicId);
+    },
+  );
+}
+
+const BRIEF = { "retention.ms": "60000", "segment.ms": "5000" };
+const EXPIRING = {
+  local: { configs: BRIEF },
+  tiered: { a: { settings: WITH_STORE }, configs: { ...BRIEF, "remote.storage.enable": "true" } },
+};
+for (const [kind, options] of Object.entries(EXPIRING)) {
+  for (const cleans of [true, false]) {
+    scenario(
+      `expired ${kind} records are ${cleans ? "counted" : "saved"}`,
+      options,
+      async (a, b) => {
+        await link(a, b);
+        await split(b, () => a.produce("xy"));
+        await b.configure({ "retention.ms": "-1" });
+        await b.produce("def");
+        a.settings["odradek.log.cleanup.enable"] = cleans;
+        await a.restart(1, () => a.pass(70_000));
+        await a.pass(40_000);
+        const { warnings } = await planReversal(b.context, b.reversalOf(a));
+        assert.is(/deleted at least 2 offsets of topic orders/.test(warnings.join()), cleans);
+        const { saved, lost } = await b.reverse(a, SAVE);
+        assert.equal(
+          [saved[0]?.records, lost[0]?.offsets],
+          cleans ? [undefined, 2] : [2, undefined],
+        );
+      },
+    );
+  }
+}
+
+for (const [policy, days] of Object.entries({ delete: 8, "compact,delete": 30 })) {
+  const options = { ...SLOW, configs: { "cleanup.policy": policy } };
+  scenario(`a vendor's deleted backfill needs the flag with ${policy}`, options, async (a, b) => {
+    await imitate(a, REDPANDA);
+    await expireAtMirror(a, b, days);
+    await assertFails(b.promote(), /still has about 1 record.*--allow-data-loss/);
+  });
+}
+
+scenario("so does one that is not deleted yet", { ...SLOW, b: SLOW.a }, async (a, b) => {
+  await imitate(a, REDPANDA);
+  const timestamp = a.world.clock.now() - 8 * DAY_MS;
+  await a.client.producer().send({ ...PARTITION, value: "o", timestamp });
+  await link(a, b);
+  await assertFails(b.promote(), /will delete about 1 record.*--allow-data-loss/);
+  await b.mirror(a, { topicConfigs: [{ name: "retention.ms", value: "-1" }] });
+  await b.pass(10_000);
+  await b.promote();
+});
+
+const FORGETFUL = { "offsets.retention.minutes": 1, "offsets.retention.check.interval.ms": 5000 };
+scenario(
+  "a replay outlasts group offsets and a switch",
+  { b: { settings: FORGETFUL } },
+  async (a, b) => {
+    await link(a, b);
+    await split(b, () => a.produce("xy"));
+    const { savedTopic = "" } = (await b.reverse(a, SAVE)).saved[0] ?? {};
+    const plan = await planReplay(b.context, savedTopic);
+    await replay(b.context, plan);
+    await b.pass(80_000);
+    assert.equal(await replay(b.context, plan), { records: 0 });
+    await a.reverse(b);
+    assert.equal((await planReplay(a.context, savedTopic)).steps, []);
+    assert.is(await a.readCommitted(), "abcxy");
+  },
+);
 
 test.run();

@@ -5,9 +5,9 @@ import { safeInteger } from "@odradek/base";
 import { fingerprintOf, hasGaps } from "@odradek/log/history/fingerprint";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { storedTopicConfigs } from "@odradek/metadata";
-import { PRODUCER_ID_RANGE, producerIdRange } from "@odradek/metadata/copies";
+import { producerIdRange } from "@odradek/metadata/copies";
 import { startTimeOf } from "@odradek/metadata/mirroring/selection";
-import { issuedProducerIds, type MirrorLink, type Mirror } from "@odradek/metadata/mirroring/state";
+import type { Mirror, MirrorLink } from "@odradek/metadata/mirroring/state";
 import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import type { MirrorPartitionStatus } from "@odradek/protocol/messages/odradek/mirrors";
@@ -34,6 +34,7 @@ import {
 } from "./continuity.ts";
 import { Lag, type EndSample } from "./lag.ts";
 import { LocalLog } from "./local_log.ts";
+import { producerStatus } from "./producers.ts";
 import { type ProgressFiles, progressKey } from "./progress_file.ts";
 
 export interface FetchRound {
@@ -50,7 +51,6 @@ export interface FetchRound {
 
 const BACKOFF_MS = { first: 100, max: 2000 };
 const STALL_MS = 10_000;
-const SHARED_IDS_MAX = 10;
 const WAITING = "Waiting for a response of the source";
 const STALLED = "The source returns no records, although its high watermark shows some";
 /** Before Kafka 4.0, compaction can remove the last batches of a log (KAFKA-17076). */
@@ -220,13 +220,6 @@ export class MirrorLeader {
     const isStalled = this.#context.clock.monotonic() - this.#emptySinceMs >= STALL_MS;
     const stall = isStalled ? this.#stallText() : null;
     const complete = this.#complete();
-    const { image } = this.#context.metadata;
-    const current = producerIdRange(image.nextProducerId) * PRODUCER_ID_RANGE;
-    const issued = [...issuedProducerIds(image), [current, current + PRODUCER_ID_RANGE] as const];
-    const producers = log.producerCount === 0 ? [] : log.producers.all();
-    const shared = producers
-      .map(({ producerId }) => producerId)
-      .filter((id) => issued.some(([first, end]) => id >= first && id < end));
     return {
       topic,
       topicId,
@@ -240,8 +233,7 @@ export class MirrorLeader {
       sourceEndOffset: this.#lag.sourceEnd,
       lagMs: Math.ceil(this.#lagMs()),
       lastEpoch: log.epochs.epochAt(highWatermark - 1),
-      openTransactions: producers.filter((one) => one.transactionFirstOffset >= 0).length,
-      sharedProducerIds: shared.slice(0, SHARED_IDS_MAX),
+      ...producerStatus(this.#context.metadata.image, this.partition, this.mirror),
       isFirstCopy: complete === undefined,
       completeOffset: complete?.sourceEnd ?? -1,
     };

@@ -3,6 +3,7 @@
 // timestamps that are read here only choose what is reported, and whether a cutover needs a flag.
 
 import { runAtMost } from "@odradek/base/async/at_most";
+import { expiresByTimestamp } from "@odradek/metadata/mirroring/retention";
 import { startTimeOf } from "@odradek/metadata/mirroring/selection";
 import type {
   LinkSettings,
@@ -24,6 +25,8 @@ interface MissingRange {
   readonly startTimeMs: number;
   /** Whether the link's settings may omit the start of the range. */
   readonly hasStartTime: boolean;
+  /** Whether the source expires records by their timestamps, as the mirror does. */
+  readonly isPredictable: boolean;
 }
 
 interface RangeFinding {
@@ -84,6 +87,7 @@ export class OldRecords {
   /** A partition without a connection keeps its last result. */
   async check(leaders: Iterable<MirrorLeader>, settings: LinkSettings): Promise<void> {
     const tasks: (() => Promise<void>)[] = [];
+    const isPredictable = expiresByTimestamp(settings.sourceClusterId);
     for (const leader of leaders) {
       const { source, sourceStart: from, partition, mirror } = leader;
       if (source === undefined || from < 0) continue;
@@ -91,7 +95,13 @@ export class OldRecords {
       // What a former primary has deleted before its switch was not deleted by the link.
       const switchMs = Math.ceil(mirror.completeMs ?? -1);
       const ownMs = startTimeOf(settings, partition.config.cleanup.compact);
-      const range = { from, to, startTimeMs: Math.max(switchMs, ownMs), hasStartTime: ownMs >= 0 };
+      const range = {
+        from,
+        to,
+        startTimeMs: Math.max(switchMs, ownMs),
+        hasStartTime: ownMs >= 0,
+        isPredictable,
+      };
       if (from >= to) this.#findings.delete(leader);
       else if (limitsRetention(settings)) this.#findings.set(leader, { to, verdict: "omitted" });
       else if (isAtSizeLimit(partition)) this.#findings.set(leader, { to, verdict: "expired" });
@@ -111,6 +121,8 @@ export class OldRecords {
       if (isKept(timestamps, leader.partition, this.#context.clock.now())) {
         const message = `The source keeps ${records}. ${REMEDY}`;
         this.#findings.set(leader, { to, verdict: "kept", message });
+      } else if (timestamps.length > 0 && !range.isPredictable) {
+        this.#findings.set(leader, { to, verdict: "unproven" });
       } else {
         const verdict = hasStartTime && first > from ? "omitted" : "expired";
         this.#findings.set(leader, { to, verdict });

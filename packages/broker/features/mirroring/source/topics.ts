@@ -1,6 +1,7 @@
 // Reads what the mirrors of a source's topics must look like, and the source's ACLs and quotas.
 
 import { type ClusterImage, CONFIG_RESOURCE, storedTopicConfigs } from "@odradek/metadata";
+import { ROLE_KEYS } from "@odradek/metadata/extensions/topic_role";
 import { withOverrides } from "@odradek/metadata/mirroring/selection";
 import { ACL_PATTERN_TYPES } from "@odradek/protocol/acls";
 import { errorName } from "@odradek/protocol/errors";
@@ -26,6 +27,8 @@ export interface SourceTopics {
   readonly skippedConfigs: MirrorProblem[];
   /** Topics whose high watermark may hide acknowledged records. */
   readonly stalled: MirrorProblem[];
+  /** Topics that a switch or a resync has fenced at the source. Only a poll finds them. */
+  readonly fenced: string[];
 }
 
 export interface TopicsQuery extends Pick<SourceMetadata, "topics" | "brokers"> {
@@ -40,7 +43,7 @@ type Described = Response<typeof DescribeConfigs>["results"][number];
 const TOPICS_PER_REQUEST = 200;
 const SET_FOR_TOPIC = 1;
 const TOPICS_PER_POLL = 100;
-const POLLED_KEYS = [...TRANSLATED_CONFIGS, "min.insync.replicas"];
+const POLLED_KEYS = [...TRANSLATED_CONFIGS, "min.insync.replicas", ROLE_KEYS.fenced];
 
 /** The results of each link's polls by topic, oldest first. */
 const polled = new WeakMap<SourceCluster, Map<string, Described>>();
@@ -54,7 +57,13 @@ export async function readTopics(
   { topics: selected, brokers, image, isPoll }: TopicsQuery,
   settings: LinkSettings,
 ): Promise<SourceTopics> {
-  const result: SourceTopics = { topics: [], problems: [], skippedConfigs: [], stalled: [] };
+  const result: SourceTopics = {
+    topics: [],
+    problems: [],
+    skippedConfigs: [],
+    stalled: [],
+    fenced: [],
+  };
   const { described, responsive } = isPoll
     ? await pollConfigs(cluster, selected)
     : await describeConfigs(cluster, { topics: selected, brokers });
@@ -90,6 +99,7 @@ export async function readTopics(
         problem(`${cause}, so its latest records may be unreadable: restore its replicas`, name),
       );
     }
+    if (configs.some(isFence)) result.fenced.push(name);
     result.topics.push({
       name,
       topicId,
@@ -103,6 +113,10 @@ export async function readTopics(
     result.skippedConfigs.push(warning(`${note} (topic ${first?.name}${more})`));
   }
   return result;
+}
+
+function isFence({ name, value }: Described["configs"][number]): boolean {
+  return name === ROLE_KEYS.fenced && value === "true";
 }
 
 /** Describes the new and failed topics, and a limited number of the others in rotation. */

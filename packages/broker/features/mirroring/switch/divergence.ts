@@ -23,6 +23,7 @@ import { hasIsrFetched } from "../../../replica/isr/copied_tails.ts";
 import type { Replica } from "../../../replica/replica.ts";
 import { uploadedEndOf } from "../../../replica/tiering.ts";
 import type { MirrorContext } from "../context.ts";
+import { compareRecords } from "../records/comparison.ts";
 import { LocalLog } from "../records/local_log.ts";
 import type { CompareCall } from "../service.ts";
 import { checked, type SourceConnection } from "../source/connection.ts";
@@ -202,5 +203,15 @@ async function compareAt(
   if (own === undefined || [own, other].some((one) => one.baseOffset > offset || isFiller(one))) {
     return "unknown";
   }
-  return compareBatches(fingerprintOf(own), fingerprintOf(other), config.cleanup.compact);
+  const verdict = compareBatches(fingerprintOf(own), fingerprintOf(other), config.cleanup.compact);
+  if (verdict !== "unknown" || own.nextOffset !== other.nextOffset) return verdict;
+  // Each cluster's cleaner rewrites a batch differently, but a record that both keep identifies it.
+  const range = {
+    from: own.baseOffset,
+    to: own.nextOffset,
+    isCompacted: true,
+    compactedTo: Infinity,
+  };
+  const { equalRecords, difference } = compareRecords([own], [other], range);
+  return equalRecords > 0 && difference === null ? "same" : "unknown";
 }

@@ -9,7 +9,7 @@ import { liveBrokers } from "../status.ts";
 import type { SentAccess } from "./access_sync.ts";
 import { missingPermissions } from "./check.ts";
 import { GroupSync } from "./group_sync.ts";
-import { findStragglers, syncTopics } from "./topic_sync.ts";
+import { findStragglers, isResolved, syncTopics } from "./topic_sync.ts";
 
 const INTERVAL_MS = 5000;
 const ROUND_MS_MAX = 60_000;
@@ -37,8 +37,10 @@ export class LinkSync {
   }
 
   get problems(): MirrorProblem[] {
-    if (this.#context.clock.monotonic() - this.#finishedMs < ROUND_MS_MAX) return this.#problems;
-    return [...this.#problems, problem("Group offsets and topics were not read for over a minute")];
+    const { clock, metadata } = this.#context;
+    const problems = this.#problems.filter((one) => !isResolved(metadata.image, one));
+    if (clock.monotonic() - this.#finishedMs < ROUND_MS_MAX) return problems;
+    return [...problems, problem("Group offsets and topics were not read for over a minute")];
   }
 
   /** Runs a round that begins after this call, and returns what prevents a promotion. */

@@ -35,6 +35,7 @@ import type { SyncRound } from "./group_sync.ts";
 
 /** Longer than a fetch waits, so that leaders have seen what the metadata has shown. */
 const CONFIRMATION_MS = FETCH_WAIT_MS_MAX + 500;
+const FENCED = "No cluster accepts writes to topic";
 const UNLIMITED = ["retention.ms", "retention.bytes"].map((name) => ({ name, value: "-1" }));
 
 export async function syncTopics(
@@ -57,11 +58,12 @@ export async function syncTopics(
     mirrorOf(image, name)?.link === link.name ||
     (addsTopics && isSelected(name) && !isPromoted(name, topicId));
   const selected = metadata.topics.filter(({ name, topicId }) => isWanted(name ?? "", topicId));
-  const { topics, problems, stalled } = await readTopics(
+  const { topics, problems, stalled, fenced } = await readTopics(
     cluster,
     { topics: selected, brokers: [], isPoll: !isFinal },
     settings,
   );
+  problems.push(...fenceProblems(image, fenced));
   const isConflict = (name: string): boolean =>
     detached.has(name) || hasConflict(image, link.name, name);
   for (const { name } of topics)
@@ -92,6 +94,20 @@ export async function syncTopics(
     problems.push(...(await findUnseenRecords(context, cluster, round)));
   }
   return [...aclProblems, ...quotaProblems, ...problems, ...reread.problems, ...stalled];
+}
+
+/** At most one, since every planned switch passes through this state. */
+function fenceProblems(image: ClusterImage, fenced: readonly string[]): MirrorProblem[] {
+  const [first, ...others] = fenced.filter((name) => mirrorOf(image, name) !== undefined);
+  if (first === undefined) return [];
+  const more = others.length > 0 ? ` and ${others.length} more` : "";
+  const remedy = "unless a switch still runs, repeat odradek mirror reverse, or add --abort";
+  return [warning(`${FENCED} ${first}${more}, which the source has fenced: ${remedy}`, first)];
+}
+
+/** Whether a promotion has ended a problem since the round that found it. */
+export function isResolved(image: ClusterImage, { topic, message }: MirrorProblem): boolean {
+  return message.startsWith(FENCED) && mirrorOf(image, topic) === undefined;
 }
 
 /** A fetch session omits idle partitions, so a promotion needs their end offsets explicitly. */
