@@ -7,7 +7,7 @@ import { Fetch } from "@odradek/protocol/messages/fetch";
 import { isBetweenSites, type Site, TOPIC } from "../mirroring/site.ts";
 import { between, oneOf } from "../workload/chances.ts";
 import { valuesOf } from "./checks.ts";
-import { type CommandName, commandsOf } from "./commands.ts";
+import { type CommandName, commandsOf, type Invocation } from "./commands.ts";
 import { PARTITIONS } from "./writers.ts";
 
 /** Some commands only get far after another one. */
@@ -34,9 +34,11 @@ export class Administrator {
   readonly purged = new Set<string>();
   readonly #sites: readonly [Site, Site];
   readonly #random: Random;
+  readonly #warn: Invocation["warn"];
   #returnsNothing = false;
 
-  constructor(sites: readonly [Site, Site]) {
+  constructor(sites: readonly [Site, Site], warn: Invocation["warn"]) {
+    this.#warn = warn;
     this.#sites = sites;
     this.#random = sites[0].world.chance();
     const empty = { records: new Uint8Array(0) };
@@ -81,7 +83,9 @@ export class Administrator {
       const timer = clock.schedule(limitMs, () => stopping.abort(INTERRUPTED));
       transcript.note(site.name, "runs", name);
       try {
-        await commandsOf({ site, source, random, signal: stopping.signal })[name]();
+        await commandsOf({ site, source, random, signal: stopping.signal, warn: this.#warn })[
+          name
+        ]();
         this.#count(name);
       } catch (error) {
         if (![Fault, BrokerRefused, OperationFailed].some((type) => error instanceof type))

@@ -1,4 +1,5 @@
-// The subcommands of `odradek mirror`, without the flags that allow a loss.
+// The subcommands of `odradek mirror`, without the flags that allow a loss. Only `unfence`,
+// which deletes nothing, gets its flag.
 
 import type { Random } from "@odradek/base";
 import {
@@ -28,13 +29,16 @@ export interface Invocation {
   readonly source: Site;
   readonly signal: AbortSignal;
   readonly random: Random;
+  /** Receives the warnings of executed plans and of their commands. */
+  readonly warn: (message: string) => void;
 }
 
 export type CommandName = keyof ReturnType<typeof commandsOf>;
 
-export function commandsOf({ site, source, signal, random }: Invocation) {
+export function commandsOf({ site, source, signal, random, warn }: Invocation) {
   const report: OperationContext["report"] = (event) => {
     if ("message" in event) site.world.transcript.note(site.name, event.type, event.message);
+    if (event.type === "warning") warn(event.message);
   };
   const context = { ...site.context, signal, report };
   const [link, topic] = [source.name, oneOf(random, TOPIC_NAMES)];
@@ -52,6 +56,7 @@ export function commandsOf({ site, source, signal, random }: Invocation) {
     // The clusters change between a plan and its execution.
     await site.pass(oneOf(random, [0, 0, 3000]));
     signal.throwIfAborted();
+    for (const message of plan.warnings ?? []) warn(message);
     return plan;
   };
   const alter = (action: "pause" | "resume" | "delete") => alterLink(context, { link, action });
@@ -73,6 +78,9 @@ export function commandsOf({ site, source, signal, random }: Invocation) {
       await abortSwitch(context, reversal, topics);
     },
     unfence: async () =>
-      await unfenceTopics(context, (await approved(planUnfence(context))).topics),
+      await unfenceTopics(
+        context,
+        (await approved(planUnfence(context, { allowDataLoss: true }))).topics,
+      ),
   };
 }

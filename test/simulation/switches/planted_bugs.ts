@@ -32,4 +32,11 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
     instead: "const logs = [];",
     caughtBy: ["last_copy"],
   },
+  {
+    name: "truncation_keeps_offsets",
+    file: "packages/operations/mirroring/switch/reverse.ts",
+    text: "await resetDivergedGroups(reversal, compared);",
+    instead: "",
+    caughtBy: ["skipped_records"],
+  },
 ];

@@ -1,5 +1,6 @@
 // Two linked clusters, whose administrator runs any mirroring command at any time, but never with
-// a flag that allows a loss. No command and no link may delete the last copy of a record.
+// a flag that allows a loss. No command and no link may delete the last copy of a record,
+// or make a group skip one without a warning.
 
 import { reason } from "@odradek/base";
 import { Site } from "../mirroring/site.ts";
@@ -10,6 +11,7 @@ import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
 import { Administrator } from "./administrator.ts";
 import { assertNoCycle, assertNoneLost, assertTrueHealth } from "./checks.ts";
+import { LOCAL_GROUPS, Readers } from "./readers.ts";
 import { PARTITIONS, TOPICS, Writers } from "./writers.ts";
 
 const SEED_MS_MAX = 3_600_000;
@@ -24,7 +26,8 @@ export async function simulateSwitches(seed: number, options: SeedOptions = {}):
   };
   const sites = [siteOf("a"), siteOf("b")] as const;
   const [a, b] = sites;
-  const administrator = new Administrator(sites);
+  const readers = new Readers(sites);
+  const administrator = new Administrator(sites, (message) => readers.warn(message));
   const counts = { faults: ACTIONS, powerLosses: 0, acknowledged: 0, read: 0 };
   let checker = "progress";
   const check = async ({ acknowledged }: Writers): Promise<void> => {
@@ -35,6 +38,8 @@ export async function simulateSwitches(seed: number, options: SeedOptions = {}):
     await a.eventually(() => assertNoneLost(sites, expected));
     checker = "true_health";
     await a.eventually(() => assertTrueHealth(a, b).then(() => assertTrueHealth(b, a)));
+    checker = "skipped_records";
+    await a.eventually(() => readers.assertNoneSkipped());
     checker = "progress";
     await a.eventually(() => assertNoCycle(sites));
   };
@@ -42,7 +47,7 @@ export async function simulateSwitches(seed: number, options: SeedOptions = {}):
     await Promise.all([a.serving(), b.serving()]);
     for (const [name, configs] of Object.entries(TOPICS))
       await a.createTopic(name, configs, PARTITIONS);
-    await b.eventually(() => b.mirror(a));
+    await b.eventually(() => b.mirror(a, { excludedGroupPattern: LOCAL_GROUPS }));
     const writers = new Writers(sites);
     await a.pass(8000);
     for (let i = 0; i < ACTIONS; i++) {
@@ -50,7 +55,7 @@ export async function simulateSwitches(seed: number, options: SeedOptions = {}):
       await administrator.act();
       await check(writers);
     }
-    await writers.stop();
+    await Promise.all([writers.stop(), readers.stop()]);
     await check(writers);
   };
   const fail = (cause: unknown): void => world.fail(checker, reason(cause));
@@ -61,7 +66,7 @@ export async function simulateSwitches(seed: number, options: SeedOptions = {}):
     .flatMap(({ nodes }) => nodes.machines)
     .reduce((sum, one) => sum + one.starts, 0);
   const failure = violation && { checker: violation.checker, message: violation.message };
-  const { coverage } = administrator;
+  const coverage: Record<string, number> = { ...administrator.coverage, commit: readers.commits };
   counts.powerLosses = coverage["power loss"] ?? 0;
   return { seed, simulatedMs: clock.monotonic(), ...counts, starts, coverage, failure };
 }
