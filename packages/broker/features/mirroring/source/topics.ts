@@ -108,11 +108,14 @@ export async function readTopics(
       configs: withOverrides(name, copied, settings),
     });
   }
-  for (const [note, [first, ...others]] of Map.groupBy(noted, (one) => one.note)) {
+  return { ...result, skippedConfigs: [...result.skippedConfigs, ...noteWarnings(noted)] };
+}
+
+function noteWarnings(noted: readonly Record<"note" | "name", string>[]): MirrorProblem[] {
+  return [...Map.groupBy(noted, (one) => one.note)].map(([note, [first, ...others]]) => {
     const more = others.length > 0 ? ` and ${others.length} more` : "";
-    result.skippedConfigs.push(warning(`${note} (topic ${first?.name}${more})`));
-  }
-  return result;
+    return warning(`${note} (topic ${first?.name}${more})`);
+  });
 }
 
 function isFence({ name, value }: Described["configs"][number]): boolean {
