@@ -215,7 +215,9 @@ async function planCutover(
   const warnings = [...collisions(partitions), ...problems.map(({ message }) => message)];
   // As for deleted records, only a reachable source needs the flag.
   const running = partitions.flatMap(({ topic, state }) => (state === "mirroring" ? topic : []));
-  const backfills = await assessBackfills(context.cluster, status.settings, new Set(running));
+  const backfills = isSwitch
+    ? []
+    : await assessBackfills(context.cluster, status.settings, new Set(running));
   const losses = judgeConsequences([...missingOldRecords(partitions, isSwitch), ...backfills], {
     allowDataLoss,
   });

@@ -13,7 +13,9 @@ export function missingOldRecords(partitions: Partitions, isSwitch = false): Con
   const shorter = partitions.filter(
     (one) => one.sourceStartOffset >= 0 && one.sourceStartOffset < one.startOffset,
   );
-  const byExpiry = Map.groupBy(shorter, ({ oldRecords }) => oldRecords === "expired");
+  // The source of a switch is Odradek, which expires by timestamp whatever its cluster id.
+  const expired = isSwitch ? ["expired", "unproven"] : ["expired"];
+  const byExpiry = Map.groupBy(shorter, ({ oldRecords }) => expired.includes(oldRecords));
   return [...byExpiry].map(([isExpired, some]) => {
     const count = some.reduce((sum, one) => sum + one.startOffset - one.sourceStartOffset, 0);
     const cause = isExpired

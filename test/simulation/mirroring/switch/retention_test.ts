@@ -211,6 +211,21 @@ scenario("so does one that is not deleted yet", { ...SLOW, b: SLOW.a }, async (a
   await b.promote();
 });
 
+const NAMED = { a: { settings: { ...SLOW.a.settings, "cluster.id": "east" } } };
+scenario("a switch ignores deleted expired records with any cluster id", NAMED, async (a, b) => {
+  await expireAtMirror(a, b, 8);
+  await b.reverse(a);
+  assert.is(await b.produce("b"), 2);
+});
+
+scenario("and those that are not deleted yet", { ...NAMED, b: SLOW.a }, async (a, b) => {
+  const timestamp = a.world.clock.now() - 8 * DAY_MS;
+  await a.client.producer().send({ ...PARTITION, value: "o", timestamp });
+  await link(a, b);
+  await b.reverse(a);
+  await assertIdentical(b, a);
+});
+
 const FORGETFUL = { "offsets.retention.minutes": 1, "offsets.retention.check.interval.ms": 5000 };
 scenario(
   "a replay outlasts group offsets and a switch",
