@@ -165,7 +165,7 @@ async function checkOthers(): Promise<void> {
   await olga.getByLabel("Resource name").fill("orders");
   await olga.getByLabel("Groups in the token").fill("sales\ncontractors");
   await olga.getByRole("button", { name: "Check" }).click();
-  const reason = await olga.getByRole("alert").locator("p").innerText();
+  const reason = await olga.locator(".notice p").first().innerText();
   expect("console: the explanation", reason, "A Deny for Group:contractors");
   await checkView(olga, "access-check");
 }
