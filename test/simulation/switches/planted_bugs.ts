@@ -30,7 +30,8 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
     file: "packages/operations/mirroring/switch/resync.ts",
     text: "const logs = await compareTopic(context, local, resync);",
     instead: "const logs = [];",
-    caughtBy: ["last_copy"],
+    caughtBy: ["last_copy", "no_cycle"],
+    seed: 60,
   },
   {
     name: "truncation_keeps_offsets",
@@ -38,5 +39,6 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
     text: "await resetDivergedGroups(reversal, compared);",
     instead: "",
     caughtBy: ["skipped_records"],
+    seed: 4,
   },
 ];

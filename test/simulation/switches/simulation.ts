@@ -40,8 +40,9 @@ export async function simulateSwitches(seed: number, options: SeedOptions = {}):
     await a.eventually(() => assertTrueHealth(a, b).then(() => assertTrueHealth(b, a)));
     checker = "skipped_records";
     await a.eventually(() => readers.assertNoneSkipped());
-    checker = "progress";
+    checker = "no_cycle";
     await a.eventually(() => assertNoCycle(sites));
+    checker = "progress";
   };
   const run = async (): Promise<void> => {
     await Promise.all([a.serving(), b.serving()]);
