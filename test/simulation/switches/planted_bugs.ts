@@ -16,6 +16,7 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
       }
       ${APPEND}`,
     caughtBy: ["true_health", "last_copy"],
+    seed: 62,
   },
   {
     name: "late_record_drops_log",
@@ -24,6 +25,7 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
     instead: `this.#context.clock.now() - this.#last?.maxTimestamp >
       this.partition.config.retentionMs ||`,
     caughtBy: ["last_copy"],
+    seed: 63,
   },
   {
     name: "resync_without_comparison",
