@@ -105,6 +105,12 @@ export const FEATURE_SCENARIOS: readonly HealthScenario[] = [
     expected: { restore: /producers cannot write to topic cold/ },
   },
   {
+    name: "cleanup that stays off after a failback",
+    cluster: { nodes: 1, config: ["odradek.log.cleanup.enable=false"] },
+    plant: ({ nodes }) => nodes.startAll(),
+    expected: { "cleanup-disabled": /retention and compaction are off/ },
+  },
+  {
     name: "broken features",
     cluster: { nodes: 1 },
     async plant(site) {

@@ -33,7 +33,7 @@ import { containers } from "./rules/platforms/containers.ts";
 import { pods, resources } from "./rules/platforms/kubernetes.ts";
 import { isolatedBrokers, laggingVoters, noQuorum } from "./rules/quorum.ts";
 import { downBrokers, uncreatableTopics, unreachableBootstraps } from "./rules/reach.ts";
-import { differentSettings, guardExemptions } from "./rules/settings.ts";
+import { differentSettings, disabledCleanup, guardExemptions } from "./rules/settings.ts";
 import { hiddenTopics, unreadDetails, unreadGroups, unreadState } from "./rules/unchecked.ts";
 import { lostVoters } from "./rules/voters.ts";
 
@@ -323,6 +323,12 @@ export const HEALTH_RULES: readonly HealthRule[] = [
     scope: "deep",
     summary: "A config differs between brokers",
     check: differentSettings,
+  },
+  {
+    code: "cleanup-disabled",
+    scope: "state",
+    summary: "A broker has `odradek.log.cleanup.enable=false`",
+    check: disabledCleanup,
   },
   {
     code: "guard-exemption",

@@ -368,6 +368,15 @@ const CASES: readonly RuleCase[] = [
     /^client 10\.0\.0\.7: about 4 authentications of 4 users \("a", "b", "c", "d"\) failed/,
   ],
   [
+    "cleanup-disabled",
+    {
+      brokerSettings: new Map([
+        ["1", [{ name: "odradek.log.cleanup.enable", value: "false", source: "file" }]],
+      ]),
+    },
+    /^broker 1: retention and compaction are off/,
+  ],
+  [
     "guard-exemption",
     {
       brokerSettings: new Map([

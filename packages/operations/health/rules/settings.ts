@@ -58,3 +58,18 @@ export const guardExemptions: Rule = ({ brokerSettings }) => {
     files: nodes.map(({ node }) => `config/broker-${node}.json`),
   }));
 };
+
+const CLEANUP_KEY = "odradek.log.cleanup.enable";
+
+/** An old primary starts without cleanup, and the failback does not turn it on again. */
+export const disabledCleanup: Rule = ({ brokerSettings }) =>
+  [...brokerSettings]
+    .filter(([, all]) => all.some(({ name, value }) => name === CLEANUP_KEY && value === "false"))
+    .map(([node]) => ({
+      severity: "warning",
+      subject: `broker ${node}`,
+      message: "retention and compaction are off, so its disks fill up",
+      sinceMs: null,
+      remedy: `after the failback, remove ${CLEANUP_KEY}=false and restart the broker`,
+      files: [`config/broker-${node}.json`],
+    }));
