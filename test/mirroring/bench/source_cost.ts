@@ -85,10 +85,12 @@ async function fill(source: Cluster): Promise<void> {
 }
 
 /** A destination that has not copied everything would be cheap for the wrong reason. */
-async function untilCopied({ admin }: Cluster): Promise<void> {
+async function untilCopied({ admin }: Cluster, source: Cluster): Promise<void> {
+  const feed = new BatchFeed(source, 1);
   const queries = topics.flatMap(partitionsOf).map((one) => ({ ...one, timestamp: -1 }));
   await eventually(async () => {
-    await pause(250 * seconds);
+    // MirrorMaker 2 sends ten pending offset syncs per copied record, or else per minute.
+    for (let i = 0; i < seconds; i++) await feed.write(1).then(() => pause(250));
     const groups = (await admin.listGroups()).filter(({ groupId }) => groupId.startsWith("group-"));
     progress(`copied ${groups.length} of ${groupCount} groups`);
     assert.is(groups.length, groupCount);
@@ -108,7 +110,7 @@ async function measureIdle(): Promise<void> {
   for (const start of hasPeers ? [startLink, startMirrorMaker] : [startLink]) {
     const one = await start(nodes.addresses, cleanup, options);
     all.push(one);
-    await untilCopied(one.cluster);
+    await untilCopied(one.cluster, source);
     await one.set("pause");
     progress("a destination has copied everything");
   }
