@@ -17,6 +17,7 @@ const test = suite("json");
 /** They show no table and no list. */
 const WITHOUT: Readonly<Record<string, string>> = {
   "start": "a node logs",
+  "throwaway": "it always prints JSON",
   "report": "it says what it has collected",
   "metadata-shell": "it is a shell: what it shows is files, as they are",
   "completion": "it prints a script",

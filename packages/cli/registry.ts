@@ -10,6 +10,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./start_command.ts")).startCommand,
   },
   {
+    name: "throwaway",
+    summary: "run an in-memory broker for tests, until its parent process exits",
+    load: async () => (await import("./commands/throwaway.ts")).throwaway,
+  },
+  {
     name: "health",
     summary: "check a node or the cluster, or whether a node can stop",
     load: async () => (await import("./commands/health.ts")).health,

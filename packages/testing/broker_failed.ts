@@ -13,17 +13,17 @@ export class BrokerFailed extends Error {
 /** Keeps the first failure of a broker, and says when there is one. */
 export class BrokerFailure {
   #cause: { readonly thrown: unknown } | undefined;
-  readonly #failed: () => void;
+  readonly #failed: (error: BrokerFailed) => void;
 
   /** `failed`: called once. */
-  constructor(failed: () => void) {
+  constructor(failed: (error: BrokerFailed) => void) {
     this.#failed = failed;
   }
 
   readonly report = (thrown: unknown): void => {
     if (this.#cause !== undefined) return;
     this.#cause = { thrown };
-    this.#failed();
+    this.#failed(new BrokerFailed(thrown));
   };
 
   /** Runs a callback from the runtime, which has no caller to throw to. */

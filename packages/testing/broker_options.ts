@@ -22,6 +22,8 @@ export interface TestBrokerOptions {
   readonly clock?: TestClock;
   /** Called with each line of the broker's log. Default: the log is discarded. */
   readonly log?: (line: string) => void;
+  /** Called at once if an internal error stops the broker. `close` then throws that error too. */
+  readonly onFailure?: (error: Error) => void;
 }
 
 /** PEM strings, named as in the TLS options of Node.js, kafkajs and `@odradek/client`. */

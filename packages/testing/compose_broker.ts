@@ -41,7 +41,10 @@ export async function startBrokerWith(
     throw new Fault("configuration", "startBroker({ tls }) needs Node.js: omit tls in Bun or Deno");
   }
   const security = listenerSecurity(options);
-  const failure = new BrokerFailure(() => transport.close());
+  const failure = new BrokerFailure((error) => {
+    void transport.close();
+    options.onFailure?.(error);
+  });
   const transport = await TestTransport.open(port, failure);
   const guarded = guardedClock(clock, failure);
   const faults = new PlannedFaults({ clock: guarded, cut: transport.cut });
@@ -73,7 +76,7 @@ export async function startBrokerWith(
 }
 
 const AWAKE_MS = 60_000;
-const NAMES = ["port", "topics", "config", "tls", "sasl", "registry", "clock", "log"];
+const NAMES = ["port", "topics", "config", "tls", "sasl", "registry", "clock", "log", "onFailure"];
 const REGISTRY_CONFIG: BrokerConfig = { "odradek.schema.registry.listener": "127.0.0.1:0" };
 
 function checkTopics(topics: TestBrokerOptions["topics"]): void {

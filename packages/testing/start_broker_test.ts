@@ -203,12 +203,15 @@ test("a mistake of the broker fails the test that closes it", async () => {
     }
   }
   const clock = new BrokenClock();
-  const broker = await startBroker({ clock, topics: ["a"] });
+  const reported: string[] = [];
+  const onFailure = ({ message }: Error) => reported.push(message);
+  const broker = await startBroker({ clock, topics: ["a"], onFailure });
   const kafka = broker.connect();
   const producer = kafka.producer({ deliveryTimeoutMs: 500 });
   clock.isBroken = true;
   await failureOf(producer.send({ topic: "a", value: "1" }));
   clock.isBroken = false;
+  assert.equal(reported, ["The test broker failed: The clock is broken"]);
   await producer.close();
   kafka.close();
   const error = await failureOf(broker.close());

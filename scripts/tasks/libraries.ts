@@ -30,6 +30,15 @@ export const LIBRARY_TASKS: readonly Task[] = [
     scheduled: [""],
   },
   {
+    name: "throwaway-examples",
+    purpose: "Runs the pytest, Go and JUnit examples of `odradek throwaway`",
+    module: "test/throwaway/examples.ts",
+    usage: "[NAME …]",
+    needs: ["Python", "Go", "JDK"],
+    smoke: { runs: ["pytest"], seconds: 15 },
+    scheduled: [""],
+  },
+  {
     name: "kafkajs-ecosystem",
     purpose: "Tests @odradek/kafkajs with NestJS and other libraries built on kafkajs",
     module: "test/kafkajs/ecosystem/main.ts",

@@ -81,6 +81,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--no-build --rounds 1"], seconds: 10 },
   },
   {
+    name: "bench-throwaway",
+    purpose: "Compares the time until `odradek throwaway` and Kafka acknowledge a first record",
+    module: "test/throwaway/bench.ts",
+    usage: "[--rounds N] [--no-build] [--without-peers]",
+    needs: ["Kafka"],
+    smoke: { runs: ["--no-build --rounds 1 --without-peers"], seconds: 5 },
+  },
+  {
     name: "restart-time",
     purpose: "Measures startup time with many partitions",
     module: "test/measure/restart_time.ts",
