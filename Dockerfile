@@ -7,7 +7,8 @@ COPY . .
 RUN npm ci --ignore-scripts --no-audit --no-fund && node scripts/packaging/build.ts
 # Keeps the published packages and their locked dependencies. The base image provides Node.js.
 RUN npm prune --ignore-scripts --no-audit --no-fund --omit=dev && \
-    rm -rf node_modules/@odradek node_modules/.[a-z]* node_modules/node-linux-* && \
+    rm -rf node_modules/@odradek node_modules/.[a-z]* node_modules/node-linux-* \
+      node_modules/pinned-node && \
     mv dist/package/node_modules/@odradek node_modules/
 RUN mkdir -p /opt/kafka/bin && \
     for name in $(node -p 'Object.keys(require("./packages/cli/package.json").bin).join(" ")'); do \

@@ -82,7 +82,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "msgpackr": [/^packages\/broker\/reactors\/ring\/packed\.ts$/],
   "jose": [/^packages\/network\/security\/sasl\/tokens\/signed\.ts$/],
   "@aws-sdk/client-s3": [/^packages\/tiered\/objects\//],
-  "koffi": [/^packages\/native\//],
+  "koffi": [/^packages\/native\//, /^packages\/cli\/launcher\/execve\.mjs$/],
   "piscina": [/^packages\/broker\/reactors\/jobs\.ts$/],
   "prom-client": [/\/metrics\.ts$/],
   "pino": [/^packages\/network\/logging\.ts$/],

@@ -1,12 +1,17 @@
 // The source files that the checks look at.
 
 import { readdir, readFile } from "node:fs/promises";
-import { join, relative } from "node:path";
+import { join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const root: string = fileURLToPath(new URL("../..", import.meta.url));
 
 const SKIPPED = new Set(["node_modules", "dist", "data", ".git", ".packages"]);
+
+/** For globs, module specifiers and comparisons, which need "/" on Windows too. */
+export function withSlashes(path: string): string {
+  return path.replaceAll(sep, "/");
+}
 
 export interface Source {
   /** From the repository's root, with "/". */
@@ -28,7 +33,7 @@ export async function sources(
       if (!SKIPPED.has(entry.name)) found.push(...await sources(path, endings));
     } else if (endings.some((ending) => entry.name.endsWith(ending))) {
       found.push({
-        path: relative(root, join(root, path)),
+        path: withSlashes(relative(root, join(root, path))),
         text: await readFile(join(root, path), "utf8"),
       });
     }

@@ -5,6 +5,9 @@ import { spawn } from "node:child_process";
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { npmCommand } from "../../packages/cli/launcher/npm.mjs";
+import { packagedNode } from "../../packages/cli/launcher/runtime.mjs";
+import { probeRuntime } from "../../packages/cli/launcher/runtime_probe.mjs";
 import { isInstalled, markInstalled } from "./installed.mjs";
 import { linkPackages } from "./links.mjs";
 import { handOver, lock, unlock } from "./lock.mjs";
@@ -15,6 +18,7 @@ import { warm } from "./warm.mjs";
 const WHAT = "Installing dependencies from package-lock.json (first run only)";
 /** Somebody who looks at a terminal sees it go on; a log gets a line now and then. */
 const TOLD_MS = { terminal: 1000, log: 15_000 };
+const IS_WINDOWS = process.platform === "win32";
 const ERASE = "\r\x1b[K";
 const SIGNALS = /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"]);
 
@@ -50,15 +54,17 @@ function lockOf(root) {
  * @param {Purpose} purpose
  */
 async function runNpm(root, purpose) {
-  const npm = process.platform === "win32" ? "npm.cmd" : "npm";
+  // `npm ci` empties node_modules, and Windows cannot delete the Node.js that runs from there.
+  const isInUse = IS_WINDOWS && process.execPath.startsWith(join(root, "node_modules"));
+  const command = isInUse ? ["install", "--no-save"] : ["ci"];
   const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--no-progress"];
   // Whoever wants no such packages in production still means to run the tests.
   if (purpose === "developing") flags.push("--include=dev");
-  const child = spawn(npm, ["ci", "--loglevel=error", ...flags], {
+  const child = spawn(...npmCommand([...command, "--loglevel=error", ...flags]), {
     cwd: root,
     stdio: ["ignore", "pipe", "pipe"],
     // A group of its own, so that all of it can be killed: `npm` may be a wrapper that starts npm.
-    detached: true,
+    detached: !IS_WINDOWS,
   });
   // It goes on when this process is killed, and nobody else may install meanwhile.
   if (child.pid !== undefined) handOver(lockOf(root), child.pid);
@@ -87,10 +93,22 @@ async function runNpm(root, purpose) {
   for (const signal of SIGNALS) process.off(signal, stop);
   if (status === 0) {
     markInstalled(root, purpose);
+    unlinkBrokenRuntime(root);
     warm(root, compileCache(root));
   } else if (error instanceof Error) console.error(`Cannot run npm: ${error.message}`);
   else console.error("npm ci failed: see above, and check that the npm registry is reachable");
   return status;
+}
+
+/**
+ * npm puts the pinned Node.js on the PATH of this clone's scripts. If it does not run, they could
+ * neither explain that nor use another one.
+ * @param {string} root
+ */
+function unlinkBrokenRuntime(root) {
+  const pinned = packagedNode(root);
+  if (pinned === undefined || "version" in probeRuntime(pinned.path)) return;
+  rmSync(join(root, "node_modules", ".bin", "node"), { force: true });
 }
 
 /**
@@ -101,7 +119,7 @@ async function runNpm(root, purpose) {
 function killGroup({ pid }) {
   if (pid === undefined) return;
   try {
-    process.kill(-pid, "SIGKILL");
+    process.kill(IS_WINDOWS ? pid : -pid, "SIGKILL");
   } catch {
     // It has just ended.
   }

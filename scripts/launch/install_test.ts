@@ -12,7 +12,8 @@ import * as assert from "uvu/assert";
 const test = suite("launch/install");
 
 /** Goes on when it is asked to end, as npm does until all is unpacked. */
-const NPM = `#!${process.execPath}
+const NPM = `#!/bin/sh
+":" //; exec "${process.execPath}" "$0"
 const fs = require("node:fs");
 process.on("SIGINT", () => {});
 fs.mkdirSync("node_modules/half", { recursive: true });

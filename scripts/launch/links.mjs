@@ -12,7 +12,7 @@ export function linkPackages(root) {
     // Without their folder nothing is installed yet: npm makes all of it.
     if (link !== true || existsSync(path) || !existsSync(dirname(path))) continue;
     try {
-      symlinkSync(relative(dirname(path), join(root, resolved)), path);
+      symlinkSync(relative(dirname(path), join(root, resolved)), path, "junction");
     } catch {
       // Not every system lets everybody make links: npm knows how.
       return;

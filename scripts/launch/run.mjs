@@ -17,12 +17,21 @@ const SOURCE_FLAGS = ["--conditions=odradek", ...V8_FLAGS];
 export async function run(...leading) {
   await install(root);
   const main = join(root, "scripts", "tasks", "main.ts");
-  become(findRuntime(root), [...SOURCE_FLAGS, main, ...leading, ...process.argv.slice(2)], {
+  become(runtimeOrExit(), [...SOURCE_FLAGS, main, ...leading, ...process.argv.slice(2)], {
     NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? compileCache(root),
     // No test may reach the cluster of the developer's default profile.
     ODRADEK_PROFILE: "",
     ...reactorsOfNodes(),
   });
+}
+
+function runtimeOrExit() {
+  try {
+    return findRuntime(root);
+  } catch (error) {
+    console.error(/** @type {Error} */ (error).message);
+    return process.exit(1);
+  }
 }
 
 /**

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { cp, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { root } from "../checks/sources.ts";
+import { root, withSlashes } from "../checks/sources.ts";
 import { bundle } from "./bundle.ts";
 import { writePackageNotices, writeRootNotices } from "./notices.ts";
 import { joinPackage, ONE_FILE, writeCommonJs } from "./one_file.ts";
@@ -65,9 +65,9 @@ async function compile(output: string, isChecked: boolean): Promise<void> {
       outDir: output,
       typeRoots: [join(root, "node_modules", "@types")],
     },
-    include: [join(root, "packages/*/**/*.ts")],
+    include: [withSlashes(join(root, "packages/*/**/*.ts"))],
     exclude: ["**/node_modules", "**/dist", "**/*_test.ts", "packages/*/**/testing/**"]
-      .map((pattern) => join(root, pattern)),
+      .map((pattern) => withSlashes(join(root, pattern))),
   }));
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
   // Each further checker would resolve the shared types again.

@@ -1,11 +1,11 @@
-// Joins the JavaScript of the packages into a few files from which the `odradek` command starts: to
+// Joins the sources of the packages into a few files from which the `odradek` command starts: to
 // find and compile a thousand modules takes a node longer than all else that it does at its start.
 // What programs import stays as it was compiled, module by module.
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { build, type BuildOptions, type Plugin } from "esbuild";
-import { root } from "../checks/sources.ts";
+import { root, withSlashes } from "../checks/sources.ts";
 
 const packages = join(root, "packages");
 /** In the package of the command. */
@@ -54,19 +54,15 @@ const THREAD_SCRIPT: BuildOptions = {
 /** Lets a test change a module while it is bundled. `file` is relative to the repository. */
 export type SourceEdit = (file: string, source: string) => string;
 
-/**
- * Writes the files to where the launcher in `home` looks for them. They are joined from what the
- * packages were compiled to, or from their sources.
- */
+/** Writes the files to where the launcher in `home` looks for them. */
 export async function bundle(
   home: string = join(packages, "cli"),
-  from: "compiled" | "sources" = "compiled",
   edit: SourceEdit = (_, source) => source,
 ): Promise<void> {
   const folder = join(home, FOLDER);
   await rm(folder, { recursive: true, force: true });
   const entryPoint = (entry: string) => ({
-    in: join(packages, from === "compiled" ? compiled(entry) : `${entry}.ts`),
+    in: join(packages, `${entry}.ts`),
     out: flatName(entry),
   });
   const common: BuildOptions = {
@@ -74,7 +70,7 @@ export async function bundle(
     bundle: true,
     platform: "node",
     target: "node26",
-    conditions: from === "compiled" ? [] : ["odradek"],
+    conditions: ["odradek"],
     // Libraries stay packages of their own, with their licences.
     external: [...(await libraries()), "#launcher/*"],
     logLevel: "warning",
@@ -88,7 +84,7 @@ export async function bundle(
   for (const entry of [...ENTRIES, ...THREADS]) {
     const stub = join(folder, `${entry}.js`);
     await mkdir(dirname(stub), { recursive: true });
-    const target = `${relative(dirname(stub), folder)}/${flatName(entry)}.js`;
+    const target = `${withSlashes(relative(dirname(stub), folder))}/${flatName(entry)}.js`;
     const text = THREADS.includes(entry)
       ? 'import { runThreadScript } from "#launcher/thread_script.mjs";\n' +
         `runThreadScript(new URL("${target}", import.meta.url));\n`
@@ -129,20 +125,15 @@ async function libraries(): Promise<readonly string[]> {
   return Object.keys(dependencies);
 }
 
-function compiled(module: string): string {
-  const [name = "", ...path] = module.split("/");
-  return `${name}/dist/${path.join("/")}.js`;
-}
-
 /** Keeps what a module takes for its address: all files of the bundle lie in one folder. */
 const ownAddresses = (edit: SourceEdit): Plugin => ({
   name: "own addresses",
   setup({ onLoad }) {
-    onLoad({ filter: /\/packages\/.*\.[jt]s$/ }, async ({ path }) => {
+    onLoad({ filter: /[\\/]packages[\\/].*\.ts$/ }, async ({ path }) => {
       const original = await readFile(path, "utf8");
-      const source = edit(relative(root, path), original);
+      const source = edit(withSlashes(relative(root, path)), original);
       if (source === original && !source.includes("import.meta.")) return undefined;
-      const module = relative(packages, path).replace("/dist/", "/").replace(/\.ts$/, ".js");
+      const module = withSlashes(relative(packages, path)).replace(/\.ts$/, ".js");
       const address = `new URL("./${module}", import.meta.url).href`;
       const contents = source
         .replace(
@@ -150,7 +141,7 @@ const ownAddresses = (edit: SourceEdit): Plugin => ({
           (_, variable: string) => `new URL(\`./\${${variable}}/mod.js\`, import.meta.url).href`,
         )
         .replace(/(?<!, )import\.meta\.url/g, address);
-      return { contents, loader: path.endsWith(".ts") ? "ts" : "js" };
+      return { contents, loader: "ts" };
     });
   },
 });

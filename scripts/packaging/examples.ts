@@ -6,13 +6,18 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { cp, rm } from "node:fs/promises";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { CALLER_PID } from "../../packages/cli/launcher/runtime.mjs";
 import { temporaryFolder } from "../../test/harness/folders.ts";
 import { pack } from "../../test/packaging/packed.ts";
 import { root } from "../checks/sources.ts";
 import { build } from "./build.ts";
 
 const FOLDER = join(root, "examples");
-const INSTALLED = new Set(["node_modules", ".packages"]);
+const INSTALLED = new Set(["node_modules", ".packages", "target"]);
+const PARENT_POLL_MS = 500;
+
+/** These start their own broker, with the `odradek` on PATH. */
+export const THROWAWAY_EXAMPLES: readonly string[] = ["pytest", "go_test", "junit"];
 
 export const EXAMPLES: readonly string[] = readdirSync(FOLDER, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
@@ -75,18 +80,27 @@ async function startTemporaryBroker() {
 /** Returns the example's exit status. Its imports resolve to the workspaces of this clone. */
 async function runInClone(name: string): Promise<number> {
   const { start, packages } = readExample(name);
-  const hasBroker = process.env["BOOTSTRAP_SERVERS"] || packages.includes("testing");
+  const startsBroker = packages.includes("testing") || THROWAWAY_EXAMPLES.includes(name);
+  const hasBroker = process.env["BOOTSTRAP_SERVERS"] || startsBroker;
   await using broker = hasBroker ? undefined : await startTemporaryBroker();
   const env = {
     ...process.env,
     ...(broker && { BOOTSTRAP_SERVERS: broker.address, SCHEMA_REGISTRY_URL: broker.registryUrl }),
-    PATH: `${dirname(process.execPath)}${delimiter}${process.env["PATH"]}`,
+    PATH: [dirname(process.execPath), join(root, "bin"), process.env["PATH"]].join(delimiter),
     NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} --conditions=odradek`,
   };
   const cwd = join(FOLDER, name);
-  const child = spawn("sh", ["-c", `exec ${start}`], { cwd, env, stdio: "inherit" });
+  const isWindows = process.platform === "win32";
+  const command = isWindows ? start.replace(/^\.\//, "sh ") : `exec ${start}`;
+  const child = spawn(command, { shell: true, cwd, env, stdio: "inherit" });
   // The broker must outlive the example, which commits its offsets when it shuts down.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => child.kill(signal));
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.on(signal, () => isWindows || child.kill(signal));
+  }
+  // npm forwards a signal only to its shell, which may exit without forwarding it.
+  setInterval(() => {
+    if (process.ppid !== CALLER_PID && !child.killed) child.kill();
+  }, PARENT_POLL_MS).unref();
   const [code] = await once(child, "exit");
   return code ?? 1;
 }

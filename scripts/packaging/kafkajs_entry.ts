@@ -5,6 +5,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { withSlashes } from "../checks/sources.ts";
 
 const CLASS = "Kafka";
 
@@ -20,7 +21,7 @@ export async function writeKafkajsEntries(dist: string, all: object): Promise<vo
   await writeCommonJs(join(dist, "mod.js"), lines);
   for (const [path, inner] of Object.entries(INNER_FILES)) {
     const file = join(dist, "src", `${path}.js`);
-    const published = relative(dirname(file), join(dist, "published.js"));
+    const published = withSlashes(relative(dirname(file), join(dist, "published.js")));
     const own = `require("${published}").INNER_FILES["${path}"]`;
     await writeCommonJs(
       file,

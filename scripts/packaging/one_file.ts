@@ -3,7 +3,7 @@
 
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { build } from "esbuild";
 import { root } from "../checks/sources.ts";
 import { writeKafkajsEntries } from "./kafkajs_entry.ts";
@@ -122,7 +122,7 @@ async function gatherTypes(name: string, { compiled, dist }: Folders): Promise<v
       if (target === undefined) return whole;
       if (!waiting.includes(target)) waiting.push(target);
       // With the extension, since a module can have the name of a folder beside it.
-      const path = relative(dirname(module), `${target}.js`);
+      const path = posix.relative(dirname(module), `${target}.js`);
       return `${before}${path.startsWith(".") ? path : `./${path}`}"`;
     });
     await mkdir(dirname(join(types, module)), { recursive: true });
@@ -135,5 +135,5 @@ async function gatherTypes(name: string, { compiled, dist }: Folders): Promise<v
 function moduleOf(to: string, from: string): string | undefined {
   const [, owner, path = "mod"] = /^@odradek\/([^/]+)(?:\/(.+))?$/.exec(to) ?? [];
   if (owner !== undefined) return `${owner}/${path}`;
-  return to.startsWith(".") ? join(dirname(from), to.replace(/\.(ts|js)$/, "")) : undefined;
+  return to.startsWith(".") ? posix.join(dirname(from), to.replace(/\.(ts|js)$/, "")) : undefined;
 }

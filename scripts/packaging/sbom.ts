@@ -2,6 +2,7 @@
 // only on that file: no timestamp, folder name or registry address is kept.
 
 import { execFileSync } from "node:child_process";
+import { npmCommand } from "../../packages/cli/launcher/npm.mjs";
 import { root } from "../checks/sources.ts";
 
 export interface Component {
@@ -34,7 +35,8 @@ export function workspaceSbom(): Sbom {
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^npm_config_/i.test(name)),
   );
-  return JSON.parse(execFileSync("npm", args, { cwd: root, env, encoding: "utf8" })) as Sbom;
+  const printed = execFileSync(...npmCommand(args), { cwd: root, env, encoding: "utf8" });
+  return JSON.parse(printed) as Sbom;
 }
 
 /** The package `name` with its direct and indirect dependencies. */

@@ -34,6 +34,6 @@ export async function createBundle(
   // Some suites start a node as another user.
   await chmod(folder, 0o755);
   await symlink(join(root, "node_modules"), join(home, "node_modules"));
-  await bundle(home, "sources", edit);
+  await bundle(home, edit);
   return { home, remove: () => rm(folder, { recursive: true, force: true }) };
 }

@@ -9,7 +9,7 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { build, packageNames } from "../../scripts/packaging/build.ts";
-import { EXAMPLES } from "../../scripts/packaging/examples.ts";
+import { EXAMPLES, THROWAWAY_EXAMPLES } from "../../scripts/packaging/examples.ts";
 import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { s3Config } from "../harness/minio.ts";
 import { freePort } from "../harness/ports.ts";
@@ -283,7 +283,7 @@ test("copies of the examples install Odradek's packages only from tarballs", asy
   await installExamples(join(house.folder, "examples"), (names) => tarballs(house, names));
 });
 
-for (const name of EXAMPLES) {
+for (const name of EXAMPLES.filter((one) => !THROWAWAY_EXAMPLES.includes(one))) {
   const canRun = name !== "python" || spawnSync("python3", ["-c", "import pip"]).status === 0;
   requiring(test, canRun, "Python")(`a copy of the example ${name} runs`, async (house) => {
     await checkCopiedExample(name, join(house.folder, "examples"));

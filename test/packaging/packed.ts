@@ -2,6 +2,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { npmCommand } from "../../packages/cli/launcher/npm.mjs";
 import { root } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
 
@@ -13,7 +14,8 @@ export const CLIENT_PACKAGES = ["base", "protocol", "network", "client"];
 export async function pack(names: readonly string[], folder: string): Promise<string[]> {
   const workspaces = names.map((name) => `--workspace=packages/${name}`);
   const args = ["pack", "--json", `--pack-destination=${folder}`, ...workspaces];
-  const packed: unknown = JSON.parse(await runCommand("npm", [...args, ...QUIET], { cwd: root }));
+  const printed = await runCommand(...npmCommand([...args, ...QUIET]), { cwd: root });
+  const packed: unknown = JSON.parse(printed);
   const all = Array.isArray(packed) ? packed : Object.values(packed as object);
   return (all as { readonly filename: string }[]).map(({ filename }) =>
     join(folder, filename.replace(/^@odradek\//, "odradek-")),
@@ -29,5 +31,5 @@ export async function installProject(
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
   const install = ["install", "--prefer-offline", "--ignore-scripts", ...flags, ...QUIET];
-  await runCommand("npm", [...install, ...tarballs], { cwd: folder });
+  await runCommand(...npmCommand([...install, ...tarballs]), { cwd: folder });
 }

@@ -7,4 +7,4 @@ import { createRequire } from "node:module";
 const fs = createRequire(import.meta.url)("node:fs");
 
 export const { closeSync, constants, existsSync, fstatSync, mkdirSync, openSync } = fs;
-export const { readFileSync, readSync, realpathSync, statSync } = fs;
+export const { accessSync, readdirSync, readFileSync, readSync, realpathSync, statSync } = fs;

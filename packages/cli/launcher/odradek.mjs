@@ -1,34 +1,42 @@
 #!/bin/sh
 ":" /*
-# The shell runs this until it becomes a Node: the one that npm installed for us, if it runs here.
-# An older one could only start that as a child: whoever killed it would leave a node behind.
-# It also sees what Node forgets when it begins: that nohup has told us to outlive the terminal.
+# The shell starts a Node.js that can load this file; runtime.mjs then makes the final choice.
+# It also detects nohup, whose setting Node.js resets at startup.
 case "$(trap; grep SigIgn /proc/self/status 2>/dev/null)" in
   *HUP* | *[13579bdf]) export ODRADEK_NOHUP=1 ;;
 esac
+host=${ODRADEK_NODE:-node}
+case $("$host" --version 2>/dev/null </dev/null) in v26.*) exec "$host" "$0" "$@" ;; esac
 folder=$(dirname "$(readlink -f "$0")")
+pinned=node
 while [ -n "$folder" ]; do
   for package in "$folder"/node_modules/node-*; do
-    case $("$package/bin/node" --version 2>/dev/null) in
-      v2[6-9].* | v[3-9][0-9].*) exec "$package/bin/node" "$0" "$@" ;;
+    [ -e "$package/bin/node" ] || continue
+    pinned=$package/bin/node
+    case $("$pinned" --version 2>/dev/null) in
+      v2[6-9].* | v[3-9][0-9].*) exec "$pinned" "$0" "$@" ;;
     esac
   done
   folder=${folder%/*}
 done
-exec node "$0" "$@"
+command -v node >/dev/null && exec node "$0" "$@"
+# Without another Node.js to explain a failure, the dynamic loader prints its cause.
+exec "${ODRADEK_NODE:-$pinned}" "$0" "$@"
 */
 // The executable: finds the right Node, sets what must be set before it starts, and becomes it. A
 // node of a cluster runs with the permissions that it needs and no others: that guards against our
 // own mistakes; it is no sandbox.
 
-import { availableParallelism, homedir } from "node:os";
+import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { checkArguments } from "./arguments.mjs";
+import { cacheFolder } from "./cache_folder.mjs";
 import { existsSync, mkdirSync, readFileSync } from "./fs.mjs";
 import { logDirs } from "./log_dirs.mjs";
-import { become, findRuntime, V8_FLAGS } from "./runtime.mjs";
+import { become, CALLER_PID, findRuntime, NO_NODE_ON_WINDOWS, V8_FLAGS } from "./runtime.mjs";
 import { readSettings } from "./settings.mjs";
+import { threadLimitWarning } from "./thread_limit.mjs";
 
 const startedMs = Math.round(performance.timeOrigin);
 const here = dirname(fileURLToPath(import.meta.url));
@@ -43,9 +51,12 @@ const STORE_ROOTS = ["rsm.config.storage.root", "odradek.backup.storage.root"];
 function main() {
   const args = process.argv.slice(2);
   checkArguments(args);
+  const runtime = findRuntime(here);
   const cache = process.env["NODE_COMPILE_CACHE"] ?? compileCache();
   const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : [])];
   const ofStart = argumentsOfStart(args);
+  const isStart = ofStart?.every((arg) => arg !== "--help" && arg !== "-h") ?? false;
+  if (isStart && process.platform === "win32") throw new Error(NO_NODE_ON_WINDOWS);
   const isNode = ofStart !== undefined && isFileAndOverrides(ofStart);
   if (isSource || !isNode) flags.push(`--import=${IMPORTS}`);
   if (ofStart !== undefined && !isCluster(ofStart)) {
@@ -55,20 +66,23 @@ function main() {
     // The main thread allocates little, so a larger young generation would only hold garbage.
     flags.push("--max-semi-space-size=2");
     const stores = STORE_ROOTS.flatMap((key) => values.get(key) || []).map((root) => resolve(root));
-    flags.push(...permissions([...logDirs(ofStart, process.env), ...stores, cache]));
+    flags.push(...permissions([...logDirs(ofStart, process.env), ...stores, cache].filter(Boolean)));
     flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
   }
-  const configuredReactors = ofStart === undefined ? "" : reactors(ofStart);
+  const poolSize = threadPoolSize(ofStart === undefined ? "" : reactors(ofStart));
+  const warning = threadLimitWarning(poolSize);
+  if (warning !== undefined) console.error(`odradek: ${warning}`);
   const command = isNode ? [entry("node_main"), "start", ...ofStart] : [entry("main"), ...args];
-  become(findRuntime(here), [...flags, ...command], {
+  become(runtime, [...flags, ...command], {
     NODE_COMPILE_CACHE: cache,
-    UV_THREADPOOL_SIZE: String(threadPoolSize(configuredReactors)),
+    UV_THREADPOOL_SIZE: String(poolSize),
     // Else each thread keeps free memory of its own, that no other may use.
     MALLOC_ARENA_MAX: process.env["MALLOC_ARENA_MAX"] ?? "2",
     // Kafka's names of the tools are links to this file.
     ODRADEK_PROGRAM: process.argv[1] ?? "",
     // By which a local cluster starts its nodes.
     ODRADEK_LAUNCHER: fileURLToPath(import.meta.url),
+    ODRADEK_CALLER_PID: String(CALLER_PID),
     ODRADEK_STARTED_MS: process.env["ODRADEK_STARTED_MS"] ?? String(startedMs),
   });
 }
@@ -133,12 +147,12 @@ function threadPoolSize(configuredReactors) {
   return Math.max(3 * (11 + count) + 12, Number(process.env["UV_THREADPOOL_SIZE"] ?? 0));
 }
 
-/** Where compiled code is kept from one start to the next. */
+/** Where compiled code is kept from one start to the next. Empty disables the cache. */
 function compileCache() {
   if (isSource) return join(here, "..", "..", "..", "node_modules", ".cache", "v8");
   const { version } = JSON.parse(readFileSync(join(here, "..", "package.json"), "utf8"));
-  const base = process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache");
-  return join(base, "odradek", version);
+  const folder = cacheFolder();
+  return folder === undefined ? "" : join(folder, version);
 }
 
 /** @param {string[]} dirs */
