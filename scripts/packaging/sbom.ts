@@ -10,6 +10,7 @@ export interface Component {
   readonly "bom-ref": string;
   readonly name: string;
   readonly externalReferences?: unknown;
+  readonly properties?: readonly { readonly name: string }[];
 }
 
 export interface Sbom {
@@ -30,13 +31,25 @@ export interface SbomOptions {
 
 /** All packages of the workspace, without development dependencies. */
 export function workspaceSbom(): Sbom {
-  const args = ["sbom", "--sbom-format=cyclonedx", "--package-lock-only", "--omit=dev"];
+  const args = ["sbom", "--sbom-format=cyclonedx", "--package-lock-only"];
   // An npm that runs the build exports its own flags, such as --global and --workspace.
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^npm_config_/i.test(name)),
   );
-  const printed = execFileSync(...npmCommand(args), { cwd: root, env, encoding: "utf8" });
-  return JSON.parse(printed) as Sbom;
+  const options = { cwd: root, env, encoding: "utf8", maxBuffer: 2 ** 26 } as const;
+  const all = JSON.parse(execFileSync(...npmCommand(args), options)) as Sbom;
+  // `--omit=dev` would also omit each dependency that a development dependency shares.
+  const isDevelopment = ({ properties = [] }: Component): boolean =>
+    properties.some(({ name }) => name === "cdx:npm:package:development");
+  const omitted = new Set(all.components.filter(isDevelopment).map((one) => one["bom-ref"]));
+  const isKept = (ref: string): boolean => !omitted.has(ref);
+  return {
+    ...all,
+    components: all.components.filter((one) => isKept(one["bom-ref"])),
+    dependencies: all.dependencies
+      .filter(({ ref }) => isKept(ref))
+      .map(({ ref, dependsOn }) => ({ ref, dependsOn: dependsOn.filter(isKept) })),
+  };
 }
 
 /** The package `name` with its direct and indirect dependencies. */

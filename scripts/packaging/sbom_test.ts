@@ -10,9 +10,10 @@ const workspace = workspaceSbom();
 const namesIn = ({ components }: Sbom): string[] => components.map(({ name }) => name);
 
 test("an SBOM lists the indirect dependencies of its package, and no others", () => {
-  const names = namesIn(sbomOf(workspace, "@odradek/client"));
+  const names = namesIn(sbomOf(workspace, "@odradek/operations"));
   for (const name of ["@odradek/base", "snappy", "sonic-boom"]) assert.ok(names.includes(name));
   for (const name of ["@odradek/broker", "koffi", "uvu"]) assert.not(names.includes(name));
+  assert.ok(names.includes("jose"), "a development dependency also uses it");
 });
 
 test("an SBOM names no folder or registry, and every reference resolves", () => {
