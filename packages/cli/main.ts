@@ -2,11 +2,13 @@
 
 import "./first_process.ts";
 import { debuglog } from "node:util";
+import { restrictLibraryAddons } from "@odradek/protocol/native";
 import { failureText, oneLine } from "./failure_text.ts";
 import { argumentsAs } from "./registry.ts";
 import { run } from "./program.ts";
 import { processTerminal } from "./terminal.ts";
 
+restrictLibraryAddons();
 /** How the program was called; the launcher says it where it stands between. */
 const program = process.env["ODRADEK_PROGRAM"] ?? process.argv[1] ?? "";
 const args = argumentsAs(program, process.argv.slice(2));

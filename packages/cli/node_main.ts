@@ -3,9 +3,11 @@
 
 import "./first_process.ts";
 import { parseArgs } from "node:util";
+import { restrictLibraryAddons } from "@odradek/protocol/native";
 import { runNode } from "./run_node.ts";
 import { processTerminal } from "./terminal.ts";
 
+restrictLibraryAddons();
 const args = process.argv.slice(2);
 const { values, positionals } = parseArgs({
   args: args.slice(1),
