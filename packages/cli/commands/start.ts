@@ -1,22 +1,12 @@
 // odradek start [server.properties] [--override key=value]…: runs a node until it is told to stop.
 
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
 import { addressText, Bug, Fault } from "@odradek/base";
-import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
 import { VERSION } from "@odradek/base/version";
-import { useKerberosConfig } from "@odradek/native/gss/system";
-import {
-  brokerDefinition,
-  type JaasFile,
-  jaasFilePath,
-  type NodeConfigSources,
-  type ResolvedConfig,
-} from "@odradek/metadata/configs/mod";
-import { kerberosConfigPath } from "@odradek/metadata/configs/sources/java_properties";
+import { brokerDefinition, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { type Hosts, type RunningNode, startNode } from "@odradek/node";
-import { lookUpFor, withReferencedFiles } from "../flags/references.ts";
-import { readPropertiesText, readText } from "../flags/text_file.ts";
+import { readSources } from "../flags/node_sources.ts";
+import { lookUpFor } from "../flags/references.ts";
 import { toldToStop } from "../signals.ts";
 
 export interface StartOptions {
@@ -96,33 +86,6 @@ export function hashOf({ settings }: Pick<ResolvedConfig, "settings">): string {
     .filter(({ name }) => brokerDefinition(name)?.sensitive === false)
     .map(({ name, text }) => `${name}=${text}\n`).sort();
   return createHash("sha256").update(lines.join("")).digest("hex").slice(0, HASH_DIGITS);
-}
-
-export async function readSources(
-  named: string | undefined,
-  overrides: readonly string[],
-): Promise<NodeConfigSources> {
-  const path = named ?? (existsSync(MOUNTED_PROPERTIES) ? MOUNTED_PROPERTIES : undefined);
-  useKerberosConfig(kerberosConfigPath(process.env));
-  const jaasFile = await readJaasFile();
-  const given = { environment: process.env, overrides, ...(jaasFile && { jaasFile }) };
-  const file = path === undefined
-    ? {}
-    : { properties: await readPropertiesText(path), propertiesName: path };
-  return await withReferencedFiles({ ...given, ...file });
-}
-
-/** Outside KAFKA_OPTS the file may be meant for JMX, so it must exist only if SASL needs it. */
-async function readJaasFile(): Promise<JaasFile | undefined> {
-  const path = jaasFilePath(process.env);
-  if (path === undefined) return undefined;
-  try {
-    return { path, text: await readText(path) };
-  } catch (error) {
-    const isRequired = path === jaasFilePath({ KAFKA_OPTS: process.env["KAFKA_OPTS"] });
-    if (isRequired || !(error instanceof Fault)) throw error;
-    return { path, text: "", problem: error.message };
-  }
 }
 
 /** A configuration error has its remedy in its message, and needs no stack trace. */

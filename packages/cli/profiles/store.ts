@@ -11,14 +11,17 @@ import type { Terminal } from "../terminal.ts";
 const NAME = /^[a-z0-9][\w.-]{0,63}$/i;
 const EXTENSION = ".properties";
 const DEFAULT_FILE = "default-profile";
+const IS_WINDOWS = process.platform === "win32";
 
 /** Every method throws Failure for an invalid name or a file system error. */
 export class ProfileStore {
   /** Undefined without a home directory. */
   readonly #folder: string | undefined;
 
-  constructor({ XDG_CONFIG_HOME: config = "", HOME: home }: Terminal["environment"]) {
+  constructor(environment: Terminal["environment"]) {
+    const { XDG_CONFIG_HOME: config = "", HOME: home, APPDATA: appData } = environment;
     if (isAbsolute(config)) this.#folder = join(config, "odradek");
+    else if (IS_WINDOWS && appData) this.#folder = join(appData, "odradek");
     else if (home) this.#folder = join(home, ".config", "odradek");
   }
 
@@ -46,7 +49,8 @@ export class ProfileStore {
     const path = this.pathOf(name);
     const stats = await attempt(stat(path), ["ENOENT"]);
     if (stats === undefined) throw unknownProfile(name);
-    if ((stats.mode & 0o077) === 0) return path;
+    // Windows has no mode bits. There, a file inherits the private ACL of the user's folder.
+    if (IS_WINDOWS || (stats.mode & 0o077) === 0) return path;
     throw new Failure(`Other users can access profile ${name}: run chmod 600 "${path}"`);
   }
 

@@ -11,7 +11,7 @@ import {
 } from "@odradek/metadata/configs/mod";
 import { systemPorts } from "@odradek/node/ports";
 import { nodeClient } from "@odradek/node/security/node_client";
-import { readSources } from "../commands/start.ts";
+import { readSources } from "../flags/node_sources.ts";
 
 export interface NodeLogin {
   readonly cluster: Cluster;

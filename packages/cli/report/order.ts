@@ -4,7 +4,7 @@ import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Fault } from "@odradek/base";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
-import { systemPorts } from "@odradek/node/ports";
+import { requirePosix } from "@odradek/native/posix";
 import { connection } from "../flags/connection.ts";
 import { ANSWER_MS_MAX } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
@@ -59,10 +59,7 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
   try {
     const sources: ReportSources = {
       live,
-      offline: [
-        ...failed,
-        ...(await offlineSteps(offline, { files: systemPorts().files, partitions: partition })),
-      ],
+      offline: [...failed, ...(await directorySteps(flags))],
       kubernetes: await kubernetesSteps(names, {
         secrets,
         flags: [
@@ -102,6 +99,14 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
   terminal.remark(`To see the findings: odradek report show ${join(outDir, name)}`);
 }
 
+async function directorySteps(flags: ReportFlags): Promise<readonly ReportStep[]> {
+  const { offline, partition = [] } = flags;
+  if (offline === undefined) return [];
+  requirePosix("report --offline");
+  const { systemPorts } = await import("@odradek/node/ports");
+  return await offlineSteps(offline, { files: systemPorts().files, partitions: partition });
+}
+
 function pipeTo(terminal: Terminal): WritableStream<Uint8Array> {
   return new WritableStream({
     async write(piece) {
@@ -139,6 +144,7 @@ async function liveCluster(flags: ReportFlags, terminal: Terminal): Promise<Node
   const { asNode, bootstrapServer, bootstrapController, offline, namespace } = flags;
   const limits = { requestTimeoutMs: ANSWER_MS_MAX, callTimeoutMs: CALL_MS_MAX };
   if (asNode !== undefined) {
+    requirePosix("report --as-node");
     // Loads what a node is made of.
     const { loginAsNode } = await import("./as_node.ts");
     return await loginAsNode(asNode === true ? undefined : asNode, limits);

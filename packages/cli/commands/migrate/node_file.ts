@@ -18,7 +18,7 @@ export async function readNodeFile(path: string, target: Software): Promise<Node
     const sources =
       target === "kafka"
         ? await withReferencedFiles(fileOnly, process.env)
-        : await (await import("../start.ts")).readSources(path, []);
+        : await (await import("../../flags/node_sources.ts")).readSources(path, []);
     const paths = target === "kafka" ? readKafkaFile(sources).directories : directoriesOf(sources);
     return { path, sources, directories: await Promise.all(paths.map(readDirectory)) };
   } catch (error) {

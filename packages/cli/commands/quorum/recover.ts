@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
+import { requirePosix } from "@odradek/native/posix";
 import type { Logger } from "@odradek/network";
 import type { RecoveryPlan } from "@odradek/node/recovery/quorum_recovery";
 import type { Command } from "commander";
@@ -24,10 +25,11 @@ export function describeRecover(command: Command, terminal: Terminal): void {
 }
 
 async function recover(flags: RecoverFlags, terminal: Terminal): Promise<void> {
+  requirePosix("quorum recover");
   // The other verbs do not need the modules of a node.
   const { systemPorts } = await import("@odradek/node/ports");
   const { QuorumRecovery } = await import("@odradek/node/recovery/quorum_recovery");
-  const { readSources } = await import("../start.ts");
+  const { readSources } = await import("../../flags/node_sources.ts");
   const { node: configured } = readNodeConfig(
     await readSources(flags.config, flags.override ?? []),
   );

@@ -3,7 +3,6 @@
 
 import { resolve } from "node:path";
 import { type Files, systemClock, systemRandom } from "@odradek/base";
-import { diskFiles } from "@odradek/log/disk/files";
 import { type NodeConfig, readNodeConfig } from "@odradek/metadata/configs/mod";
 import {
   freshLevels,
@@ -13,6 +12,7 @@ import {
   problemOfDependency,
   SUPPORTED_FEATURES,
 } from "@odradek/metadata/features";
+import { requirePosix } from "@odradek/native/posix";
 import { lockDirectories } from "@odradek/node/directories";
 import { isOwnQuorum } from "@odradek/node/formatting/first_start";
 import { type FirstMetadata, formatDirectories } from "@odradek/node/formatting/format";
@@ -68,6 +68,8 @@ export const format: CliCommand = {
 };
 
 async function run(flags: FormatFlags, terminal: Terminal): Promise<void> {
+  requirePosix("storage format");
+  const { diskFiles } = await import("@odradek/log/disk/files");
   const node = await readNode(flags, terminal);
   const level = releaseNamed(flags.releaseVersion).levels.get(METADATA_VERSION) ?? 0;
   const files = diskFiles({ clock: systemClock });

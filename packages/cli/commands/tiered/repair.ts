@@ -17,7 +17,7 @@ import {
 import { Failure } from "../../failure.ts";
 import { type OperationFlags, runPlanned } from "../../operations/run_operation.ts";
 import type { Terminal } from "../../terminal.ts";
-import { readSources } from "../start.ts";
+import { readSources } from "../../flags/node_sources.ts";
 
 export interface TieredRepairFlags extends OperationFlags {
   readonly config?: string;
