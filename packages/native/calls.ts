@@ -1,6 +1,7 @@
 // Functions of the C library that run on the process's pool of threads. All such calls come by
 // here, for koffi takes 256 of a thread at a time, and throws at the next one.
 
+import koffi from "koffi";
 import { Fault, reason } from "@odradek/base";
 import { atMost } from "@odradek/base/async/at_most";
 
@@ -18,10 +19,32 @@ interface Asynchronous {
  * says nothing of the disk.
  */
 export function callAside(method: unknown, args: readonly unknown[]): Promise<number> {
+  return call(method, args, Number);
+}
+
+/** As `callAside`. `errno` is meaningful only if the result indicates a failure. */
+export function callAsideWithErrno(
+  method: unknown,
+  args: readonly unknown[],
+): Promise<{ readonly result: number; readonly errno: number }> {
+  return call(method, args, (result) => ({ result: Number(result), errno: koffi.errno() }));
+}
+
+/** A name such as `EIO`; by default for the last call of this thread. */
+export function errnoName(errno: number = koffi.errno()): string {
+  return Object.entries(koffi.os.errno).find(([, one]) => one === errno)?.[0] ?? `errno ${errno}`;
+}
+
+/** `read` runs inside koffi's callback, the only place where the call's errno is available. */
+function call<T>(
+  method: unknown,
+  args: readonly unknown[],
+  read: (result: unknown) => T,
+): Promise<T> {
   return inTurn(() =>
     new Promise((resolve, reject) => {
       const done = (error: unknown, result: unknown): void => {
-        if (error === null) resolve(Number(result));
+        if (error === null) resolve(read(result));
         else reject(uncalled(error));
       };
       try {

@@ -8,6 +8,7 @@ import { type PooledJobs, pooledJobs } from "@odradek/broker/reactors/jobs";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { describeFallbacks } from "@odradek/native";
 import { trimMemory } from "@odradek/native/process/trim";
+import { addonObstacle } from "@odradek/protocol/native";
 import {
   checkLogins,
   checkRoutes,
@@ -67,6 +68,7 @@ import { type Told, toldOf } from "./told.ts";
 import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts";
 import { THREAD_STALL_MS } from "./watchdog/watchdog.ts";
 import { watchDisks } from "./volumes/failed_disks.ts";
+import { probeFileSystems } from "./volumes/file_system_probe.ts";
 
 export interface NodeOptions {
   readonly hosts: Hosts;
@@ -122,6 +124,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   for (const note of notes) logger.debug(note);
   const fallbacks = describeFallbacks();
   if (fallbacks !== undefined) logger.info(fallbacks);
+  const obstacle = addonObstacle();
+  if (obstacle !== undefined) logger.info(`Using JavaScript instead of native addons: ${obstacle}`);
   if (node.roles.broker && reactors < (node.reactors ?? 0)) {
     const why = "on this platform only one thread can listen on a port";
     logger.warn(`Using one reactor instead of ${node.reactors}: ${why}`);
@@ -275,7 +279,7 @@ async function startParts(
   const storage = startStorage?.(threads);
   if (storage !== undefined) metrics.include(storage);
   metrics.watch(watchdog);
-  exitDespiteBlockedThreads(watchdog);
+  exitDespiteBlockedThreads(watchdog, probeFileSystems(prepared.watched, logger));
   // More threads may have started than there is work for: the first reactor always does.
   await hosts.dismiss();
   if (broker !== undefined) {

@@ -1,6 +1,7 @@
 // What the system says when the disk fails, as Faults that name the file.
 
 import { Fault, type FaultKind, sleep, systemClock } from "@odradek/base";
+import { SyncFailure } from "@odradek/native/files/failures";
 import { releaseBallast } from "./ballast.ts";
 
 const FULL = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
@@ -57,6 +58,9 @@ export function isShortage(error: unknown): boolean {
 }
 
 export function diskFault(verb: string, path: string, error: unknown): Fault {
+  if (error instanceof SyncFailure) {
+    return new Fault(error.kind, `Cannot sync "${path}": ${error.message}`);
+  }
   if (error instanceof Fault) return error;
   const code = errorCode(error);
   return new Fault(kindOf(code), `Cannot ${verb} "${path}": ${WORDS[code] ?? code}`, {

@@ -1,6 +1,7 @@
 // The system's codes as Faults: which kind, and in which words.
 
 import { Fault } from "@odradek/base";
+import { syncWhole, syncWholeNow } from "@odradek/native/files/sync";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
@@ -75,6 +76,13 @@ test("onDisk and onDiskAsync give the result, or throw a Fault", async () => {
   assert.throws(() => onDisk("read", "/x", fail), isFault);
   const rejected = await onDiskAsync("read", "/x", async () => fail()).catch((error) => error);
   assert.ok(isFault(rejected));
+});
+
+test("a failed sync is a disk failure that names the path and the error code", async () => {
+  const isNamed = ({ kind, message }: Fault): boolean =>
+    kind === "disk" && message === 'Cannot sync "/logs": fsync failed with EBADF';
+  assert.throws(() => onDisk("sync", "/logs", () => syncWholeNow(-1)), isNamed);
+  assert.ok(await onDiskAsync("sync", "/logs", () => syncWhole(-1)).catch(isNamed));
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // The real file system as the port `Files`.
 
 import { closeSync, constants, openSync, statSync } from "node:fs";
-import { mkdir, open, readdir, readFile, rename, rm, stat, statfs, utimes } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rename, rm, stat, utimes } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   type Clock,
@@ -12,9 +12,11 @@ import {
   type Files,
 } from "@odradek/base";
 import { atMost } from "@odradek/base/async/at_most";
+import { isUnsupported } from "@odradek/native/files/failures";
 import { type Kernel, kernel } from "@odradek/native/files/kernel";
 import { tryLock } from "@odradek/native/files/lock";
 import { birthTimeOf, mountOf } from "@odradek/native/files/mount";
+import { volumeSpace } from "@odradek/native/files/space";
 import { syncWhole } from "@odradek/native/files/sync";
 import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
@@ -92,8 +94,7 @@ export function diskFiles(options: DiskOptions): Files {
     rename: (from, to) => onDiskAsync("rename", from, () => rename(from, to)),
     modifiedMs: (path) =>
       onDisk("find", path, () => statSync(path, { throwIfNoEntry: false })?.mtimeMs),
-    setModified: (path, modifiedMs) =>
-      onDiskAsync("date", path, () => utimes(path, modifiedMs / 1000, modifiedMs / 1000)),
+    setModified: (path, modifiedMs) => onDiskAsync("date", path, () => setTime(path, modifiedMs)),
     remove: (path) =>
       onDiskAsync(
         "remove",
@@ -136,8 +137,17 @@ async function fileId(path: string): Promise<string> {
 }
 
 async function space(path: string): Promise<DiskSpace> {
-  const { bsize, blocks, bfree, bavail } = await statfs(path);
-  return { totalBytes: (blocks - bfree + bavail) * bsize, usableBytes: bavail * bsize };
+  const { usedBytes, usableBytes } = await volumeSpace(path);
+  return { totalBytes: usedBytes + usableBytes, usableBytes };
+}
+
+async function setTime(path: string, modifiedMs: number): Promise<void> {
+  try {
+    await utimes(path, modifiedMs / 1000, modifiedMs / 1000);
+  } catch (error) {
+    // The file keeps a later time, which only delays retention. The node warns of it at startup.
+    if (!isUnsupported(errorCode(error))) throw error;
+  }
 }
 
 async function absent<T>(

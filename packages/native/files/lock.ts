@@ -2,6 +2,7 @@
 // of the process, so that the two exclude each other. It ends with the process, however that ends.
 
 import koffi from "koffi";
+import { errnoName } from "../calls.ts";
 import { worksOnFile } from "../probes/probe.ts";
 import { system } from "../systems.ts";
 
@@ -23,9 +24,5 @@ export function hasOpenFileLocks(): boolean {
 export function tryLock(fd: number): string | undefined {
   const command = hasOpenFileLocks() ? system.setLock : system.setProcessLock;
   const lock = { ...WHOLE_FILE, l_type: system.writeLock };
-  if (fcntl(fd, command, flock, lock) === 0) return undefined;
-  const number = koffi.errno();
-  const [code = `errno ${number}`] =
-    Object.entries(koffi.os.errno).find(([, one]) => one === number) ?? [];
-  return code;
+  return fcntl(fd, command, flock, lock) === 0 ? undefined : errnoName();
 }

@@ -2,10 +2,11 @@
 // under its permission model. They run on the process's thread pool, as Node's do.
 
 import koffi from "koffi";
-import { Fault } from "@odradek/base";
-import { callAside } from "../calls.ts";
+import { callAsideWithErrno, errnoName } from "../calls.ts";
+import { requirePosix } from "../posix.ts";
 import { rejectsBadDescriptor } from "../probes/probe.ts";
 import { type System, system } from "../systems.ts";
+import { SyncFailure } from "./failures.ts";
 
 const libc = koffi.load(null);
 
@@ -40,7 +41,9 @@ export function syncsOf({ fullSync }: Pick<System, "fullSync">): Syncs {
   return { content: [full, fsync], whole: [full, fsync] };
 }
 
-const { content, whole } = syncsOf(system);
+// On Windows, commands load this module to read a backup in a folder.
+const { content, whole }: Syncs =
+  process.platform === "win32" ? { content: [], whole: [] } : syncsOf(system);
 
 /** Content and size are on disk. Fault "disk" if they could not be written. */
 export function syncContent(fd: number): Promise<void> {
@@ -54,21 +57,21 @@ export function syncWhole(fd: number): Promise<void> {
 
 /** As `syncContent`, while this thread waits. */
 export function syncContentNow(fd: number): void {
-  if (!content.some((sync) => sync(fd) === 0)) throw refused();
+  if (!content.some((sync) => sync(fd) === 0)) throw new SyncFailure(errnoName());
 }
 
 /** As `syncWhole`, while this thread waits. */
 export function syncWholeNow(fd: number): void {
-  if (!whole.some((sync) => sync(fd) === 0)) throw refused();
+  if (!whole.some((sync) => sync(fd) === 0)) throw new SyncFailure(errnoName());
 }
 
 export async function syncBy(syncs: readonly Sync[], fd: number): Promise<void> {
+  requirePosix("Writing to a data directory");
+  let lastErrno = 0;
   for (const sync of syncs) {
-    if (await callAside(sync, [fd]) === 0) return;
+    const { result, errno } = await callAsideWithErrno(sync, [fd]);
+    if (result === 0) return;
+    lastErrno = errno;
   }
-  throw refused();
-}
-
-function refused(): Fault {
-  return new Fault("disk", "The sync to disk failed");
+  throw new SyncFailure(errnoName(lastErrno));
 }

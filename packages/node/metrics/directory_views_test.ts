@@ -18,7 +18,7 @@ test("a hung volume gets one call, and only its own free space is missing", asyn
   const views = directoryViews(directories, clock, async (path) => {
     calls.push(path);
     if (path === "/hung") await hang.promise;
-    return { bavail: 2, blocks: 3, bsize: 10 };
+    return { usableBytes: 20, sizeBytes: 30 };
   });
   const free = async () =>
     directoryFamilies(await clock.runFor(views()))

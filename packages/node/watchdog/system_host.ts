@@ -26,8 +26,8 @@ function ringsFrom(buffers: ReactorRings[number], from: number): ProgressSource[
 }
 
 /** Makes `process.exit` return control to the supervisor even if a thread is blocked. */
-export function exitDespiteBlockedThreads(watchdog: Pick<Watchdog, "mayBeBlocked">): void {
+export function exitDespiteBlockedThreads(...sources: Pick<Watchdog, "mayBeBlocked">[]): void {
   process.once("exit", (status) => {
-    if (watchdog.mayBeBlocked) exitImmediately(status);
+    if (sources.some(({ mayBeBlocked }) => mayBeBlocked)) exitImmediately(status);
   });
 }

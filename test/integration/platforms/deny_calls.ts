@@ -26,6 +26,10 @@ const RULES: Readonly<Record<string, Rule>> = {
   TCP_NOTSENT_LOWAT: [54, 208, 2, 25],
   sched_setattr: [314, 274],
   setpriority: [141, 140],
+  shared_mmap: [9, 222, 3, 0x1],
+  fsync: [74, 82],
+  ftruncate: [77, 46],
+  utimes: [280, 88],
 };
 const [LOAD, IF_EQUAL, RETURN] = [0x20, 0x15, 0x06];
 const [RETURN_ERRNO, RETURN_ALLOW] = [0x5_0000, 0x7fff_0000];
