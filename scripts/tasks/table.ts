@@ -6,6 +6,7 @@ import { FAULT_TASKS } from "./faults.ts";
 import { KAFKA_TASKS } from "./kafka.ts";
 import { LIBRARY_TASKS } from "./libraries.ts";
 import { MEASUREMENT_TASKS } from "./measurements.ts";
+import { PLATFORM_TASKS } from "./platforms.ts";
 import { PROJECT_TASKS } from "./project.ts";
 import type { Task } from "./task.ts";
 
@@ -16,6 +17,7 @@ export const SUBJECTS: Readonly<Record<string, readonly Task[]>> = {
   "Migration and Kafka's clients": KAFKA_TASKS,
   "Packages and libraries": LIBRARY_TASKS,
   "Benchmarks and measurements": MEASUREMENT_TASKS,
+  Platforms: PLATFORM_TASKS,
   "Docker and Kubernetes": DEPLOYMENT_TASKS,
 };
 
