@@ -91,7 +91,7 @@ const WORDS: Readonly<Record<string, string>> = {
   EFBIG: "the file would be too large",
   ENAMETOOLONG: "the name is too long",
   EIO: "the disk failed (EIO)",
-  EROFS: "the file system is read-only",
+  EROFS: "the file system is read-only (for a systemd service, check ReadWritePaths=)",
   ENOENT: "no such file or directory",
   EEXIST: "it already exists",
   ENOTDIR: "not a directory",
