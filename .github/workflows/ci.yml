@@ -46,3 +46,21 @@ jobs:
           cache: npm
       - run: .ci/smoke --override odradek.reactors=3 --override odradek.reactor.lazy.start.enable=false
       - run: npm test -- packages/testing/start_broker
+
+  # Builds and installs the package, and uses its client, commands and brokers.
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, macos-15-intel, ubuntu-24.04-arm, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: node scripts/run.ts platforms native

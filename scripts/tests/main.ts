@@ -2,7 +2,8 @@
 // cores, since many wait for nodes.
 
 import { spawn } from "node:child_process";
-import { availableParallelism } from "node:os";
+import { realpathSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
@@ -23,6 +24,8 @@ const EXCERPT_LENGTH = 1000;
 
 async function main(selection: Selection): Promise<void> {
   const { patterns, isSlow } = selection;
+  // Suites compare their paths with those that the kernel reports, which contain no links.
+  process.env["TMPDIR"] = realpathSync(tmpdir());
   const found = await Promise.all(
     ["packages", "scripts", "test"].map((folder) => sources(folder, ["_test.ts"])),
   );

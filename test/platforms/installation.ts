@@ -19,7 +19,11 @@ export interface Installation extends Machine {
   run(args: readonly string[], input?: string): Promise<string>;
 }
 
-export async function install(tarball: string, machine: Machine, app: string): Promise<Installation> {
+export async function install(
+  tarball: string,
+  machine: Machine,
+  app: string,
+): Promise<Installation> {
   await writeFile(join(app, "package.json"), "{}");
   await npm(["install", ...machine.npmFlags, tarball], app);
   await build({

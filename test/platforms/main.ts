@@ -28,9 +28,12 @@ let tarball: Promise<string> | undefined;
 
 function obstacle(name: string): string | undefined {
   if (name === "native") return undefined;
-  if (!EMULATED.includes(name)) return `Invalid platform "${name}": expected native, arm64, musl or wine`;
+  if (!EMULATED.includes(name))
+    return `Invalid platform "${name}": expected native, arm64, musl or wine`;
   if (process.platform !== "linux" || process.arch !== "x64") return `${name} needs Linux on x64`;
-  return name === "arm64" || process.getuid?.() === 0 ? undefined : `${name} needs root, for chroot`;
+  return name === "arm64" || process.getuid?.() === 0
+    ? undefined
+    : `${name} needs root, for chroot`;
 }
 
 async function buildPackage(): Promise<string> {

@@ -19,5 +19,11 @@ export async function pack(source: string, folder: string): Promise<string> {
 
 export async function unpack(source: string, folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
-  await runCommand("tar", ["-xzf", await pack(source, folder), "--strip-components=1", "-C", folder]);
+  await runCommand("tar", [
+    "-xzf",
+    await pack(source, folder),
+    "--strip-components=1",
+    "-C",
+    folder,
+  ]);
 }

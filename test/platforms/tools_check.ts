@@ -42,7 +42,10 @@ export async function checkTools(installation: Installation): Promise<void> {
 async function checkCommands({ bin, run }: Installation, address: string): Promise<void> {
   const odradek = (line: string, input = "") =>
     run([bin, ...line.split(" "), "--profile", "test"], input);
-  await run([bin, ...`profile create test --bootstrap-server ${address} --ca throwaway.pem`.split(" ")]);
+  await run([
+    bin,
+    ...`profile create test --bootstrap-server ${address} --ca throwaway.pem`.split(" "),
+  ]);
   await odradek("produce --topic lines --compression-codec snappy", "é\r\nb\r\n");
   strictEqual(await odradek("consume --topic lines --from-beginning --max-messages 2"), "é\nb\n");
   console.log("ok   the command line produces and consumes with a profile");
@@ -57,7 +60,11 @@ async function checkWindowsCommands({ app, bin, run }: Installation): Promise<vo
   match(await odradek("topics --list --profile test"), /^lines$/m);
   match(await odradek("report --no-docker --profile test"), /Report file .* created/);
   await rejects(odradek("start"), /odradek throwaway/);
-  for (const line of ["storage format -c a -t b", "quorum recover", "report --no-docker --offline ."]) {
+  for (const line of [
+    "storage format -c a -t b",
+    "quorum recover",
+    "report --no-docker --offline .",
+  ]) {
     await rejects(odradek(line), /is not available on Windows: use WSL 2 or Docker\n$/);
   }
   console.log(`ok   all ${COMMANDS.length} commands load, and those of a node name an alternative`);

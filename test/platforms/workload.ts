@@ -68,6 +68,9 @@ export async function compact(kafka: Kafka, name: string): Promise<void> {
     for await (const batch of kafka.read(target, { until: "end" })) {
       for (const { key, value } of batch) if (key !== "roll") kept.push(value);
     }
-    deepStrictEqual(kept, CODECS.map((codec) => codec.repeat(200)));
+    deepStrictEqual(
+      kept,
+      CODECS.map((codec) => codec.repeat(200)),
+    );
   }, WAIT_MS);
 }

@@ -17,9 +17,8 @@ export async function readSources(
   useKerberosConfig(kerberosConfigPath(process.env));
   const jaasFile = await readJaasFile();
   const given = { environment: process.env, overrides, ...(jaasFile && { jaasFile }) };
-  const file = path === undefined
-    ? {}
-    : { properties: await readPropertiesText(path), propertiesName: path };
+  const file =
+    path === undefined ? {} : { properties: await readPropertiesText(path), propertiesName: path };
   return await withReferencedFiles({ ...given, ...file });
 }
 

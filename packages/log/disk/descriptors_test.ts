@@ -1,7 +1,7 @@
 // Which files are closed where too many are open.
 // Runs in its own process, which it measures.
 
-import { mkdtemp, readdir, readlink, realpath, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readlink, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DataFile, systemClock } from "@odradek/base";
@@ -105,7 +105,7 @@ test("DescriptorPool.closeSome closes a part of those that are not busy, synced 
 const linuxTest = requiring(test, process.platform === "linux", "Linux");
 
 linuxTest("a file keeps its descriptor from a write until it is synced", async () => {
-  const folder = await realpath(await mkdtemp(join(tmpdir(), "odradek-unsynced-")));
+  const folder = await mkdtemp(join(tmpdir(), "odradek-unsynced-"));
   const disk = diskFiles({ clock: systemClock, descriptorsMax: 3 });
   const isOpen = async (path: string): Promise<boolean> => {
     const links = (await readdir("/proc/self/fd")).map((fd) =>

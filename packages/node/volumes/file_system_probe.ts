@@ -44,7 +44,10 @@ export interface FileSystemProbe {
 }
 
 /** Probes locked directories in the background, with one call per directory at a time. */
-export function probeFileSystems(directories: readonly { readonly path: string }[], logger: Logger): FileSystemProbe {
+export function probeFileSystems(
+  directories: readonly { readonly path: string }[],
+  logger: Logger,
+): FileSystemProbe {
   const state = { mayBeBlocked: true };
   const probes = directories.map(({ path: directory }) => {
     const subject = `file system of log directory "${directory}"`;

@@ -11,7 +11,11 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
-import { type NodeProcess, type NodeProcessOptions, startProcess } from "../../harness/processes.ts";
+import {
+  type NodeProcess,
+  type NodeProcessOptions,
+  startProcess,
+} from "../../harness/processes.ts";
 import { until } from "../../harness/wait.ts";
 import { compact, FAST_CLEANER } from "../../platforms/workload.ts";
 
@@ -60,7 +64,10 @@ test("a start without fsync fails with the path, the error code and the remedy",
 
 test("free space is counted in fragments, for the reserve and for metrics", async () => {
   const metrics = `127.0.0.1:${await freePort()}`;
-  const overrides = [`odradek.metrics.listener=${metrics}`, "odradek.disk.reserve.bytes=5000000000"];
+  const overrides = [
+    `odradek.metrics.listener=${metrics}`,
+    "odradek.disk.reserve.bytes=5000000000",
+  ];
   const { output } = await start({ ...volume("virtiofs"), overrides });
   await logged("4096000000");
   const text = await (await fetch(`http://${metrics}/metrics`)).text();
