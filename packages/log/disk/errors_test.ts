@@ -16,7 +16,11 @@ test("diskFault names the action, the file and the cause, and tells a full disk"
     ["EDQUOT", "disk full", "the disk quota is exceeded"],
     ["EFBIG", "disk full", "the file would be too large"],
     ["EIO", "disk", "the disk failed (EIO)"],
-    ["EROFS", "disk", "the file system is read-only (for a systemd service, check ReadWritePaths=)"],
+    [
+      "EROFS",
+      "disk",
+      "the file system is read-only (for a systemd service, check ReadWritePaths=)",
+    ],
     ["EACCES", "disk", "permission denied"],
     ["EMFILE", "process", "too many open files (ulimit -n)"],
     ["ENOMEM", "process", "out of memory"],

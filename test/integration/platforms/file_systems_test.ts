@@ -83,7 +83,7 @@ for (const [kind, line] of Object.entries({ sizeless: "not report its size", ful
   });
 }
 
-test("a hung probe blocks neither start nor exit, and the next start removes its file", async () => {
+test("a hung probe blocks neither start nor exit, and a restart removes its file", async () => {
   execFileSync("mkfifo", [join(folder, "pipe")]);
   assert.is(await (await start(volume("hung"))).stop(), 0);
   assert.ok(hasProbeFile());
