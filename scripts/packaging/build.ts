@@ -8,8 +8,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root, withSlashes } from "../checks/sources.ts";
 import { bundle } from "./bundle.ts";
+import { buildLibraries, EMBEDDED } from "./libraries.ts";
 import { writePackageNotices, writeRootNotices } from "./notices.ts";
-import { joinPackage, ONE_FILE, writeCommonJs } from "./one_file.ts";
+import { joinPackage, ONE_FILE } from "./one_file.ts";
 import { gatherPackages } from "./root_package.ts";
 import { workspaceSbom } from "./sbom.ts";
 
@@ -27,7 +28,12 @@ export async function build({ isChecked = false } = {}): Promise<void> {
   try {
     await compile(output, isChecked);
     const sbom = workspaceSbom();
+    await buildLibraries(output);
     for (const name of await packageNames()) {
+      if (name in EMBEDDED) {
+        await writePackageNotices(sbom, name, EMBEDDED[name]?.map((one) => `@odradek/${one}`));
+        continue;
+      }
       if (name in ONE_FILE) {
         await writePackageNotices(sbom, name, await joinPackage(name, output));
         continue;
@@ -39,10 +45,6 @@ export async function build({ isChecked = false } = {}): Promise<void> {
       await cp(join(output, name), dist, { recursive: true, filter });
       await writePackageNotices(sbom, name);
     }
-    // For loaders that cannot require an ES module, such as Jest. Node.js can, so `import` and
-    // `require` share their classes there.
-    const commonJs = join(root, "packages", "client", "dist", "cjs");
-    await writeCommonJs("client", { compiled: output, dist: commonJs });
     await bundle();
     await gatherPackages((await packageNames()).filter((name) => !(name in ONE_FILE)));
     await writeRootNotices(sbom, Object.keys(ONE_FILE).map((name) => `@odradek/${name}`));

@@ -5,8 +5,12 @@ import { join } from "node:path";
 import { VERSION } from "@odradek/base/version";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { RUNTIMES } from "../../packages/cli/launcher/runtime.mjs";
+import { LIBRARIES } from "../../test/packaging/packed.ts";
 import { root, sources } from "../checks/sources.ts";
 import { packageNames } from "./build.ts";
+import { EMBEDDED } from "./libraries.ts";
+import { runtimePins } from "./runtime_pins.ts";
 
 const test = suite("manifests");
 
@@ -71,6 +75,33 @@ test("the root package has the version of all, and depends on what they can use"
     }
   }
   assert.equal(own?.dependencies, wanted);
+});
+
+/** The names that a package manager may look up for the package, even an optional peer's. */
+function fetched(manifest: Manifest | undefined): string[] {
+  const { dependencies, optionalDependencies, peerDependencies } = manifest ?? {};
+  return Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies });
+}
+
+test("no library fetches an unpublished name, and each fetches what its parts need", async () => {
+  const all = await manifests();
+  const fetchedBy = (name: string): string[] => fetched(all.get(`packages/${name}`));
+  for (const name of LIBRARIES) {
+    const own = fetchedBy(name);
+    assert.equal(own.filter((one) => one.startsWith("@odradek/")), [], name);
+    const needed = EMBEDDED[name]?.flatMap(fetchedBy) ?? [];
+    // Only servers use these parts of the network package.
+    const covered = [...own, "jose", "pino"];
+    assert.equal(needed.filter((one) => !covered.includes(one)), [], name);
+  }
+});
+
+test("the pinned Node.js is locked, and no published package depends on it", async () => {
+  const { optionalDependencies } = await read<Manifest>("scripts/runtime/package.json");
+  const locked = Object.values(runtimePins()).map(({ name, version }) => [name, version]);
+  assert.equal(optionalDependencies, Object.fromEntries(locked));
+  const all = [...(await manifests()).values()].flatMap(fetched);
+  assert.equal([...RUNTIMES.values()].filter((name) => all.includes(name)), []);
 });
 
 test("the chart, and the image tags and file names in the manual, have the version", async () => {

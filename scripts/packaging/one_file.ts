@@ -1,12 +1,13 @@
 // Joins a package with all that it stands on into one file, for programs of which many load it with
 // `require`, as under jest. Its types come as files of their own, with those that they refer to.
 
-import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { dirname, join, posix } from "node:path";
-import { build } from "esbuild";
+import { dirname, join } from "node:path";
+import { build, type BuildOptions } from "esbuild";
 import { root } from "../checks/sources.ts";
 import { writeKafkajsEntries } from "./kafkajs_entry.ts";
+import { copyModules } from "./module_tree.ts";
 
 interface Joined {
   /** A module whose exports take the place of the globals of the same names. */
@@ -44,33 +45,36 @@ function bannerOf(name: string): string {
  * folder.
  */
 export async function joinPackage(name: string, compiled: string): Promise<string[]> {
-  const dist = join(root, "packages", name, "dist");
-  const bundled = await writeCommonJs(name, { compiled, dist });
-  const { entry = "mod", writeEntries = writeBothEntries } = ONE_FILE[name] ?? {};
+  const source = join(root, "packages", name);
+  const dist = join(source, "dist");
+  const { globals, entry = "mod", writeEntries = writeBothEntries } = ONE_FILE[name] ?? {};
+  await rm(dist, { recursive: true, force: true });
+  const bundled = await writeCommonJs(name, join(dist, `${entry}.js`), {
+    entryPoints: [join(source, `${entry}.ts`)],
+    inject: globals === undefined ? [] : [join(source, globals)],
+  });
+  await copyModules([`${name}/mod.js`], { compiled, to: join(dist, "types"), kind: "types" });
+  await writeFile(join(dist, "mod.d.ts"), `export * from "./types/${name}/mod.js";\n`);
   await writeEntries(dist, createRequire(import.meta.url)(join(dist, `${entry}.js`)) as object);
   return bundled;
 }
 
-/**
- * Writes a package with its dependencies as one CommonJS file, and its types, into `dist`. Returns
- * as `joinPackage`.
- */
-export async function writeCommonJs(name: string, { compiled, dist }: Folders): Promise<string[]> {
-  const source = join(root, "packages", name);
-  await rm(dist, { recursive: true, force: true });
-  await mkdir(dist, { recursive: true });
-  const { globals, entry = "mod" } = ONE_FILE[name] ?? {};
+/** Bundles code of the package `name` into one CommonJS file. Returns as `joinPackage`. */
+export async function writeCommonJs(
+  name: string,
+  outfile: string,
+  input: Pick<BuildOptions, "entryPoints" | "stdin" | "inject" | "plugins">,
+): Promise<string[]> {
   const { metafile } = await build({
+    ...input,
     absWorkingDir: root,
     metafile: true,
-    entryPoints: [join(source, `${entry}.ts`)],
-    outfile: join(dist, `${entry}.js`),
+    outfile,
     bundle: true,
     format: "cjs",
     platform: "node",
     target: "node22",
     conditions: ["odradek"],
-    inject: globals === undefined ? [] : [join(source, globals)],
     // Names stay, since errors show them.
     minifySyntax: true,
     minifyWhitespace: true,
@@ -83,8 +87,7 @@ export async function writeCommonJs(name: string, { compiled, dist }: Folders): 
     external: [...OPTIONAL, ...UNREACHED],
     logLevel: "error",
   });
-  await writeFile(join(dist, "package.json"), '{ "type": "commonjs" }\n');
-  await gatherTypes(name, { compiled, dist });
+  await writeFile(join(dirname(outfile), "package.json"), '{ "type": "commonjs" }\n');
   return [...new Set(Object.keys(metafile.inputs).flatMap(packageOf))].sort();
 }
 
@@ -102,38 +105,4 @@ async function writeBothEntries(dist: string, all: object): Promise<void> {
   const text = `import all from "./mod.js";\nexport const { ${names} } = all;\n`;
   await writeFile(join(dist, "mod.mjs"), text);
   await copyFile(join(dist, "mod.d.ts"), join(dist, "mod.d.mts"));
-}
-
-const REFERENCE = /((?:from|import\() ?")([^"]+)"/g;
-
-interface Folders {
-  readonly compiled: string;
-  readonly dist: string;
-}
-
-/** Takes over the declarations that the package's own refer to, from any package. */
-async function gatherTypes(name: string, { compiled, dist }: Folders): Promise<void> {
-  const types = join(dist, "types");
-  const waiting = [`${name}/mod`];
-  for (const module of waiting) {
-    const text = await readFile(join(compiled, `${module}.d.ts`), "utf8");
-    const own = text.replace(REFERENCE, (whole, before: string, to: string) => {
-      const target = moduleOf(to, module);
-      if (target === undefined) return whole;
-      if (!waiting.includes(target)) waiting.push(target);
-      // With the extension, since a module can have the name of a folder beside it.
-      const path = posix.relative(dirname(module), `${target}.js`);
-      return `${before}${path.startsWith(".") ? path : `./${path}`}"`;
-    });
-    await mkdir(dirname(join(types, module)), { recursive: true });
-    await writeFile(join(types, `${module}.d.ts`), own);
-  }
-  await writeFile(join(dist, "mod.d.ts"), `export * from "./types/${name}/mod.js";\n`);
-}
-
-/** What a module refers to: `client/mod`; undefined if it is none of ours. */
-function moduleOf(to: string, from: string): string | undefined {
-  const [, owner, path = "mod"] = /^@odradek\/([^/]+)(?:\/(.+))?$/.exec(to) ?? [];
-  if (owner !== undefined) return `${owner}/${path}`;
-  return to.startsWith(".") ? posix.join(dirname(from), to.replace(/\.(ts|js)$/, "")) : undefined;
 }

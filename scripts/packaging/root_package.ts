@@ -1,9 +1,10 @@
 // The packages as they are published, in one folder of their own: what the package of the
 // repository's root has of them. Node finds them there as if npm had installed them.
 
-import { cp, glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, glob, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
+import { relativeSpecifier, rewriteImports } from "./module_tree.ts";
 import { runtimePins } from "./runtime_pins.ts";
 
 const folder = join(root, "dist", "package");
@@ -24,8 +25,21 @@ export async function gatherPackages(names: readonly string[]): Promise<void> {
       await cp(join(from, file), join(to, file), { recursive: true });
     }
   }
+  await relocateLauncher();
   await writeFile(join(folder, "runtime.json"), `${JSON.stringify(runtimePins(), null, 2)}\n`);
   await writeFile(join(folder, "client.js"), CLIENT);
   await writeFile(join(folder, "client.cjs"), COMMON_JS);
   await writeFile(join(folder, "client.d.ts"), CLIENT);
+  await writeFile(join(folder, "client.d.cts"), CLIENT.replace("/dist/", "/dist/cjs/"));
+}
+
+/** Makes the launcher's imports relative: Yarn's Plug'n'Play searches no node_modules folder. */
+async function relocateLauncher(): Promise<void> {
+  const packages = join(folder, "node_modules", "@odradek");
+  for (const name of await readdir(join(packages, "cli", "launcher"))) {
+    const module = `cli/launcher/${name}`;
+    const text = await readFile(join(packages, module), "utf8");
+    const relocated = rewriteImports(text, module, (target) => relativeSpecifier(module, target));
+    await writeFile(join(packages, module), relocated);
+  }
 }

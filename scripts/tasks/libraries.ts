@@ -13,6 +13,23 @@ export const LIBRARY_TASKS: readonly Task[] = [
     scheduled: [""],
   },
   {
+    name: "package-managers",
+    purpose: "Installs the tarballs with npm, pnpm and Yarn, and loads them in both module formats",
+    module: "test/packaging/managers/main.ts",
+    usage: "[--no-build] [--only CASE] [npm|pnpm|yarn-1|yarn-4 …]",
+    smoke: { coveredBy: "test/packaging/pack_test.ts" },
+    scheduled: [""],
+  },
+  {
+    name: "outdated",
+    purpose: "Reports updates of the pinned Node.js and of the runtime dependencies",
+    module: "scripts/packaging/outdated.ts",
+    usage: "[PACKAGE …]",
+    details: "Fails for an update within a major version. Without names, it also runs npm audit.",
+    smoke: { coveredBy: "scripts/packaging/outdated_test.ts" },
+    scheduled: [""],
+  },
+  {
     name: "client-runtimes",
     purpose: "Tests the packed @odradek/client on Node.js 22, 24 and 26, Deno and Bun",
     module: "test/packaging/runtimes/main.ts",

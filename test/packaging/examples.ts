@@ -60,7 +60,7 @@ async function assertSelfContained(example: string, folder: string): Promise<voi
   const needed = files.flatMap(({ text }) => importsOf(text));
   for (const workspace of readExample(example).packages) {
     const own = await manifest(join(root, "packages", workspace));
-    needed.push(own.name, ...Object.keys(own.dependencies ?? {}));
+    needed.push(own.name, ...Object.keys({ ...own.dependencies, ...own.peerDependenciesMeta }));
   }
   for (const name of needed.filter((one) => one.startsWith("@odradek/"))) {
     const [, tarball] = /^file:(.+)/.exec(declared[name]) ?? [];

@@ -14,7 +14,8 @@ import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { s3Config } from "../harness/minio.ts";
 import { freePort } from "../harness/ports.ts";
 import { checkCopiedExample, checkExampleInClone, installExamples } from "./examples.ts";
-import { CLIENT_PACKAGES, installProject } from "./packed.ts";
+import { checkLoading, checkTypes } from "./managers/loading.ts";
+import { CLIENT_PACKAGES, installProject, LIBRARIES } from "./packed.ts";
 import { consoleUrlOf } from "../console/secured.ts";
 import { checkConsole } from "../console/smoke.ts";
 
@@ -160,13 +161,15 @@ const SERDES = `
   console.log(String([...(await value.encode({ nanos: 1 }, about))]));
 `;
 
-test("the serdes need only the client, the formats and their libraries", async (house) => {
+test("the libraries need no internal package, and share the client", async (house) => {
   const folder = await temporaryFolder("serdes");
   try {
-    const packages = tarballs(house, [...CLIENT_PACKAGES, "schemas", "serdes"]);
+    const packages = tarballs(house, LIBRARIES);
     await installProject(folder, packages, ["--omit=optional"]);
     const printed = run(process.execPath, ["--input-type=module", "--eval", SERDES], folder);
     assert.is(printed, "0,0,0,0,7,2\n0,0,0,0,7,49\n0,0,0,0,7,0,16,1\n");
+    await checkLoading(folder);
+    await checkTypes(folder, "nodenext");
   } finally {
     await removeFolder(folder);
   }
@@ -175,7 +178,7 @@ test("the serdes need only the client, the formats and their libraries", async (
 test("streams need only the client, and a wrong type does not compile", async (house) => {
   const folder = await temporaryFolder("streams");
   try {
-    const packages = tarballs(house, [...CLIENT_PACKAGES, "streams"]);
+    const packages = tarballs(house, ["client", "streams"]);
     await installProject(folder, packages, ["--omit=optional"]);
     const program = await readFile(join(import.meta.dirname, "streams_program.ts"));
     await writeFile(join(folder, "main.ts"), program);

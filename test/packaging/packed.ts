@@ -7,7 +7,8 @@ import { root } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
 
 const QUIET = ["--loglevel=error", "--no-audit", "--no-fund"];
-/** The client, and what it stands on. */
+export const LIBRARIES = ["client", "serdes", "streams", "kafkajs", "testing"];
+/** The four tarballs that the manual of 0.4.0 installs. */
 export const CLIENT_PACKAGES = ["base", "protocol", "network", "client"];
 
 /** Tarballs of packages that were built. Returns their paths. */

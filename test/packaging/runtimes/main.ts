@@ -14,7 +14,7 @@ import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { softwareOf } from "../../harness/software.ts";
 import { startTestedBroker } from "../../integration/client/start_broker.ts";
 import { environmentOf, type TestedBrokers } from "../../integration/client/tested_brokers.ts";
-import { CLIENT_PACKAGES, installProject, pack } from "../packed.ts";
+import { installProject, pack } from "../packed.ts";
 import { runCommand } from "../../harness/run_command.ts";
 import { JEST_PACKAGES, type Loader, writeLoaders } from "./loaders.ts";
 import { installRuntime, type Runtime, RUNTIMES } from "./runtimes.ts";
@@ -44,7 +44,7 @@ async function main(): Promise<number> {
   const folder = await temporaryFolder("runtimes");
   let failed = 0;
   try {
-    const tarballs = await pack(CLIENT_PACKAGES, folder);
+    const tarballs = await pack(["client"], folder);
     await using broker = await startTestedBroker(softwareOf(values.of));
     for (const [i, { name, flags }] of PROJECTS.entries()) {
       if (values.plain && i === 0) continue;
