@@ -1,7 +1,7 @@
 // Builds and installs the package, and uses it on this machine or on emulated ones.
 
 import { mkdir } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { Verdicts } from "../harness/verdicts.ts";
@@ -15,7 +15,7 @@ const MACHINES = { native, arm64, musl };
 const EMULATED = ["arm64", "musl", "wine"];
 
 const { values, positionals } = parseArgs({
-  options: { "no-build": { type: "boolean" }, keep: { type: "boolean" } },
+  options: { package: { type: "string" }, keep: { type: "boolean" } },
   allowPositionals: true,
 });
 const names = positionals.length > 0 ? positionals : EMULATED;
@@ -37,10 +37,9 @@ function obstacle(name: string): string | undefined {
 }
 
 async function buildPackage(): Promise<string> {
-  if (!values["no-build"]) {
-    await npm(["run", "build"], root);
-    console.log(`ok   npm run build on ${process.platform}`);
-  }
+  if (values.package !== undefined) return resolve(values.package);
+  await npm(["run", "build"], root);
+  console.log(`ok   npm run build on ${process.platform}`);
   return await pack(root, top);
 }
 
