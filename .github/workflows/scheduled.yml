@@ -52,6 +52,8 @@ jobs:
       - name: Let fault injection create namespaces and attach strace
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
       - run: .ci/install
+      - if: startsWith(matrix.task, 'check-debian')
+        run: sudo apt-get install -y debootstrap debian-archive-keyring
       - if: startsWith(matrix.task, 'platforms ')
         run: .ci/install-emulators
       - name: Run the task

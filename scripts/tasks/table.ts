@@ -8,6 +8,7 @@ import { LIBRARY_TASKS } from "./libraries.ts";
 import { MEASUREMENT_TASKS } from "./measurements.ts";
 import { PLATFORM_TASKS } from "./platforms.ts";
 import { PROJECT_TASKS } from "./project.ts";
+import { RELEASE_TASKS } from "./release.ts";
 import type { Task } from "./task.ts";
 
 export const SUBJECTS: Readonly<Record<string, readonly Task[]>> = {
@@ -19,6 +20,7 @@ export const SUBJECTS: Readonly<Record<string, readonly Task[]>> = {
   "Benchmarks and measurements": MEASUREMENT_TASKS,
   Platforms: PLATFORM_TASKS,
   "Docker and Kubernetes": DEPLOYMENT_TASKS,
+  "Release files": RELEASE_TASKS,
 };
 
 export const TASKS: readonly Task[] = Object.values(SUBJECTS).flat();
