@@ -50,10 +50,13 @@ function start({ node, app, bin, env }: Installation, port: number): Promise<Nod
   const overrides = [
     `listeners=PLAINTEXT://127.0.0.1:${port},SSL://127.0.0.1:${port + 1}`,
     `log.dirs=${join(app, "data")}`,
+    "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL",
     "ssl.keystore.type=PEM",
     `ssl.keystore.location=${join(app, "server.pem")}`,
     "odradek.metrics.listener=",
     "odradek.console.listener=",
+    "offsets.topic.num.partitions=3",
+    "transaction.state.log.num.partitions=3",
     "odradek.reactors=3",
     "odradek.reactor.lazy.start.enable=false",
     ...FAST_CLEANER,
