@@ -62,7 +62,8 @@ function start({ node, app, bin, env }: Installation, port: number): Promise<Nod
     ...FAST_CLEANER,
     ...TIMEOUTS,
   ].flatMap((setting) => ["--override", setting]);
-  return startCommand([...node, bin, "start", ...overrides], { port, environment: env });
+  const options = { port, environment: env, readyMsMax: 600_000 };
+  return startCommand([...node, bin, "start", ...overrides], options);
 }
 
 async function loadedAddons({ pid }: NodeProcess): Promise<string[]> {
