@@ -13,6 +13,7 @@ import { writePackageNotices, writeRootNotices } from "./notices.ts";
 import { joinPackage, ONE_FILE } from "./one_file.ts";
 import { gatherPackages } from "./root_package.ts";
 import { workspaceSbom } from "./sbom.ts";
+import { addServerCopies } from "./server_copies.ts";
 
 export async function packageNames(): Promise<string[]> {
   const entries = await readdir(join(root, "packages"), { withFileTypes: true });
@@ -29,7 +30,9 @@ export async function build({ isChecked = false } = {}): Promise<void> {
     await compile(output, isChecked);
     const sbom = workspaceSbom();
     await buildLibraries(output);
-    for (const name of await packageNames()) {
+    const names = await packageNames();
+    await addServerCopies(output, names.filter((name) => !(name in EMBEDDED || name in ONE_FILE)));
+    for (const name of names) {
       if (name in EMBEDDED) {
         await writePackageNotices(sbom, name, EMBEDDED[name]?.map((one) => `@odradek/${one}`));
         continue;
@@ -46,7 +49,7 @@ export async function build({ isChecked = false } = {}): Promise<void> {
       await writePackageNotices(sbom, name);
     }
     await bundle();
-    await gatherPackages((await packageNames()).filter((name) => !(name in ONE_FILE)));
+    await gatherPackages(names.filter((name) => !(name in ONE_FILE)));
     await writeRootNotices(sbom, Object.keys(ONE_FILE).map((name) => `@odradek/${name}`));
   } finally {
     await rm(output, { recursive: true });

@@ -92,11 +92,28 @@ async function buildClient(compiled: string, shared: readonly string[]): Promise
   await writeCommonJs("client", join(cjs, "bundle.js"), { stdin });
   for (const module of shared) {
     const file = join(cjs, pathOf(module));
-    const all = `require("${relativeSpecifier(pathOf(module), "bundle.js")}")["${module}"]`;
-    const marked = `Object.defineProperty(${all}, "__esModule", { value: true })`;
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, `module.exports = ${marked};\n`);
+    await writeFile(file, commonJsEntry(module));
   }
+}
+
+/**
+ * Yarn's Plug'n'Play ignores the condition `module-sync`, so this file loads the ES module there.
+ * Jest's `module` is no instance of Node.js's class.
+ */
+function commonJsEntry(module: string): string {
+  const path = pathIn("client", module);
+  return `function esModule() {
+  if (!process.versions.pnp || !(module instanceof require("node:module"))) return undefined;
+  try {
+    return module.require("${relativeSpecifier(`cjs/${path}`, path)}");
+  } catch (error) {
+    if (error.code !== "ERR_REQUIRE_ESM") throw error;
+  }
+}
+const bundled = () => require("${relativeSpecifier(path, "bundle.js")}")["${module}"];
+module.exports = esModule() ?? Object.defineProperty(bundled(), "__esModule", { value: true });
+`;
 }
 
 function distOf(name: string): string {

@@ -91,6 +91,18 @@ test("@odradek/kafkajs loads as kafkajs does: all of its exports, by require and
   assert.is(run(process.execPath, ["--eval", load], root), '[[],true,true]\n');
 });
 
+test("the server's packages load one Fault class, also through the client", () => {
+  const program = `
+    require("node:module").registerHooks({ load(url, context, next) {
+      if (url.endsWith("/fault.js")) console.log(url.split("/packages/").at(-1));
+      return next(url, context);
+    } });
+    require("@odradek/operations/snapshot/reachability");
+    require("@odradek/console/server/failures");
+    require("@odradek/console/embedded/serdes/mod");`;
+  assert.is(run(process.execPath, ["--eval", program], root), "base/dist/fault.js\n");
+});
+
 test("the bundled packages name the Node.js version that they require", () => {
   const older = 'Object.defineProperty(process.versions, "node", { value: "20.19.0" });';
   const entries = { testing: "mod", kafkajs: "mod", client: "cjs/mod" };

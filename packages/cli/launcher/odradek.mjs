@@ -66,8 +66,12 @@ function main() {
     // The main thread allocates little, so a larger young generation would only hold garbage.
     flags.push("--max-semi-space-size=2");
     const stores = STORE_ROOTS.flatMap((key) => values.get(key) || []).map((root) => resolve(root));
-    flags.push(...permissions([...logDirs(ofStart, process.env), ...stores, cache].filter(Boolean)));
-    flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
+    // The loader of Yarn's Plug'n'Play calls process.binding, which the permission model forbids.
+    if (process.versions["pnp"] === undefined) {
+      const writable = [...logDirs(ofStart, process.env), ...stores, cache].filter(Boolean);
+      flags.push(...permissions(writable));
+      flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
+    }
   }
   const poolSize = threadPoolSize(ofStart === undefined ? "" : reactors(ofStart));
   const warning = threadLimitWarning(poolSize);

@@ -21,12 +21,18 @@ const SHELL_HEAD = `#!/bin/sh
 export async function setUpPackage(root) {
   const { ODRADEK_NODE, npm_config_omit: omitted = "" } = process.env;
   const { npm_config_os: os = process.platform, npm_config_cpu: cpu = process.arch } = process.env;
+  if (os !== "win32") await startWithShell(root);
   const pin = readPin(root, `${os}-${cpu}`);
   if (pin === undefined || ODRADEK_NODE || omitted.includes("optional")) return;
   await install(pin, builtFolder(root));
-  if (os === "win32") return;
-  // Windows needs the first line to name Node.js. Elsewhere the launcher's shell is better: it
-  // detects nohup, and needs no Node.js on PATH.
+}
+
+/**
+ * Windows needs the command's first line to name Node.js. Elsewhere a shell is better: it detects
+ * nohup, and needs no Node.js on PATH.
+ * @param {string} root
+ */
+async function startWithShell(root) {
   const { rename, writeFile } = await import("node:fs/promises");
   const bin = join(root, "bin", "odradek.mjs");
   const text = readFileSync(bin, "utf8").replace(NODE_HEAD, () => SHELL_HEAD);

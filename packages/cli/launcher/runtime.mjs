@@ -19,8 +19,10 @@ export const NO_NODE_ON_WINDOWS =
   "For an in-memory broker, run `npx odradek throwaway --port 9092`.\n" +
   "For a full node, use WSL 2 (`wsl --install`), or `docker compose up` in a clone.";
 
+/** From bin/odradek, if this process began as that shell. */
+const [shellPid, shellParent] = (process.env["ODRADEK_SHELL_PIDS"] ?? "").split(" ");
 /** Read before any installation, during which the caller may exit. */
-export const CALLER_PID = process.ppid;
+export const CALLER_PID = Number(shellPid) === process.pid ? Number(shellParent) : process.ppid;
 
 /**
  * Of V8. These leave compiled code as it is. Most others would cost each start 80 ms, for Node

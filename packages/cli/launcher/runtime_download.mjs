@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream, existsSync } from "node:fs";
-import { mkdir, mkdtemp, open, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
@@ -12,6 +12,8 @@ import { npmCommand } from "./npm.mjs";
 /** @typedef {{ name: string, version: string, integrity: string }} Pin */
 
 const TAR_BLOCK_BYTES = 512;
+const WORK_PREFIX = ".download-";
+const ABANDONED_MS = 3_600_000;
 const KEPT = /^package\/(package\.json|LICENSE|bin\/node(?:\.exe)?)\0/;
 
 /**
@@ -21,7 +23,8 @@ const KEPT = /^package\/(package\.json|LICENSE|bin\/node(?:\.exe)?)\0/;
  */
 export async function downloadRuntime(pin, target) {
   await mkdir(dirname(target), { recursive: true });
-  const work = await mkdtemp(join(dirname(target), ".download-"));
+  await removeAbandoned(dirname(target));
+  const work = await mkdtemp(join(dirname(target), WORK_PREFIX));
   try {
     const tarball = await fetchTarball(pin, work);
     const tar = join(work, "package.tar");
@@ -36,10 +39,20 @@ export async function downloadRuntime(pin, target) {
   }
 }
 
+/** Deletes what killed downloads have left. @param {string} folder */
+async function removeAbandoned(folder) {
+  for (const name of (await readdir(folder)).filter((one) => one.startsWith(WORK_PREFIX))) {
+    const stats = await stat(join(folder, name)).catch(() => undefined);
+    if (stats === undefined || Date.now() - stats.mtimeMs < ABANDONED_MS) continue;
+    await rm(join(folder, name), { recursive: true, force: true });
+  }
+}
+
 /** @param {Pin} pin @param {string} folder an empty folder */
 async function fetchTarball({ name, version, integrity }, folder) {
   const spec = `${name}@${version}`;
-  const flags = [`--pack-destination=${folder}`, "--prefer-offline", "--loglevel=error"];
+  // Without --force, npm rejects a project whose devEngines name another package manager.
+  const flags = [`--pack-destination=${folder}`, "--prefer-offline", "--force", "--loglevel=error"];
   // An npm that runs the install script exports its own flags.
   const inherited = Object.entries(process.env).filter(
     ([key]) => !/^npm_config_(workspaces?|global|json|dry_run)$/i.test(key),
