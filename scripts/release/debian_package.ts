@@ -15,6 +15,11 @@ export const DEBIAN_ARCHITECTURES: Readonly<Record<string, string>> = {
 
 const HOME = "usr/lib/odradek/package";
 const DOC = "usr/share/doc/odradek";
+/** Debian's policy requires this reference instead of the licence's terms. */
+const APACHE_FILE = "/usr/share/common-licenses/Apache-2.0";
+const APACHE_TERMS =
+  /TERMS AND CONDITIONS FOR USE.{0,12000}?any such warranty or additional liability\./gs;
+const APACHE_APPENDIX = /APPENDIX: How to apply the Apache.{0,800}?third-party archives\./gs;
 
 /** From debian/. */
 const COPIED = {
@@ -100,8 +105,9 @@ function writeControlFiles(stage: string, architecture: string, release: Release
 
 function copyright(tree: string): string {
   const read = (name: string): string => readFileSync(join(tree, name), "utf8");
-  const notice = read("NOTICE").replace("see LICENSE", "see /usr/share/common-licenses/Apache-2.0");
-  return `${notice}\n${read("THIRD_PARTY_LICENSES")}`;
+  const notice = read("NOTICE").replace("see LICENSE", `see ${APACHE_FILE}`);
+  const licences = read("THIRD_PARTY_LICENSES").replace(APACHE_TERMS, `See ${APACHE_FILE}.`);
+  return `${notice}\n${licences.replace(APACHE_APPENDIX, "")}`;
 }
 
 function changelog({ version, maintainer, date }: Release): string {

@@ -14,6 +14,9 @@ const UNUSED: readonly RegExp[] = [
   // Builds for bundlers and browsers.
   /\/dist-es\/|\.(browser|native)\.js$/,
   /^preact\/(?!(hooks\/)?(dist\/|package\.json))/,
+  // Build tools.
+  /^koffi\/.*(cnoke|trampolines)\.cjs$/,
+  /^node-gyp-build-optional-packages\/(build-test|optional)\.js$/,
   // Addons for another C library or an older Node.js.
   /(musl|\.abi\d+\.).*\.node$/,
 ];

@@ -18,6 +18,7 @@ const SETTINGS = [
   "odradek.reactors=3",
   "odradek.console.listener=127.0.0.1:9480",
   "odradek.schema.registry.listener=127.0.0.1:8081",
+  "odradek.schema.registry.security.listener=PLAINTEXT",
   "odradek.audit.log.dir=/var/log/odradek/audit",
   "log.cleaner.backoff.ms=500",
   "log.retention.check.interval.ms=500",
