@@ -41,16 +41,17 @@ test("findRuntime prefers the running Node.js only if it is an update of the pin
     }
   }));
 
+const MISSING = "error while loading shared libraries: libatomic.so.1: cannot open shared";
+const FAILURES = [
+  [`#!/bin/sh\necho "$0: ${MISSING}" >&2; exit 127`, /libatomic.so.1.*install libatomic1/],
+  ["#!/bin/sh\necho GLIBC_2.28 not found >&2; exit 1", /GLIBC_2.28 not found.*ODRADEK_NODE/],
+  ["#!/bin/sh\nkill -9 $$", /exited with SIGKILL/],
+  ["#!/missing/loader", /loader is missing.*node:26-alpine/],
+] as const;
+
 test("findRuntime reports why the pinned Node.js does not run, and the remedy", () =>
   inTemporaryDirectory(async (root) => {
-    const missing = "error while loading shared libraries: libatomic.so.1: cannot open shared";
-    const cases = [
-      [`#!/bin/sh\necho "$0: ${missing}" >&2; exit 127`, /libatomic.so.1.*install libatomic1/],
-      ["#!/bin/sh\necho GLIBC_2.28 not found >&2; exit 1", /GLIBC_2.28 not found.*ODRADEK_NODE/],
-      ["#!/bin/sh\nkill -9 $$", /exited with SIGKILL/],
-      ["#!/missing/loader", /loader is missing.*node:26-alpine/],
-    ] as const;
-    for (const [script, expected] of cases) {
+    for (const [script, expected] of FAILURES) {
       await writePinned(root, script);
       assert.throws(() => findRuntime(root, "22.0.0"), expected);
       assert.is(findRuntime(root, "26.0.0"), process.execPath);

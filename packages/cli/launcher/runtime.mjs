@@ -93,7 +93,8 @@ export function findRuntime(from, version = process.versions.node) {
 function checkedChoice(path, version) {
   const probe = path === process.execPath ? { version } : probeRuntime(path);
   if ("version" in probe && isNewEnough(probe.version)) return path;
-  const { cause, remedy = `Set it to the path of Node.js ${NODE_MAJOR_MIN} or later, or unset it` } =
+  const reset = `Set it to the path of Node.js ${NODE_MAJOR_MIN} or later, or unset it`;
+  const { cause, remedy = reset } =
     "version" in probe ? { cause: `it is Node.js ${probe.version}` } : probe;
   throw new Error(`Cannot use ODRADEK_NODE=${path}: ${cause}. ${remedy}`);
 }

@@ -81,7 +81,7 @@ async function evaluate({ cwd, node: [command = "", ...args] }: Project, express
 async function createProject(cwd: string, manager: string): Promise<Project> {
   const files = {
     "package.json": JSON.stringify({ private: true, scripts: { js: "node" } }),
-    ".npmrc": `registry=${registry}\n@odradek:registry=${scoped}\nupdate-notifier=false\naudit=false`,
+    ".npmrc": `registry=${registry}\n@odradek:registry=${scoped}\nupdate-notifier=false`,
     ".yarnrc": `registry "${registry}"\ndisable-self-update-check true\n`,
     ".yarnrc.yml": JSON.stringify({
       npmRegistryServer: registry,
@@ -138,6 +138,7 @@ const folder = await temporaryFolder("managers");
 const tarballs = new Map<string, string>();
 try {
   process.env["PATH"] = dirname(process.execPath) + delimiter + process.env["PATH"];
+  process.env["npm_config_audit"] = "false";
   // Yarn 1 caches a tarball by its name and version.
   process.env["XDG_CACHE_HOME"] = process.env["XDG_DATA_HOME"] = join(folder, "cache");
   for (const path of await pack([...LIBRARIES, "base", "protocol", "network", "schemas"], folder)) {
