@@ -75,7 +75,7 @@ const ON_FILES = [
   "coordinator-partition",
 ];
 /** They are a node, work on files, or tell what is the matter with nodes: that is no failure. */
-const NOT_ASKING = ["start", ...ON_FILES, "health", "doctor", "report", "schemas"];
+const NOT_ASKING = ["start", "throwaway", ...ON_FILES, "health", "doctor", "report", "schemas"];
 
 interface Said {
   readonly code: number;

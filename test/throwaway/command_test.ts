@@ -20,7 +20,7 @@ async function start(flags: string, through: readonly string[] = []) {
   });
   // This event also waits for every other process that has the pipes.
   const closed = once(child, "close");
-  const { value } = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
+  const { value = "" } = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
   return { ...JSON.parse(value), child, closed, [Symbol.dispose]: () => child.kill("SIGKILL") };
 }
 
