@@ -82,6 +82,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
     ...["coordinator-partition", "quorum recover", "tiered repair", "profile", "completion"],
     ...["features version-mapping", "features feature-dependencies"],
   ],
+  "runs its own broker": ["throwaway"],
   "reports what the backup coordinator returns": ["backup"],
   "reports a partition as unknown unless its leader responds": ["mirror"],
   "transfers records or schemas": [
@@ -177,6 +178,7 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
     ...["records.produce", "groups.delete", "transactions.abort", "records.republish"],
     ...["acls.planPreset", "schemas.planVersion", "schemas.planCompatibility"],
   ],
+  "runs its own broker": ["throwaway"],
   "reports what the backup coordinator returns": ["overview.backup"],
   "reports a partition as unknown unless its leader responds": ["overview.mirrors"],
   "manages the plans of other routes": ["tasks.list", "tasks.start", "tasks.dismiss"],
