@@ -39,8 +39,10 @@ test("it serves its topics although its input is closed, and exits on SIGTERM", 
   assert.equal(await broker.closed, [0, null]);
 });
 
-test("it requires TLS and SASL", async () => {
-  using broker = await start("--tls --user alice=a=b --topic a");
+test("it requires TLS and SASL, also with an authorizer", async () => {
+  const authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  const acls = `--override authorizer.class.name=${authorizer} --override super.users=User:alice`;
+  using broker = await start(`--tls --user alice=a=b --topic a ${acls}`);
   await using kafka = connect(broker.bootstrapServers, {
     tls: { ca: broker.caCertificate },
     sasl: { mechanism: "SCRAM-SHA-256", username: "alice", password: "a=b" },

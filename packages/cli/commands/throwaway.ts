@@ -68,9 +68,11 @@ async function runBroker(flags: ThrowawayFlags, terminal: Terminal): Promise<voi
 
 function brokerOptions(flags: ThrowawayFlags, terminal: Terminal): TestBrokerOptions {
   const { topic: topics = [], port = 0, tls = false, registry = false, user, verbose } = flags;
+  const config = parsePairs(flags.override ?? [], "--override: expected key=value");
+  // This principal creates the topics and users. With SASL, no client is anonymous.
+  if (user) config["super.users"] = `User:ANONYMOUS;${config["super.users"] ?? ""}`;
   return {
-    ...{ topics, port, tls, registry },
-    config: parsePairs(flags.override ?? [], "--override: expected key=value"),
+    ...{ topics, port, tls, registry, config },
     ...(user && { sasl: { users: parsePairs(user, "--user: expected name=password") } }),
     log(line) {
       if (verbose || line.startsWith("error ")) terminal.remark(line);
