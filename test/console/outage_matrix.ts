@@ -178,7 +178,6 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
     ...["records.produce", "groups.delete", "transactions.abort", "records.republish"],
     ...["acls.planPreset", "schemas.planVersion", "schemas.planCompatibility"],
   ],
-  "runs its own broker": ["throwaway"],
   "reports what the backup coordinator returns": ["overview.backup"],
   "reports a partition as unknown unless its leader responds": ["overview.mirrors"],
   "manages the plans of other routes": ["tasks.list", "tasks.start", "tasks.dismiss"],
