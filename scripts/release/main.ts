@@ -1,5 +1,5 @@
 // Builds the release files: an archive and an SBOM for each platform, Debian packages, and their
-// checksums. The same commit and tools give the same bytes.
+// checksums.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
