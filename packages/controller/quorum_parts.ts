@@ -85,7 +85,7 @@ export async function openParts(
   if (!bootstrap.needsRepair) await markVerified(bootstrap, options);
   const endpoints = places.map(endpointOf);
   const identity = { incarnationId: randomUuid(random), endpoints };
-  const voters = await firstVoters({ node, directoryId, endpoints, loaded, log, warn });
+  const voters = await firstVoters({ node, directoryId, endpoints, loaded, log, files, warn });
   await clean({ files, clock, log, limits: snapshotLimits(node) }).catch((error: unknown) =>
     warn(`Cannot remove old metadata snapshots: ${reason(error)}`),
   );

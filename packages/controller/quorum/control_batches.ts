@@ -145,6 +145,13 @@ export function votersIn(batches: Iterable<Batch>): VotersAt[] {
   return found;
 }
 
+/** The ids of the voters in a leader's first batch; undefined for any other batch. */
+export function electionVoterIds(batch: Batch): number[] | undefined {
+  const [first] = batch.isControl ? readRecords(batch) : [];
+  const record = first?.key && decodeControlRecord({ key: first.key, value: first.value });
+  return record?.type === "LEADER_CHANGE" ? record.voters.map(({ voterId }) => voterId) : undefined;
+}
+
 /** What begins a read, without what is cut off at its end. The bytes are copied. */
 export function wholeBatches(bytes: Uint8Array): { bytes: Uint8Array; endOffset: number } {
   let length = 0;

@@ -2,9 +2,7 @@
 // newest snapshot and the log, whatever is configured: an outdated list could split the quorum.
 
 import { type NodeId, type Uuid, ZERO_UUID } from "@odradek/base";
-import type { PartitionLog } from "@odradek/log";
 import { metadataBatch } from "@odradek/metadata";
-import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import {
   type RaftEndpoint,
   type Voter,
@@ -14,21 +12,20 @@ import {
 } from "@odradek/raft";
 import type { LoadedSnapshot } from "../snapshots/load.ts";
 import { votersAmong, votersIn } from "./control_batches.ts";
+import { checkStaticVoters, type StaticVotersContext } from "./history/static_voters.ts";
 import { visitBatches } from "./log/stored_batches.ts";
 
-export interface VotersSource {
-  readonly node: NodeConfig;
+export interface VotersSource extends StaticVotersContext {
   readonly directoryId: Uuid;
   /** Where this node listens for the others. */
   readonly endpoints: readonly RaftEndpoint[];
   readonly loaded: LoadedSnapshot | undefined;
-  readonly log: PartitionLog;
-  readonly warn: (message: string) => void;
 }
 
 /** The values of the feature kraft.version that this version works with. */
 export const KRAFT_VERSIONS: Voter["kraftVersions"] = { min: 0, max: 1 };
 
+/** Closes the log and throws Fault "configuration" if the configured voters are not safe. */
 export async function firstVoters(source: VotersSource): Promise<VoterHistory> {
   const { node, loaded, log, warn } = source;
   const logged: VotersAt[] = [];
@@ -39,8 +36,15 @@ export async function firstVoters(source: VotersSource): Promise<VoterHistory> {
     kraftVersion = metadataBatch(batch).kraftVersion ?? kraftVersion;
   });
   const isStatic = node.quorum.kind === "static";
-  if (isStatic && kraftVersion === 0) return VoterHistory.of(configured(source));
-  const voters = votersAmong(loaded?.control ?? []) ?? (isStatic ? configured : alone)(source);
+  const fromConfig = (isStatic ? configured : alone)(source);
+  if (kraftVersion === 0) {
+    await checkStaticVoters(fromConfig, source).catch(async (error: unknown) => {
+      await log.close();
+      throw error;
+    });
+    if (isStatic) return VoterHistory.of(fromConfig);
+  }
+  const voters = votersAmong(loaded?.control ?? []) ?? fromConfig;
   const history = new VoterHistory([{ offset: undefined, voters }, ...logged]);
   if (isStatic) {
     const ids = [...history.latest].map(({ id }) => id).join(", ");

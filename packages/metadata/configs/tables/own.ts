@@ -224,6 +224,9 @@ export const OWN = table({
   "odradek.quorum.abandon.partitions": boolean(false, {},
     "Whether a controller that has partitions but no metadata log may start a new cluster, or " +
       "vote for one. Its partitions are then renamed to -stray. Set it for one start only."),
+  "odradek.quorum.accept.voters": list([], { entries: "not empty" },
+    "The ids of the voters with which a controller of a static quorum may start, although the " +
+      "former voters could still form a quorum without them."),
   "odradek.quorum.wait.for.voters": boolean(true, {},
     "Whether a controller whose metadata log was restored or lost waits for all other voters " +
       "before it votes."),
