@@ -62,6 +62,8 @@ export class PartitionLocks {
   #sent: readonly SentAcknowledgement[] = [];
   /** Halves of rejected requests. The last one is sent next. */
   readonly #suspects: (readonly Lock[])[] = [];
+  /** The locks that the next request renews, without any outcome. */
+  readonly #renewedFirst = new Set<Lock>();
 
   constructor(partition: QueuePartition) {
     this.partition = partition;
@@ -81,7 +83,20 @@ export class PartitionLocks {
   }
 
   get hasDueRenewal(): boolean {
-    return this.#due.values().some(({ outcome }) => outcome === undefined);
+    return this.renewsFirst || this.#due.values().some(({ outcome }) => outcome === undefined);
+  }
+
+  get renewsFirst(): boolean {
+    return this.#renewedFirst.size > 0;
+  }
+
+  get hasSentOutcome(): boolean {
+    return this.#sent.some(({ type }) => type !== "renew");
+  }
+
+  /** Renews all locks before any outcome is sent, including the locks that have one. */
+  renewFirst(): void {
+    for (const lock of this.#locks.values()) if (lock.isRenewed) this.#renewedFirst.add(lock);
   }
 
   add(range: DeliveredRange, times: LockTimes): Lock {
@@ -134,14 +149,16 @@ export class PartitionLocks {
 
   /** The batches of the next request. One of the four methods below takes its result. */
   send(): AcknowledgedRange[] {
-    let locks: Lock[] = [];
+    const { renewsFirst } = this;
+    let locks = [...this.#renewedFirst];
+    this.#renewedFirst.clear();
     while (locks.length === 0 && this.#suspects.length > 0) {
       locks = this.#suspects.pop()?.filter((lock) => this.#due.has(lock)) ?? [];
     }
     if (locks.length === 0) locks = [...this.#due];
-    for (const lock of locks) this.#due.delete(lock);
+    if (!renewsFirst) for (const lock of locks) this.#due.delete(lock);
     locks.sort((a, b) => a.firstOffset - b.firstOffset);
-    this.#sent = locks.map((lock) => ({ lock, type: lock.outcome ?? "renew" }));
+    this.#sent = locks.map((lock) => ({ lock, type: (!renewsFirst && lock.outcome) || "renew" }));
     return batchesOf(this.#sent);
   }
 
@@ -190,6 +207,7 @@ export class PartitionLocks {
     if (!this.#holds(lock)) return;
     this.#locks.delete(lock.firstOffset);
     this.#due.delete(lock);
+    this.#renewedFirst.delete(lock);
     lock.onEnd?.(error);
   }
 }

@@ -112,7 +112,10 @@ export class SessionPartitions {
 
   /** The partitions with acknowledgements to send now. */
   get acknowledgeable(): TrackedPartition[] {
-    return this.all.filter((one) => one.locks.hasDue && !one.acknowledgements.isBackingOff);
+    const { all } = this;
+    const renewing = all.filter(({ locks }) => locks.renewsFirst);
+    if (renewing.length > 0) return renewing;
+    return all.filter((one) => one.locks.hasDue && !one.acknowledgements.isBackingOff);
   }
 
   get hasLocks(): boolean {
@@ -167,6 +170,10 @@ export class SessionPartitions {
     } else if (error.error === "INVALID_RECORD_STATE" || error.error === "INVALID_REQUEST") {
       locks.invalid(error);
     } else if (!this.#endsLocks(one, error)) {
+      // An outcome waits for the share coordinator, and the renewals beside it wait or fail too.
+      if (this.#canRenew && locks.hasSentOutcome) {
+        for (const other of this.#partitions.values()) other.locks.renewFirst();
+      }
       locks.retry();
       acknowledgements.add(`acknowledge records of ${nameOf(one)}`, error);
     }

@@ -13,7 +13,7 @@ const HELD_MAX = 1000;
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
 const FIRST_HOLD_MS = 30_000;
 const HOLD_FACTOR = 10;
-/** These deliveries are reserved for restarts and leader changes during the outage. */
+/** These deliveries are reserved for restarts of workers during the outage. */
 const DELIVERIES_LEFT_MIN = 3;
 /** Redelivered records are handed over singly, at a rate that busy workers can take. */
 const HANDOVER_INTERVAL_MS = 1000;

@@ -22,6 +22,7 @@ import {
   nothingAcquired,
   type ShareWaitOptions,
 } from "./service.ts";
+import type { ShareStalls } from "./stalls.ts";
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import { type InFlightHandover, InFlightRecords } from "./state/in_flight.ts";
 import { DONE, StateDriver } from "./state_driver.ts";
@@ -32,6 +33,7 @@ export interface SharePartitionOptions {
   readonly groupId: string;
   readonly context: ShareContext;
   readonly trimmer: BatchTrimmer;
+  readonly stalls: ShareStalls;
   readonly logReader: LogReader;
   /** Called once, when it is dropped. */
   readonly closed: () => void;
@@ -243,10 +245,11 @@ export class SharePartition implements Watcher, Waitable {
   }
 
   #start(loaded: LoadedShareState): void {
-    const { context, partition, trimmer, logReader } = this.#options;
+    const { context, partition, trimmer, stalls, logReader } = this.#options;
     this.#driver = new StateDriver(loaded, {
       ref: this.#ref,
       context,
+      stalls,
       replica: partition,
       changed: () => this.#changed(),
       fenced: () => this.close(),

@@ -13,6 +13,7 @@ import type { MaybePromise } from "../../../partitions/service.ts";
 import type { ShareContext } from "./context.ts";
 import { clientErrorOf, type LoadedShareState, NOT_LEADER, type WriteEpochs } from "./loading.ts";
 import type { Acknowledged } from "./service.ts";
+import type { ShareStalls } from "./stalls.ts";
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import type { Grant } from "./state/acquisition.ts";
 import type {
@@ -26,6 +27,7 @@ import { NEVER, type OffsetSpan } from "./state/ranges.ts";
 export interface StateDriverOptions {
   readonly ref: SharePartitionRef;
   readonly context: ShareContext;
+  readonly stalls: ShareStalls;
   readonly replica: Pick<Replica, "beginRequest" | "endRequest">;
   /** Called when records may have become acquirable, or the state idle. */
   readonly changed: () => void;
@@ -100,7 +102,7 @@ export class StateDriver {
   }
 
   releaseMember(memberId: string): MaybePromise<CallOutcome<Acknowledged>> {
-    this.records.releaseMember(memberId, this.#event());
+    this.records.releaseMember(memberId, this.#lockEnd());
     return this.records.hasChanges ? this.#write() : DONE;
   }
 
@@ -157,6 +159,11 @@ export class StateDriver {
     return { nowMs: context.clock.monotonic(), config, hasDeadLetters };
   }
 
+  #lockEnd(): EventContext {
+    const event = this.#event();
+    return { ...event, followsStall: this.#options.stalls.affects(event.config.lockDurationMs) };
+  }
+
   #writeChanges(): void {
     if (this.records.hasChanges) void this.#write();
   }
@@ -173,7 +180,8 @@ export class StateDriver {
 
   readonly #beginWrite = (): void => {
     if (this.#isClosed) return;
-    const { ref, context } = this.#options;
+    const { ref, context, stalls } = this.#options;
+    stalls.beginWrite(this);
     this.#current = this.#next;
     this.#next = undefined;
     const changes = this.records.beginWrite();
@@ -191,8 +199,9 @@ export class StateDriver {
   };
 
   #endWrite(changes: StateChanges, outcome: CallOutcome<Acknowledged>): void {
+    const { context, stalls, changed, fenced } = this.#options;
+    stalls.endWrite(this);
     if (this.#isClosed) return;
-    const { context, changed, fenced } = this.#options;
     const write = this.#current as Write;
     this.#current = undefined;
     this.#hasFailed = isRefused(outcome);
@@ -244,7 +253,7 @@ export class StateDriver {
     this.#timerDueMs = NEVER;
     // Without a failed write, nothing else is left to retry.
     this.#hasFailed &&= this.records.hasChanges;
-    context.counts.shareLockTimeouts += this.records.expire(this.#event());
+    context.counts.shareLockTimeouts += this.records.expire(this.#lockEnd());
     this.#writeChanges();
     this.#setTimer(this.records.nextDueMs);
     changed();

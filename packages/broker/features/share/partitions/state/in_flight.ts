@@ -46,6 +46,8 @@ export interface EventContext {
   readonly nowMs: number;
   readonly config: Omit<ShareGroupConfig, "offsetReset" | "deadLetters">;
   readonly hasDeadLetters: boolean;
+  /** The broker has stalled, so a lock that ends without an acknowledgement is not a delivery. */
+  readonly followsStall?: boolean;
 }
 
 export type StateChanges = Pick<
@@ -155,11 +157,7 @@ export class InFlightRecords {
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
       for (const range of this.ranges.select(firstOffset, lastOffset)) {
         const isSame = range.owner === memberId && range.deliveryCount === deliveryCount;
-        if (!isLocked(range) || !isSame) continue;
-        range.state = AVAILABLE;
-        range.deliveryCount--;
-        range.owner = NO_OWNER;
-        range.dueMs = NEVER;
+        if (isLocked(range) && isSame) undoAcquisition(range);
       }
     }
     this.ranges.compact();
@@ -363,10 +361,18 @@ export class InFlightRecords {
   }
 
   #release(range: RecordRange, context: EventContext): void {
+    if (context.followsStall) return undoAcquisition(range);
     range.nextState = stateAfterRelease(range, context);
     range.owner = NO_OWNER;
     this.hasChanges = true;
   }
+}
+
+function undoAcquisition(range: RecordRange): void {
+  range.state = AVAILABLE;
+  range.deliveryCount--;
+  range.owner = NO_OWNER;
+  range.dueMs = NEVER;
 }
 
 function stateAfterRelease(range: RecordRange, { config, hasDeadLetters }: EventContext): number {
