@@ -4,6 +4,7 @@
 import { type CommittedOffset, Fault } from "@odradek/client";
 import type { ExecutionPlan, PlannedSubtopology } from "../engine/plan.ts";
 import type { Operator } from "../engine/state.ts";
+import { checkVersion, FORMAT_VERSIONS, VERSION_TAG } from "../storage/formats.ts";
 
 export interface CommitMetadata {
   /** The task's stores. Each changelog reaches at least to `offset`. */
@@ -14,7 +15,7 @@ export interface CommitMetadata {
   readonly repartitions: readonly string[];
 }
 
-const PREFIX = "odradek-streams/1 ";
+const PREFIX = `odradek-streams/${FORMAT_VERSIONS.commit} `;
 /** The default of `offset.metadata.max.bytes`. */
 export const METADATA_BYTES_MAX = 4096;
 
@@ -31,8 +32,23 @@ export function encodeCommitMetadata(
   return PREFIX + JSON.stringify(metadata);
 }
 
+/** Adds the event-time progress of one input, unless the result would be too long. */
+export function withTime(metadata: string, time: unknown): string {
+  if (time === undefined) return metadata;
+  const extended = `${metadata.slice(0, -1)},"time":${JSON.stringify(time)}}`;
+  return extended.length > METADATA_BYTES_MAX ? metadata : extended;
+}
+
+/** What `withTime` has added, if anything. */
+export function timeOf({ metadata }: CommittedOffset): unknown {
+  return metadata.startsWith(PREFIX) ? JSON.parse(metadata.slice(PREFIX.length)).time : undefined;
+}
+
 /** Concatenates the lists. Offsets that a tool or a consumer has committed add nothing. */
 export function decodeCommitMetadata(offsets: readonly CommittedOffset[]): CommitMetadata {
+  for (const { topic, metadata } of offsets) {
+    checkVersion("commit", Number(VERSION_TAG.exec(metadata)?.[1] ?? 0), `A commit of ${topic}`);
+  }
   const all = offsets
     .filter(({ metadata }) => metadata.startsWith(PREFIX))
     .map(({ metadata }): CommitMetadata => JSON.parse(metadata.slice(PREFIX.length)));
@@ -88,7 +104,9 @@ export function checkCommitMetadata(
 function checkTable(plan: ExecutionPlan, committed: CommittedOffset): void {
   const input = plan.inputs.get(committed.topic);
   if (!input?.isTable || committed.offset === 0 || !committed.metadata.startsWith(PREFIX)) return;
-  if (decodeCommitMetadata([committed]).stores.some(([name]) => name === input.topic.name)) return;
+  const { stores } = decodeCommitMetadata([committed]);
+  const tables = plan.operators.filter(({ source }) => source && input.handlers.includes(source));
+  if (tables.every((table) => stores.some(([name]) => name === table.name))) return;
   throw resetRequired(plan, `The new table of "${input.name}" would lack the records read so far`);
 }
 

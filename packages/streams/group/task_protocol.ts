@@ -14,6 +14,7 @@ import {
   type MemberSubscription,
   type OfferedAssignor,
 } from "@odradek/client/internal";
+import { checkVersion, FORMAT_VERSIONS } from "../storage/formats.ts";
 import { type AssignableTask, assignTasks, type Holdings, type TaskRoles } from "./assignor.ts";
 
 export interface TaskProtocolOptions {
@@ -108,9 +109,12 @@ export class TaskProtocol implements EmbeddedProtocol {
 }
 
 function toJson(value: InstanceReport | InstanceAssignment): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
+  return Buffer.from(JSON.stringify({ version: FORMAT_VERSIONS.group, ...value }));
 }
 
 function fromJson<T>(bytes: Uint8Array | null): T | undefined {
-  return bytes === null ? undefined : (JSON.parse(Buffer.from(bytes).toString()) as T);
+  if (bytes === null) return undefined;
+  const { version = 1, ...value } = JSON.parse(Buffer.from(bytes).toString());
+  checkVersion("group", version, "The message of another instance");
+  return value as T;
 }

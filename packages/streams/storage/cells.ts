@@ -47,10 +47,17 @@ export class Cells {
     return cell?.time === time && cell.sequence === sequence ? cell : undefined;
   }
 
-  /** Both times are inclusive. */
-  range(key: Binary, from: number, to: number): RowCell[] {
+  /** The cells of a key from an id to a time, inclusive. Empty ones do not count for the limit. */
+  range({ key, time, sequence }: RowId, to: number, limit: number): RowCell[] {
     const cells = asArray(this.#get(key));
-    return cells.slice(lowerBound(cells, from, 0), lowerBound(cells, to + 1, 0));
+    const start = lowerBound(cells, time, sequence);
+    let end = start;
+    for (let left = limit; left > 0 && end < cells.length; end++) {
+      const cell = cells[end] as RowCell;
+      if (cell.time > to) break;
+      if (cell.entry !== undefined) left--;
+    }
+    return cells.slice(start, end);
   }
 
   add(cell: RowCell): RowCell {

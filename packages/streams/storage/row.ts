@@ -4,6 +4,7 @@
 //   value   TIMESTAMP,DUE,FIRES:VALUE     DUE is empty for "never"; FIRES is 0 or 1
 
 import { type ConsumerRecord, type Content, Fault, type TypedRecord } from "@odradek/client";
+import { checkVersion, VERSION_TAG } from "./formats.ts";
 
 /** Bytes as a Latin-1 string, which is compact, immutable and usable as the key of a Map. */
 export type Binary = string;
@@ -91,6 +92,8 @@ export function decodeChange(
   const id = KEY_SUFFIX.exec(toBinary(record.key ?? ""));
   const head = record.value === null ? undefined : VALUE_PREFIX.exec(toBinary(record.value));
   if (id === null || head === null) {
+    const [, version = 0] = VERSION_TAG.exec(toBinary(record.value ?? "")) ?? [];
+    checkVersion("changelog", Number(version), `A record of ${record.topic}`);
     const what = `Cannot restore ${record.topic}-${record.partition} at offset ${record.offset}`;
     const remedy = "Use another application id, or run streams-application-reset";
     throw new Fault("corrupt", `${what}: @odradek/streams did not write this record. ${remedy}`);

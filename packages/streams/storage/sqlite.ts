@@ -6,7 +6,6 @@ import { dirname } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { Fault, reason } from "@odradek/base";
 import {
-  type Binary,
   compareIds,
   NEVER,
   type RowChange,
@@ -141,7 +140,9 @@ function prepare(sql: DatabaseSync, id: number): Statements {
   return {
     any: sql.prepare(`SELECT 1 FROM ${table} LIMIT 1`),
     get: sql.prepare(`SELECT timestamp, due, fires, value FROM ${table} WHERE ${byId}`),
-    range: sql.prepare(`SELECT * FROM ${table} WHERE key = ${blob} AND time BETWEEN ? AND ?`),
+    range: sql.prepare(`
+      SELECT * FROM ${table} WHERE key = ${blob} AND (time, sequence) >= (?, ?) AND time <= ?
+      ORDER BY time, sequence LIMIT ?`),
     due: sql.prepare(`
       SELECT * FROM ${table} WHERE due IS NOT NULL AND (${dueOrder}) > (?, ${blob}, ?, ?)
       ORDER BY ${dueOrder} LIMIT ?`),
@@ -175,8 +176,9 @@ export class DiskPartition {
     return found && entryOf(found);
   }
 
-  range(key: Binary, from: number, to: number): StateRow[] {
-    return this.#database.use(() => this.#statements.range.all(toBytes(key), from, to)).map(rowOf);
+  range({ key, time, sequence }: RowId, to: number, limit: number): StateRow[] {
+    const values = [toBytes(key), time, sequence, to, limit === NEVER ? -1 : limit];
+    return this.#database.use(() => this.#statements.range.all(...values)).map(rowOf);
   }
 
   /** The next rows in the order of due time and id. */

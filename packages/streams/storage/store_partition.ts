@@ -11,6 +11,7 @@ import {
   type Binary,
   compareDue,
   NEVER,
+  onlyRowOf,
   type RowChange,
   type RowEntry,
   type RowId,
@@ -66,11 +67,16 @@ export class StorePartition {
 
   /** A snapshot of a key's rows whose time is between `from` and `to`, inclusive. */
   range(key: Binary, from: number, to: number): StateRow[] {
-    return rowsOf(this.#loadRange(key, Math.max(0, from), to), "entry");
+    return this.rangeFrom({ key, time: Math.max(0, from), sequence: 0 }, to, NEVER);
+  }
+
+  /** Like `range`, for the first `limit` rows from an id on. */
+  rangeFrom(from: RowId, to: number, limit: number): StateRow[] {
+    return rowsOf(this.#loadRange(from, to, limit), "entry");
   }
 
   committedRows(key: Binary): StateRow[] {
-    return rowsOf(this.#loadRange(key, 0, NEVER), "committed");
+    return rowsOf(this.#loadRange(onlyRowOf(key), NEVER, NEVER), "committed");
   }
 
   /** The first row in the order of due time and id, if it is due at `time`. */
@@ -212,9 +218,14 @@ export class StorePartition {
     return this.#cells.find(id) ?? this.#add(id, this.#disk?.get(id));
   }
 
-  #loadRange(key: Binary, from: number, to: number): RowCell[] {
-    if (this.#disk !== undefined) this.#cache(this.#disk.range(key, from, to));
-    return this.#cells.range(key, from, to);
+  #loadRange(from: RowId, to: number, limit: number): RowCell[] {
+    // Deletions that are not flushed can hide any number of the disk's rows.
+    for (let count = limit; this.#disk !== undefined; count *= 4) {
+      const page = this.#disk.range(from, to, count);
+      this.#cache(page);
+      if (page.length < count || page.filter((row) => this.get(row)).length >= limit) break;
+    }
+    return this.#cells.range(from, to, limit);
   }
 
   #cache(rows: readonly StateRow[]): void {

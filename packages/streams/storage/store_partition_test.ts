@@ -65,6 +65,8 @@ function compareWithModel(store: StorePartition, seed: number): void {
       store.firstDue(10),
       current.filter(({ entry }) => entry.due <= 10).sort(compareDue)[0],
     );
+    const following = ofKey(current).filter((row) => compareIds(row, id) >= 0);
+    assert.equal(store.rangeFrom(id, NEVER, 2), following.slice(0, 2));
     assert.equal(
       store.range(id.key, 1, 2),
       ofKey(current).filter(({ time }) => time % 3 > 0),
