@@ -15,11 +15,13 @@ import {
   type LetterRange,
   stretchesOf,
 } from "@odradek/operations/dead_letters/stored_letters";
+import { skippedCallbacksText } from "@odradek/operations/dead_letters/letter";
 import { Summary } from "./summary.ts";
 
 interface Plan {
   readonly summary: Summary;
   readonly resentBefore: number;
+  readonly callbacks: number;
   /** Where letters are of which too little is left. */
   readonly incomplete: readonly string[];
 }
@@ -63,15 +65,17 @@ async function planOf(
   const summary = new Summary();
   const incomplete: string[] = [];
   let resentBefore = 0;
+  let callbacks = 0;
   for await (const letter of storedLetters(cluster, stretches)) {
     progress.add(1);
     if (!isChosen(letter)) continue;
     const { topic, partition, offset = "?" } = letter;
     if (batches.isResent(letter)) resentBefore++;
+    else if (letter.isCallback) callbacks++;
     else if (letter.isIncomplete) incomplete.push(`${topic}-${partition} at offset ${offset}`);
     else summary.add(letter);
   }
-  return { summary, resentBefore, incomplete };
+  return { summary, resentBefore, callbacks, incomplete };
 }
 
 /** Failure if a topic or partition is not there any more. */
@@ -89,8 +93,9 @@ async function checkSources({ admin }: Cluster, { counts }: Summary): Promise<vo
 
 function tellOf(
   { terminal }: DeadLettersContext,
-  { summary, resentBefore, incomplete }: Plan,
+  { summary, resentBefore, callbacks, incomplete }: Plan,
 ): void {
+  if (callbacks > 0) terminal.remark(skippedCallbacksText(callbacks), "warning");
   if (resentBefore > 0) {
     const records = resentBefore === 1 ? "record was" : "records were";
     terminal.remark(`${resentBefore} ${records} already resent: skipped`);

@@ -18,6 +18,8 @@ export interface Letter {
   readonly reason: string;
   /** What is left of the record is not enough to write it again. */
   readonly isIncomplete: boolean;
+  /** The letter of a streams timer, window or join. Its source is a changelog, not an input. */
+  readonly isCallback: boolean;
   /** Whether a broker wrote the letter, which omits the record's headers and timestamp. */
   readonly lacksHeaders: boolean;
 }
@@ -45,9 +47,16 @@ export function letterOf(record: ConsumerRecord): Letter | undefined {
     reason,
     // Share groups may keep only the headers (KIP-1191).
     isIncomplete: record.value === null && (record.key === null || isWithoutValue(reason)),
+    isCallback: texts.get(DEAD_LETTER_HEADERS.offset) === "-1",
     lacksHeaders:
       texts.has(DEAD_LETTER_HEADERS.deliveryCount) && !texts.has(DEAD_LETTER_HEADERS.timestamp),
   };
+}
+
+export function skippedCallbacksText(count: number): string {
+  const what = `Skipping ${count} failed ${count === 1 ? "callback" : "callbacks"}`;
+  const remedy = "Repeat the work from the dead letter's key, value and headers";
+  return `${what} of a streams timer, window or join: there is no input to resend. ${remedy}`;
 }
 
 /** The record as it was, for the partition that it comes from. */

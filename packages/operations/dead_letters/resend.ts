@@ -34,7 +34,7 @@ export async function* resendChosen(
   }
   for await (const letter of letters) {
     if (batches.isResent(letter)) continue;
-    if (!isChosen(letter) || letter.isIncomplete) batches.leave(letter);
+    if (!isChosen(letter) || letter.isIncomplete || letter.isCallback) batches.leave(letter);
     else {
       const restored = letter.lacksHeaders ? await sources.restore(letter, signal) : letter;
       if (restored === undefined) unrestored.push(letter);

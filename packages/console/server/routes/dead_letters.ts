@@ -1,6 +1,6 @@
 // Summarizes the dead letters in a topic and resends them, like `odradek dead-letters`.
 
-import type { Letter } from "@odradek/operations/dead_letters/letter";
+import { type Letter, skippedCallbacksText } from "@odradek/operations/dead_letters/letter";
 import { resendChosen } from "@odradek/operations/dead_letters/resend";
 import { ResendBatches } from "@odradek/operations/dead_letters/resend_batch";
 import { Resending, resentGroup } from "@odradek/operations/dead_letters/resending";
@@ -42,7 +42,7 @@ async function countLetters(input: ChoiceInput, context: RouteContext) {
     await cluster.admin.listGroupOffsets(resentGroup(topic)),
   );
   const isChosen = chooser(input);
-  const counts = { pending: new Map<string, number>(), resent: 0, incomplete: 0 };
+  const counts = { pending: new Map<string, number>(), resent: 0, incomplete: 0, callbacks: 0 };
   const limit = new AbortController();
   const timer = cluster.clock.schedule(SCAN_MS, () => limit.abort());
   const signal = AbortSignal.any([limit.signal, context.signal]);
@@ -50,6 +50,7 @@ async function countLetters(input: ChoiceInput, context: RouteContext) {
     for await (const letter of storedLetters(cluster, ranges, { signal })) {
       if (!isChosen(letter)) continue;
       if (batches.isResent(letter)) counts.resent++;
+      else if (letter.isCallback) counts.callbacks++;
       else if (letter.isIncomplete) counts.incomplete++;
       else counts.pending.set(letter.topic, (counts.pending.get(letter.topic) ?? 0) + 1);
       if (counts.pending.size > SOURCES_MAX) break;
@@ -76,7 +77,8 @@ const planResend = route({
   ],
   async run(input, context) {
     const { topic } = input;
-    const { ranges, pending, resent, incomplete, isPartial } = await countLetters(input, context);
+    const counts = await countLetters(input, context);
+    const { ranges, pending, resent, incomplete, callbacks, isPartial } = counts;
     const total = pending.values().reduce((sum, count) => sum + count, 0);
     const flags = Object.entries({
       "--source-topic": input.sourceTopic,
@@ -90,6 +92,7 @@ const planResend = route({
         total > 0 && "Every group that consumes the source topic receives these records again",
         resent > 0 && `Skipping ${records(resent)} already resent`,
         incomplete > 0 && `Skipping ${records(incomplete)} stored without a value`,
+        callbacks > 0 && skippedCallbacksText(callbacks),
       ].filter((warning) => warning !== false),
       obstacles: isPartial ? ["The topic cannot be read in time here: use the command"] : [],
     };
