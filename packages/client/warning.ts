@@ -45,8 +45,12 @@ export type WarningCode =
   | "ODRADEK_COMMIT_FAILED"
   /** A streams application has dropped a record that is late, or lacks a key or value. */
   | "ODRADEK_DROPPED"
-  /** A key of a stateful input is not in the partition that the default partitioner selects. */
+  /** A key of a stateful input is not in the partition that the declared partitioner selects. */
   | "ODRADEK_MISPARTITIONED"
+  /** Inputs that are joined or share state serialize equal keys differently. */
+  | "ODRADEK_KEY_MISMATCH"
+  /** The state of a streams application differs from its commit or its topology. */
+  | "ODRADEK_STATE_MISMATCH"
   /** A local store does not match its changelog, and is restored from the beginning. */
   | "ODRADEK_STATE_DISCARDED"
   /** An error has stopped a table. */

@@ -1,6 +1,8 @@
 // The public interface of the package.
 
+export type { KeyPartitioner } from "./engine/partitioners.ts";
 export type { TopologyOptions } from "./engine/plan.ts";
+export type { ScanEntry, ScanOptions } from "./engine/query.ts";
 export type { KeyedState, States, StreamContext, StreamHandler } from "./engine/state.ts";
 export {
   type Aggregate,
@@ -12,12 +14,23 @@ export {
 } from "./operators/aggregate.ts";
 export { type RepartitionOptions, repartition } from "./operators/repartition.ts";
 export {
+  type KeyedList,
+  type KeyedMap,
+  type ListHandle,
+  listStore,
+  type MapHandle,
+  mapStore,
+  type TimeRange,
+} from "./operators/collections.ts";
+export { type Migration, migrating } from "./operators/state_value.ts";
+export {
   type KeyedStore,
   type StoreHandle,
   type KeyedStoreOptions,
   store,
 } from "./operators/store.ts";
 export type { JoinEvent, JoinedPair, JoinOptions, JoinType } from "./operators/stream_join.ts";
+export { structured } from "./operators/structured.ts";
 export { type LocalTable, localTable, type TableHandle } from "./operators/table.ts";
 export type { TableJoinEvent, TableJoinOptions } from "./operators/table_join.ts";
 export {

@@ -1,6 +1,6 @@
 // Runs a topology against a cluster.
 
-import { unlessAborted, withLinkedSignal } from "@odradek/base";
+import { reason, unlessAborted, withLinkedSignal } from "@odradek/base";
 import { type Cluster, Fault, type ProcessorRunOptions } from "@odradek/client";
 import {
   ADOPT,
@@ -10,14 +10,24 @@ import {
   runSettings,
 } from "@odradek/client/internal";
 import type { ExecutionPlan } from "./engine/plan.ts";
-import { prepareQuery } from "./engine/query.ts";
+import { type ScanEntry, type ScanOptions, StateQuery } from "./engine/query.ts";
 import type { KeyedState } from "./engine/state.ts";
 import { prepareTopics, type TopicLayout } from "./group/topics.ts";
 import { StreamsInstance } from "./runtime/instance.ts";
 import { StreamsMeter } from "./runtime/meter.ts";
-import { type StreamsOptions, type StreamsSettings, streamsSettings } from "./runtime/options.ts";
+import {
+  type InstanceContext,
+  type StreamsOptions,
+  type StreamsSettings,
+  streamsSettings,
+} from "./runtime/options.ts";
+import { queryKey, scanTasks } from "./runtime/queries.ts";
 import type { QueryResult, StreamsHealth, StreamTaskStatus } from "./runtime/status.ts";
+import { DamagedDatabase } from "./storage/sqlite.ts";
 import { StreamTopology } from "./topology.ts";
+
+/** A file that is damaged again within this time indicates a failing disk. */
+const REBUILD_INTERVAL_MS_MIN = 3_600_000;
 
 /**
  * Creates an instance of an application. Instances with the same topology share its tasks. Throws
@@ -88,8 +98,26 @@ export class Streams implements AsyncDisposable {
     state: KeyedState<K, unknown, Result>,
     key: NoInfer<K>,
   ): Promise<QueryResult<Result>> {
-    const query = await prepareQuery(this.#plan, state, key);
-    return (await this.#instance?.query(query)) ?? { status: "unavailable" };
+    const query = new StateQuery(this.#plan, state);
+    const stored = await query.encodeKey(key);
+    const context = this.#instance?.queryContext;
+    try {
+      if (context !== undefined) return await queryKey(context, query, stored);
+    } catch (error) {
+      if (!(error instanceof DamagedDatabase)) throw error;
+    }
+    return { status: "unavailable" };
+  }
+
+  /**
+   * Lists the committed state of this instance's tasks, in no particular order. Processing
+   * continues meanwhile. Throws Fault "network" if a task is moving or restoring.
+   */
+  async *scan<K, Result>(
+    state: KeyedState<K, unknown, Result>,
+    options: ScanOptions = {},
+  ): AsyncGenerator<ScanEntry<K, Result>> {
+    yield* scanTasks(this.#instance?.queryContext, new StateQuery(this.#plan, state), options);
   }
 
   /** Stops the run. It waits for the running handlers, so a handler must not await it. */
@@ -103,37 +131,44 @@ export class Streams implements AsyncDisposable {
     return this.close();
   }
 
-  async #run(run: RunSettings, signal: AbortSignal): Promise<void> {
+  /** Starts over without the local state if its file is damaged. */
+  async #run(run: RunSettings, stopping: AbortSignal): Promise<void> {
     const [cluster, plan, settings] = [this.#cluster, this.#plan, this.#settings];
-    const errors: unknown[] = [];
-    const failed = (error: unknown): void => {
-      errors.push(error);
-      this.#stopping.abort();
-    };
-    const telemetry = {
-      events: new RecordEvents(cluster, plan.id),
-      meter: StreamsMeter.of(cluster),
-    };
+    const [events, meter] = [new RecordEvents(cluster, plan.id), StreamsMeter.of(cluster)];
+    for (let rebuildFromMs = 0; ; ) {
+      const errors: unknown[] = [];
+      const ending = new AbortController();
+      const failed = (error: unknown): void => {
+        errors.push(error);
+        const isDamage = errors[0] instanceof DamagedDatabase;
+        if (!isDamage || cluster.clock.monotonic() < rebuildFromMs) this.#stopping.abort();
+        ending.abort();
+      };
+      await withLinkedSignal([stopping, ending.signal], (signal) =>
+        this.#runInstance({ cluster, plan, settings, run, signal, failed, events, meter }),
+      );
+      if (stopping.aborted || errors.length === 0) {
+        this.#stopping.abort();
+        if (errors.length > 0) throw errors[0];
+        return;
+      }
+      rebuildFromMs = cluster.clock.monotonic() + REBUILD_INTERVAL_MS_MIN;
+      meter.count("state_mismatches_total", { group: plan.id, outcome: "rebuilt" });
+      events.warn("ODRADEK_STATE_DISCARDED", `${reason(errors[0])}. Restoring the changelogs`);
+    }
+  }
+
+  async #runInstance(context: Omit<InstanceContext, "layout">): Promise<void> {
+    const { signal, failed } = context;
     try {
       const layout = await unlessAborted(this.#prepare(signal), signal);
       signal.throwIfAborted();
-      this.#instance = new StreamsInstance({
-        cluster,
-        plan,
-        settings,
-        run,
-        layout,
-        signal,
-        failed,
-        ...telemetry,
-      });
+      this.#instance = new StreamsInstance({ ...context, layout });
       await this.#instance.run();
     } catch (error) {
       if (error !== signal.reason) failed(error);
     }
     this.#instance = undefined;
-    this.#stopping.abort();
-    if (errors.length > 0) throw errors[0];
   }
 
   #prepare(signal: AbortSignal): Promise<TopicLayout> {

@@ -15,7 +15,7 @@ import {
   wrongArgument,
 } from "@odradek/client/internal";
 import type { PlannedInput, ExecutionPlan } from "./engine/plan.ts";
-import { prepareQuery } from "./engine/query.ts";
+import { type ScanEntry, type ScanOptions, StateQuery } from "./engine/query.ts";
 import type { Operator, KeyedState } from "./engine/state.ts";
 import { StreamTask } from "./engine/task.ts";
 import { checkArgument, checkFields, integerFrom, optional, TOPIC } from "./operators/arguments.ts";
@@ -88,8 +88,19 @@ export class TestDriver {
   }
 
   query<K, Result>(state: KeyedState<K, unknown, Result>, key: NoInfer<K>): Promise<Result> {
-    return this.#inTurn(async () =>
-      (await prepareQuery(this.#plan, state, key)).read(this.#stores),
+    return this.#inTurn(async () => {
+      const query = new StateQuery(this.#plan, state);
+      return await query.resultOf(query.rowsOf(this.#stores, await query.encodeKey(key)));
+    });
+  }
+
+  /** Lists the state of all keys, in no particular order. */
+  scan<K, Result>(
+    state: KeyedState<K, unknown, Result>,
+    options: ScanOptions = {},
+  ): Promise<ScanEntry<K, Result>[]> {
+    return this.#inTurn(() =>
+      Array.fromAsync(new StateQuery(this.#plan, state).scan(this.#stores, options)),
     );
   }
 

@@ -16,6 +16,7 @@ import {
   FUNCTION,
   integerFrom,
   NAME,
+  OBJECT,
   optional,
   STATES,
   STRING,
@@ -38,6 +39,7 @@ export function topology(id: string, options: TopologyOptions = {}): StreamTopol
     idleMs: optional(integerFrom(1)),
     maxFutureMs: optional(integerFrom(0)),
     removed: optional(arrayOf(STRING)),
+    partitioners: optional(OBJECT),
   });
   return new StreamTopology(id, options);
 }

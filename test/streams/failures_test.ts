@@ -155,16 +155,6 @@ test("idleMs waits for the tasks before a repartition, whose deletion is reporte
     assert.match(`${await f.start({ topology: timing }).ended}`, 'repartition" was deleted');
   }));
 
-test("an older version does not take over a task with newer state", () =>
-  run(async (f) => {
-    const older = await f.running({ topology: topology("app").on(INPUT, {}, ignore) });
-    const newer = await f.running();
-    await f.write([A, D]);
-    await f.output(1);
-    await newer.kafka.close();
-    assert.match(`${await older.ended}`, 'lacks: ["count"]');
-  }));
-
 for (const time of ["wall", "event"] as const) {
   test(`a stored ${time} timer fires once without input, although its commit is unconfirmed`, () =>
     run(async (f) => {

@@ -2,7 +2,7 @@
 
 import type { Connections } from "../cluster/connections.ts";
 import { asRejected } from "../dispatch/rejected.ts";
-import type { HeaderContent, ProducerRecord } from "../producer/record.ts";
+import type { Delivery, HeaderContent, OffsetRange, ProducerRecord } from "../producer/record.ts";
 import { type AnyRecord, OutgoingRecord, topicOf } from "../producer/sending/outgoing_record.ts";
 import { RecordWarnings } from "../producer/sending/record_warnings.ts";
 import type { Content } from "../serdes/content.ts";
@@ -66,17 +66,19 @@ export function sendOutputs(
   { propagator }: Connections,
   transaction: TransactionScope,
   outputs: readonly StagedOutput[],
-): void {
-  if (propagator?.within === undefined) {
-    for (const records of Map.groupBy(outputs, ({ topic }) => topic).values()) {
-      void transaction.sendAll(topicOf(records[0] as StagedOutput), records);
-    }
-    return;
+): [topic: string, sending: Promise<OffsetRange[] | Delivery>][] {
+  const within = propagator?.within?.bind(propagator);
+  if (within === undefined) {
+    return Array.from(
+      Map.groupBy(outputs, ({ topic }) => topic),
+      ([topic, records]) => [
+        topic,
+        transaction.sendAll(topicOf(records[0] as StagedOutput), records),
+      ],
+    );
   }
   // Each record continues the trace of its handler.
-  for (const output of outputs) {
-    void propagator.within(output.trace ?? {}, () => transaction.send(output));
-  }
+  return outputs.map((one) => [one.topic, within(one.trace ?? {}, () => transaction.send(one))]);
 }
 
 function outputOf(

@@ -10,6 +10,7 @@ import {
 } from "@odradek/client";
 import { placeName } from "../texts.ts";
 import type { GroupPosition } from "./lag.ts";
+import { withStreamsCommits } from "./streams_commits.ts";
 
 /** The type is in any case. It is empty if the broker does not report it. */
 export type TypedGroup = Pick<ListedGroup, "groupId" | "type">;
@@ -58,14 +59,16 @@ export function withUncommitted(
 /** More than fit in a commit with the default `message.max.bytes`. */
 const OFFSETS_PER_COMMIT = 25_000;
 
-/** Like `commitGroupOffsets`, without leader epochs and metadata. */
-export function writeGroupOffsets(
+/** Like `commitGroupOffsets`, without leader epochs. It keeps only the metadata of streams state. */
+export async function writeGroupOffsets(
   admin: Admin,
   group: TypedGroup,
   resets: readonly GroupOffset[],
 ): Promise<void> {
   const offsets = resets.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
-  return commitGroupOffsets(admin, group, offsets);
+  const isConsumer = kindOf(group) === "consumer";
+  const written = isConsumer ? await withStreamsCommits(admin, group.groupId, offsets) : offsets;
+  await commitGroupOffsets(admin, group, written);
 }
 
 /**

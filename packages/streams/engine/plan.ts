@@ -2,6 +2,11 @@
 // and partition N of a subtopology's inputs and stores is one task.
 
 import { type AnyTopic, Fault } from "@odradek/client";
+import {
+  type KeyPartitioner,
+  type PartitionFunction,
+  partitionFunctionOf,
+} from "./partitioners.ts";
 import { type InputHandler, OPERATOR, type Operator, type States } from "./state.ts";
 
 export interface TopologyOptions {
@@ -16,6 +21,11 @@ export interface TopologyOptions {
   readonly maxFutureMs?: number;
   /** The state and repartitions of other versions that this one abandons, by name. */
   readonly removed?: readonly string[];
+  /**
+   * How producers place the keys of an input, by its name. Queries use it, and so do the
+   * repartitions that are joined with that input. Default: "murmur2".
+   */
+  readonly partitioners?: Readonly<Record<string, KeyPartitioner>>;
 }
 
 /** What one call of `on`, `join` or `joinTables` adds to a topology. */
@@ -41,6 +51,7 @@ export interface PlannedInput {
 export interface PlannedSubtopology {
   /** Tables are first, so that they win a tie of timestamps. */
   readonly inputs: readonly PlannedInput[];
+  readonly partitioner: PartitionFunction;
   readonly operators: readonly Operator[];
 }
 
@@ -81,6 +92,15 @@ export class ExecutionPlan {
     for (const [name, { length }] of Map.groupBy(this.operators, (one) => one.name)) {
       if (length > 1) throw this.#invalid(`"${name}" is declared twice. Share or rename it`);
     }
+    for (const name of Object.keys(options.partitioners ?? {})) {
+      if (inputs.some(({ topic }) => topic.name === name)) continue;
+      throw this.#invalid(`partitioners names "${name}", which is not one of its inputs`);
+    }
+  }
+
+  subtopologyOf(input: string): PlannedSubtopology {
+    const reads = ({ inputs }: PlannedSubtopology) => inputs.some(({ name }) => name === input);
+    return this.subtopologies.find(reads) as PlannedSubtopology;
   }
 
   nameOf(topic: AnyTopic): string {
@@ -119,7 +139,24 @@ export class ExecutionPlan {
       const isTable = operators.some(({ source }) => source && handlers.includes(source));
       return { name, topic, isTable, handlers };
     });
-    return { inputs: inputs.sort((a, b) => +b.isTable - +a.isTable), operators };
+    const partitioner = this.#partitionerOf(inputs);
+    return { inputs: inputs.sort((a, b) => +b.isTable - +a.isTable), operators, partitioner };
+  }
+
+  #partitionerOf(inputs: readonly PlannedInput[]): PartitionFunction {
+    const declared = new Map(Object.entries(this.options.partitioners ?? {}));
+    const [first, other] = new Set(
+      inputs.flatMap(
+        ({ topic }) => declared.get(topic.name) ?? (isRepartition(topic) ? [] : "murmur2"),
+      ),
+    );
+    if (other === undefined) return partitionFunctionOf(first);
+    const names = inputs.map(({ topic }) => topic.name).join(", ");
+    const remedy =
+      "Declare the same one for each, or send the records of one through repartition()";
+    throw this.#invalid(
+      `${names} are joined or share state, but differ in partitioners. ${remedy}`,
+    );
   }
 
   #invalid(why: string): Fault {

@@ -54,6 +54,8 @@ export interface Operator {
   readonly uses?: States | undefined;
   /** The input that fills a table. */
   readonly source?: InputHandler;
+  /** What the dead letter of a due row needs besides its key and value, as headers. */
+  describe?(row: StateRow): Record<string, string | number>;
   /** Called after a due row has been deleted. */
   expired?(step: OperatorStep, row: StateRow): void;
 }

@@ -3,7 +3,7 @@
 
 import { Fault, reason } from "@odradek/base";
 import type { Content, Serde, SerdeContext } from "@odradek/client";
-import { isPromise, textParserOf } from "@odradek/client/internal";
+import { asRejected, isPromise, isRejected, textParserOf } from "@odradek/client/internal";
 import { type Binary, isAscii, toBinary, toBytes } from "../storage/row.ts";
 import type { ExecutionPlan } from "./plan.ts";
 import type { StateCodec } from "./state.ts";
@@ -15,6 +15,9 @@ export function valueContext(plan: ExecutionPlan, codec: StateCodec<unknown>): S
   const topic = "clock" in origin ? plan.changelogOf(origin) : plan.nameOf(origin);
   return { topic, isKey: false, headers };
 }
+
+/** A serde cannot read what is stored. That is a mistake in the deployment, not in a record. */
+export class UnreadableState extends Fault {}
 
 /** The conversions of one step. */
 export class StateSerdes {
@@ -32,13 +35,16 @@ export class StateSerdes {
       const parse = textParserOf(serde.decode);
       value = parse && isAscii(stored) ? parse(stored) : serde.decode(toBytes(stored), context);
     } catch (error) {
-      throw failure(context, error);
+      throw unreadable(context, error);
     }
     if (!isPromise(value)) return value;
     const id = idOf(context, stored);
     const decoded = (this.#decoded ??= new Map());
     // The handler may mutate the result, so a repetition needs a new one.
-    const refreshing = value.then((later) => decoded.set(id, later));
+    const refreshing = value.then(
+      (later) => decoded.set(id, later),
+      (error) => Promise.reject(unreadable(context, error)),
+    );
     if (!decoded.has(id)) return this.#suspend(refreshing, context);
     (this.#refreshes ??= []).push(refreshing.catch(() => decoded.delete(id)));
     return decoded.get(id) as T;
@@ -64,7 +70,7 @@ export class StateSerdes {
   #suspend(waiting: Promise<unknown>, context: SerdeContext): never {
     this.suspension = Promise.all([waiting, ...(this.#refreshes?.splice(0) ?? [])]).catch(
       (error) => {
-        throw failure(context, error);
+        throw error instanceof UnreadableState ? error : failure(context, error);
       },
     );
     // The step awaits it only after its handler has returned.
@@ -78,7 +84,14 @@ function idOf({ topic, isKey }: SerdeContext, stored: Binary): string {
 }
 
 /** The dispatcher finds a RetriableSerdeError as the cause of a Fault. */
-function failure({ topic, isKey }: SerdeContext, cause: unknown): Fault {
+function failure({ topic, isKey }: SerdeContext, cause: unknown): Error {
   const what = `Cannot convert a stored ${isKey ? "key" : "value"} of ${topic}`;
-  return new Fault("configuration", `${what}: ${reason(cause)}`, { cause });
+  const fault = new Fault("configuration", `${what}: ${reason(cause)}`, { cause });
+  return isRejected(cause) ? asRejected(fault) : fault;
+}
+
+function unreadable(context: SerdeContext, cause: unknown): Fault {
+  const remedy = "If its type has changed, wrap the serde in migrating()";
+  const message = `${failure(context, cause).message}. ${remedy}`;
+  return new UnreadableState("configuration", message, { cause });
 }

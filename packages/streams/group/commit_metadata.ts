@@ -1,61 +1,96 @@
 // The metadata of committed input offsets says which state and topics belong to them. That reveals
-// a renamed store, a deleted topic, and a former leader that lacks the end of a changelog.
+// a renamed store, a deleted topic, a moved offset, and a changelog from another point in time.
 
 import { type CommittedOffset, Fault } from "@odradek/client";
 import type { ExecutionPlan, PlannedSubtopology } from "../engine/plan.ts";
-import type { Operator } from "../engine/state.ts";
 import { checkVersion, FORMAT_VERSIONS, VERSION_TAG } from "../storage/formats.ts";
 
-export interface CommitMetadata {
-  /** The task's stores. Each changelog reaches at least to `offset`. */
-  readonly stores: readonly (readonly [name: string, kind: string, offset: number])[];
+/** The changelog's records before `offset` result in rows with this checksum. */
+export type StoreCommit = readonly [name: string, kind: string, offset: number, checksum?: number];
+
+/** What a task carries from each commit to the next. */
+export interface CommitHistory {
+  /** The last commits of stores that the task no longer has. */
+  readonly dormant: readonly StoreCommit[];
+  /** The offset after the task's last record, by repartition topic and partition. */
+  readonly sent: Record<string, (number | null)[]>;
+}
+
+/** Release 0.4.0 writes and reads only the required fields, and no checksums. */
+export interface CommitMetadata extends Partial<CommitHistory> {
+  readonly stores: readonly StoreCommit[];
   /** The task's input topics. */
   readonly inputs: readonly string[];
   /** The declared names of all repartitions, because any task may have written to them. */
   readonly repartitions: readonly string[];
+  /** The committed offset. Odradek's tools keep metadata with this field when they move it. */
+  readonly position?: number;
+  /** Identifies the cluster and topic. It differs after a restore or failover. */
+  readonly origin?: string;
+  /** The partition counts of the application's external inputs. */
+  readonly sources?: Readonly<Record<string, number>>;
+  readonly time?: unknown;
 }
 
 const PREFIX = `odradek-streams/${FORMAT_VERSIONS.commit} `;
 /** The default of `offset.metadata.max.bytes`. */
 export const METADATA_BYTES_MAX = 4096;
 
+/** Omits optional fields if the result would be too long. */
 export function encodeCommitMetadata(
   plan: ExecutionPlan,
-  { operators, inputs }: PlannedSubtopology,
-  offsetOf: (operator: Operator) => number,
+  subtopology: PlannedSubtopology,
+  fields: Omit<CommitMetadata, "inputs" | "repartitions">,
 ): string {
-  const metadata: CommitMetadata = {
-    stores: operators.map((operator) => [operator.name, operator.kind, offsetOf(operator)]),
-    inputs: inputs.map(({ name }) => name),
-    repartitions: plan.repartitions.map(({ topic }) => topic.name),
-  };
-  return PREFIX + JSON.stringify(metadata);
-}
-
-/** Adds the event-time progress of one input, unless the result would be too long. */
-export function withTime(metadata: string, time: unknown): string {
-  if (time === undefined) return metadata;
-  const extended = `${metadata.slice(0, -1)},"time":${JSON.stringify(time)}}`;
-  return extended.length > METADATA_BYTES_MAX ? metadata : extended;
-}
-
-/** What `withTime` has added, if anything. */
-export function timeOf({ metadata }: CommittedOffset): unknown {
-  return metadata.startsWith(PREFIX) ? JSON.parse(metadata.slice(PREFIX.length)).time : undefined;
-}
-
-/** Concatenates the lists. Offsets that a tool or a consumer has committed add nothing. */
-export function decodeCommitMetadata(offsets: readonly CommittedOffset[]): CommitMetadata {
-  for (const { topic, metadata } of offsets) {
-    checkVersion("commit", Number(VERSION_TAG.exec(metadata)?.[1] ?? 0), `A commit of ${topic}`);
+  const inputs = subtopology.inputs.map(({ name }) => name);
+  const repartitions = plan.repartitions.map(({ topic }) => topic.name);
+  const encode = (some: object): string =>
+    PREFIX + JSON.stringify({ ...some, inputs, repartitions });
+  for (const omitted of [{}, { sent: undefined }, { sent: undefined, sources: undefined }]) {
+    const metadata = encode({ ...fields, ...omitted });
+    if (metadata.length <= METADATA_BYTES_MAX) return metadata;
   }
-  const all = offsets
-    .filter(({ metadata }) => metadata.startsWith(PREFIX))
-    .map(({ metadata }): CommitMetadata => JSON.parse(metadata.slice(PREFIX.length)));
+  return encode({ stores: fields.stores.map((store) => store.slice(0, 3)) });
+}
+
+/** Undefined if a tool or consumer has written the offset. Throws Fault for a newer format. */
+export function commitOf({ topic, metadata }: CommittedOffset): CommitMetadata | undefined {
+  const tag = VERSION_TAG.exec(metadata);
+  if (tag === null) return undefined;
+  checkVersion("commit", Number(tag[1]), `A commit of ${topic}`);
+  return JSON.parse(metadata.slice(tag[0].length));
+}
+
+export function commitsOf(offsets: readonly CommittedOffset[]): CommitMetadata[] {
+  return offsets.flatMap((offset) => commitOf(offset) ?? []);
+}
+
+export function timeOf(offset: CommittedOffset): unknown {
+  return offset.metadata.startsWith(PREFIX) ? commitOf(offset)?.time : undefined;
+}
+
+/** By name. The inputs of a task have different commits after its topology has changed. */
+export function latestOf(stores: readonly StoreCommit[]): Map<string, StoreCommit> {
+  return new Map(stores.toSorted((a, b) => a[2] - b[2]).map((store) => [store[0], store]));
+}
+
+/** The stores that have changelog records, including dormant ones. */
+export function writtenStores(commits: readonly CommitMetadata[]): StoreCommit[] {
+  return commits
+    .flatMap(({ stores, dormant = [] }) => [...stores, ...dormant])
+    .filter(([, , offset]) => offset > 0);
+}
+
+export function historyOf(
+  plan: ExecutionPlan,
+  { operators }: PlannedSubtopology,
+  commits: readonly CommitMetadata[],
+): CommitHistory {
+  const known = new Set([...operators.map(({ name }) => name), ...(plan.options.removed ?? [])]);
+  const sent = commits.flatMap((commit) => Object.entries(commit.sent ?? {}));
   return {
-    stores: all.flatMap(({ stores }) => stores),
-    inputs: all.flatMap(({ inputs }) => inputs),
-    repartitions: all.flatMap(({ repartitions }) => repartitions),
+    dormant: [...latestOf(writtenStores(commits)).values()].filter(([name]) => !known.has(name)),
+    sent: Object.fromEntries(sent.filter(([topic]) => plan.inputs.has(topic))),
   };
 }
 
@@ -64,12 +99,12 @@ export function committedTopics(
   plan: ExecutionPlan,
   offsets: readonly CommittedOffset[],
 ): string[] {
-  const { stores, repartitions } = decodeCommitMetadata(offsets);
-  const written = new Set(stores.flatMap(([name, , offset]) => (offset > 0 ? name : [])));
+  const commits = commitsOf(offsets);
+  const stores = latestOf(commits.flatMap((commit) => commit.stores));
   return [
-    ...plan.operators.filter(({ name }) => written.has(name)).map((one) => plan.changelogOf(one)),
+    ...plan.operators.flatMap((one) => (stores.get(one.name)?.[2] ? plan.changelogOf(one) : [])),
     ...plan.repartitions
-      .filter(({ topic }) => repartitions.includes(topic.name))
+      .filter(({ topic }) => commits.some(({ repartitions }) => repartitions.includes(topic.name)))
       .map(({ name }) => name),
   ];
 }
@@ -79,35 +114,45 @@ export function checkCommitMetadata(
   plan: ExecutionPlan,
   offsets: readonly CommittedOffset[],
 ): void {
-  const { stores, repartitions } = decodeCommitMetadata(offsets);
+  for (const committed of offsets) {
+    const commit = commitOf(committed);
+    const input = plan.inputs.get(committed.topic);
+    if (commit === undefined || input === undefined) continue;
+    const added = plan
+      .subtopologyOf(input.name)
+      .operators.filter((operator) => !commit.stores.some(([name]) => name === operator.name));
+    checkNames(plan, commit, added.length > 0);
+    const hasNewTable = added.some(({ source }) => source && input.handlers.includes(source));
+    if (!hasNewTable || committed.offset === 0) continue;
+    throw resetRequired(
+      plan,
+      `The new table of "${input.name}" would lack the records read so far`,
+    );
+  }
+}
+
+/** State that is only missing is that of a canary. Beside new state, it was probably renamed. */
+function checkNames(plan: ExecutionPlan, commit: CommitMetadata, hasNewState: boolean): void {
+  const { stores, repartitions } = commit;
   const kinds = new Map(plan.operators.map(({ name, kind }) => [name, kind]));
-  const used = stores.filter(([, , offset]) => offset > 0);
   const missing = new Set([
-    ...used.map(([name]) => name).filter((name) => !kinds.has(name)),
+    ...stores.flatMap(([name, , end]) => (hasNewState && end > 0 && !kinds.has(name) ? name : [])),
     ...repartitions.filter((name) => !plan.repartitions.some(({ topic }) => topic.name === name)),
   ]).difference(new Set(plan.options.removed));
-  if (missing.size > 0) {
-    const list = JSON.stringify([...missing]);
-    const what = `Another version of "${plan.id}" has state that this one lacks: ${list}`;
-    const remedy = `To abandon it, pass { removed: ${list} } to topology()`;
-    throw new Fault("configuration", `${what}. If it was renamed, restore its name. ${remedy}`);
-  }
-  for (const [name, kind] of used) {
+  if (missing.size > 0) throw new Fault("configuration", missingStateText(plan, [...missing]));
+  for (const [name, kind] of writtenStores([commit])) {
     if ((kinds.get(name) ?? kind) === kind) continue;
     const what = `State "${name}" was a ${kind}, and is now a ${kinds.get(name)}`;
     const remedy = `Give it a new name, and pass { removed: ["${name}"] } to topology()`;
     throw new Fault("configuration", `${what}. ${remedy}`);
   }
-  for (const offset of offsets) checkTable(plan, offset);
 }
 
-function checkTable(plan: ExecutionPlan, committed: CommittedOffset): void {
-  const input = plan.inputs.get(committed.topic);
-  if (!input?.isTable || committed.offset === 0 || !committed.metadata.startsWith(PREFIX)) return;
-  const { stores } = decodeCommitMetadata([committed]);
-  const tables = plan.operators.filter(({ source }) => source && input.handlers.includes(source));
-  if (tables.every((table) => stores.some(([name]) => name === table.name))) return;
-  throw resetRequired(plan, `The new table of "${input.name}" would lack the records read so far`);
+export function missingStateText({ id }: ExecutionPlan, names: readonly string[]): string {
+  const list = JSON.stringify(names);
+  const what = `Another version of "${id}" has state that this one lacks: ${list}`;
+  const remedy = `To abandon it, pass { removed: ${list} } to topology()`;
+  return `${what}. If it was renamed, restore its name. ${remedy}`;
 }
 
 /** An error after which the state no longer matches the inputs. */

@@ -18,6 +18,7 @@ import { checkVersion, FORMAT_VERSIONS } from "../storage/formats.ts";
 import { type AssignableTask, assignTasks, type Holdings, type TaskRoles } from "./assignor.ts";
 
 export interface TaskProtocolOptions {
+  /** It grows when partitions are added. */
   readonly tasks: readonly (AssignableTask & { readonly inputs: readonly TopicPartition[] })[];
   readonly standbys: number;
   readonly endpoint: string | undefined;
@@ -41,24 +42,23 @@ export class TaskProtocol implements EmbeddedProtocol {
   readonly isCooperative = true;
   assignment = NOTHING;
   readonly #options: TaskProtocolOptions;
-  /** Instances that disagree about the tasks have different names, and cannot be in one group. */
-  readonly #name: string;
+  #offeredTaskCount = 0;
 
   constructor(options: TaskProtocolOptions) {
-    const tasks = options.tasks.map(({ id, inputs }) => [
-      id,
-      inputs.map((one) => one.topic).sort(),
-    ]);
-    const hash = createHash("sha256").update(JSON.stringify(tasks.sort())).digest("hex");
     this.#options = options;
-    this.#name = `odradek-streams-${hash.slice(0, 12)}`;
   }
 
+  /**
+   * Instances with other inputs have other names, and cannot be in one group. The first name omits
+   * the partition counts, which instances learn at different times. Release 0.4.0 has the second.
+   */
   offers(subscription: MemberSubscription, generation: number): OfferedAssignor[] {
-    const { endpoint, holdings } = this.#options;
+    const { tasks, endpoint, holdings } = this.#options;
+    const first = tasks.filter(({ inputs }) => inputs[0]?.partition === 0);
+    this.#offeredTaskCount = tasks.length;
     const userData = toJson({ endpoint, holdings: holdings() });
     const metadata = encodeSubscription({ ...subscription, generation, userData });
-    return [{ name: this.#name, metadata }];
+    return [`${nameOf(first)}-inputs`, nameOf(tasks)].map((name) => ({ name, metadata }));
   }
 
   joined(): void {
@@ -96,6 +96,7 @@ export class TaskProtocol implements EmbeddedProtocol {
 
   /** Checked after each heartbeat. */
   mustAssignAnew(): Promise<boolean> {
+    if (this.#options.tasks.length > this.#offeredTaskCount) return Promise.resolve(true);
     const warmups = Object.entries(this.assignment.roles).filter(([, role]) => role === "warmup");
     const holdings = warmups.length === 0 ? undefined : this.#options.holdings();
     return Promise.resolve(
@@ -106,6 +107,12 @@ export class TaskProtocol implements EmbeddedProtocol {
   #active(roles: TaskRoles = {}): TaskProtocolOptions["tasks"] {
     return this.#options.tasks.filter(({ id }) => roles[id] === "active");
   }
+}
+
+function nameOf(tasks: TaskProtocolOptions["tasks"]): string {
+  const all = tasks.map(({ id, inputs }) => [id, inputs.map(({ topic }) => topic).sort()]);
+  const hash = createHash("sha256").update(JSON.stringify(all.sort())).digest("hex");
+  return `odradek-streams-${hash.slice(0, 12)}`;
 }
 
 function toJson(value: InstanceReport | InstanceAssignment): Uint8Array {

@@ -1,17 +1,22 @@
 // Checks an application's topics before it joins its group, and creates the internal ones.
 
+import { hash } from "node:crypto";
 import { sleep, type Uuid } from "@odradek/base";
 import {
   BrokerRefused,
+  bytes,
   type Cluster,
   Fault,
   type NewTopic,
   type TopicPartition,
 } from "@odradek/client";
+import { STRAY_SHARE_MAX } from "../engine/partitioners.ts";
 import { isRepartition, type PlannedSubtopology, type ExecutionPlan } from "../engine/plan.ts";
+import { decodeChange, toBytes } from "../storage/row.ts";
 import type { AssignableTask } from "./assignor.ts";
 import {
   checkCommitMetadata,
+  commitsOf,
   committedTopics,
   encodeCommitMetadata,
   METADATA_BYTES_MAX,
@@ -22,15 +27,20 @@ export interface TaskSpec extends AssignableTask {
   readonly definition: PlannedSubtopology;
   readonly partition: number;
   readonly inputs: readonly TopicPartition[];
+  /** Its partition is newer than the application, so it is read completely despite `reset`. */
+  isAdded: boolean;
 }
 
 export interface TopicFacts {
   readonly topicId: Uuid;
-  readonly partitions: number;
+  /** A short hash of the cluster id and topic id. */
+  readonly origin: string;
+  partitions: number;
 }
 
 export interface TopicLayout {
-  readonly tasks: readonly TaskSpec[];
+  /** `adoptPartitions` appends to it. */
+  readonly tasks: TaskSpec[];
   /** The inputs and changelogs. */
   readonly topics: ReadonlyMap<string, TopicFacts>;
   /** The lowest `delete.retention.ms` of the changelogs. `verifyTopics` updates it. */
@@ -62,6 +72,7 @@ const REPARTITION = {
 const DEFAULT_TOMBSTONE_RETENTION_MS = 86_400_000;
 /** A broker may learn of a new topic later than the client that has created it. */
 const LOOKUP_BACKOFFS_MS = [50, 200, 750, 2000];
+const PLACEMENT_SAMPLES = 1000;
 
 /** Throws Fault "configuration" with a remedy, BrokerRefused, and Fault "network". */
 export async function prepareTopics(
@@ -83,6 +94,7 @@ export async function prepareTopics(
   if (lost !== undefined) throw resetRequired(plan, `Topic "${lost}" was deleted`);
   const internal = plan.subtopologies.flatMap((one) => internalTopics(plan, one, found));
   const missing = internal.filter(({ name }) => !found.has(name));
+  for (const subtopology of plan.subtopologies) await checkPlacement(context, subtopology, found);
   await createInternalTopics(
     context,
     missing.map((topic) => ({
@@ -97,6 +109,12 @@ export async function prepareTopics(
     throw new BrokerRefused("UNKNOWN_TOPIC_OR_PARTITION", `Waiting for topic "${invisible}"`);
   }
   const tasks = plan.subtopologies.flatMap((one) => tasksOf(plan, one, topics));
+  const [commit] = commitsOf(offsets);
+  for (const task of tasks) {
+    task.isAdded = task.inputs.every(({ topic, partition }) => {
+      return partition >= (commit?.sources?.[topic] ?? Number.POSITIVE_INFINITY);
+    });
+  }
   return { tasks, topics, tombstoneRetentionMs: await checkChangelogs(context) };
 }
 
@@ -119,18 +137,71 @@ export async function requireTopics(
 export async function verifyTopics(context: TopicContext, layout: TopicLayout): Promise<void> {
   const { topics } = layout;
   const found = await findTopics(context, [...topics.keys()]);
-  for (const [name, { topicId, partitions }] of topics) {
+  for (const [name, { topicId }] of topics) {
     const now = found.get(name);
     if (now === undefined && context.plan.externalInputs.includes(name)) {
       throw resetRequired(context.plan, `Input topic "${name}" was deleted: create it again`);
     }
     if (now?.topicId !== topicId) throw resetRequired(context.plan, `Topic "${name}" was deleted`);
-    if (now.partitions <= partitions) continue;
-    const what = `Topic "${name}" has grown from ${partitions} to ${now.partitions} partitions`;
+    adoptPartitions(context.plan, layout, [name, now.partitions]);
+  }
+  layout.tombstoneRetentionMs = await checkChangelogs(context);
+}
+
+/** Adds the tasks of a stateless input that has grown. Throws Fault for any other topic that has. */
+export function adoptPartitions(
+  plan: ExecutionPlan,
+  { tasks, topics }: TopicLayout,
+  [name, count]: readonly [name: string, count: number],
+): void {
+  const facts = topics.get(name);
+  if (facts === undefined || count <= facts.partitions) return;
+  const before = facts.partitions;
+  const what = `Topic "${name}" has grown from ${before} to ${count} partitions`;
+  if (!plan.externalInputs.includes(name)) {
     const remedy = "Restart all instances: they report whether the state must be rebuilt";
     throw new Fault("configuration", `${what}. ${remedy}`);
   }
-  layout.tombstoneRetentionMs = await checkChangelogs(context);
+  const definition = plan.subtopologyOf(name);
+  if (definition.operators.length > 0) throw partitionsChanged(plan, what, before);
+  facts.partitions = count;
+  const added = tasksOf(plan, definition, topics).slice(before);
+  tasks.push(...added.map((task) => ({ ...task, isAdded: true })));
+}
+
+function partitionsChanged(plan: ExecutionPlan, what: string, count: number): Fault {
+  const remedy = `To keep the state, read the input through a repartition() of ${count} partitions`;
+  return resetRequired(plan, `${what}, so keys would miss their state. ${remedy}`);
+}
+
+/** Throws Fault if a new repartition topic would not send existing keys to their state. */
+async function checkPlacement(
+  { cluster, plan, signal }: TopicContext,
+  { inputs, operators, partitioner }: PlannedSubtopology,
+  found: TopicLayout["topics"],
+): Promise<void> {
+  const added = inputs.find(({ name }) => !found.has(name))?.topic.name;
+  const topics = operators.map((one) => plan.changelogOf(one)).filter((name) => found.has(name));
+  if (added === undefined || topics.length === 0) return;
+  const options = { until: "end", isolationLevel: "read_committed", signal } as const;
+  let [sampled, misplaced] = [0, 0];
+  for await (const batch of cluster.read(
+    topics.map((name) => ({ name, key: bytes, value: bytes })),
+    options,
+  )) {
+    for (const record of batch) {
+      const key = decodeChange(record)?.key;
+      if (!key) continue;
+      const count = found.get(record.topic)?.partitions ?? 1;
+      if (partitioner(toBytes(key), count) !== record.partition) misplaced++;
+      sampled++;
+    }
+    if (sampled >= PLACEMENT_SAMPLES) break;
+  }
+  if (misplaced <= sampled * STRAY_SHARE_MAX) return;
+  const what = `The new repartition "${added}" would not send keys to their existing state`;
+  const remedy = "Give it the partitioner of the former input, in the option partitioners";
+  throw resetRequired(plan, `${what}. ${remedy}`);
 }
 
 /** Never creates a topic. Retries briefly while one of `expected` is missing. */
@@ -143,7 +214,9 @@ async function findTopics(
   for (let attempt = 0; names.length > 0; attempt++) {
     for (const [name, outcome] of await cluster.admin.describeTopics(names)) {
       if (!(outcome instanceof BrokerRefused)) {
-        found.set(name, { topicId: outcome.topicId, partitions: outcome.partitions.length });
+        const { topicId, partitions } = outcome;
+        const origin = hash("sha256", `${cluster.view.clusterId} ${topicId}`).slice(0, 8);
+        found.set(name, { topicId, origin, partitions: partitions.length });
       } else if (outcome.error !== "UNKNOWN_TOPIC_OR_PARTITION") {
         throw topicError("describe", name, outcome);
       }
@@ -176,7 +249,8 @@ function internalTopics(
   for (const { name } of internal) {
     const count = found.get(name)?.partitions ?? partitions;
     if (count === partitions) continue;
-    throw resetRequired(plan, `Topic "${name}" has ${count} partitions, but needs ${partitions}`);
+    const what = `Topic "${name}" has ${count} partitions, but needs ${partitions}`;
+    throw partitionsChanged(plan, what, count);
   }
   return internal.map((topic) => ({ ...topic, partitions }));
 }
@@ -203,10 +277,10 @@ function tasksOf(
 ): TaskSpec[] {
   const names = definition.inputs.map(({ name }) => name);
   const [first = ""] = names.toSorted();
-  if (
-    encodeCommitMetadata(plan, definition, () => Number.MAX_SAFE_INTEGER).length >
-    METADATA_BYTES_MAX
-  ) {
+  const stores = definition.operators.map(
+    ({ name, kind }) => [name, kind, Number.MAX_SAFE_INTEGER] as const,
+  );
+  if (encodeCommitMetadata(plan, definition, { stores }).length > METADATA_BYTES_MAX) {
     const what = `The names of the state of "${first}" exceed ${METADATA_BYTES_MAX} bytes`;
     throw new Fault("configuration", `${what}. Use fewer stores or shorter names`);
   }
@@ -214,6 +288,7 @@ function tasksOf(
     id: `${first}-${partition}`,
     subtopology: plan.subtopologies.indexOf(definition),
     isStateful: definition.operators.length > 0,
+    isAdded: false,
     definition,
     partition,
     inputs: names.map((topic) => ({ topic, partition })),

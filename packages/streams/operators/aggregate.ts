@@ -25,6 +25,7 @@ import {
   STATES,
   storable,
 } from "./arguments.ts";
+import { stateSerde } from "./state_value.ts";
 import type { KeyWindows, StoredWindow, WindowBounds, WindowChange, Windowing } from "./windows.ts";
 
 export interface WindowValue<V> extends WindowBounds {
@@ -116,7 +117,12 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
     this.kind = options.window.shape;
     this.uses = options.state;
     this.#options = options;
-    this.#codec = { serde: options.value, origin: this };
+    this.#codec = { serde: stateSerde(name, options.value), origin: this };
+  }
+
+  describe(row: StateRow): Record<string, number> {
+    const { start, end } = windowOf(row);
+    return { start, end };
   }
 
   bind(step: OperatorStep): AggregateHandle<Input> {

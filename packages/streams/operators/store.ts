@@ -1,8 +1,9 @@
 // A value per key, with an optional time to live.
 
 import type { Serde } from "@odradek/client";
-import { OPERATOR, type KeyedState, type StateCodec } from "../engine/state.ts";
-import { NEVER, onlyRowOf } from "../storage/row.ts";
+import { OPERATOR, type KeyedState, type OperatorStep, type StateCodec } from "../engine/state.ts";
+import { NEVER, onlyRowOf, type RowEntry } from "../storage/row.ts";
+import type { StorePartition } from "../storage/store_partition.ts";
 import {
   checkArgument,
   checkFields,
@@ -12,10 +13,12 @@ import {
   SERDE,
   storable,
 } from "./arguments.ts";
+import { stateSerde } from "./state_value.ts";
 
 export interface KeyedStoreOptions<K, V> {
   /** The key serde of the topics whose handlers use the store. Default: `text`. */
   readonly key?: Serde<K, never>;
+  /** Default: `structured()`. */
   readonly value: Serde<V, never>;
   /** A value expires this long after its last `set`, in stream time. Default: never. */
   readonly ttlMs?: number;
@@ -34,14 +37,9 @@ export type KeyedStore<K, V> = KeyedState<K, StoreHandle<V>, V | undefined>;
 /** Declares a store. The name identifies its changelog, so it must not change. */
 export function store<V, K = string>(
   name: string,
-  options: KeyedStoreOptions<K, V>,
+  options: Partial<KeyedStoreOptions<K, V>> = {},
 ): KeyedStore<NoInfer<K>, V> {
-  checkArgument("store name", name, NAME);
-  checkFields("store()", options, {
-    key: optional(SERDE),
-    value: SERDE,
-    ttlMs: optional(integerFrom(1)),
-  });
+  checkStoreOptions("store()", name, options);
   const { ttlMs = NEVER } = options;
   const operator: KeyedStore<K, V>[typeof OPERATOR] = {
     name,
@@ -51,16 +49,12 @@ export function store<V, K = string>(
       get() {
         const entry =
           step.key === null ? undefined : step.storeOf(operator).get(onlyRowOf(step.key));
-        if (entry === undefined) return undefined;
-        // The row is deleted only after the record that makes it due.
-        const { streamTime } = step.storeOf(operator);
-        const isExpired = entry.due <= Math.min(step.timestamp, streamTime);
-        return isExpired ? undefined : step.decode(codec, entry.value);
+        return entry && !isExpired(step, entry) ? step.decode(codec, entry.value) : undefined;
       },
       set(value) {
         storable(value, "argument of set()");
         const rows = step.storeOf(operator);
-        const due = rows.streamTime + ttlMs;
+        const due = dueOf(step, rows, ttlMs);
         const entry = { value: step.encode(codec, value), timestamp: 0, due, fires: false };
         rows.write(onlyRowOf(step.requireKey(operator)), entry);
       },
@@ -70,6 +64,28 @@ export function store<V, K = string>(
     }),
     query: async ([row], decode) => row && (await decode(codec, row.entry.value)),
   };
-  const codec: StateCodec<V> = { serde: options.value, origin: operator };
+  const codec: StateCodec<V> = { serde: stateSerde(name, options.value), origin: operator };
   return { name, key: options.key, [OPERATOR]: operator };
+}
+
+export function checkStoreOptions(
+  call: string,
+  name: string,
+  options: Partial<KeyedStoreOptions<unknown, unknown>>,
+): void {
+  checkArgument("store name", name, NAME);
+  checkFields(call, options, {
+    key: optional(SERDE),
+    value: optional(SERDE),
+    ttlMs: optional(integerFrom(1)),
+  });
+}
+
+export function dueOf(step: OperatorStep, rows: StorePartition, ttlMs = NEVER): number {
+  return Math.max(rows.streamTime, step.timestamp) + ttlMs;
+}
+
+/** A row is deleted only after the record that makes it due. */
+export function isExpired(step: OperatorStep, { due }: RowEntry): boolean {
+  return due <= step.timestamp;
 }

@@ -100,6 +100,7 @@ export class StreamJoin implements TopologyNode {
       name: `${name}-unmatched`,
       kind: "join",
       clock: "own",
+      describe: ({ sequence }) => ({ side: sequence % 2 === 0 ? "left" : "right" }),
       expired: (step, row) => this.#expired(step, row),
     };
     const sides = [this.#left, this.#right];

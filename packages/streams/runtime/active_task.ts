@@ -6,7 +6,6 @@ import {
   type ConsumerRecord,
   Fault,
   type GroupOffset,
-  partitionOfKey,
 } from "@odradek/client";
 import {
   type DeadLetter,
@@ -18,16 +17,20 @@ import {
 import type { Operator } from "../engine/state.ts";
 import type { DroppedRecord } from "../engine/step.ts";
 import { type DueRow, StreamTask } from "../engine/task.ts";
+import type { CommitHistory } from "../group/commit_metadata.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { type RowChange, toBytes } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import { InputQueue } from "./input_queue.ts";
+import type { KeySampler } from "./keys.ts";
 import type { LocalStore } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 
 export interface ActiveTaskContext extends InstanceContext {
   readonly spec: TaskSpec;
   readonly stores: readonly LocalStore[];
+  readonly history: CommitHistory;
+  readonly keys: KeySampler;
   readonly fetcher: Fetcher;
   readonly serializer: OutputSerializer;
   /** Called when the task may have a step to run. */
@@ -82,16 +85,14 @@ export class ActiveTask {
   readonly #context: ActiveTaskContext;
   #effects = noEffects();
   #hasSteps = false;
-  #checksPartitioning: boolean;
 
   constructor(context: ActiveTaskContext) {
     const { spec, plan, serializer, cluster, wake } = context;
     const changed = ({ head }: InputQueue): void => {
-      if (head !== undefined && this.#checksPartitioning) this.#checkPartitioning(head);
+      if (head !== undefined) context.keys.sampleRecord(spec, head).catch(context.failed);
       wake();
     };
     this.#context = context;
-    this.#checksPartitioning = spec.isStateful;
     this.spec = spec;
     this.inputs = spec.inputs.map((input) => new InputQueue(input, { ...context, changed }));
     this.stores = new Map(context.stores.map(({ operator, store }) => [operator, store]));
@@ -103,6 +104,10 @@ export class ActiveTask {
       clock: cluster.clock,
       dropped: (drop) => this.#dropped(drop),
     });
+  }
+
+  get history(): CommitHistory {
+    return this.#context.history;
   }
 
   get pendingSteps(): number {
@@ -236,7 +241,8 @@ export class ActiveTask {
     return first;
   }
 
-  #recordOf({ operator, row: { key, entry } }: DueRow): ConsumerRecord {
+  #recordOf({ operator, row }: DueRow): ConsumerRecord {
+    const { key, entry } = row;
     return {
       topic: this.#context.plan.changelogOf(operator),
       partition: this.spec.partition,
@@ -246,7 +252,7 @@ export class ActiveTask {
       leaderEpoch: -1,
       key: toBytes(key),
       value: toBytes(entry.value),
-      headers: [],
+      headers: entry.fires ? callbackHeaders(operator, row) : [],
     };
   }
 
@@ -258,19 +264,6 @@ export class ActiveTask {
     const what = `"${operator.name}" dropped ${topic}-${partition} at offset ${offset}`;
     events.warn("ODRADEK_DROPPED", `${what}: it ${DROP_CAUSES[reason]}`);
   }
-
-  /** Samples the first record of each fetch, and warns once. */
-  #checkPartitioning({ topic, partition, offset, key }: ConsumerRecord): void {
-    const { layout, events } = this.#context;
-    const expected = key && partitionOfKey(key, layout.topics.get(topic)?.partitions ?? 1);
-    if (expected === null || expected === partition) return;
-    this.#checksPartitioning = false;
-    const message =
-      `The key of ${topic}-${partition} at offset ${offset} hashes to partition ${expected}, ` +
-      "so joins and queries may miss it. Use repartition(), or murmur2 in its producer " +
-      "(librdkafka: partitioner=murmur2_random)";
-    events.warn("ODRADEK_MISPARTITIONED", message);
-  }
 }
 
 /** Tables and repartition topics must be read completely. */
@@ -280,6 +273,12 @@ export function resetOf(
 ): "earliest" | "latest" | "fail" {
   const isStream = plan.externalInputs.includes(topic) && !plan.inputs.get(topic)?.isTable;
   return isStream ? settings.consumer.reset : "earliest";
+}
+
+function callbackHeaders(operator: Operator, row: DueRow["row"]): ConsumerRecord["headers"] {
+  return Object.entries({ state: operator.name, ...operator.describe?.(row) }).map(
+    ([name, value]) => ({ key: `__dlq.streams.${name}`, value: Buffer.from(`${value}`) }),
+  );
 }
 
 function noEffects(): StepEffects {

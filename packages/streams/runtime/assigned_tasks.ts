@@ -13,6 +13,7 @@ import { ActiveTask, resetOf } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
 import { ChangelogReader } from "./changelog_reader.ts";
 import type { InputQueue } from "./input_queue.ts";
+import { KeySampler } from "./keys.ts";
 import { LocalState } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import { restoreTask } from "./restore.ts";
@@ -29,6 +30,7 @@ export class AssignedTasks {
   readonly reader: ChangelogReader;
   readonly scheduler: StepScheduler;
   readonly fetcher: Fetcher;
+  readonly keys: KeySampler;
   readonly #context: InstanceContext & { readonly coordinator: Coordinator };
   readonly #serializer: OutputSerializer;
   readonly #restoring = new Map<TaskSpec, AbortController>();
@@ -48,6 +50,7 @@ export class AssignedTasks {
       context.failed(error);
     };
     this.state = new LocalState({ ...context, failed });
+    this.keys = new KeySampler(context);
     this.reader = new ChangelogReader(context, this.state);
     this.fetcher = new Fetcher(cluster, settings.consumer, {
       refreshesEnds: true,
@@ -171,16 +174,28 @@ export class AssignedTasks {
   async #activate(spec: TaskSpec, signal: AbortSignal): Promise<void> {
     const { reader, fetcher, scheduler } = this;
     const context = { ...this.#context, spec, stores: this.state.open(spec) };
-    const offsets = await restoreTask({ ...context, reader, signal });
+    const { offsets, history, repairs, mustCommit } = await restoreTask({
+      ...context,
+      reader,
+      signal,
+    });
     if (signal.aborted || context.signal.aborted) return;
+    this.keys.sampleStores(spec, context.stores);
+    for (const [{ store }, writes = []] of repairs) {
+      for (const row of writes) store.write(row, row.entry);
+      store.keep();
+    }
     const task = new ActiveTask({
       ...context,
+      history,
+      keys: this.keys,
       fetcher,
       serializer: this.#serializer,
       wake: scheduler.wake,
     });
     task.markCurrent();
     task.start(offsets);
+    if (mustCommit) for (const input of task.inputs) input.committed = undefined;
     this.#restoring.delete(spec);
     scheduler.tasks = [...this.active, task];
     for (const input of task.inputs) this.#inputs.set(keyOf(input), input);

@@ -1,9 +1,10 @@
 // Applies committed changelog records to the stores of restoring and standby tasks.
 
 import { keyOf } from "@odradek/base";
-import { BrokerRefused, Fault } from "@odradek/client";
+import { BrokerRefused, type ConsumerRecord, Fault } from "@odradek/client";
 import { type Chunk, Fetcher, LoopPacer } from "@odradek/client/internal";
 import { decodeChange } from "../storage/row.ts";
+import { reportMismatch } from "./consistency.ts";
 import type { LocalState, LocalStore } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import { totalLag } from "./status.ts";
@@ -32,9 +33,9 @@ export class ChangelogReader {
   follow(local: LocalStore): void {
     const { topicId, offset } = local.store.checkpoint;
     if (topicId !== this.#context.layout.topics.get(local.topic)?.topicId) {
-      this.#restart(local, "the changelog was recreated");
+      this.restart(local, "the changelog was recreated");
     } else if (this.#mayLackDeletions(local)) {
-      this.#restart(local, "it is older than the changelog's delete.retention.ms");
+      this.restart(local, "it is older than the changelog's delete.retention.ms");
     } else if (!this.#followed.has(keyOf(local))) {
       this.fetcher.assign(local, offset === 0 ? "earliest" : offset);
     }
@@ -58,7 +59,7 @@ export class ChangelogReader {
     if (this.#slow.has(local))
       throw new Fault("configuration", `Cannot restore ${local.topic}: ${why}. Raise that config`);
     this.#slow.add(local);
-    this.#restart(local, why);
+    this.restart(local, why);
     return false;
   }
 
@@ -88,7 +89,7 @@ export class ChangelogReader {
     } catch (error) {
       if (!(error instanceof BrokerRefused && error.error === "OFFSET_OUT_OF_RANGE")) throw error;
       const local = this.#followed.get(this.fetcher.thrown?.key ?? "");
-      if (local !== undefined) this.#restart(local, "its offset is not in the changelog");
+      if (local !== undefined) this.restart(local, "its offset is not in the changelog");
       return this.#take();
     }
   }
@@ -99,11 +100,22 @@ export class ChangelogReader {
     for await (const records of chunk.records()) {
       if (this.#pacer.mustYield()) await this.#pacer.nextSlice();
       if (this.fetcher.isStale(chunk)) return;
-      for (const record of records) store.restore(decodeChange(record));
+      for (const record of records) {
+        const change = decodeChange(record);
+        if (change === undefined) this.#skip(record);
+        else store.restore(change);
+      }
       store.checkpoint.offset = records.nextOffset;
       meter.count("restored_records_total", { group: plan.id, store: operator.name }, records.size);
       this.#state.limitCache();
     }
+  }
+
+  /** The commit's checksum shows whether the state is complete without the record. */
+  #skip({ topic, partition, offset }: ConsumerRecord): void {
+    const what = `Skipping ${topic}-${partition} at offset ${offset}`;
+    const why = "@odradek/streams did not write this record";
+    reportMismatch(this.#context, "foreign_record", `${what}: ${why}`);
   }
 
   /** No chunk is waiting, so everything before the fetch positions is applied. */
@@ -122,17 +134,19 @@ export class ChangelogReader {
     return cluster.clock.now() - store.checkpoint.currentAtMs > layout.tombstoneRetentionMs;
   }
 
-  #restart(local: LocalStore, why: string): void {
-    const { cluster, layout, events } = this.#context;
+  /** Empties a store, and reads its changelog from the beginning. */
+  restart(local: LocalStore, why: string): void {
+    const { cluster, layout, events, meter, plan } = this.#context;
     const { topic, partition, store } = local;
     if (store.checkpoint.offset > 0) {
+      meter.count("state_mismatches_total", { group: plan.id, outcome: "rebuilt" });
       events.warn(
         "ODRADEK_STATE_DISCARDED",
         `Discarding the local copy of ${topic}-${partition}: ${why}`,
       );
     }
     const topicId = layout.topics.get(topic)?.topicId ?? "";
-    store.clear({ topicId, offset: 0, currentAtMs: cluster.clock.now() });
+    store.clear({ topicId, offset: 0, currentAtMs: cluster.clock.now(), checksum: 0 });
     this.fetcher.assign(local, "earliest");
   }
 }

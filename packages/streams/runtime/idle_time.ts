@@ -5,7 +5,7 @@ import type { ActiveTask } from "./active_task.ts";
 import type { AssignedTasks } from "./assigned_tasks.ts";
 import { periodically } from "./maintenance.ts";
 import type { InstanceContext } from "./options.ts";
-import { highWatermarks } from "./restore.ts";
+import { highWatermarks } from "./log_reads.ts";
 
 const INTERVAL_MS_MIN = 50;
 const INTERVAL_MS_MAX = 1000;

@@ -5,25 +5,19 @@
 
 import { onAbort, reason, unlessAborted } from "@odradek/base";
 import { within } from "@odradek/base/async/deadline";
-import {
-  BrokerRefused,
-  Fault,
-  partitionOfKey,
-  type Rebalance,
-  TransactionError,
-} from "@odradek/client";
+import { BrokerRefused, Fault, type Rebalance, TransactionError } from "@odradek/client";
 import { Membership, tellRebalance } from "@odradek/client/internal";
-import type { StateQuery } from "../engine/query.ts";
 import { TaskProtocol } from "../group/task_protocol.ts";
 import { type TaskSpec, verifyTopics } from "../group/topics.ts";
-import { toBytes } from "../storage/row.ts";
 import { TransactionBudget } from "./budget.ts";
 import { TaskCommitter } from "./committer.ts";
+import { checkRepartitions } from "./consistency.ts";
 import { IdleTime } from "./idle_time.ts";
 import { periodically, trimRepartitions } from "./maintenance.ts";
 import type { StreamsSample } from "./meter.ts";
 import type { InstanceContext } from "./options.ts";
-import type { QueryResult, StreamsHealth } from "./status.ts";
+import type { QueryContext } from "./queries.ts";
+import type { StreamsHealth } from "./status.ts";
 import { AssignedTasks } from "./assigned_tasks.ts";
 import { TaskWriter } from "./task_writer.ts";
 
@@ -124,18 +118,19 @@ export class StreamsInstance {
     this.#membership.close();
   }
 
-  async query<T>({ subtopology, key, read }: StateQuery<T>): Promise<QueryResult<T>> {
-    const specs = this.#context.layout.tasks.filter(({ definition }) => definition === subtopology);
-    const spec = specs[partitionOfKey(toBytes(key), specs.length)] as TaskSpec;
-    const task = this.tasks.find(spec);
-    if (task !== undefined) return { status: "local", value: await read(task.stores) };
-    const owner = this.#protocol.assignment.others.find(({ tasks }) => tasks.includes(spec.id));
-    if (owner === undefined || this.#membership.isLost) return { status: "unavailable" };
-    return { status: "remote", endpoint: owner.endpoint };
+  get queryContext(): QueryContext {
+    const assignment = this.#membership.isLost ? undefined : this.#protocol.assignment;
+    return { ...this.#context, tasks: this.tasks, assignment };
   }
 
   async #participate(): Promise<never> {
-    const { plan, signal } = this.#context;
+    const { cluster, plan, signal } = this.#context;
+    await this.tasks.state.prepare();
+    const retries = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+    await unlessAborted(
+      cluster.persist(() => checkRepartitions(this.#context), retries),
+      signal,
+    );
     const topics = [...plan.inputs.keys()];
     for (;;) {
       while (!this.#membership.mustJoin) {

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { keyOf, type TopicPartition } from "@odradek/base";
+import { LoopPacer } from "@odradek/client/internal";
 import type { Operator } from "../engine/state.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { StateDatabase } from "../storage/sqlite.ts";
@@ -38,6 +39,15 @@ export class LocalState {
     );
   }
 
+  /** Verifies the file, before any task is opened. */
+  async prepare(): Promise<void> {
+    const pacer = new LoopPacer(this.#context.cluster.clock);
+    for (const _ of this.#database?.prepare() ?? []) {
+      if (pacer.mustYield()) await pacer.nextSlice();
+      this.#context.signal.throwIfAborted();
+    }
+  }
+
   open(task: TaskSpec): readonly LocalStore[] {
     const stores =
       this.byTask.get(task) ??
@@ -59,13 +69,19 @@ export class LocalState {
     const stores = this.all.map(({ store }) => store).sort((a, b) => a.memoryBytes - b.memoryBytes);
     let bytes = 0;
     for (const store of stores) {
+      const available = this.#context.settings.cacheBytes - bytes;
+      if (store.memoryBytes > available) {
+        // A flush frees the deleted rows, which may suffice.
+        store.flush();
+        if (store.memoryBytes > available / 2) store.evict();
+      }
       bytes += store.memoryBytes;
-      if (bytes > this.#context.settings.cacheBytes) store.evict();
     }
   }
 
   flush(): void {
     for (const { store } of this.all) store.flush();
+    this.#database?.shrink();
   }
 
   /** Deletes the state on disk that no assigned task uses. */

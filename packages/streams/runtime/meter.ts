@@ -6,6 +6,7 @@ const METRICS = {
   processed_records_total: "Input records whose processing is committed",
   dropped_records_total: "Records dropped by a window, join or table",
   restored_records_total: "Changelog records applied to local stores",
+  state_mismatches_total: "Differences between state and its commit, changelog or topology",
   tasks: "Assigned tasks",
   changelog_lag_records: "Changelog offsets that restoring and standby tasks have not applied",
   state_memory_bytes: "Approximate memory of stores, or of their caches",

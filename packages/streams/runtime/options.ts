@@ -44,6 +44,11 @@ export interface StreamsOptions
   readonly standbys?: number;
   /** The address of this instance, which the queries of other instances return. */
   readonly endpoint?: string | undefined;
+  /**
+   * Until this time, such as "2026-01-31T12:00Z", state that does not match the committed offsets
+   * causes only a warning. Records may then count twice or not at all.
+   */
+  readonly acceptStateUntil?: string | undefined;
   /** Called at the start and end of a task's restore, and every second in between. */
   readonly onRestore?: ((progress: RestoreProgress) => void) | undefined;
   /** Maximum number of records, timers and expired rows per transaction. Default: 1,000,000. */
@@ -82,6 +87,10 @@ const OWN_RULES: Record<keyof OwnOptions, ArgumentRule> = {
   replicationFactor: optional(integerFrom(1)),
   topicConfigs: optional(OBJECT),
   onRestore: optional(FUNCTION),
+  acceptStateUntil: optional({
+    expected: 'a time such as "2026-01-31T12:00Z"',
+    accepts: (value) => /^\d{4}-/.test(`${value}`) && !Number.isNaN(Date.parse(`${value}`)),
+  }),
 };
 
 /** The client validates the values of these options. */

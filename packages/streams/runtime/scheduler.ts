@@ -14,6 +14,7 @@ import {
   type TaskSource,
   tracedHandler,
 } from "@odradek/client/internal";
+import { UnreadableState } from "../engine/state_serdes.ts";
 import type { ActiveTask, TaskWork } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
 import { InputQueue } from "./input_queue.ts";
@@ -22,6 +23,8 @@ import type { InstanceContext } from "./options.ts";
 type Attempt = RecordTask<TaskWork>;
 
 const TICK_RECORDS_MAX = 32;
+/** The serde of a third party may not mark its transient errors. */
+const UNREADABLE_ATTEMPTS_MAX = 5;
 
 export class StepScheduler implements TaskSource<Attempt> {
   readonly dispatcher: Dispatcher<Attempt>;
@@ -140,6 +143,9 @@ export class StepScheduler implements TaskSource<Attempt> {
 
   retry(attempt: Attempt, error: unknown): void {
     const { events, run, cluster } = this.#context;
+    if (error instanceof UnreadableState && attempt.failures >= UNREADABLE_ATTEMPTS_MAX) {
+      return this.giveUp(attempt, { error, deliveryCount: attempt.failures });
+    }
     this.postpone(attempt, backoffMs(attempt.failures, run.backoff, cluster.random));
     events.retried(attempt.record, attempt.failures, error);
   }
@@ -156,7 +162,8 @@ export class StepScheduler implements TaskSource<Attempt> {
     const { run, failed } = this.#context;
     const { error, deliveryCount } = failure;
     task.engine.discard();
-    if (run.deadLetters !== undefined)
+    // Dead letters would delete every window that the serde cannot read.
+    if (run.deadLetters !== undefined && !(error instanceof UnreadableState))
       return this.#budget.add(task.deadLetter({ record, failure }));
     const times = deliveryCount === 1 ? "once" : `${deliveryCount} times`;
     failed(

@@ -3,6 +3,7 @@
 import {
   BrokerRefused,
   type GroupOffset,
+  type PartitionChoice,
   Producer,
   type Transaction,
   TransactionError,
@@ -12,14 +13,14 @@ import {
   type GroupReader,
   type Membership,
   notOurs,
+  partitionCounts,
   READING,
   sendLetter,
   sendOutputs,
   topicOf,
 } from "@odradek/client/internal";
-import type { ExecutionPlan } from "../engine/plan.ts";
-import { encodeCommitMetadata } from "../group/commit_metadata.ts";
-import { requireTopics } from "../group/topics.ts";
+import { encodeCommitMetadata, type StoreCommit } from "../group/commit_metadata.ts";
+import { adoptPartitions, requireTopics, type TopicFacts } from "../group/topics.ts";
 import { encodeChange } from "../storage/row.ts";
 import type { TaskCommit } from "./active_task.ts";
 import type { InstanceContext } from "./options.ts";
@@ -37,11 +38,11 @@ export class TaskWriter {
   #producer: Producer;
 
   constructor(context: InstanceContext, membership: Membership) {
-    const { cluster, settings, run } = context;
+    const { cluster, run } = context;
     this.#context = context;
     this.#membership = membership;
     this.#deadLetters = new DeadLetterTopic(cluster, run.deadLetters ?? "");
-    this.#producer = new Producer(cluster, settings.producer);
+    this.#producer = producerOf(context);
   }
 
   /**
@@ -49,10 +50,10 @@ export class TaskWriter {
    * ends any transaction that the transactional id has left open.
    */
   async write(commits: readonly TaskCommit[]): Promise<void> {
-    const { cluster, settings } = this.#context;
     const run = (): Promise<void> =>
       this.#producer.transaction((transaction) => this.#fill(transaction, commits));
     try {
+      if (commits.some(({ recordCount }) => recordCount > 0)) await this.#checkInputs();
       await this.#checkDestinations(commits);
       await (commits.some(({ letters }) => letters.length > 0)
         ? this.#deadLetters.use(run)
@@ -63,7 +64,7 @@ export class TaskWriter {
       const isUnusable = error instanceof TransactionError && error.kind !== "aborted";
       if (isUnusable && !this.#closing.signal.aborted) {
         void this.#producer.close();
-        this.#producer = new Producer(cluster, settings.producer);
+        this.#producer = producerOf(this.#context);
       }
       throw error;
     }
@@ -73,6 +74,23 @@ export class TaskWriter {
   close(): Promise<void> {
     this.#closing.abort();
     return this.#producer.close({ timeoutMs: ABORT_MS_MAX });
+  }
+
+  /** Producers move keys as soon as an input grows, and the results of those must not commit. */
+  async #checkInputs(): Promise<void> {
+    const { plan, layout, settings } = this.#context;
+    if (plan.operators.length === 0) return;
+    const coordinator = this.#membership.aside;
+    const counts = await coordinator.persist(
+      () => partitionCounts(coordinator, plan.externalInputs),
+      { signal: this.#closing.signal, timeoutMs: settings.commits.transactionTimeoutMs },
+    );
+    try {
+      for (const count of counts) adoptPartitions(plan, layout, count);
+    } catch (error) {
+      this.#context.failed(error);
+      throw error;
+    }
   }
 
   /** A producer would wait for a missing topic or partition until the transaction times out. */
@@ -95,15 +113,16 @@ export class TaskWriter {
   async #fill(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
     const { cluster, plan } = this.#context;
     const destination = { cluster, groupId: plan.id, topic: this.#deadLetters.name };
-    for (const { outputs, letters } of commits) {
-      sendOutputs(cluster, transaction, outputs);
+    const repartitioning = commits.flatMap((commit) => this.#sendOutputs(transaction, commit));
+    for (const { letters } of commits) {
       for (const letter of letters) void sendLetter(letter, destination, transaction.send);
     }
     const changed = commits
       .flatMap((one) => one.changelogs)
       .filter((one) => one.changes.length > 0);
-    await Promise.all(
-      changed.map(async (changelog) => {
+    await Promise.all([
+      ...repartitioning,
+      ...changed.map(async (changelog) => {
         const { topic, partition } = changelog.local;
         // An iterator encodes each record when it is needed, so that it is short-lived garbage.
         const records = changelog.changes.values().map((change) => encodeChange(change, partition));
@@ -112,9 +131,23 @@ export class TaskWriter {
           if (offset >= 0) changelog.endOffset = Math.max(changelog.endOffset, offset + count);
         }
       }),
-    );
-    const offsets = commits.flatMap((commit) => offsetsOf(plan, commit));
+    ]);
+    const offsets = commits.flatMap((commit) => offsetsOf(this.#context, commit));
     if (commits.length > 0) transaction.commit(this.#readerOf(commits), offsets);
+  }
+
+  /** Records the ends of the repartitioned records. A failed task reloads its history. */
+  #sendOutputs(transaction: Transaction, { task, outputs }: TaskCommit): Promise<void>[] {
+    const { cluster, plan } = this.#context;
+    return sendOutputs(cluster, transaction, outputs)
+      .filter(([topic]) => plan.repartitions.some(({ name }) => name === topic))
+      .map(async ([topic, sending]) => {
+        const ends = (task.history.sent[topic] ??= []);
+        for (const sent of [await sending].flat()) {
+          const end = sent.offset + ("count" in sent ? sent.count : 1);
+          ends[sent.partition] = Math.max(end, ends[sent.partition] ?? 0);
+        }
+      });
   }
 
   /** The group member as one transaction sees it. */
@@ -155,8 +188,28 @@ const PASSIVE_READER = {
   goBack: () => undefined,
 };
 
-function offsetsOf(plan: ExecutionPlan, { task, changelogs, offsets }: TaskCommit): GroupOffset[] {
-  const ends = new Map(changelogs.map(({ local, endOffset }) => [local.operator, endOffset]));
-  const metadata = encodeCommitMetadata(plan, task.spec.definition, (one) => ends.get(one) ?? 0);
-  return offsets.map((offset) => ({ ...offset, metadata }));
+function producerOf({ cluster, settings, plan }: InstanceContext): Producer {
+  if (plan.options.partitioners === undefined) return new Producer(cluster, settings.producer);
+  const targets = new Map(plan.repartitions.map(({ name }) => [name, plan.subtopologyOf(name)]));
+  const partitioner: PartitionChoice = (_, { name, partitions }, key) =>
+    key === null ? undefined : targets.get(name)?.partitioner(key, partitions.length);
+  return new Producer(cluster, { ...settings.producer, partitioner });
+}
+
+function offsetsOf(
+  { plan, layout }: InstanceContext,
+  { task, changelogs, offsets }: TaskCommit,
+): GroupOffset[] {
+  const stores = changelogs.map(({ local: { operator, store }, endOffset }): StoreCommit => {
+    return [operator.name, operator.kind, endOffset, store.nextChecksum];
+  });
+  const factsOf = (topic: string) => layout.topics.get(topic) as TopicFacts;
+  const sources = Object.fromEntries(
+    plan.externalInputs.map((name) => [name, factsOf(name).partitions]),
+  );
+  return offsets.map((offset) => {
+    const { origin } = factsOf(offset.topic);
+    const fields = { stores, position: offset.offset, origin, sources, ...task.history };
+    return { ...offset, metadata: encodeCommitMetadata(plan, task.spec.definition, fields) };
+  });
 }

@@ -41,6 +41,10 @@ export class Cells {
     return this.#heap[0];
   }
 
+  keys(): MapIterator<Binary> {
+    return this.#byKey.keys();
+  }
+
   find({ key, time, sequence }: RowId): RowCell | undefined {
     const cells = this.#get(key);
     const cell = Array.isArray(cells) ? cells[lowerBound(cells, time, sequence)] : cells;

@@ -3,7 +3,7 @@
 //   key     KEY@TIME,SEQUENCE
 //   value   TIMESTAMP,DUE,FIRES:VALUE     DUE is empty for "never"; FIRES is 0 or 1
 
-import { type ConsumerRecord, type Content, Fault, type TypedRecord } from "@odradek/client";
+import type { ConsumerRecord, Content, TypedRecord } from "@odradek/client";
 import { checkVersion, VERSION_TAG } from "./formats.ts";
 
 /** Bytes as a Latin-1 string, which is compact, immutable and usable as the key of a Map. */
@@ -85,18 +85,16 @@ export function encodeChange(change: RowChange, partition: number): TypedRecord 
 const KEY_SUFFIX = /@(-?\d+),(\d+)$/;
 const VALUE_PREFIX = /^(-?\d+),(\d*),([01]):/;
 
-/** Throws Fault "corrupt" for a record in another format. */
+/** Undefined for the record of another producer. Throws Fault for a newer format. */
 export function decodeChange(
-  record: Pick<ConsumerRecord, "topic" | "partition" | "offset" | "key" | "value">,
-): RowChange {
+  record: Pick<ConsumerRecord, "topic" | "key" | "value">,
+): RowChange | undefined {
   const id = KEY_SUFFIX.exec(toBinary(record.key ?? ""));
   const head = record.value === null ? undefined : VALUE_PREFIX.exec(toBinary(record.value));
   if (id === null || head === null) {
     const [, version = 0] = VERSION_TAG.exec(toBinary(record.value ?? "")) ?? [];
     checkVersion("changelog", Number(version), `A record of ${record.topic}`);
-    const what = `Cannot restore ${record.topic}-${record.partition} at offset ${record.offset}`;
-    const remedy = "Use another application id, or run streams-application-reset";
-    throw new Fault("corrupt", `${what}: @odradek/streams did not write this record. ${remedy}`);
+    return undefined;
   }
   const entry = head && {
     value: head.input.slice(head[0].length),

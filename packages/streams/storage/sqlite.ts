@@ -1,42 +1,39 @@
 // Committed rows on disk: one SQLite database per instance, with a table per store partition. It is
-// only a copy of the changelogs, so losing its last transactions in a power failure is harmless.
+// only a copy of the changelogs, so it may lose its last transactions, and is deleted if damaged.
 
-import { mkdirSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
-import type { DatabaseSync, StatementSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { Fault, reason } from "@odradek/base";
-import {
-  compareIds,
-  NEVER,
-  type RowChange,
-  type RowEntry,
-  type RowId,
-  type StateRow,
-  toBinary,
-  toBytes,
-} from "./row.ts";
+import { checksumOf } from "./checksum.ts";
+import { DiskPartition, rowOf, type SqlAccess, type StoreCheckpoint } from "./disk_partition.ts";
+import { FORMAT_VERSIONS } from "./formats.ts";
+import { NEVER, type RowId, toBytes } from "./row.ts";
 
-export interface StoreCheckpoint {
-  /** The id of the changelog topic. */
-  topicId: string;
-  /** The rows include all committed changelog records before this offset. */
-  offset: number;
-  /** Epoch ms at which the rows last lacked no deletion. */
-  currentAtMs: number;
-}
-
+/** "ODRS" in ASCII. */
+const APPLICATION_ID = 0x4f445253;
 const SETUP = `
-  PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA auto_vacuum = INCREMENTAL;
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   PRAGMA cache_size = -16384;
   PRAGMA wal_autocheckpoint = 16384;
-  CREATE TABLE IF NOT EXISTS checkpoints (
-    id INTEGER PRIMARY KEY, name TEXT UNIQUE,
-    topicId TEXT DEFAULT '', offset INTEGER DEFAULT 0, currentAtMs INTEGER DEFAULT 0
+  PRAGMA journal_size_limit = 0;
+  PRAGMA application_id = ${APPLICATION_ID};
+  PRAGMA user_version = ${FORMAT_VERSIONS.sqlite};
+  CREATE TABLE IF NOT EXISTS partitions (
+    id INTEGER PRIMARY KEY, name TEXT UNIQUE, topicId TEXT DEFAULT '',
+    offset INTEGER DEFAULT 0, currentAtMs INTEGER DEFAULT 0, checksum INTEGER DEFAULT 0
   )`;
+/** SQLITE_ERROR, as for a changed schema; SQLITE_CORRUPT, SQLITE_CONSTRAINT and SQLITE_NOTADB. */
+const DAMAGE_CODES = [1, 11, 19, 26];
+const MIGRATION_ROWS = 1000;
+const SHRINK_PAGES_MAX = 8192;
 
-export class StateDatabase {
+/** The file is deleted when the database closes, so a new instance rebuilds it. */
+export class DamagedDatabase extends Fault {}
+
+export class StateDatabase implements SqlAccess {
   readonly #path: string;
   readonly #failed: (error: Fault) => void;
   readonly #sql: DatabaseSync;
@@ -54,7 +51,13 @@ export class StateDatabase {
       return new DatabaseSync(path);
     });
     try {
-      this.use((sql) => sql.exec(SETUP));
+      this.use((sql) => {
+        sql.exec("PRAGMA locking_mode = EXCLUSIVE");
+        const version = Number(this.#value("PRAGMA user_version"));
+        if (version > FORMAT_VERSIONS.sqlite)
+          throw new Fault("corrupt", `it has format ${version}`);
+        sql.exec(SETUP);
+      });
     } catch (error) {
       this.close();
       throw error;
@@ -63,39 +66,57 @@ export class StateDatabase {
 
   /** The names of the stored partitions. */
   get names(): string[] {
-    const rows = this.use((sql) => sql.prepare("SELECT name FROM checkpoints").all());
-    return rows.map(({ name }) => name as string);
+    return this.#all("SELECT name FROM partitions").map(({ name }) => name as string);
+  }
+
+  /**
+   * Verifies and upgrades the file in steps. No checksum reveals a row that a damaged index hides,
+   * so this compares the indexes with their tables.
+   */
+  *prepare(): Generator<void> {
+    const tables = this.#all("SELECT name FROM sqlite_schema WHERE type = 'table'");
+    for (const { name } of tables) {
+      yield this.use(() => {
+        const result = this.#value(`PRAGMA integrity_check(${name})`);
+        if (result !== "ok") throw new Fault("corrupt", `${result}`.slice(0, 200));
+      });
+    }
+    if (!tables.some(({ name }) => name === "checkpoints")) return;
+    for (const old of this.#all("SELECT * FROM checkpoints")) yield* this.#migrate(old);
+    // This also enables auto_vacuum.
+    this.use((sql) => sql.exec("DROP TABLE checkpoints; VACUUM"));
   }
 
   open(name: string): DiskPartition {
     return this.transaction((sql) => {
-      sql.prepare("INSERT OR IGNORE INTO checkpoints (name) VALUES (?)").run(name);
-      const select = "SELECT id, topicId, offset, currentAtMs FROM checkpoints WHERE name = ?";
-      const { id, ...checkpoint } = sql.prepare(select).get(name) ?? {};
-      sql.exec(`
-        CREATE TABLE IF NOT EXISTS rows${id} (
-          key BLOB, time INTEGER, sequence INTEGER, timestamp INTEGER, due INTEGER, fires INTEGER,
-          value BLOB, PRIMARY KEY (key, time, sequence)
-        ) WITHOUT ROWID;
-        CREATE INDEX IF NOT EXISTS due${id} ON rows${id} (due, key, time, sequence)
-          WHERE due IS NOT NULL`);
-      return new DiskPartition(
-        this,
-        prepare(sql, Number(id)),
-        checkpoint as unknown as StoreCheckpoint,
-      );
+      sql.prepare("INSERT OR IGNORE INTO partitions (name) VALUES (?)").run(name);
+      const select = sql.prepare("SELECT * FROM partitions WHERE name = ?");
+      const { id, topicId, offset, currentAtMs, checksum } = select.get(name) ?? {};
+      const checkpoint = { topicId, offset, currentAtMs, checksum } as StoreCheckpoint;
+      return new DiskPartition(this, Number(id), checkpoint);
     });
   }
 
   drop(name: string): void {
     this.transaction((sql) => {
-      const deleted = sql.prepare("DELETE FROM checkpoints WHERE name = ? RETURNING id").all(name);
-      for (const { id } of deleted) sql.exec(`DROP TABLE rows${id}`);
+      const deleted = sql.prepare("DELETE FROM partitions WHERE name = ? RETURNING id").all(name);
+      for (const { id } of deleted) sql.exec(`DROP TABLE state${id}`);
     });
+  }
+
+  /** Returns free pages to the file system, if they are more than a tenth of the file. */
+  shrink(): void {
+    const free = Number(this.#value("PRAGMA freelist_count"));
+    if (free * 10 <= Number(this.#value("PRAGMA page_count"))) return;
+    this.use((sql) =>
+      sql.exec(`PRAGMA incremental_vacuum(${SHRINK_PAGES_MAX}); PRAGMA wal_checkpoint(TRUNCATE)`),
+    );
   }
 
   close(): void {
     this.#sql.close();
+    if (!(this.#error instanceof DamagedDatabase)) return;
+    for (const suffix of ["-wal", ""]) rmSync(this.#path + suffix, { force: true });
   }
 
   /** An error stops the instance, and `close` then rolls the transaction back. */
@@ -113,117 +134,53 @@ export class StateDatabase {
     try {
       return work(this.#sql);
     } catch (cause) {
-      const remedy = reason(cause).includes("locked")
-        ? "Give each instance its own stateDirectory"
-        : "Check the volume. If the file is damaged, delete it: the changelogs restore it";
-      const error = new Fault("disk", `Cannot use ${this.#path}: ${reason(cause)}. ${remedy}`, {
-        cause,
-      });
-      this.#error = error;
-      this.#failed(error);
-      throw error;
+      this.#error ??= faultOf(this.#path, cause);
+      this.#failed(this.#error);
+      throw this.#error;
     }
   }
-}
 
-type Statements = Record<
-  "any" | "get" | "range" | "due" | "put" | "delete" | "clear" | "checkpoint",
-  StatementSync
->;
-
-function prepare(sql: DatabaseSync, id: number): Statements {
-  const table = `rows${id}`;
-  // Some versions of Node.js bind an empty buffer as NULL.
-  const blob = "ifnull(?, x'')";
-  const byId = `key = ${blob} AND time = ? AND sequence = ?`;
-  const dueOrder = "due, key, time, sequence";
-  return {
-    any: sql.prepare(`SELECT 1 FROM ${table} LIMIT 1`),
-    get: sql.prepare(`SELECT timestamp, due, fires, value FROM ${table} WHERE ${byId}`),
-    range: sql.prepare(`
-      SELECT * FROM ${table} WHERE key = ${blob} AND (time, sequence) >= (?, ?) AND time <= ?
-      ORDER BY time, sequence LIMIT ?`),
-    due: sql.prepare(`
-      SELECT * FROM ${table} WHERE due IS NOT NULL AND (${dueOrder}) > (?, ${blob}, ?, ?)
-      ORDER BY ${dueOrder} LIMIT ?`),
-    put: sql.prepare(`REPLACE INTO ${table} VALUES (${blob}, ?, ?, ?, ?, ?, ${blob})`),
-    delete: sql.prepare(`DELETE FROM ${table} WHERE ${byId}`),
-    clear: sql.prepare(`DELETE FROM ${table}`),
-    checkpoint: sql.prepare(`
-      UPDATE checkpoints SET topicId = :topicId, offset = :offset, currentAtMs = :currentAtMs
-      WHERE id = ${id}`),
-  };
-}
-
-export class DiskPartition {
-  /** The checkpoint that was stored when the partition was opened. */
-  readonly checkpoint: StoreCheckpoint;
-  readonly #database: StateDatabase;
-  readonly #statements: Statements;
-
-  constructor(database: StateDatabase, statements: Statements, checkpoint: StoreCheckpoint) {
-    this.#database = database;
-    this.#statements = statements;
-    this.checkpoint = checkpoint;
+  /**
+   * Copies a partition of format 1. That format has other table names, so after a rollback its
+   * release finds no state, and restores the changelogs.
+   */
+  *#migrate({ id, name, ...old }: Record<string, unknown>): Generator<void> {
+    const empty = { topicId: "", offset: 0, currentAtMs: 0, checksum: 0 };
+    const partition = this.open(name as string);
+    const order = "key, time, sequence";
+    const query = `
+      SELECT * FROM rows${id} WHERE (${order}) > (ifnull(?, x''), ?, ?)
+      ORDER BY ${order} LIMIT ${MIGRATION_ROWS}`;
+    let checksum = 0;
+    partition.clear(empty);
+    for (let last: RowId | undefined = { key: "", time: -NEVER, sequence: 0 }; last; yield) {
+      const page = this.#all(query, [toBytes(last.key), last.time, last.sequence]);
+      const rows = this.use(() => page.map((columns) => rowOf(columns)));
+      for (const row of rows) checksum = (checksum + checksumOf(row, row.entry)) | 0;
+      last = rows[MIGRATION_ROWS - 1];
+      partition.write(rows, last ? empty : { ...empty, ...old, checksum });
+    }
+    this.transaction((sql) =>
+      sql.exec(`DROP TABLE rows${id}; DELETE FROM checkpoints WHERE id = ${id}`),
+    );
   }
 
-  get isEmpty(): boolean {
-    return this.#database.use(() => this.#statements.any.get()) === undefined;
+  #all(query: string, values: (Uint8Array | number)[] = []): Record<string, unknown>[] {
+    return this.use((sql) => sql.prepare(query).all(...values));
   }
 
-  get({ key, time, sequence }: RowId): RowEntry | undefined {
-    const found = this.#database.use(() => this.#statements.get.get(toBytes(key), time, sequence));
-    return found && entryOf(found);
-  }
-
-  range({ key, time, sequence }: RowId, to: number, limit: number): StateRow[] {
-    const values = [toBytes(key), time, sequence, to, limit === NEVER ? -1 : limit];
-    return this.#database.use(() => this.#statements.range.all(...values)).map(rowOf);
-  }
-
-  /** The next rows in the order of due time and id. */
-  dueAfter(row: StateRow | undefined, limit: number): StateRow[] {
-    const after = row
-      ? [row.entry.due, toBytes(row.key), row.time, row.sequence]
-      : [-1, null, 0, 0];
-    return this.#database.use(() => this.#statements.due.all(...after, limit)).map(rowOf);
-  }
-
-  write(changes: RowChange[], checkpoint: StoreCheckpoint): void {
-    const statements = this.#statements;
-    this.#database.transaction(() => {
-      // In key order, each page is written once.
-      for (const { key, time, sequence, entry } of changes.sort(compareIds)) {
-        if (entry === undefined) {
-          statements.delete.run(toBytes(key), time, sequence);
-          continue;
-        }
-        const { timestamp, fires, value } = entry;
-        const due = entry.due === NEVER ? null : entry.due;
-        statements.put.run(toBytes(key), time, sequence, timestamp, due, +fires, toBytes(value));
-      }
-      statements.checkpoint.run({ ...checkpoint });
-    });
-  }
-
-  clear(checkpoint: StoreCheckpoint): void {
-    this.#database.transaction(() => {
-      this.#statements.clear.run();
-      this.#statements.checkpoint.run({ ...checkpoint });
-    });
+  #value(query: string): unknown {
+    return Object.values(this.#all(query)[0] ?? {})[0];
   }
 }
 
-function entryOf({ value, timestamp, due, fires }: Record<string, unknown>): RowEntry {
-  return {
-    value: toBinary(value as Uint8Array),
-    timestamp: timestamp as number,
-    due: (due as number | null) ?? NEVER,
-    fires: fires === 1,
-  };
-}
-
-function rowOf(columns: Record<string, unknown>): StateRow {
-  const { key, time, sequence } = columns as { key: Uint8Array; time: number; sequence: number };
-  return { key: toBinary(key), time, sequence, entry: entryOf(columns) };
+function faultOf(path: string, cause: unknown): Fault {
+  const what = `Cannot use ${path}: ${reason(cause)}`;
+  const { errcode = 0, code } = cause as { errcode?: number; code?: string };
+  const isInvalidRow = cause instanceof Fault || code === "ERR_OUT_OF_RANGE";
+  const Class = isInvalidRow || DAMAGE_CODES.includes(errcode & 0xff) ? DamagedDatabase : Fault;
+  const remedy = reason(cause).includes("locked")
+    ? "Give each instance its own stateDirectory"
+    : "Check the volume";
+  return new Class("disk", `${what}. ${remedy}`, { cause });
 }

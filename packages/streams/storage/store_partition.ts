@@ -7,6 +7,8 @@
 // takes precedence over it; without one, they are the whole store.
 
 import { CELL_BYTES, RowCell, Cells } from "./cells.ts";
+import { checksumOf } from "./checksum.ts";
+import type { DiskPartition, StoreCheckpoint } from "./disk_partition.ts";
 import {
   type Binary,
   compareDue,
@@ -17,16 +19,19 @@ import {
   type RowId,
   type StateRow,
 } from "./row.ts";
-import type { DiskPartition, StoreCheckpoint } from "./sqlite.ts";
 
 /** The row whose timestamp is the store's stream time. Rows of keys have no negative time. */
 const STREAM_TIME: RowId = { key: "", time: -1, sequence: 0 };
-const DUE_PAGE_ROWS = 256;
+const PAGE_ROWS = 256;
 
 export class StorePartition {
   /** Describes the committed rows. */
   checkpoint: StoreCheckpoint;
   readonly #disk: DiskPartition | undefined;
+  /** The disk, if it may have rows that the cells lack. */
+  #uncached: DiskPartition | undefined;
+  /** What the commit in flight adds to the checksum. */
+  #checksumChange = 0;
   #cells = new Cells();
   #streamTime: RowCell;
   readonly #undoLog: { readonly cell: RowCell; readonly before: RowEntry | undefined }[] = [];
@@ -38,7 +43,8 @@ export class StorePartition {
 
   constructor(disk?: DiskPartition) {
     this.#disk = disk;
-    this.checkpoint = disk?.checkpoint ?? { topicId: "", offset: 0, currentAtMs: 0 };
+    this.checkpoint = disk?.checkpoint ?? { topicId: "", offset: 0, currentAtMs: 0, checksum: 0 };
+    this.#uncached = disk?.keysFrom("", 1).length ? disk : undefined;
     this.#streamTime = this.#pinStreamTime();
   }
 
@@ -46,9 +52,9 @@ export class StorePartition {
     return this.#cells.sizeBytes;
   }
 
-  get isEmpty(): boolean {
-    this.evict();
-    return this.#disk?.isEmpty ?? (this.memoryBytes === CELL_BYTES && this.streamTime < 0);
+  /** The checksum once the commit in flight has ended. */
+  get nextChecksum(): number {
+    return (this.checkpoint.checksum + this.#checksumChange) | 0;
   }
 
   /** The highest timestamp passed to `advance`, or -1. */
@@ -62,7 +68,7 @@ export class StorePartition {
   }
 
   get(id: RowId): RowEntry | undefined {
-    return (this.#disk === undefined ? this.#cells.find(id) : this.#load(id))?.entry;
+    return (this.#uncached === undefined ? this.#cells.find(id) : this.#load(id))?.entry;
   }
 
   /** A snapshot of a key's rows whose time is between `from` and `to`, inclusive. */
@@ -79,15 +85,34 @@ export class StorePartition {
     return rowsOf(this.#loadRange(onlyRowOf(key), NEVER, NEVER), "committed");
   }
 
+  someKeys(limit: number): Binary[] {
+    return this.#uncached?.keysFrom("", limit) ?? [...this.#cells.keys().take(limit)];
+  }
+
+  /** Includes each key with this prefix that has committed rows during the whole iteration. */
+  *keys(prefix: Binary): Generator<Binary> {
+    if (this.#disk === undefined) {
+      yield* [...this.#cells.keys()].filter((key) => key.startsWith(prefix));
+      return;
+    }
+    this.flush();
+    for (let first = prefix; ; ) {
+      const page = this.#disk.keysFrom(first, PAGE_ROWS).filter((key) => key.startsWith(prefix));
+      yield* page;
+      if (page.length < PAGE_ROWS) return;
+      first = `${page.at(-1)}\0`;
+    }
+  }
+
   /** The first row in the order of due time and id, if it is due at `time`. */
   firstDue(time: number): StateRow | undefined {
-    while (this.#disk !== undefined && this.#dueCursor !== "end") {
+    while (this.#uncached !== undefined && this.#dueCursor !== "end") {
       const after = this.#dueCursor === "start" ? undefined : this.#dueCursor;
       const cached = this.#cells.firstDue;
       if (after && (after.entry.due > time || (cached && compareDue(cached, after) <= 0))) break;
-      const page = this.#disk.dueAfter(after, DUE_PAGE_ROWS);
+      const page = this.#uncached.dueAfter(after, PAGE_ROWS);
       this.#cache(page);
-      this.#dueCursor = page[DUE_PAGE_ROWS - 1] ?? "end";
+      this.#dueCursor = page[PAGE_ROWS - 1] ?? "end";
     }
     const first = this.#cells.firstDue;
     if (first === undefined || first.entry.due > time) return undefined;
@@ -127,8 +152,10 @@ export class StorePartition {
 
   /** Returns the last version of each row that completed steps have written. */
   beginCommit(): readonly RowChange[] {
+    this.#checksumChange = 0;
     this.#inFlight = this.#pending.map((cell) => {
       const { key, time, sequence, pending: entry } = cell;
+      this.#checksumChange = (this.#checksumChange + checksumChange(cell, entry)) | 0;
       cell.isPending = false;
       cell.pending = undefined;
       return { key, time, sequence, entry, cell };
@@ -138,6 +165,7 @@ export class StorePartition {
   }
 
   endCommit(): void {
+    if (this.#inFlight.length > 0) this.checkpoint.checksum = this.nextChecksum;
     for (const { cell, entry } of this.#inFlight) this.#commit(cell, entry);
     this.#inFlight = [];
   }
@@ -151,7 +179,8 @@ export class StorePartition {
 
   /** Applies a committed change from the changelog. */
   restore(change: RowChange): void {
-    const cell = this.#cells.find(change) ?? this.#cells.add(new RowCell(change));
+    const cell = this.#load(change);
+    this.checkpoint.checksum = (this.checkpoint.checksum + checksumChange(cell, change.entry)) | 0;
     cell.pins++;
     this.#cells.set(cell, change.entry);
     this.#commit(cell, change.entry);
@@ -160,6 +189,7 @@ export class StorePartition {
   /** Deletes all rows. There must be no uncommitted writes. */
   clear(checkpoint: StoreCheckpoint): void {
     this.#disk?.clear(checkpoint);
+    this.#uncached = undefined;
     this.checkpoint = checkpoint;
     this.#unflushed.clear();
     this.#cells = new Cells();
@@ -172,6 +202,9 @@ export class StorePartition {
       return { key, time, sequence, entry };
     });
     this.#disk?.write(changes, this.checkpoint);
+    for (const cell of this.#unflushed) {
+      if (cell.pins === 0 && cell.entry === undefined) this.#cells.remove(cell);
+    }
     this.#unflushed.clear();
   }
 
@@ -179,6 +212,7 @@ export class StorePartition {
   evict(): void {
     if (this.#disk === undefined) return;
     this.flush();
+    this.#uncached = this.#disk;
     this.#cells = this.#cells.onlyPinned();
     this.#dueCursor = "start";
   }
@@ -203,7 +237,7 @@ export class StorePartition {
   }
 
   #unpin(cell: RowCell): void {
-    // With a disk, an empty cell hides the deleted row until the next eviction.
+    // With a disk, an empty cell hides the deleted row until the next flush.
     const isUnused = --cell.pins === 0 && cell.entry === undefined;
     if (isUnused && this.#disk === undefined) this.#cells.remove(cell);
   }
@@ -215,13 +249,13 @@ export class StorePartition {
   }
 
   #load(id: RowId): RowCell {
-    return this.#cells.find(id) ?? this.#add(id, this.#disk?.get(id));
+    return this.#cells.find(id) ?? this.#add(id, this.#uncached?.get(id));
   }
 
   #loadRange(from: RowId, to: number, limit: number): RowCell[] {
     // Deletions that are not flushed can hide any number of the disk's rows.
-    for (let count = limit; this.#disk !== undefined; count *= 4) {
-      const page = this.#disk.range(from, to, count);
+    for (let count = limit; this.#uncached !== undefined; count *= 4) {
+      const page = this.#uncached.range(from, to, count);
       this.#cache(page);
       if (page.length < count || page.filter((row) => this.get(row)).length >= limit) break;
     }
@@ -238,6 +272,10 @@ export class StorePartition {
     this.#cells.set(cell, committed);
     return cell;
   }
+}
+
+function checksumChange(cell: RowCell, entry: RowEntry | undefined): number {
+  return (checksumOf(cell, entry) - checksumOf(cell, cell.committed)) | 0;
 }
 
 function rowsOf(cells: readonly RowCell[], version: "entry" | "committed"): StateRow[] {

@@ -8,6 +8,7 @@ import type { Content } from "@odradek/client";
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { checksumOf } from "./checksum.ts";
 import {
   compareDue,
   compareIds,
@@ -25,6 +26,8 @@ const test = suite("StorePartition");
 
 const KEYS = ["", "a", "a\0b", "\xff"];
 const ignore = (): void => undefined;
+const sumOf = (rows: StateRow[]): number =>
+  rows.reduce((sum, row) => (sum + checksumOf(row, row.entry)) | 0, 0);
 
 /** Applies random operations to a store, and to four lists that stand for its stages. */
 function compareWithModel(store: StorePartition, seed: number): void {
@@ -58,7 +61,8 @@ function compareWithModel(store: StorePartition, seed: number): void {
     } else if (choice < 18) {
       store.rollBack();
       [current, kept, inFlight] = [committed, committed, undefined];
-    } else store.evict();
+    } else if (choice < 19 || i < 500) store.flush();
+    else store.evict();
     const ofKey = (rows: StateRow[]): StateRow[] =>
       rows.filter(({ key }) => key === id.key).sort(compareIds);
     assert.equal(
@@ -72,6 +76,8 @@ function compareWithModel(store: StorePartition, seed: number): void {
       ofKey(current).filter(({ time }) => time % 3 > 0),
     );
     assert.equal(store.committedRows(id.key), ofKey(committed));
+    assert.is(store.checkpoint.checksum, sumOf(committed));
+    if (inFlight !== undefined) assert.is(store.nextChecksum, sumOf(inFlight));
   }
 }
 
@@ -125,16 +131,17 @@ test("a database keeps only committed rows, and reports a second user or damage"
     assert.equal(second.names, []);
     second.close();
     writeFileSync(join(folder, "a.sqlite"), "x".repeat(5000));
-    assert.throws(open, /delete it/);
+    assert.throws(open, /not a database/);
+    open().close();
   } finally {
     rmSync(folder, { recursive: true });
   }
 });
 
-test("a changelog record is read back unchanged, and a foreign one is rejected", () => {
+test("a changelog record is read back unchanged, and a foreign or newer one is recognized", () => {
   const bytesOf = (content: Content = null) => (content === null ? null : Buffer.from(content));
   const decode = ({ key, value }: { key?: Content; value: Content }) =>
-    decodeChange({ topic: "t", partition: 0, offset: 0, key: bytesOf(key), value: bytesOf(value) });
+    decodeChange({ topic: "t", key: bytesOf(key), value: bytesOf(value) });
   const binary = fc.oneof(fc.uint8Array().map(toBinary), fc.constantFrom("a@1,2", "1,,0:\n"));
   const number = fc.maxSafeNat();
   const due = fc.option(number, { nil: NEVER });
@@ -159,7 +166,8 @@ test("a changelog record is read back unchanged, and a foreign one is rejected",
     entry: { value: "v", timestamp: 3, due: 4, fires: true },
   };
   assert.equal(decode({ key: "k@1,2", value: "3,4,1:v" }), stored);
-  assert.throws(() => decode({ key: "k", value: "v" }), /did not write this record/);
+  assert.is(decode({ key: "k", value: "v" }), undefined);
+  assert.throws(() => decode({ key: "k@1,2", value: "odradek-streams/2 " }), /format 2.*Upgrade/);
 });
 
 test.run();

@@ -2,7 +2,7 @@
 // topics. It works for both group protocols.
 
 import { BrokerRefused } from "@odradek/client";
-import { writeGroupOffsets } from "@odradek/operations/groups/kinds";
+import { commitGroupOffsets } from "@odradek/operations/groups/kinds";
 import { Failure } from "../../failure.ts";
 import { deleteTopics, undeletedText } from "../topics.ts";
 import type { ApplicationContext, ApplicationFlags } from "./flags.ts";
@@ -27,7 +27,8 @@ export async function resetApplication(context: ApplicationContext): Promise<voi
     if (isExecuted) await removeMembers(context, plan);
   }
   print(...topicLines(flags, plan), ...offsetLines(flags, plan));
-  if (isExecuted) await writeGroupOffsets(admin, plan.group, offsets);
+  // Unlike other resets, this one drops the metadata that describes the state.
+  if (isExecuted) await commitGroupOffsets(admin, plan.group, offsets);
   if (offsets.length > 0) print("Done.");
   const how = flags.internalTopics === undefined ? "inferred" : "specified";
   print(`Deleting ${how} internal topics ${listText(internalTopics)}`);

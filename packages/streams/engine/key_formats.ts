@@ -1,0 +1,58 @@
+// Finds equal keys with different bytes, which neither join nor share state. It looks at samples of
+// the records, because two serdes may write the same bytes, and producers may use others.
+
+import { inspect } from "node:util";
+import type { Serde } from "@odradek/client";
+import { toBinary } from "../storage/row.ts";
+import type { PlannedInput } from "./plan.ts";
+
+const TRAITS_MAX = 1000;
+const KEY_BYTES_MAX = 1000;
+const COMPLETE = { sorted: true, depth: null, maxArrayLength: null };
+
+/** The keys that one subtopology has seen. */
+export class KeyFormats {
+  readonly #seen = new Map<string, { readonly topic: string; readonly form: string }>();
+  #hasReported = false;
+
+  /** Returns a warning for the first conflict. */
+  observe({ name, topic }: PlannedInput, bytes: Uint8Array, key: unknown): string | undefined {
+    if (this.#hasReported || bytes.length > KEY_BYTES_MAX) return undefined;
+    for (const [trait, form] of traitsOf(topic.key, Buffer.from(bytes), key)) {
+      const first = this.#seen.get(trait) ?? { topic: name, form };
+      if (this.#seen.size < TRAITS_MAX) this.#seen.set(trait, first);
+      if (first.form === form) continue;
+      this.#hasReported = true;
+      // Keys may be personal data.
+      const what = trait.startsWith("key ")
+        ? `Equal keys have different bytes in "${first.topic}" and "${name}"`
+        : `"${first.topic}" has keys ${first.form}, but "${name}" has keys ${form}`;
+      const remedy = "Use one key format, or send the records through a repartition() that has it";
+      return `${what}, so they neither join nor share state. ${remedy}`;
+    }
+    return undefined;
+  }
+}
+
+/** Each trait must have one form in all keys. */
+function* traitsOf(
+  serde: Serde<unknown, never>,
+  bytes: Buffer,
+  key: unknown,
+): Generator<[trait: string, form: string]> {
+  if (ArrayBuffer.isView(key)) return;
+  const text = bytes.toString();
+  const fields = typeof key === "object" ? Object.keys(key ?? {}) : undefined;
+  if (serde.ready !== undefined && bytes.length >= 5 && bytes[0] === 0) {
+    yield ["format", `with schema id ${bytes.readInt32BE(1)}`];
+  } else if (fields === undefined && text === String(key)) {
+    yield ["format", "as plain text"];
+  } else if (typeof key === "string" && text === JSON.stringify(key)) {
+    yield ["format", "as JSON strings"];
+  } else if (fields !== undefined && text[0] === "{") {
+    const order = fields.toSorted((a, b) => text.indexOf(`"${a}":`) - text.indexOf(`"${b}":`));
+    yield [`fields ${fields.toSorted()}`, `with the field order ${order.join(", ")}`];
+  }
+  // Bytes that are not UTF-8 can decode to the same string.
+  if (key !== text) yield [`key ${inspect(key, COMPLETE)}`, toBinary(bytes)];
+}

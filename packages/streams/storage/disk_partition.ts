@@ -1,0 +1,167 @@
+// The SQLite table of one store partition. Every read verifies the checksum of its row.
+
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { Fault } from "@odradek/base";
+import { checksumOf } from "./checksum.ts";
+import {
+  type Binary,
+  compareIds,
+  NEVER,
+  type RowChange,
+  type RowEntry,
+  type RowId,
+  type StateRow,
+  toBinary,
+  toBytes,
+} from "./row.ts";
+
+export interface StoreCheckpoint {
+  /** The id of the changelog topic. */
+  topicId: string;
+  /** The rows include all committed changelog records before this offset. */
+  offset: number;
+  /** Epoch ms at which the rows last lacked no deletion. */
+  currentAtMs: number;
+  /** The sum of the rows' checksums, as a signed 32-bit integer. */
+  checksum: number;
+}
+
+/** Runs statements, and reports their errors to the instance. */
+export interface SqlAccess {
+  use<T>(work: (sql: DatabaseSync) => T): T;
+  transaction<T>(work: (sql: DatabaseSync) => T): T;
+}
+
+type Columns = Record<string, unknown>;
+type Statements = Record<
+  "get" | "range" | "keys" | "due" | "put" | "delete" | "clear" | "checkpoint",
+  StatementSync
+>;
+
+function prepare(sql: DatabaseSync, id: number): Statements {
+  const table = `state${id}`;
+  // Some versions of Node.js bind an empty buffer as NULL.
+  const blob = "ifnull(?, x'')";
+  const byId = `key = ${blob} AND time = ? AND sequence = ?`;
+  const dueOrder = "due, key, time, sequence";
+  const entry = "timestamp, due, fires, checksum, value";
+  // WITHOUT ROWID would give each value above a quarter of a page its own overflow page.
+  sql.exec(`
+    CREATE TABLE IF NOT EXISTS ${table} (
+      key BLOB, time INTEGER, sequence INTEGER, timestamp INTEGER, due INTEGER, fires INTEGER,
+      checksum INTEGER, value BLOB, UNIQUE (key, time, sequence)
+    );
+    CREATE INDEX IF NOT EXISTS ${table}_due ON ${table} (${dueOrder}) WHERE due IS NOT NULL`);
+  return {
+    get: sql.prepare(`SELECT ${entry} FROM ${table} WHERE ${byId}`),
+    // With a bare parameter as its limit, SQLite would compile the statement for every call.
+    range: sql.prepare(`
+      SELECT time, sequence, ${entry} FROM ${table}
+      WHERE key = ${blob} AND (time, sequence) >= (?, ?) AND time <= ?
+      ORDER BY time, sequence LIMIT +?`),
+    keys: sql.prepare(`SELECT DISTINCT key FROM ${table} WHERE key >= ${blob} ORDER BY 1 LIMIT ?`),
+    due: sql.prepare(`
+      SELECT * FROM ${table} WHERE due IS NOT NULL AND (${dueOrder}) > (?, ${blob}, ?, ?)
+      ORDER BY ${dueOrder} LIMIT ?`),
+    put: sql.prepare(`
+      INSERT INTO ${table} VALUES (${blob}, ?, ?, ?, ?, ?, ?, ${blob})
+      ON CONFLICT DO UPDATE SET (${entry}) = (${entry.replace(/\w+/g, "excluded.$&")})`),
+    delete: sql.prepare(`DELETE FROM ${table} WHERE ${byId}`),
+    clear: sql.prepare(`DELETE FROM ${table}`),
+    checkpoint: sql.prepare(`
+      UPDATE partitions SET (topicId, offset, currentAtMs, checksum) =
+      (:topicId, :offset, :currentAtMs, :checksum) WHERE id = ${id}`),
+  };
+}
+
+export class DiskPartition {
+  /** The checkpoint that was stored when the partition was opened. */
+  readonly checkpoint: StoreCheckpoint;
+  readonly #database: SqlAccess;
+  readonly #statements: Statements;
+
+  constructor(database: SqlAccess, id: number, checkpoint: StoreCheckpoint) {
+    this.#database = database;
+    this.#statements = database.use((sql) => prepare(sql, id));
+    this.checkpoint = checkpoint;
+  }
+
+  get(id: RowId): RowEntry | undefined {
+    return this.#database.use(() => {
+      const found = this.#statements.get.get(toBytes(id.key), id.time, id.sequence);
+      return found && verified(id, found);
+    });
+  }
+
+  range({ key, time, sequence }: RowId, to: number, limit: number): StateRow[] {
+    const values = [toBytes(key), time, sequence, to, limit === NEVER ? -1 : limit];
+    return this.#database.use(() =>
+      this.#statements.range.all(...values).map((columns) => rowOf(columns, key)),
+    );
+  }
+
+  keysFrom(first: Binary, limit: number): Binary[] {
+    return this.#database.use(() =>
+      this.#statements.keys.all(toBytes(first), limit).map(({ key }) => binaryOf(key)),
+    );
+  }
+
+  /** The next rows in the order of due time and id. */
+  dueAfter(row: StateRow | undefined, limit: number): StateRow[] {
+    const after = row
+      ? [row.entry.due, toBytes(row.key), row.time, row.sequence]
+      : [-1, null, 0, 0];
+    return this.#database.use(() =>
+      this.#statements.due.all(...after, limit).map((columns) => rowOf(columns)),
+    );
+  }
+
+  write(changes: RowChange[], checkpoint: StoreCheckpoint): void {
+    const statements = this.#statements;
+    this.#database.transaction(() => {
+      // In key order, each page of the index is written once.
+      for (const change of changes.sort(compareIds)) {
+        const { time, sequence, entry } = change;
+        const key = toBytes(change.key);
+        if (entry === undefined) {
+          statements.delete.run(key, time, sequence);
+          continue;
+        }
+        const { timestamp, fires, value } = entry;
+        const due = entry.due === NEVER ? null : entry.due;
+        const checksum = checksumOf(change, entry);
+        statements.put.run(key, time, sequence, timestamp, due, +fires, checksum, toBytes(value));
+      }
+      statements.checkpoint.run({ ...checkpoint });
+    });
+  }
+
+  clear(checkpoint: StoreCheckpoint): void {
+    this.#database.transaction(() => {
+      this.#statements.clear.run();
+      this.#statements.checkpoint.run({ ...checkpoint });
+    });
+  }
+}
+
+export function rowOf(columns: Columns, key = binaryOf(columns["key"])): StateRow {
+  const { time, sequence } = columns as { time: number; sequence: number };
+  return { key, time, sequence, entry: verified({ key, time, sequence }, columns) };
+}
+
+function verified(id: RowId, { value, timestamp, due, fires, checksum }: Columns): RowEntry {
+  const entry = {
+    value: binaryOf(value),
+    timestamp: timestamp as number,
+    due: (due as number | null) ?? NEVER,
+    fires: fires === 1,
+  };
+  // The tables of format 1 lack the column.
+  if (checksum === undefined || checksum === checksumOf(id, entry)) return entry;
+  throw new Fault("corrupt", "a row does not match its checksum");
+}
+
+function binaryOf(column: unknown): Binary {
+  if (ArrayBuffer.isView(column)) return toBinary(column as Uint8Array);
+  throw new Fault("corrupt", "a row has a column of the wrong type");
+}
