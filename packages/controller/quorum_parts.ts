@@ -29,6 +29,7 @@ import { firstVoters } from "./quorum/first_voters.ts";
 import { CommitMark } from "./quorum/history/commit_mark.ts";
 import { lacksMetadata } from "./quorum/history/election_hold.ts";
 import { heldPartition, lostMetadataFault } from "./quorum/history/lost_metadata.ts";
+import { storeStaticVoters } from "./quorum/history/static_voters.ts";
 import { Quorum } from "./quorum/quorum.ts";
 import { readQuorumState } from "./quorum/quorum_state_file.ts";
 import type { ReplicaLinks } from "./quorum/replicas.ts";
@@ -94,7 +95,8 @@ export async function openParts(
   // Epoch 0 would confirm to another controller that it may bootstrap a new quorum.
   const persisted = orphan && stored.epoch === 0 ? { ...stored, epoch: 1 as Epoch } : stored;
   const dataDirectories = witnessDirectories(node);
-  const mark = await CommitMark.open({ log, dataDirectories, files, clock, logger });
+  const onCaughtUp = () => storeStaticVoters(voters.latest, { node, log, files, warn });
+  const mark = await CommitMark.open({ log, dataDirectories, onCaughtUp, files, clock, logger });
   const found = { loaded, log, mark, voters, persisted, bootstrap, orphan };
   const users = places.some((place) => takesScram(node, place))
     ? await storedUsers({ loaded, log, formatted })

@@ -25,6 +25,8 @@ export interface CommitMarkContext {
   readonly log: PartitionLog;
   /** The directories for a `CommitWitness`. */
   readonly dataDirectories?: readonly string[];
+  /** Called when the log has first caught up. It must not reject; `close` waits for it. */
+  readonly onCaughtUp?: () => Promise<void>;
   readonly files: Files;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -37,6 +39,7 @@ export class CommitMark {
   #file: DataFile | undefined;
   #timer: Timer | undefined;
   #renewing: Promise<void> = Promise.resolve();
+  #caughtUp: Promise<void> | undefined;
   #isClosed = false;
   /** The local log is committed at least below this offset. */
   endOffset = 0;
@@ -86,6 +89,7 @@ export class CommitMark {
 
   /** The log has everything that the current leader has committed. */
   caughtUp(): void {
+    if (!this.#isClosed) this.#caughtUp ??= this.#context.onCaughtUp?.();
     if (!this.isStale) return;
     this.isStale = false;
     void this.#renew();
@@ -95,6 +99,7 @@ export class CommitMark {
     this.#isClosed = true;
     this.#timer?.cancel();
     await this.#renew();
+    await this.#caughtUp;
     await this.#witness.close();
     await this.#file?.close();
   }

@@ -2,14 +2,15 @@
 // node a majority while the other voters keep theirs. Both sides would then acknowledge records.
 //
 // The list is compared with that of the last leader in the log. Retention can delete that leader's
-// first record, so `.odradek_voters` keeps the ids of the previous start. Kafka ignores the file.
+// first record, so `.odradek_voters` keeps the ids that last worked. Kafka ignores the file.
 
-import { Fault, type Files } from "@odradek/base";
+import { Fault, type Files, reason } from "@odradek/base";
 import { type PartitionLog, readText, replaceFile } from "@odradek/log";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { VoterSet } from "@odradek/raft";
 import { electionVoterIds } from "../control_batches.ts";
 import { inspectBatch } from "../log/stored_batches.ts";
+import { QUORUM_STATE_FILE } from "../quorum_state_file.ts";
 import { lacksMetadata } from "./election_hold.ts";
 
 const FILE = ".odradek_voters";
@@ -29,27 +30,60 @@ export async function checkStaticVoters(
 ): Promise<void> {
   if (voters.get(node.nodeId) === undefined) return;
   const ids = [...voters].map(({ id }) => id);
-  const path = `${log.directory}/${FILE}`;
-  const stored = /^\d+(,\d+)*(?=\n$)/.exec((await readText(files, path)) ?? "")?.[0];
-  if (stored === idsText(ids)) return;
-  const former = (await lastElectionVoters(log)) ?? stored?.split(",").map(Number);
-  if (former !== undefined && !lacksMetadata(log) && canSplit(node.nodeId, former, ids)) {
-    const change = `the quorum's voters from ${idsText(former)} to ${idsText(ids)}`;
-    if (idsText(node.config.value(OVERRIDE_KEY).map(Number)) !== idsText(ids)) {
-      throw new Fault(
-        "configuration",
-        `Cannot change ${change}: this node could form a second quorum, and acknowledged records ` +
-          "would be lost. Restore controller.quorum.voters. If no controller will ever run with " +
-          `the former list again, set ${OVERRIDE_KEY}=${idsText(ids)}`,
-      );
-    }
-    warn(`Changing ${change}, because ${OVERRIDE_KEY} is set`);
+  const accepted = idsText(node.config.value(OVERRIDE_KEY).map(Number));
+  if (accepted !== "" && accepted !== idsText(ids)) {
+    const mismatch = `${OVERRIDE_KEY} does not name the configured voters ${idsText(ids)}`;
+    throw new Fault("configuration", `${mismatch}: remove the key, or correct it`);
   }
-  // A node must start on a full disk, so that retention can free it.
-  await replaceFile(files, path, `${idsText(ids)}\n`).catch((error: unknown) => {
-    if (!(error instanceof Fault)) throw error;
-    warn(`Cannot store the quorum's voters in "${path}": ${error.message}`);
-  });
+  const stored = await storedIds(files, log);
+  // During a rolling restart, the last leader can still have had the former list.
+  if (lacksMetadata(log) || (stored === idsText(ids) && ids.length > 1)) return;
+  const former =
+    (await lastElectionVoters(log)) ??
+    stored?.split(",").map(Number) ??
+    (await votersInQuorumState(files, log.directory, ids));
+  if (!canSplit(node.nodeId, former, ids)) return;
+  const change = `the quorum's voters from ${idsText(former)} to ${idsText(ids)}`;
+  if (accepted !== "") return warn(`Changing ${change}, because ${OVERRIDE_KEY} is set`);
+  throw new Fault(
+    "configuration",
+    `Cannot change ${change}: this node could form a second quorum, and acknowledged records ` +
+      "would be lost. Restore controller.quorum.voters. If the other voters are lost, run " +
+      "`odradek quorum recover` with that list. If no controller will use it again, set " +
+      `${OVERRIDE_KEY}=${idsText(ids)} for one start`,
+  );
+}
+
+/** Call it when the node has caught up with a leader, so that a mistyped list is not stored. */
+export async function storeStaticVoters(
+  voters: VoterSet,
+  { node, log, files, warn }: StaticVotersContext,
+): Promise<void> {
+  if (node.quorum.kind !== "static" || !node.roles.controller) return;
+  const text = idsText([...voters].map(({ id }) => id));
+  try {
+    if ((await storedIds(files, log)) === text) return;
+    await replaceFile(files, `${log.directory}/${FILE}`, `${text}\n`);
+  } catch (error) {
+    warn(`Cannot store the quorum's voters in "${log.directory}": ${reason(error)}`);
+  }
+}
+
+async function storedIds(files: Files, { directory }: PartitionLog): Promise<string | undefined> {
+  return /^\d+(,\d+)*(?=\n$)/.exec((await readText(files, `${directory}/${FILE}`)) ?? "")?.[0];
+}
+
+/** Kafka lists the voters there. Otherwise the leader and the vote can reveal an omitted one. */
+async function votersInQuorumState(
+  files: Files,
+  directory: string,
+  configured: readonly number[],
+): Promise<number[]> {
+  const text = (await readText(files, `${directory}/${QUORUM_STATE_FILE}`)) ?? "";
+  const idsOf = (field: RegExp): number[] => [...text.matchAll(field)].map(([, id]) => Number(id));
+  const listed = idsOf(/"voterId":\s*(\d+)/g);
+  if (listed.length > 0) return listed;
+  return [...new Set([...configured, ...idsOf(/"(?:leader|voted)Id":\s*(\d+)/g)])];
 }
 
 /** Whether a majority of `next` that includes `self` can leave out a majority of `former`. */

@@ -1,6 +1,7 @@
 // Restarts of a static voter with an edited controller.quorum.voters.
 // Runs in test:full.
 
+import { replaceFile } from "@odradek/log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { namesIn, readAll, write } from "../../starts/operator.ts";
@@ -59,6 +60,15 @@ test("the voters are known after retention has deleted the last election", async
   }
   assert.not(namesIn(cluster, 1, LOG).includes(first));
   assert.match(await startError(cluster, voters(1)), "voters from 1,2,3 to 1:");
+  const files = cluster.machine(1).disk.mount();
+  await cluster.settle("the file is deleted", files.remove(`${LOG}/.odradek_voters`));
+  const currentVoters = IDS.map((voterId) => ({ voterId }));
+  for (const state of [{ leaderId: 1, currentVoters }, { leaderId: 3 }]) {
+    const text = JSON.stringify({ ...state, leaderEpoch: 1, votedId: -1, data_version: 0 });
+    const written = replaceFile(cluster.machine(1).disk.mount(), `${LOG}/quorum-state`, text);
+    await cluster.settle("quorum-state is written", written);
+    assert.match(await startError(cluster, voters(1)), /voters from 1,(2,)?3 to 1:/);
+  }
 });
 
 test("a rolling restart adds or removes one voter", async () => {
@@ -80,7 +90,7 @@ test("the override accepts only the list that it names, and is needed once", asy
   await cluster.pass(1000);
   cluster.kill(...IDS);
   const key = "odradek.quorum.accept.voters";
-  assert.match(await startError(cluster, { ...voters(1), [key]: "1,2" }), `set ${key}=1`);
+  assert.match(await startError(cluster, { ...voters(1), [key]: "1,2" }), `${key} does not name`);
   for (const override of [{ [key]: "1" }, {}]) {
     cluster.kill(1);
     cluster.overrides.set(1, { ...voters(1), ...override });
