@@ -54,6 +54,7 @@ const FAULTS: Record<string, BrokerFault> = {
     nodes: 3,
     minIsr: 3,
     lockMs: 15_000,
+    keepsLocks: true,
     inject: (stage, _, other) => kill(stage, other, OUTAGE_MS),
   },
 };
@@ -63,24 +64,25 @@ async function run(stage: Stage, { inject, keepsLocks }: BrokerFault) {
   const { scenario } = stage;
   const { machines } = scenario.brokers;
   for (const machine of machines) machine.unsupervise();
-  await stage.write(200);
-  const app = stage.launch();
+  await stage.write(400);
+  const apps = [stage.launch(), stage.launch()] as const;
   let [isOver, highestCount, starts] = [false, 0, 0];
-  void app.kafka.queue(GROUP).run(
-    INPUT,
-    async ({ offset }, { signal, deliveryCount }) => {
-      highestCount = Math.max(highestCount, deliveryCount);
-      if (offset === 0) starts++;
-      do await app.sleep(isOver ? 1 : 3000);
-      while (offset === 0 && !isOver && !signal.aborted);
-      signal.throwIfAborted();
-      stage.done.push(offset);
-    },
-    { concurrency: 3, timeoutMs: 3_600_000 },
-  );
+  for (const app of apps)
+    void app.kafka.queue(GROUP).run(
+      INPUT,
+      async ({ offset }, { signal, deliveryCount }) => {
+        highestCount = Math.max(highestCount, deliveryCount);
+        if (offset === 0) starts++;
+        do await app.sleep(isOver ? 1 : 3000);
+        while (offset === 0 && !isOver && !signal.aborted);
+        signal.throwIfAborted();
+        stage.done.push(offset);
+      },
+      { concurrency: 3, timeoutMs: 3_600_000 },
+    );
   for (let round = 0; round < 6; round++) {
     await scenario.sleep(10_000);
-    const id = app.kafka.view.topics.get(INPUT.name)?.partitions[0]?.leader ?? 1;
+    const id = apps[0].kafka.view.topics.get(INPUT.name)?.partitions[0]?.leader ?? 1;
     await inject(stage, machines[id - 1] as Machine, machines[id % machines.length] as Machine);
     await scenario.until(() => scenario.brokers.areServing);
   }

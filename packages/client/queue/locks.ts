@@ -94,9 +94,11 @@ export class PartitionLocks {
     return this.#sent.some(({ type }) => type !== "renew");
   }
 
-  /** Renews all locks before any outcome is sent, including the locks that have one. */
+  /** Renews the locks of records in progress before any outcome is sent. */
   renewFirst(): void {
-    for (const lock of this.#locks.values()) if (lock.isRenewed) this.#renewedFirst.add(lock);
+    for (const lock of this.#locks.values()) {
+      if (lock.outcome === undefined && lock.isRenewed) this.#renewedFirst.add(lock);
+    }
   }
 
   add(range: DeliveredRange, times: LockTimes): Lock {

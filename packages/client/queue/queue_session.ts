@@ -189,11 +189,13 @@ export class QueueSession implements FetchSource {
     const { partitions } = this;
     const pending = new Set(partitions.acknowledgeable);
     const sentMs = this.#options.cluster.clock.monotonic();
-    const response = await (this.#link as Link).ask(ShareAcknowledge, {
+    const draft = {
       ...this.#header(),
       isRenewAck: pending.values().some(({ locks }) => locks.hasDueRenewal),
       topics: requestTopics(pending, pending),
-    });
+    };
+    const timeoutMs = this.#timeoutMs;
+    const response = await (this.#link as Link).ask(ShareAcknowledge, draft, { timeoutMs });
     this.#accept(response);
     const times = { renewedMs: sentMs, expiresMs: sentMs + this.#lockMs };
     for (const [one, { errorCode, errorMessage }] of this.#partsOf(response.responses)) {
@@ -222,7 +224,7 @@ export class QueueSession implements FetchSource {
         partitions: topic.partitions.map(({ partitionIndex }) => partitionIndex),
       })),
     };
-    const timeoutMs = cluster.settings.requestTimeoutMs + maxWaitMs;
+    const timeoutMs = this.#timeoutMs + maxWaitMs;
     this.#watchFetch(LATE_MS);
     const response = await (this.#link as Link).ask(ShareFetch, draft, { timeoutMs });
     this.#accept(response);
@@ -314,6 +316,12 @@ export class QueueSession implements FetchSource {
       this.isProbeDue = true;
       wake();
     });
+  }
+
+  /** A timeout closes the connection, which uses a delivery of every record that is held. */
+  get #timeoutMs(): number {
+    const { requestTimeoutMs } = this.#options.cluster.settings;
+    return Math.max(requestTimeoutMs, this.partitions.hasLocks ? this.#lockMs : 0);
   }
 
   get #renewMs(): number {

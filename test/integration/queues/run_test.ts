@@ -121,7 +121,8 @@ test("the lock of a handler that ignores its timeout expires", async () => {
 test('onTimeout "abandon" releases the record without waiting', async () => {
   await using b = await QueueBench.start();
   const worker = b.worker({ timeoutMs: 20, onTimeout: "abandon" });
-  assert.is((await worker.call(1)).context.failures, 1);
+  // `failures` grows again when this attempt times out too.
+  assert.is((await worker.call(1)).context.deliveryCount, 2);
   assert.is(worker.acknowledged[0], "0 release");
 });
 

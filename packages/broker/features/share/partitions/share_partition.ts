@@ -22,7 +22,7 @@ import {
   nothingAcquired,
   type ShareWaitOptions,
 } from "./service.ts";
-import type { ShareStalls } from "./stalls.ts";
+import type { PauseDetector } from "./pauses.ts";
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import { type InFlightHandover, InFlightRecords } from "./state/in_flight.ts";
 import { DONE, StateDriver } from "./state_driver.ts";
@@ -33,7 +33,7 @@ export interface SharePartitionOptions {
   readonly groupId: string;
   readonly context: ShareContext;
   readonly trimmer: BatchTrimmer;
-  readonly stalls: ShareStalls;
+  readonly pauses: PauseDetector;
   readonly logReader: LogReader;
   /** Called once, when it is dropped. */
   readonly closed: () => void;
@@ -245,11 +245,11 @@ export class SharePartition implements Watcher, Waitable {
   }
 
   #start(loaded: LoadedShareState): void {
-    const { context, partition, trimmer, stalls, logReader } = this.#options;
+    const { context, partition, trimmer, pauses, logReader } = this.#options;
     this.#driver = new StateDriver(loaded, {
       ref: this.#ref,
       context,
-      stalls,
+      pauses,
       replica: partition,
       changed: () => this.#changed(),
       fenced: () => this.close(),

@@ -26,7 +26,7 @@ import {
   type ShareWaitOptions,
 } from "./service.ts";
 import { type ShareHandover, SharePartition } from "./share_partition.ts";
-import { ShareStalls } from "./stalls.ts";
+import { PauseDetector } from "./pauses.ts";
 import { ACCEPT, eachRun, REJECT, RELEASE, RENEW } from "./state/acknowledgement.ts";
 import { BatchTrimmer } from "./trimming.ts";
 import { DONE } from "./state_driver.ts";
@@ -46,7 +46,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
   /** By partition and group id. */
   readonly #table = new Map<Replica, Map<string, SharePartition>>();
   readonly #trimmer = new BatchTrimmer();
-  readonly #stalls: ShareStalls;
+  readonly #pauses: PauseDetector;
   #sweep: Timer | undefined;
   #configs: ClusterImage["configs"] | undefined;
   #waiting = 0;
@@ -56,7 +56,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
     this.#partitions = partitions;
     this.#access = new PartitionAccess(partitions);
     this.#context = context;
-    this.#stalls = new ShareStalls(context.clock);
+    this.#pauses = new PauseDetector(context.clock);
   }
 
   acquire(
@@ -241,7 +241,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
       groupId,
       context: this.#context,
       trimmer: this.#trimmer,
-      stalls: this.#stalls,
+      pauses: this.#pauses,
       logReader: this.#partitions.reader,
       diskFailed: (fault) => this.#partitions.failed(partition, fault),
       closed: () => {
@@ -249,13 +249,13 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
         if (groups.size === 0) this.#table.delete(partition);
         if (this.#table.size > 0) return;
         this.#sweep?.cancel();
-        this.#stalls.stop();
+        this.#pauses.stop();
         this.#trimmer.clear();
       },
     });
     if (this.#table.size === 0) {
       this.#sweepLater();
-      this.#stalls.start();
+      this.#pauses.start();
     }
     this.#table.set(partition, groups.set(groupId, share));
     return share;

@@ -63,18 +63,21 @@ test("during a write, records are not fetched or acknowledged, and do not expire
   await bench.pass(2 * LOCK_MS);
   assert.is(await b.fetch(), "");
   assert.is(await a.acknowledge("accept 0"), "INVALID_RECORD_STATE");
+  // The member must be able to renew its other locks, but the write continues.
+  assert.is(await bench.settle(releasing), "COORDINATOR_NOT_AVAILABLE");
   bench.store.resume();
-  assert.is(await bench.settle(releasing), "NONE");
-  assert.is(await b.fetch(), "0x2");
+  assert.is(await b.fetch(WAIT), "0x2");
 });
 
-test("after a failed write the member keeps its locks, and they still expire", async () => {
+test("after a failed write the member keeps its locks, and they expire uncounted", async () => {
   const { bench, a, b } = await acquired(2);
   bench.store.error = "COORDINATOR_NOT_AVAILABLE";
   assert.is(await a.acknowledge("accept 0-1"), "COORDINATOR_NOT_AVAILABLE");
   assert.is(await b.fetch(), "");
   bench.store.error = undefined;
   assert.is(await a.acknowledge("accept 0"), "NONE");
+  await bench.pass(LOCK_MS + 1);
+  assert.is(await b.fetch(), "1");
   await bench.pass(LOCK_MS + 1);
   assert.is(await b.fetch(), "1x2");
 });

@@ -13,7 +13,7 @@ import type { MaybePromise } from "../../../partitions/service.ts";
 import type { ShareContext } from "./context.ts";
 import { clientErrorOf, type LoadedShareState, NOT_LEADER, type WriteEpochs } from "./loading.ts";
 import type { Acknowledged } from "./service.ts";
-import type { ShareStalls } from "./stalls.ts";
+import { type PauseDetector, STALL_MS } from "./pauses.ts";
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import type { Grant } from "./state/acquisition.ts";
 import type {
@@ -27,7 +27,7 @@ import { NEVER, type OffsetSpan } from "./state/ranges.ts";
 export interface StateDriverOptions {
   readonly ref: SharePartitionRef;
   readonly context: ShareContext;
-  readonly stalls: ShareStalls;
+  readonly pauses: PauseDetector;
   readonly replica: Pick<Replica, "beginRequest" | "endRequest">;
   /** Called when records may have become acquirable, or the state idle. */
   readonly changed: () => void;
@@ -35,10 +35,22 @@ export interface StateDriverOptions {
   readonly fenced: () => void;
 }
 
-type Write = PromiseWithResolvers<CallOutcome<Acknowledged>>;
+interface Write extends Omit<PromiseWithResolvers<CallOutcome<Acknowledged>>, "reject"> {
+  readonly deadline: Timer;
+}
 
 export const DONE: Acknowledged = {};
 const RETRY_BACKOFF_MS = 1000;
+/**
+ * A member has one request in flight per broker. It must get the response to an acknowledgement in
+ * time to renew its other locks, and before a client's default timeout of 30 s.
+ */
+const WAIT_FRACTION_OF_LOCK = 0.6;
+const WAIT_MS_MAX = 18_000;
+const TIMED_OUT: Refused = {
+  refused: "COORDINATOR_NOT_AVAILABLE",
+  detail: "The share coordinator has not stored the acknowledgements yet",
+};
 /** While a dead letter takes longer than this, the group may have been deleted and recreated. */
 const SLOW_DEAD_LETTER_MS = 1000;
 /** After these errors the state has been reset or deleted, or another leader has loaded it. */
@@ -61,6 +73,8 @@ export class StateDriver {
   #next: Write | undefined;
   #current: Write | undefined;
   #hasFailed = false;
+  /** When a write last failed or timed out, in monotonic ms. */
+  #failedMs = Number.NEGATIVE_INFINITY;
   #verifying: Promise<void> | undefined;
   #deadLetterWrites = 0;
   /** One timer serves all locks. Acknowledging leaves it set, since that is cheaper. */
@@ -161,7 +175,9 @@ export class StateDriver {
 
   #lockEnd(): EventContext {
     const event = this.#event();
-    return { ...event, followsStall: this.#options.stalls.affects(event.config.lockDurationMs) };
+    const elapsedMs = event.nowMs - Math.max(this.#failedMs, this.#options.pauses.resumedMs);
+    // A renewal that waited for the end of the stall has extended the lock once more.
+    return { ...event, followsStall: elapsedMs <= event.config.lockDurationMs + STALL_MS };
   }
 
   #writeChanges(): void {
@@ -171,17 +187,27 @@ export class StateDriver {
   /** Resolves with the outcome of the next write. */
   #write(): Write["promise"] {
     if (this.#next === undefined) {
-      this.#next = Promise.withResolvers();
+      this.#next = this.#newWrite();
       this.#options.replica.beginRequest();
       if (this.#current === undefined) this.#options.context.clock.soon(this.#beginWrite);
     }
     return this.#next.promise;
   }
 
+  #newWrite(): Write {
+    const { context, ref } = this.#options;
+    const { promise, resolve } = Promise.withResolvers<CallOutcome<Acknowledged>>();
+    const waitMs = context.configOf(ref.groupId).lockDurationMs * WAIT_FRACTION_OF_LOCK;
+    const deadline = context.clock.schedule(Math.ceil(Math.min(waitMs, WAIT_MS_MAX)), () => {
+      this.#failedMs = context.clock.monotonic();
+      resolve(TIMED_OUT);
+    });
+    return { promise, resolve, deadline };
+  }
+
   readonly #beginWrite = (): void => {
     if (this.#isClosed) return;
-    const { ref, context, stalls } = this.#options;
-    stalls.beginWrite(this);
+    const { ref, context } = this.#options;
     this.#current = this.#next;
     this.#next = undefined;
     const changes = this.records.beginWrite();
@@ -199,9 +225,8 @@ export class StateDriver {
   };
 
   #endWrite(changes: StateChanges, outcome: CallOutcome<Acknowledged>): void {
-    const { context, stalls, changed, fenced } = this.#options;
-    stalls.endWrite(this);
     if (this.#isClosed) return;
+    const { context, changed, fenced } = this.#options;
     const write = this.#current as Write;
     this.#current = undefined;
     this.#hasFailed = isRefused(outcome);
@@ -209,7 +234,8 @@ export class StateDriver {
       this.#settle(write, clientErrorOf(outcome));
       if (FENCING.has(outcome.refused)) return fenced();
       this.records.failWrite(changes);
-      this.#setTimer(context.clock.monotonic() + RETRY_BACKOFF_MS);
+      this.#failedMs = context.clock.monotonic();
+      this.#setTimer(this.#failedMs + RETRY_BACKOFF_MS);
     } else {
       this.confirmed = changes;
       const event = this.#event();
@@ -223,6 +249,7 @@ export class StateDriver {
 
   #settle(write: Write, outcome: CallOutcome<Acknowledged>): void {
     this.#options.replica.endRequest();
+    write.deadline.cancel();
     write.resolve(outcome);
   }
 
