@@ -16,6 +16,7 @@ export { Chunk } from "./consumer/chunk.ts";
 export { visibleBatches } from "./consumer/committed.ts";
 export { Fetcher } from "./consumer/fetcher.ts";
 export { askOffsets, OFFSET_TIMES } from "./consumer/offsets.ts";
+export { type GroupPositions, readGroupPositions } from "./consumer/positions/group_positions.ts";
 export type { IsolationLevel, StartOffset } from "./consumer/record.ts";
 export { decodedRecord } from "./consumer/records/decoding.ts";
 export { RawRecords } from "./consumer/records/raw_records.ts";
@@ -61,6 +62,7 @@ export {
 export { type RunSettings, runSettings } from "./groups/running/run_options.ts";
 export { within } from "@odradek/base/async/deadline";
 export { sizeOf } from "./processor/backlog.ts";
+export { batchBytesOf, type SizedRecord } from "./processor/batch_bytes.ts";
 export { commitFailureOf } from "./processor/commit_errors.ts";
 export {
   PROCESSOR_NAMES,

@@ -45,6 +45,8 @@ export type WarningCode =
   | "ODRADEK_COMMIT_FAILED"
   /** A streams application has dropped a record that is late, or lacks a key or value. */
   | "ODRADEK_DROPPED"
+  /** The stream time of a streams task is held back, or ignores a timestamp. */
+  | "ODRADEK_STREAM_TIME"
   /** A key of a stateful input is not in the partition that the declared partitioner selects. */
   | "ODRADEK_MISPARTITIONED"
   /** Inputs that are joined or share state serialize equal keys differently. */

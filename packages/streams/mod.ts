@@ -1,7 +1,7 @@
 // The public interface of the package.
 
 export type { KeyPartitioner } from "./engine/partitioners.ts";
-export type { TopologyOptions } from "./engine/plan.ts";
+export type { TimestampExtractor, TopologyOptions } from "./engine/plan.ts";
 export type { ScanEntry, ScanOptions } from "./engine/query.ts";
 export type { KeyedState, States, StreamContext, StreamHandler } from "./engine/state.ts";
 export {
@@ -12,6 +12,8 @@ export {
   type WindowEvent,
   type WindowValue,
 } from "./operators/aggregate.ts";
+export { type AggregateFunction, aggregates, type NumberSummary } from "./operators/aggregates.ts";
+export type { AsOfJoinOptions, AsOfJoinType } from "./operators/as_of_join.ts";
 export { type RepartitionOptions, repartition } from "./operators/repartition.ts";
 export {
   type KeyedList,
@@ -41,7 +43,7 @@ export {
   timer,
 } from "./operators/timer.ts";
 export { hopping, session, sliding, tumbling, type Windowing } from "./operators/windows.ts";
-export type { RestoreProgress, StreamsOptions } from "./runtime/options.ts";
+export type { RestoreProgress, StreamsOptions, StreamsRunOptions } from "./runtime/options.ts";
 export type { QueryResult, StreamsHealth, StreamTaskStatus } from "./runtime/status.ts";
 export { type Streams, streams } from "./streams.ts";
 export { type TestDriver, type TestDriverOptions, testDriver } from "./test_driver.ts";

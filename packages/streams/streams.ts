@@ -1,7 +1,7 @@
 // Runs a topology against a cluster.
 
 import { reason, unlessAborted, withLinkedSignal } from "@odradek/base";
-import { type Cluster, Fault, type ProcessorRunOptions } from "@odradek/client";
+import { type Cluster, Fault } from "@odradek/client";
 import {
   ADOPT,
   RecordEvents,
@@ -18,6 +18,7 @@ import { StreamsMeter } from "./runtime/meter.ts";
 import {
   type InstanceContext,
   type StreamsOptions,
+  type StreamsRunOptions,
   type StreamsSettings,
   streamsSettings,
 } from "./runtime/options.ts";
@@ -76,17 +77,21 @@ export class Streams implements AsyncDisposable {
    * group. State, output and offsets are committed atomically. Throws like `Processor.run`, and
    * Fault "configuration" if the topics or the committed state do not fit the topology.
    */
-  async run(options: ProcessorRunOptions = {}): Promise<void> {
+  async run(options: StreamsRunOptions = {}): Promise<void> {
     if (this.#running !== undefined) {
       throw new Fault("configuration", "An instance can run only once: create another one");
     }
     const cluster = this.#cluster;
     const usualTimeoutMs = this.#settings.consumer.rebalanceTimeoutMs;
-    const run = runSettings(runOptionsOf(cluster, options), {
-      cluster,
-      topics: this.#plan.inputs,
-      usualTimeoutMs,
-    });
+    const { order = "partition", ...common } = options;
+    const run = runSettings(
+      { ...runOptionsOf(cluster, common), order },
+      {
+        cluster,
+        topics: this.#plan.inputs,
+        usualTimeoutMs,
+      },
+    );
     this.#running = withLinkedSignal([this.#stopping.signal, options.signal], (signal) =>
       this.#run(run, signal),
     );

@@ -14,23 +14,31 @@ import {
   type StagedOutput,
   wrongArgument,
 } from "@odradek/client/internal";
-import type { PlannedInput, ExecutionPlan } from "./engine/plan.ts";
+import { decodeInput } from "./engine/input.ts";
+import type { PlannedInput, PlannedSubtopology, ExecutionPlan } from "./engine/plan.ts";
 import { type ScanEntry, type ScanOptions, StateQuery } from "./engine/query.ts";
 import type { Operator, KeyedState } from "./engine/state.ts";
+import type { TaskStep } from "./engine/step.ts";
 import { StreamTask } from "./engine/task.ts";
+import { WallClock } from "./engine/wall_clock.ts";
 import { checkArgument, checkFields, integerFrom, optional, TOPIC } from "./operators/arguments.ts";
 import type { InputTopic } from "./operators/stored_record.ts";
+import { NEVER } from "./storage/row.ts";
 import { StorePartition } from "./storage/store_partition.ts";
 import { StreamTopology } from "./topology.ts";
 
 export interface TestDriverOptions {
-  /** The initial wall clock in epoch ms, which is also the default timestamp. Default: 0. */
+  /**
+   * The initial wall clock in epoch ms, which is also the default timestamp. Default: 0, and then
+   * only `maxFutureMs` compares timestamps with it.
+   */
   readonly nowMs?: number;
 }
 
 interface DrivenTask {
   readonly task: StreamTask;
-  readonly inputs: readonly PlannedInput[];
+  readonly subtopology: PlannedSubtopology;
+  readonly unprocessed: ConsumerRecord[];
   lastRecordMs: number;
   /** The wall clock up to which stream time includes the idle time. */
   advancedToMs: number;
@@ -39,7 +47,7 @@ interface DrivenTask {
 /** Creates a driver for unit tests. If a handler throws, the call rejects without a retry. */
 export function testDriver(topology: StreamTopology, options: TestDriverOptions = {}): TestDriver {
   checkFields("testDriver()", options, { nowMs: optional(integerFrom(0)) });
-  return new TestDriver(StreamTopology.plan(topology), options.nowMs ?? 0);
+  return new TestDriver(StreamTopology.plan(topology), options.nowMs);
 }
 
 export class TestDriver {
@@ -49,19 +57,28 @@ export class TestDriver {
   readonly #stores = new Map<Operator, StorePartition>();
   readonly #tasks: readonly DrivenTask[];
   readonly #topics = new Map<string, { endOffset: number; unread: ConsumerRecord[] }>();
-  readonly #unprocessed: ConsumerRecord[] = [];
+  readonly #wall: WallClock;
+  /** Whether the wall clock limits stream time. */
+  readonly #isDated: boolean;
   #nowMs: number;
   #lastCall: Promise<unknown> = Promise.resolve();
 
-  constructor(plan: ExecutionPlan, nowMs: number) {
+  constructor(plan: ExecutionPlan, startMs: number | undefined) {
+    const nowMs = startMs ?? 0;
+    const { maxFutureMs } = plan.options;
     this.#plan = plan;
     this.#nowMs = nowMs;
-    const shared = { plan, serializer: this.#serializer, clock: { now: () => this.#nowMs } };
+    this.#isDated = startMs !== undefined;
+    this.#wall = new WallClock(
+      () => this.#nowMs,
+      maxFutureMs ?? (this.#isDated ? undefined : NEVER),
+    );
+    const shared = { plan, serializer: this.#serializer, wall: this.#wall };
     this.#tasks = plan.subtopologies.map((subtopology) => {
       const stores = new Map(subtopology.operators.map((one) => [one, new StorePartition()]));
       for (const [operator, store] of stores) this.#stores.set(operator, store);
       const task = new StreamTask({ ...shared, subtopology, stores });
-      return { task, inputs: subtopology.inputs, lastRecordMs: nowMs, advancedToMs: nowMs };
+      return { task, subtopology, unprocessed: [], lastRecordMs: nowMs, advancedToMs: nowMs };
     });
   }
 
@@ -111,10 +128,12 @@ export class TestDriver {
       const { idleMs = Number.POSITIVE_INFINITY } = this.#plan.options;
       this.#nowMs += ms;
       for (const driven of this.#tasks) {
-        if (this.#nowMs - driven.lastRecordMs < idleMs || !driven.task.awaitsStreamTime) continue;
-        driven.task.idle(this.#nowMs - driven.advancedToMs);
+        if (this.#nowMs - driven.lastRecordMs < idleMs || !driven.task.clock.isAwaited) continue;
+        driven.task.clock.idle(
+          this.#nowMs - driven.advancedToMs,
+          this.#isDated ? this.#nowMs : NEVER,
+        );
         driven.advancedToMs = this.#nowMs;
-        this.#commit(driven.task);
       }
       await this.#drain();
     });
@@ -134,40 +153,48 @@ export class TestDriver {
   }
 
   async #drain(): Promise<void> {
-    for (;;) {
-      for (const { task } of this.#tasks) await this.#expire(task);
-      const raw = this.#unprocessed.shift();
-      if (raw === undefined) return;
+    do {
+      for (const driven of this.#tasks) await this.#run(driven);
+    } while (this.#tasks.some(({ unprocessed }) => unprocessed.length > 0));
+  }
+
+  /** As in an instance, time after a repartition advances once the upstream tasks are done. */
+  async #run(driven: DrivenTask): Promise<void> {
+    const { task, subtopology, unprocessed } = driven;
+    const { isDownstream, keepsWriterOrder, awaited } = subtopology;
+    const isHeld = isDownstream && !keepsWriterOrder && this.#plan.options.alignInputs !== false;
+    if (!isHeld) task.clock.limitTo(NEVER);
+    await this.#expire(task);
+    for (let raw = unprocessed.shift(); raw !== undefined; raw = unprocessed.shift()) {
       const input = this.#plan.inputs.get(raw.topic) as PlannedInput;
-      const driven = this.#tasks.find(({ inputs }) => inputs.includes(input)) as DrivenTask;
-      const record = await decodedRecord(raw, input.topic);
-      driven.lastRecordMs = driven.advancedToMs = this.#nowMs;
-      await this.#step(driven.task, () => driven.task.process(raw, record, this.#attempt));
+      const record = await decodeInput(input, raw);
+      const time = input.advancesTime ? this.#wall.timeOf(record.timestamp) : -1;
+      if (input.advancesTime) driven.lastRecordMs = driven.advancedToMs = this.#nowMs;
+      await this.#step(task, task.recordStep(raw, record, this.#attempt), time);
+      await this.#expire(task);
     }
+    if (!isHeld) return;
+    const results = this.#tasks.flatMap((other) =>
+      awaited.map((one) => other.task.clock.earliestResult(one)),
+    );
+    task.clock.limitTo(Math.min(task.clock.target, ...results));
+    await this.#expire(task);
   }
 
   async #expire(task: StreamTask): Promise<void> {
-    for (;;) {
-      const due = task.nextDue();
-      if (due === undefined) return;
-      await this.#step(task, () => task.expire(due, this.#attempt));
+    for (let due = task.nextDue(); due !== undefined; due = task.nextDue()) {
+      await this.#step(task, task.dueStep(due, this.#attempt), -1);
     }
   }
 
-  async #step(
-    task: StreamTask,
-    run: () => StagedOutput[] | Promise<StagedOutput[]>,
-  ): Promise<void> {
+  async #step(task: StreamTask, step: TaskStep, time: number): Promise<void> {
     try {
-      for (const output of await run()) this.#append(output);
-      this.#commit(task);
-    } finally {
-      task.discard();
+      for (const output of await step.run()) this.#append(output);
+    } catch (error) {
+      step.cancel();
+      throw error;
     }
-  }
-
-  #commit(task: StreamTask): void {
-    task.keep();
+    task.keep(step, time);
     for (const store of this.#stores.values()) {
       store.beginCommit();
       store.endCommit();
@@ -189,7 +216,10 @@ export class TestDriver {
       headers: headers.map((header) => ({ key: header.key, value: bytesOf(header.value) })),
     };
     log.unread.push(record);
-    if (this.#plan.inputs.has(topic)) this.#unprocessed.push(record);
+    const reader = this.#tasks.find(({ subtopology }) =>
+      subtopology.inputs.some(({ name }) => name === topic),
+    );
+    reader?.unprocessed.push(record);
   }
 }
 

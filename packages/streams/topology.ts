@@ -3,12 +3,20 @@
 import type { ConsumerRecord } from "@odradek/client";
 import { wrongArgument } from "@odradek/client/internal";
 import {
+  isRepartition,
   operatorsOf,
+  type TimestampExtractor,
   type TopologyNode,
   type TopologyOptions,
   ExecutionPlan,
 } from "./engine/plan.ts";
-import type { InputHandler, NoStates, States, StreamHandler } from "./engine/state.ts";
+import type {
+  InputHandler,
+  NoStates,
+  OperatorStep,
+  States,
+  StreamHandler,
+} from "./engine/state.ts";
 import {
   arrayOf,
   checkArgument,
@@ -22,6 +30,7 @@ import {
   STRING,
   TOPIC,
 } from "./operators/arguments.ts";
+import { AsOfJoin, type AsOfJoinOptions, type AsOfJoinType } from "./operators/as_of_join.ts";
 import type { InputTopic } from "./operators/stored_record.ts";
 import {
   type JoinEvent,
@@ -38,6 +47,7 @@ export function topology(id: string, options: TopologyOptions = {}): StreamTopol
     outputs: optional(arrayOf(TOPIC)),
     idleMs: optional(integerFrom(1)),
     maxFutureMs: optional(integerFrom(0)),
+    alignInputs: optional({ expected: "a boolean", accepts: (one) => typeof one === "boolean" }),
     removed: optional(arrayOf(STRING)),
     partitioners: optional(OBJECT),
   });
@@ -49,6 +59,7 @@ export class StreamTopology {
   readonly id: string;
   readonly #options: TopologyOptions;
   readonly #nodes: TopologyNode[] = [];
+  readonly #extractors = new Map<string, TimestampExtractor>();
 
   constructor(id: string, options: TopologyOptions) {
     this.id = id;
@@ -57,7 +68,24 @@ export class StreamTopology {
 
   static plan(given: StreamTopology): ExecutionPlan {
     if (!(given instanceof StreamTopology)) throw wrongArgument("topology", given, "a topology()");
-    return new ExecutionPlan(given.id, given.#nodes, given.#options);
+    const options = { ...given.#options, extractors: given.#extractors };
+    return new ExecutionPlan(given.id, given.#nodes, options);
+  }
+
+  /** Takes the event time of an input from its records. It replaces their timestamp everywhere. */
+  timestamps<K, V>(topic: InputTopic<K, V>, extractor: TimestampExtractor<K, V>): this {
+    checkArgument("topic", topic, TOPIC);
+    checkArgument("extractor", extractor, FUNCTION);
+    const { name } = topic;
+    if (isRepartition(topic) || this.#extractors.has(name)) {
+      throw wrongArgument(
+        "topic",
+        name,
+        "an input without an extractor. Repartitions inherit time",
+      );
+    }
+    this.#extractors.set(name, extractor as TimestampExtractor);
+    return this;
   }
 
   /** Calls the handler for each record of a topic, with the state of the record's key. */
@@ -69,8 +97,9 @@ export class StreamTopology {
     checkArgument("topic", topic, TOPIC);
     checkArgument("state", state, STATES);
     checkArgument("handler", handler, FUNCTION);
-    const handle: InputHandler["handle"] = (step, record) =>
+    const call = (record: unknown, step: OperatorStep): unknown =>
       handler(record as ConsumerRecord<K, V>, step.contextOf(state));
+    const handle: InputHandler["handle"] = (step) => step.withRecord(call);
     this.#nodes.push({ handlers: [{ topic, handle }], operators: operatorsOf(state) });
     return this;
   }
@@ -82,6 +111,16 @@ export class StreamTopology {
     handler: StreamHandler<JoinEvent<K, L, R, Type>, S>,
   ): this {
     this.#nodes.push(new StreamJoin(name, options as never, handler as never));
+    return this;
+  }
+
+  /** Calls the handler for each left record, with the value that the table had at its time. */
+  joinAsOf<K, L, R, Type extends AsOfJoinType = "inner", S extends States<K> = NoStates>(
+    name: string,
+    options: AsOfJoinOptions<K, L, R, Type, S>,
+    handler: StreamHandler<JoinEvent<K, L, R, Type>, S>,
+  ): this {
+    this.#nodes.push(new AsOfJoin(name, options as never, handler as never));
     return this;
   }
 

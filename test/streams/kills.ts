@@ -1,5 +1,5 @@
 // Three instances on three brokers. Each round kills or pauses one of each, under load. The
-// committed results must equal those of an undisturbed run over the same input.
+// committed results must equal those of the test driver, and of one instance on the backlog.
 
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -12,16 +12,16 @@ import { softwareOf } from "../harness/software.ts";
 import { Verdicts } from "../harness/verdicts.ts";
 import { pause, untilClear } from "../harness/wait.ts";
 import {
-  CLICKS,
   ClickSource,
   differenceOf,
   isDrained,
+  type PipelineShape,
   readResults,
 } from "../simulation/streams/pipeline.ts";
 
 const { values: flags } = parseArgs({
   options: {
-    records: { type: "string", default: "1000000" },
+    records: { type: "string", default: "200000" },
     rounds: { type: "string", default: "4" },
     of: { type: "string", default: "ours" },
   },
@@ -42,31 +42,45 @@ await using nodes = await startCluster({ software: softwareOf(flags.of), config 
 await using kafka = connect(nodes.addresses, { onWarning: () => undefined });
 await using cleanup = new AsyncDisposableStack();
 const producer = kafka.producer({ deliveryTimeoutMs: WAIT_MS_MAX });
-const source = new ClickSource(1, 2000);
+const shape: PipelineShape = {
+  stages: [{ kind: "as-of", shufflesSide: true }, { kind: "tumbling" }, { kind: "left" }],
+  keyCount: Math.ceil(records / rounds / WRITES_PER_ROUND),
+  isDirect: false,
+  extractsTime: true,
+};
+const source = new ClickSource(1, shape);
 const programs: RestartedProgram[] = [];
 
 function start(id: string, options: StreamsOptions): RestartedProgram {
   const json = JSON.stringify({ sessionTimeoutMs: SESSION_TIMEOUT_MS, standbys: 1, ...options });
-  const args = [join(import.meta.dirname, "kills_program.ts"), nodes.addresses, id, json];
+  const args = [
+    join(import.meta.dirname, "kills_program.ts"),
+    nodes.addresses,
+    id,
+    json,
+    JSON.stringify(shape),
+  ];
   const command = [process.execPath, ...process.execArgv, ...args];
   const program = new RestartedProgram({ name: `instance ${programs.length + 1}`, command });
   programs.push(program);
   return cleanup.adopt(program, () => program.stop("SIGKILL"));
 }
 
-async function untilSettled(id: string): Promise<void> {
+async function untilSettled(id: string, isEnd = true): Promise<void> {
   const obstacle = async (): Promise<string | undefined> => {
     await pause(500);
     const partitions = (await kafka.admin.listTopics()).flatMap((one) => one.partitions);
     if (partitions.some(({ inSyncReplicas }) => inSyncReplicas.length < 3)) return "a replica lags";
-    return (await isDrained(kafka, id)) ? undefined : programs.map((one) => one.remarks).join("\n");
+    return (await isDrained(kafka, id, isEnd))
+      ? undefined
+      : programs.map((one) => one.remarks).join("\n");
   };
   await untilClear(`the ${id} run catches up`, obstacle, WAIT_MS_MAX);
 }
 
 async function write(count: number): Promise<void> {
   for (let left = count, size = Math.ceil(count / WRITES_PER_ROUND); left > 0; left -= size) {
-    await Promise.all([producer.sendAll(CLICKS, source.next(Math.min(size, left))), pause(100)]);
+    await Promise.all([source.write(producer, Math.min(size, left)), pause(100)]);
   }
 }
 
@@ -92,20 +106,23 @@ start("disturbed", { stateDirectory: join(nodes.folder, "state-1"), cacheBytes: 
 start("disturbed", { stateDirectory: join(nodes.folder, "state-2"), instanceId: "static" });
 start("disturbed", {});
 for (let round = 0; round < rounds; round++) {
-  await untilSettled("disturbed");
+  await untilSettled("disturbed", false);
   await Promise.all([write(Math.ceil(records / rounds)), disturb(round)]);
 }
-await producer.sendAll(CLICKS, source.last());
+await source.finish(producer);
 await untilSettled("disturbed");
 await Promise.all(programs.map((program) => program.stop()));
 start("undisturbed", {});
 await untilSettled("undisturbed");
 
-const actual = await readResults(kafka, "disturbed");
-const difference = differenceOf(actual, await readResults(kafka, "undisturbed"));
 const verdicts = new Verdicts();
-const seen = difference ?? `${actual.length} results of ${records} records on ${nodes.origin.name}`;
-verdicts.add("the results equal those of an undisturbed run", difference === undefined, seen);
+const expected = await source.expected();
+for (const id of ["disturbed", "undisturbed"]) {
+  const difference = differenceOf(await readResults(kafka, id), expected);
+  const seen =
+    difference ?? `${expected.length} results of ${records} clicks on ${nodes.origin.name}`;
+  verdicts.add(`the ${id} results equal those of the test driver`, difference === undefined, seen);
+}
 verdicts.none("no process fails", [
   ...programs.flatMap((one) => one.failures),
   ...nodes.unexpectedExits,

@@ -175,7 +175,7 @@ for (const storage of ["memory", "disk"]) {
         [1, 1],
       );
       await using rows = await f.scenario.operator.table(topic("app-windows-changelog"));
-      assert.equal([...rows.keys()].sort(), ["@-1,0", "@-2,0", "b@40,30"]);
+      assert.equal([...rows.keys()].sort(), ["@-1,0", "@-2,0", "@-3,0", "b@40,30"]);
     }));
 }
 

@@ -1,7 +1,7 @@
 // Groups the inputs of a topology into subtopologies. Inputs that share state are in the same one,
 // and partition N of a subtopology's inputs and stores is one task.
 
-import { type AnyTopic, Fault } from "@odradek/client";
+import { type AnyTopic, type ConsumerRecord, Fault } from "@odradek/client";
 import {
   type KeyPartitioner,
   type PartitionFunction,
@@ -17,8 +17,16 @@ export interface TopologyOptions {
    * that its last windows close. Default: only records advance it.
    */
   readonly idleMs?: number;
-  /** A timestamp this far ahead of the wall clock fails its record. Default: no limit. */
+  /**
+   * A timestamp this far ahead of the wall clock fails its record. By default, a record that is
+   * over an hour ahead is processed with a warning, but does not advance stream time.
+   */
   readonly maxFutureMs?: number;
+  /**
+   * False: tasks wait neither for upstream tasks nor for unreachable inputs. That lowers latency,
+   * but windows and joins then lose records of a backlog. Default: true.
+   */
+  readonly alignInputs?: boolean;
   /** The state and repartitions of other versions that this one abandons, by name. */
   readonly removed?: readonly string[];
   /**
@@ -26,6 +34,16 @@ export interface TopologyOptions {
    * repartitions that are joined with that input. Default: "murmur2".
    */
   readonly partitioners?: Readonly<Record<string, KeyPartitioner>>;
+}
+
+/** Returns the event time in epoch ms, or undefined for the timestamp of the record. */
+export type TimestampExtractor<K = unknown, V = unknown> = (
+  record: ConsumerRecord<K, V>,
+) => number | undefined;
+
+export interface PlanOptions extends TopologyOptions {
+  /** By topic name. */
+  readonly extractors?: ReadonlyMap<string, TimestampExtractor>;
 }
 
 /** What one call of `on`, `join` or `joinTables` adds to a topology. */
@@ -37,7 +55,10 @@ export interface TopologyNode {
 }
 
 export interface RepartitionTopic extends AnyTopic {
-  readonly repartition: { readonly partitions: number | undefined };
+  readonly repartition: {
+    readonly partitions: number | undefined;
+    readonly from: readonly string[];
+  };
 }
 
 export interface PlannedInput {
@@ -45,6 +66,9 @@ export interface PlannedInput {
   readonly name: string;
   readonly topic: AnyTopic;
   readonly isTable: boolean;
+  /** False if it only fills a `localTable`, whose timestamps need not match those of streams. */
+  readonly advancesTime: boolean;
+  readonly timestampOf: TimestampExtractor | undefined;
   readonly handlers: readonly InputHandler[];
 }
 
@@ -53,6 +77,14 @@ export interface PlannedSubtopology {
   readonly inputs: readonly PlannedInput[];
   readonly partitioner: PartitionFunction;
   readonly operators: readonly Operator[];
+  /** Whether it reads a repartition. */
+  readonly isDownstream: boolean;
+  /** Whether any of its rows can become due. */
+  readonly isTimed: boolean;
+  /** The upstream operators whose results its stream time waits for. */
+  readonly awaited: readonly Operator[];
+  /** Whether its records arrive in order, if a single task writes them. */
+  readonly keepsWriterOrder: boolean;
 }
 
 export function isRepartition(topic: AnyTopic): topic is RepartitionTopic {
@@ -68,10 +100,20 @@ export function operatorsOf(states: States = {}): Operator[] {
   return Object.values(states).map((state) => state[OPERATOR]);
 }
 
+/** The operators whose due rows lead to writes to this one, directly or through others. */
+export function feedersOf(operator: Operator, all: readonly Operator[]): Operator[] {
+  const reaches = ({ uses }: Operator): boolean =>
+    operatorsOf(uses).some((used) => used === operator || reaches(used));
+  return all.filter((one) => one.delay !== undefined && reaches(one));
+}
+
 export class ExecutionPlan {
   readonly id: string;
-  readonly options: TopologyOptions;
-  readonly subtopologies: readonly PlannedSubtopology[];
+  readonly options: PlanOptions;
+  /** From upstream to downstream: those that read repartitions come last, as they are declared. */
+  readonly subtopologies: PlannedSubtopology[] = [];
+  /** The subtopologies up to the last one that depends on the time of a repartition. */
+  readonly aligned: readonly PlannedSubtopology[];
   readonly inputs: ReadonlyMap<string, PlannedInput>;
   readonly repartitions: readonly PlannedInput[];
   /** The names of the inputs that are not repartition topics. */
@@ -79,16 +121,31 @@ export class ExecutionPlan {
   readonly operators: readonly Operator[];
 
   /** Throws Fault "configuration" for an empty topology or conflicting declarations. */
-  constructor(id: string, nodes: readonly TopologyNode[], options: TopologyOptions) {
+  constructor(id: string, nodes: readonly TopologyNode[], options: PlanOptions) {
     this.id = id;
     this.options = options;
     if (nodes.length === 0) throw this.#invalid("it has no input. Add one with on() or join()");
-    this.subtopologies = this.#connect(nodes).map((group) => this.#subtopologyOf(group));
+    const rankOf = (group: readonly TopologyNode[]): number =>
+      nodes.findLastIndex(
+        (node) =>
+          group.includes(node) && handlersIn([node]).some(({ topic }) => isRepartition(topic)),
+      );
+    for (const group of this.#connect(nodes).sort((a, b) => rankOf(a) - rankOf(b))) {
+      this.subtopologies.push(this.#subtopologyOf(group));
+    }
+    const last = this.subtopologies.findLastIndex(
+      (one) => one.isDownstream && (one.isTimed || one.inputs.length > 1),
+    );
+    this.aligned = this.subtopologies.slice(0, last + 1);
     const inputs = this.subtopologies.flatMap((one) => one.inputs);
     this.inputs = new Map(inputs.map((input) => [input.name, input]));
     this.repartitions = inputs.filter(({ topic }) => isRepartition(topic));
     this.externalInputs = inputs.flatMap(({ name, topic }) => (isRepartition(topic) ? [] : name));
     this.operators = this.subtopologies.flatMap((one) => one.operators);
+    for (const name of options.extractors?.keys() ?? []) {
+      if (!this.inputs.has(name))
+        throw this.#invalid(`timestamps() names "${name}", which is no input`);
+    }
     for (const [name, { length }] of Map.groupBy(this.operators, (one) => one.name)) {
       if (length > 1) throw this.#invalid(`"${name}" is declared twice. Share or rename it`);
     }
@@ -137,10 +194,35 @@ export class ExecutionPlan {
         throw this.#invalid(`topic "${topic.name}" has different serdes. Declare it only once`);
       }
       const isTable = operators.some(({ source }) => source && handlers.includes(source));
-      return { name, topic, isTable, handlers };
+      const advancesTime = !handlers.every((handler) =>
+        operators.some(({ source, clock }) => source === handler && clock === "none"),
+      );
+      const timestampOf = this.options.extractors?.get(name);
+      return { name, topic, isTable, advancesTime, timestampOf, handlers };
     });
-    const partitioner = this.#partitionerOf(inputs);
-    return { inputs: inputs.sort((a, b) => +b.isTable - +a.isTable), operators, partitioner };
+    const repartitions = inputs.map(({ topic }) => topic).filter(isRepartition);
+    const awaited = repartitions
+      .flatMap(({ repartition }) => repartition.from)
+      .flatMap((name) => this.#awaited(name));
+    return {
+      inputs: inputs.sort((a, b) => +b.isTable - +a.isTable),
+      operators,
+      partitioner: this.#partitionerOf(inputs),
+      isDownstream: repartitions.length > 0,
+      isTimed: operators.some(({ clock }) => clock !== "none"),
+      awaited,
+      keepsWriterOrder: inputs.length === 1 && awaited.length === 0,
+    };
+  }
+
+  /** Resolves a name in `from` to an operator of an earlier subtopology, and all that feed it. */
+  #awaited(name: string): Operator[] {
+    for (const { operators, awaited } of this.subtopologies) {
+      const found = operators.find(({ delay }) => delay?.name === name);
+      if (found !== undefined) return [found, ...feedersOf(found, operators), ...awaited];
+    }
+    const expected = "an aggregate with onClose, an event timer, or a left, outer or as-of join";
+    throw this.#invalid(`from names "${name}": expected ${expected}, in an earlier stage`);
   }
 
   #partitionerOf(inputs: readonly PlannedInput[]): PartitionFunction {

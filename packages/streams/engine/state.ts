@@ -9,6 +9,7 @@ import type {
 } from "@odradek/client";
 import type { Binary, StateRow } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
+import type { InputRecord } from "./input.ts";
 
 /** Hides the implementation of a declaration from applications. */
 export const OPERATOR: unique symbol = Symbol("operator");
@@ -48,8 +49,13 @@ export interface Operator {
   readonly name: string;
   /** Committed with the offsets, so that rows are never read as those of another kind. */
   readonly kind: string;
-  /** What makes rows due: its own records, all records of the task, or the wall clock. */
-  readonly clock: "own" | "task" | "wall" | "none";
+  /**
+   * What makes rows due. The first three follow the task's clock. With "task", every record needs a
+   * valid timestamp. A "window" can stay behind the clock, or have its own time.
+   */
+  readonly clock: "task" | "join" | "window" | "wall" | "none";
+  /** Set if due rows have results: its name in `from`, and how much older than due they can be. */
+  readonly delay?: { readonly name: string; readonly ms: number } | undefined;
   /** The state that its callbacks use. */
   readonly uses?: States | undefined;
   /** The input that fills a table. */
@@ -62,11 +68,8 @@ export interface Operator {
 
 export interface InputHandler {
   readonly topic: AnyTopic;
-  handle(
-    step: OperatorStep,
-    record: ConsumerRecord<unknown, unknown>,
-    raw: ConsumerRecord,
-  ): unknown;
+  /** The event time is that of the step, not of `raw`. */
+  handle(step: OperatorStep, raw: ConsumerRecord): unknown;
 }
 
 /** A serde, and the context in which it converts stored bytes. */
@@ -79,7 +82,8 @@ export interface StateCodec<T> {
 
 export type QueryDecoder = <T>(codec: StateCodec<T>, stored: Binary) => T | Promise<T>;
 
-export type DropReason = "late" | "null_key" | "null_value";
+export type DropReason =
+  "late" | "null_key" | "null_value" | "future_timestamp" | "missed_intervals";
 
 /** The processing of one record or one due row. It takes effect completely or not at all. */
 export interface OperatorStep {
@@ -91,8 +95,16 @@ export interface OperatorStep {
   decodeKey(): unknown;
   /** Throws once the step has ended. */
   storeOf(operator: Operator): StorePartition;
-  /** Advances the operator's stream time. Throws Rejected for an invalid timestamp. */
-  advance(operator: Operator, timestamp: number): StorePartition;
+  /** The time that makes the operator's rows due, including the current record; or -1. */
+  timeOf(operator: Operator): number;
+  /** The due time of a row that is written now. */
+  dueAfter(operator: Operator, ttlMs: number | undefined): number;
+  /** Throws Rejected for an invalid timestamp. Returns whether it may advance stream time. */
+  checkTime(operator: Operator, timestamp: number): boolean;
+  /** Like `checkTime`, for an aggregate. One that is given timestamps has its own time. */
+  noteAddition(operator: Operator, timestamp: number | undefined): void;
+  /** Calls back with a copy of the input record that no handler has seen. May return a promise. */
+  withRecord(use: (record: InputRecord, step: OperatorStep) => unknown): unknown;
   encode<T>(codec: StateCodec<T>, value: T): Binary;
   decode<T>(codec: StateCodec<T>, stored: Binary): T;
   contextOf<S extends States>(states: S | undefined): StreamContext<S>;
@@ -100,6 +112,12 @@ export interface OperatorStep {
   emit<Event extends { readonly timestamp: number }, S extends States>(
     callback: StreamHandler<Event, S>,
     event: Event,
+    states: S | undefined,
+  ): void;
+  /** Like `emit`, for an event that contains parts of the input record. */
+  emitFromRecord<Event extends { readonly timestamp: number }, S extends States>(
+    callback: StreamHandler<Event, S>,
+    eventOf: (record: InputRecord) => Event,
     states: S | undefined,
   ): void;
   /** Counts a dropped record, and warns unless a callback handles it. */

@@ -3,6 +3,7 @@
 
 import {
   type AnyTopic,
+  type ConsumerRecord,
   Fault,
   type HandlerContext,
   type ProducerRecord,
@@ -16,9 +17,17 @@ import {
   type StagedOutput,
   topicOf,
 } from "@odradek/client/internal";
-import type { Binary } from "../storage/row.ts";
-import type { StorePartition } from "../storage/store_partition.ts";
-import { isRepartition, keyInputOf, type PlannedSubtopology, type ExecutionPlan } from "./plan.ts";
+import { type Binary, NEVER } from "../storage/row.ts";
+import type { StorePartition, StoreWrite } from "../storage/store_partition.ts";
+import { FOLLOWS_TASK } from "./clock.ts";
+import { checkTimestamp, decodeInput, type InputRecord } from "./input.ts";
+import {
+  isRepartition,
+  keyInputOf,
+  type PlannedInput,
+  type PlannedSubtopology,
+  type ExecutionPlan,
+} from "./plan.ts";
 import {
   type DropReason,
   OPERATOR,
@@ -31,9 +40,7 @@ import {
   type StreamHandler,
 } from "./state.ts";
 import { StateSerdes, valueContext } from "./state_serdes.ts";
-
-/** The last ms of the year 9999. Sums of a timestamp and durations remain safe integers. */
-export const TIMESTAMP_MAX = 253_402_300_799_999;
+import type { WallClock } from "./wall_clock.ts";
 
 export interface DroppedRecord {
   readonly operator: Operator;
@@ -47,20 +54,28 @@ export interface StepScope {
   readonly stores: ReadonlyMap<Operator, StorePartition>;
   readonly subtopology: PlannedSubtopology;
   readonly serializer: OutputSerializer;
-  readonly clock: { now(): number };
+  readonly wall: WallClock;
 }
 
 export interface StepSubject {
   readonly key: Binary | null;
   readonly timestamp: number;
+  /** The owner of a due row. */
+  readonly operator?: Operator;
+  readonly input?: PlannedInput;
+  readonly raw?: ConsumerRecord;
+  /** The decoded record, until a handler gets it. */
+  record?: InputRecord | undefined;
   /** Called again if the step is repeated after a suspension. */
-  start(step: TaskStep): unknown;
+  start(step: TaskStep, subject: StepSubject): unknown;
 }
 
 export class TaskStep implements OperatorStep {
   readonly key: Binary | null;
   timestamp = 0;
   readonly attempt: HandlerContext;
+  readonly writes: StoreWrite[] = [];
+  additions: { readonly operator: Operator; readonly timestamp: number }[] | undefined;
   drops: DroppedRecord[] | undefined;
   readonly #scope: StepScope;
   readonly #subject: StepSubject;
@@ -80,7 +95,7 @@ export class TaskStep implements OperatorStep {
   run(): StagedOutput[] | Promise<StagedOutput[]> {
     this.timestamp = this.#subject.timestamp;
     try {
-      const running = this.#continue(this.#subject.start(this), 0);
+      const running = this.#continue(this.#subject.start(this, this.#subject), 0);
       if (running === undefined) return this.#finish();
       return running.then(
         () => this.#finish(),
@@ -112,6 +127,30 @@ export class TaskStep implements OperatorStep {
     });
   }
 
+  emitFromRecord<Event extends { readonly timestamp: number }, S extends States>(
+    callback: StreamHandler<Event, S>,
+    eventOf: (record: InputRecord) => Event,
+    states: S | undefined,
+  ): void {
+    const call = (record: InputRecord): unknown => {
+      const event = eventOf(record);
+      this.timestamp = event.timestamp;
+      return callback(event, this.contextOf(states));
+    };
+    this.enqueue(() => this.withRecord(call));
+  }
+
+  withRecord(use: (record: InputRecord, step: OperatorStep) => unknown): unknown {
+    const subject = this.#subject as Required<StepSubject>;
+    const record = subject.record ?? decodeInput(subject.input, subject.raw);
+    subject.record = undefined;
+    if (!isPromise(record)) return use(record, this);
+    return record.then((decoded) => {
+      this.#checkRunning();
+      return use(decoded, this);
+    });
+  }
+
   contextOf<S extends States>(states: S | undefined): StreamContext<S> {
     return new StepContext(this, states) as StreamContext<S>;
   }
@@ -123,20 +162,45 @@ export class TaskStep implements OperatorStep {
 
   storeOf(operator: Operator): StorePartition {
     this.#checkRunning();
-    return this.#scope.stores.get(operator) as StorePartition;
+    const store = this.#scope.stores.get(operator) as StorePartition;
+    store.journal = this.writes;
+    return store;
   }
 
-  advance(operator: Operator, timestamp: number): StorePartition {
-    const { plan, clock } = this.#scope;
-    const { maxFutureMs } = plan.options;
+  timeOf(operator: Operator): number {
+    const { wall } = this.#scope;
+    const { raw, timestamp } = this.#subject;
+    if (operator.clock === "wall") return wall.now();
+    return Math.max(this.storeOf(operator).streamTime, raw ? wall.timeOf(timestamp) : -1);
+  }
+
+  dueAfter(operator: Operator, ttlMs = NEVER): number {
+    if (ttlMs === NEVER) return NEVER;
+    const time = this.timeOf(operator);
+    // A wall timer can write before any record has given the store a time.
+    return (time < 0 ? this.#scope.wall.now() : time) + ttlMs;
+  }
+
+  checkTime(operator: Operator, timestamp: number): boolean {
+    const { plan, wall } = this.#scope;
     checkTimestamp(timestamp);
-    if (maxFutureMs !== undefined && timestamp > clock.now() + maxFutureMs) {
+    if (!wall.isFuture(timestamp)) return true;
+    const { maxFutureMs } = plan.options;
+    if (maxFutureMs !== undefined) {
       const what = `Timestamp ${timestamp} is more than maxFutureMs (${maxFutureMs} ms) ahead`;
       throw new Rejected(`${what}: check the clock of its producer`);
     }
-    const store = this.storeOf(operator);
-    store.advance(timestamp);
-    return store;
+    this.drop(operator, "future_timestamp");
+    return false;
+  }
+
+  noteAddition(operator: Operator, given: number | undefined): void {
+    if (!this.checkTime(operator, given ?? this.timestamp)) return;
+    // The time of a wall timer is unrelated to that of the task.
+    const usual = this.#subject.operator?.clock === "wall" ? this.timestamp : FOLLOWS_TASK;
+    const addition = { operator, timestamp: given ?? usual };
+    if (this.additions === undefined) this.additions = [addition];
+    else this.additions.push(addition);
   }
 
   encode<T>(codec: StateCodec<T>, value: T): Binary {
@@ -219,10 +283,10 @@ export class TaskStep implements OperatorStep {
   }
 
   #undo(): void {
-    for (const store of this.#scope.stores.values()) store.undo();
+    for (const write of this.writes.splice(0).reverse()) write.store.undo(write);
     this.#outputs = [];
     this.#calls = [];
-    this.drops = undefined;
+    this.drops = this.additions = undefined;
   }
 
   #checkRunning(): void {
@@ -231,11 +295,6 @@ export class TaskStep implements OperatorStep {
       this.#phase === "returned" ? "has already returned. Await all its work" : "was cancelled";
     throw new Fault("configuration", `Cannot use state or send(): the handler ${why}`);
   }
-}
-
-export function checkTimestamp(timestamp: number): void {
-  if (Number.isInteger(timestamp) && timestamp >= 0 && timestamp <= TIMESTAMP_MAX) return;
-  throw new Rejected(`Invalid timestamp ${timestamp}: expected whole ms since the Unix epoch`);
 }
 
 class StepContext implements StreamContext {

@@ -1,116 +1,80 @@
 // The logic of one partition of a subtopology. It knows no brokers, so the runtime and the test
-// driver share it. It runs one step at a time, and each step ends with `keep` or `discard`.
+// driver share it. Steps of different keys may overlap. Each is cancelled, or kept in its turn.
 
 import { type ConsumerRecord, type HandlerContext, text } from "@odradek/client";
-import type { StagedOutput } from "@odradek/client/internal";
-import { type Binary, isAscii, NEVER, type StateRow, toBinary } from "../storage/row.ts";
+import { type Binary, isAscii, NEVER, toBinary } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
+import { type DueRow, TaskClock } from "./clock.ts";
+import type { InputRecord } from "./input.ts";
 import type { PlannedInput } from "./plan.ts";
 import type { InputHandler, Operator } from "./state.ts";
-import { type DroppedRecord, type StepScope, type StepSubject, TaskStep } from "./step.ts";
-
-export interface DueRow {
-  readonly operator: Operator;
-  readonly row: StateRow;
-}
-
-export interface StreamTaskOptions extends StepScope {
-  readonly dropped?: (drop: DroppedRecord) => void;
-}
-
-type StepOutput = StagedOutput[] | Promise<StagedOutput[]>;
+import { type StepScope, type StepSubject, TaskStep } from "./step.ts";
 
 export class StreamTask {
-  readonly #scope: StreamTaskOptions;
-  readonly #stores: readonly StorePartition[];
+  readonly clock: TaskClock;
+  readonly #scope: StepScope;
   readonly #timed: readonly { readonly operator: Operator; readonly store: StorePartition }[];
-  #step: TaskStep | undefined;
+  /** A timer or TTL, which depends on the timestamp of every record. */
+  readonly #strict: Operator | undefined;
 
-  constructor(options: StreamTaskOptions) {
-    this.#scope = options;
-    this.#stores = [...options.stores.values()];
-    this.#timed = [...options.stores]
+  constructor(scope: StepScope) {
+    this.#scope = scope;
+    this.clock = new TaskClock(scope.stores);
+    this.#timed = [...scope.stores]
       .map(([operator, store]) => ({ operator, store }))
       .filter(({ operator }) => operator.clock !== "none");
-  }
-
-  /** Whether any row waits for stream time. */
-  get awaitsStreamTime(): boolean {
-    return this.#timed.some(
-      ({ operator, store }) => operator.clock !== "wall" && store.firstDue(NEVER) !== undefined,
-    );
+    this.#strict = scope.subtopology.operators.find(({ clock }) => clock === "task");
   }
 
   /** The earliest due row. All of them must be expired before the next record is processed. */
-  nextDue(): DueRow | undefined {
+  nextDue(firesWallTimers = true): DueRow | undefined {
     let first: DueRow | undefined;
     for (const { operator, store } of this.#timed) {
-      const row = store.firstDue(
-        operator.clock === "wall" ? this.#scope.clock.now() : store.streamTime,
-      );
+      const isWall = operator.clock === "wall";
+      if (isWall && !firesWallTimers) continue;
+      const row = store.firstDue(isWall ? this.#scope.wall.now() : store.streamTime);
       if (row && row.entry.due < (first?.row.entry.due ?? NEVER)) first = { operator, row };
     }
     return first;
   }
 
-  process(
-    raw: ConsumerRecord,
-    record: ConsumerRecord<unknown, unknown>,
-    attempt: HandlerContext,
-  ): StepOutput {
+  /** `record` is the result of `decodeInput`. */
+  recordStep(raw: ConsumerRecord, record: InputRecord, attempt: HandlerContext): TaskStep {
     const input = this.#scope.plan.inputs.get(raw.topic) as PlannedInput;
-    const { handlers } = input;
-    const { timestamp } = raw;
-    const start = (step: TaskStep): unknown => {
-      for (const { operator } of this.#timed) {
-        if (operator.clock === "task") step.advance(operator, timestamp);
-      }
-      if (handlers.length === 1) return (handlers[0] as InputHandler).handle(step, record, raw);
-      for (const handler of handlers) step.enqueue(() => handler.handle(step, record, raw));
-      return undefined;
-    };
-    return this.#run({ key: storedKeyOf(input, raw, record.key), timestamp, start }, attempt);
+    const key = storedKeyOf(input, raw, record.key);
+    const subject = { key, timestamp: record.timestamp, input, raw, record, start: this.#handle };
+    return new TaskStep(this.#scope, subject, attempt);
   }
 
-  expire({ operator, row }: DueRow, attempt: HandlerContext): StepOutput {
+  /** Without an attempt, it only deletes the row, whose callback has failed permanently. */
+  dueStep({ operator, row }: DueRow, attempt?: HandlerContext): TaskStep {
     const start = (step: TaskStep): void => {
       step.storeOf(operator).write(row, undefined);
-      operator.expired?.(step, row);
+      if (attempt !== undefined) operator.expired?.(step, row);
     };
-    return this.#run({ key: row.key, timestamp: row.entry.timestamp, start }, attempt);
+    const subject = { key: row.key, timestamp: row.entry.timestamp, operator, start };
+    return new TaskStep(this.#scope, subject, attempt as HandlerContext);
   }
 
-  /** A step that deletes a due row whose callback has failed permanently. */
-  skip({ operator, row }: DueRow): void {
-    this.#scope.stores.get(operator)?.write(row, undefined);
-  }
-
-  /** A step that advances stream time without a record. */
-  idle(elapsedMs: number): void {
-    for (const { store } of this.#timed) {
-      if (store.streamTime >= 0) store.advance(store.streamTime + elapsedMs);
-    }
-  }
-
-  /** Returns by how many bytes the step's writes enlarge the next transaction. */
-  keep(): number {
-    const drops = this.#step?.drops;
-    this.#step = undefined;
+  /** `time` advances the clock. Returns by how many bytes the next transaction has grown. */
+  keep({ writes, additions }: TaskStep, time: number): number {
     let bytes = 0;
-    for (const store of this.#stores) bytes += store.keep();
-    if (drops !== undefined) for (const drop of drops) this.#scope.dropped?.(drop);
+    for (const write of writes) bytes += write.store.keep(write);
+    if (additions !== undefined) {
+      for (const { operator, timestamp } of additions) this.clock.added(operator, timestamp);
+    }
+    this.clock.observe(time);
     return bytes;
   }
 
-  discard(): void {
-    this.#step?.cancel();
-    this.#step = undefined;
-  }
-
-  #run(subject: StepSubject, attempt: HandlerContext): StepOutput {
-    this.#step = new TaskStep(this.#scope, subject, attempt);
-    return this.#step.run();
-  }
+  readonly #handle = (step: TaskStep, subject: StepSubject): unknown => {
+    const { input, raw, timestamp } = subject as Required<StepSubject>;
+    const { handlers } = input;
+    if (this.#strict !== undefined) step.checkTime(this.#strict, timestamp);
+    if (handlers.length === 1) return (handlers[0] as InputHandler).handle(step, raw);
+    for (const handler of handlers) step.enqueue(() => handler.handle(step, raw));
+    return undefined;
+  };
 }
 
 function storedKeyOf(

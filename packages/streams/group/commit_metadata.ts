@@ -50,7 +50,9 @@ export function encodeCommitMetadata(
     const metadata = encode({ ...fields, ...omitted });
     if (metadata.length <= METADATA_BYTES_MAX) return metadata;
   }
-  return encode({ stores: fields.stores.map((store) => store.slice(0, 3)) });
+  // Without its time, a task would hold back those after a repartition forever.
+  const time = plan.aligned.includes(subtopology) ? fields.time : undefined;
+  return encode({ stores: fields.stores.map((store) => store.slice(0, 3)), time });
 }
 
 /** Undefined if a tool or consumer has written the offset. Throws Fault for a newer format. */

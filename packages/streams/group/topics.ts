@@ -280,7 +280,13 @@ function tasksOf(
   const stores = definition.operators.map(
     ({ name, kind }) => [name, kind, Number.MAX_SAFE_INTEGER] as const,
   );
-  if (encodeCommitMetadata(plan, definition, { stores }).length > METADATA_BYTES_MAX) {
+  // This is at least as long as any `CommittedTime`.
+  const awaited = new Set(plan.aligned.flatMap((one) => one.awaited));
+  const time = [
+    " ".repeat(120),
+    ...Array.from(awaited, ({ name }) => name + Number.MAX_SAFE_INTEGER),
+  ];
+  if (encodeCommitMetadata(plan, definition, { stores, time }).length > METADATA_BYTES_MAX) {
     const what = `The names of the state of "${first}" exceed ${METADATA_BYTES_MAX} bytes`;
     throw new Fault("configuration", `${what}. Use fewer stores or shorter names`);
   }

@@ -1,6 +1,7 @@
 // An aggregate per key and window. A row's `time` is the window's end, its `sequence` the start.
 
 import type { Serde } from "@odradek/client";
+import { LAST_CLOSED } from "../engine/clock.ts";
 import {
   type NoStates,
   OPERATOR,
@@ -12,7 +13,7 @@ import {
   type OperatorStep,
   type StreamHandler,
 } from "../engine/state.ts";
-import { type Binary, NEVER, type RowEntry, type RowId, type StateRow } from "../storage/row.ts";
+import { type Binary, NEVER, type RowEntry, type StateRow } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import {
   type ArgumentRule,
@@ -66,15 +67,15 @@ export type AggregateOptions<K, Input, V, S extends States<K>> = CommonOptions<K
   );
 
 export interface AggregateHandle<Input> {
-  /** Adds an input to the key's windows. `timestamp` defaults to that of the record. */
+  /**
+   * Adds an input to the key's windows, at the record's event time. With a `timestamp`, only such
+   * calls close the windows: prefer the topology's `timestamps`.
+   */
   readonly add: (input: Input, timestamp?: number) => void;
 }
 
 /** A query returns the key's open windows. */
 export type Aggregate<K, Input, V> = KeyedState<K, AggregateHandle<Input>, WindowValue<V>[]>;
-
-/** Its timestamp is the highest end of a closed window, which a raised grace must not reopen. */
-const LAST_CLOSED: RowId = { key: "", time: -2, sequence: 0 };
 
 const WINDOWS: ArgumentRule = {
   expected: "tumbling(), hopping(), sliding() or session()",
@@ -107,7 +108,8 @@ export function aggregate<V, Input = void, K = string, S extends States<K> = NoS
 class Aggregator<K, Input, V, S extends States<K>> implements Operator {
   readonly name: string;
   readonly kind: string;
-  readonly clock = "own";
+  readonly clock = "window";
+  readonly delay: Operator["delay"];
   readonly uses: S | undefined;
   readonly #options: AggregateOptions<K, Input, V, S>;
   readonly #codec: StateCodec<V>;
@@ -115,6 +117,10 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
   constructor(name: string, options: AggregateOptions<K, Input, V, S>) {
     this.name = name;
     this.kind = options.window.shape;
+    this.delay = options.onClose && {
+      name,
+      ms: options.window.spanMs + options.window.closesAfterMs,
+    };
     this.uses = options.state;
     this.#options = options;
     this.#codec = { serde: stateSerde(name, options.value), origin: this };
@@ -126,7 +132,7 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
   }
 
   bind(step: OperatorStep): AggregateHandle<Input> {
-    return { add: (input, timestamp = step.timestamp) => this.#add(step, input, timestamp) };
+    return { add: (input, timestamp) => this.#add(step, input, timestamp) };
   }
 
   expired(step: OperatorStep, row: StateRow): void {
@@ -147,10 +153,12 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
     );
   }
 
-  #add(step: OperatorStep, input: Input, timestamp: number): void {
+  #add(step: OperatorStep, input: Input, given: number | undefined): void {
     if (step.key === null) return step.drop(this, "null_key");
     const { window, add, onUpdate, onRemove, onLate } = this.#options;
-    const stored = new StoredWindows(step.advance(this, timestamp), step.key);
+    const timestamp = given ?? step.timestamp;
+    step.noteAddition(this, given);
+    const stored = new StoredWindows(step.storeOf(this), step.key);
     for (const change of window.changes(timestamp, stored)) {
       const { start, end, base, merged } = change;
       const due = end + window.closesAfterMs;
@@ -225,12 +233,12 @@ class StoredWindows implements KeyWindows {
   }
 
   markClosed(window: WindowBounds): void {
-    if (this.wasClosed(window)) return;
-    this.#store.write(LAST_CLOSED, { value: "", timestamp: window.end, due: NEVER, fires: false });
+    if (!this.wasClosed(window)) this.#store.mark(LAST_CLOSED, window.end);
   }
 
-  endingBetween(from: number, to: number): StoredWindow[] {
-    return this.#store.range(this.#key, from, to).map(windowOf);
+  endingBetween(from: number, to: number, limit = NEVER): StoredWindow[] {
+    const first = { key: this.#key, time: Math.max(0, from), sequence: 0 };
+    return this.#store.rangeFrom(first, to, limit).map(windowOf);
   }
 
   write({ start, end }: WindowBounds, entry: RowEntry | undefined): void {

@@ -4,7 +4,7 @@
 import { Fault, type Serde } from "@odradek/client";
 import { isPromise, isTopic, wrongArgument } from "@odradek/client/internal";
 import { OPERATOR, type KeyedState } from "../engine/state.ts";
-import { TIMESTAMP_MAX } from "../engine/step.ts";
+import { TIMESTAMP_MAX } from "../engine/input.ts";
 
 export interface ArgumentRule {
   readonly expected: string;

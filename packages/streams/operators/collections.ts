@@ -14,7 +14,7 @@ import {
   type QueryDecoder,
   type StateCodec,
 } from "../engine/state.ts";
-import { checkTimestamp } from "../engine/step.ts";
+import { checkTimestamp } from "../engine/input.ts";
 import {
   type Binary,
   compareIds,
@@ -27,7 +27,7 @@ import {
 import type { StorePartition } from "../storage/store_partition.ts";
 import { type ArgumentRule, checkArgument, storable } from "./arguments.ts";
 import { stateSerde } from "./state_value.ts";
-import { checkStoreOptions, dueOf, isExpired, type KeyedStoreOptions } from "./store.ts";
+import { checkStoreOptions, isExpired, type KeyedStoreOptions } from "./store.ts";
 
 /** The timestamps `[start, end)`. Both default to no limit. */
 export interface TimeRange {
@@ -79,7 +79,7 @@ export function listStore<V, K = string>(
     },
     shift() {
       for (let row = operator.takeFirst(step); row; row = operator.takeFirst(step)) {
-        if (!isExpired(step, row.entry)) return step.decode(codec, row.entry.value);
+        if (!isExpired(step, operator, row.entry)) return step.decode(codec, row.entry.value);
       }
       return undefined;
     },
@@ -101,7 +101,7 @@ export function mapStore<V, K = string>(
   const { codec } = operator;
   const find = (step: OperatorStep, field: string): Binary | undefined => {
     const entry = step.key === null ? undefined : step.storeOf(operator).get(idOf(step.key, field));
-    return entry === undefined || isExpired(step, entry) ? undefined : entry.value;
+    return entry === undefined || isExpired(step, operator, entry) ? undefined : entry.value;
   };
   const bind = (step: OperatorStep): MapHandle<V> => ({
     get(field) {
@@ -186,7 +186,7 @@ class Collection<V> implements Operator {
   }
 
   rows(step: OperatorStep, range?: TimeRange): StateRow[] {
-    return this.#range(step, range).filter(({ entry }) => !isExpired(step, entry));
+    return this.#range(step, range).filter(({ entry }) => !isExpired(step, this, entry));
   }
 
   put(step: OperatorStep, id: RowId, value: Binary): void {
@@ -196,7 +196,7 @@ class Collection<V> implements Operator {
       const lowest = compareIds(id, first) < 0 ? id : first;
       writeSummary(store, { size: size + 1, nextSequence: nextSequence + 1, first: lowest });
     }
-    store.write(id, { value, timestamp: 0, due: dueOf(step, store, this.#ttlMs), fires: false });
+    store.write(id, { value, timestamp: 0, due: step.dueAfter(this, this.#ttlMs), fires: false });
   }
 
   takeFirst(step: OperatorStep): StateRow | undefined {

@@ -1,9 +1,14 @@
 // A value per key, with an optional time to live.
 
 import type { Serde } from "@odradek/client";
-import { OPERATOR, type KeyedState, type OperatorStep, type StateCodec } from "../engine/state.ts";
+import {
+  OPERATOR,
+  type KeyedState,
+  type Operator,
+  type OperatorStep,
+  type StateCodec,
+} from "../engine/state.ts";
 import { NEVER, onlyRowOf, type RowEntry } from "../storage/row.ts";
-import type { StorePartition } from "../storage/store_partition.ts";
 import {
   checkArgument,
   checkFields,
@@ -49,12 +54,14 @@ export function store<V, K = string>(
       get() {
         const entry =
           step.key === null ? undefined : step.storeOf(operator).get(onlyRowOf(step.key));
-        return entry && !isExpired(step, entry) ? step.decode(codec, entry.value) : undefined;
+        return entry && !isExpired(step, operator, entry)
+          ? step.decode(codec, entry.value)
+          : undefined;
       },
       set(value) {
         storable(value, "argument of set()");
         const rows = step.storeOf(operator);
-        const due = dueOf(step, rows, ttlMs);
+        const due = step.dueAfter(operator, ttlMs);
         const entry = { value: step.encode(codec, value), timestamp: 0, due, fires: false };
         rows.write(onlyRowOf(step.requireKey(operator)), entry);
       },
@@ -81,11 +88,7 @@ export function checkStoreOptions(
   });
 }
 
-export function dueOf(step: OperatorStep, rows: StorePartition, ttlMs = NEVER): number {
-  return Math.max(rows.streamTime, step.timestamp) + ttlMs;
-}
-
 /** A row is deleted only after the record that makes it due. */
-export function isExpired(step: OperatorStep, { due }: RowEntry): boolean {
-  return due <= step.timestamp;
+export function isExpired(step: OperatorStep, operator: Operator, { due }: RowEntry): boolean {
+  return due <= step.timestamp && due <= step.timeOf(operator);
 }

@@ -1,6 +1,5 @@
-// A windowed join of two streams. Each side stores its records by timestamp and offset, and
-// expires them by its own stream time, as in Kafka Streams. Left and outer
-// joins also store the records without a partner, which are due by the time of both sides.
+// A windowed join of two streams. Each side stores its records by timestamp and offset. Left and
+// outer joins also store the records without a partner, until their grace is over.
 
 import type { ConsumerRecord } from "@odradek/client";
 import { operatorsOf, type TopologyNode } from "../engine/plan.ts";
@@ -36,7 +35,7 @@ export interface JoinedPair<L, R, Type extends JoinType> {
 export interface JoinEvent<K, L, R, Type extends JoinType> extends JoinedPair<L, R, Type> {
   /** A record without a key has no partner. */
   readonly key: Type extends "inner" ? K : K | null;
-  /** The higher timestamp of the two records. */
+  /** The higher timestamp of the two records; in an as-of join, that of the left one. */
   readonly timestamp: number;
 }
 
@@ -96,10 +95,13 @@ export class StreamJoin implements TopologyNode {
     this.#handler = handler;
     this.#left = sideOf(name, "left", options);
     this.#right = sideOf(name, "right", options);
+    const reachMs = Math.max(options.afterMs, options.type === "outer" ? options.beforeMs : 0);
     this.#unmatched = {
       name: `${name}-unmatched`,
       kind: "join",
-      clock: "own",
+      clock: "join",
+      uses: options.state,
+      delay: { name, ms: reachMs + options.graceMs + 1 },
       describe: ({ sequence }) => ({ side: sequence % 2 === 0 ? "left" : "right" }),
       expired: (step, row) => this.#expired(step, row),
     };
@@ -108,37 +110,31 @@ export class StreamJoin implements TopologyNode {
     this.operators = [...own, ...operatorsOf(options.state)];
     this.handlers = sides.map((side) => ({
       topic: side.topic,
-      handle: (step, record, raw) => this.#join(step, side, { record, raw }),
+      handle: (step, raw) => this.#join(step, side, raw),
     }));
   }
 
-  #join(
-    step: OperatorStep,
-    side: JoinSide,
-    { record, raw }: { record: ConsumerRecord<unknown, unknown>; raw: ConsumerRecord },
-  ): void {
+  #join(step: OperatorStep, side: JoinSide, raw: ConsumerRecord): void {
     const { beforeMs, afterMs, graceMs, onLate, state } = this.#options;
-    const { key, value, timestamp, offset } = record;
-    if (step.key !== null) step.advance(side, timestamp);
+    const { timestamp } = step;
+    if (step.key !== null) step.checkTime(side, timestamp);
     if (raw.value === null) return step.drop(side, "null_value");
     if (step.key === null) {
       if (!side.emitsUnmatched) return step.drop(side, "null_key");
-      return this.#emit(step, side, { key, value, partner: null, timestamp });
+      return this.#emit(step, side, { partner: null, timestamp });
     }
     const other = side.isLeft ? this.#right : this.#left;
     const own = step.storeOf(side);
-    const unmatched = this.#left.emitsUnmatched
-      ? step.advance(this.#unmatched, timestamp)
-      : undefined;
+    const unmatched = this.#left.emitsUnmatched ? step.storeOf(this.#unmatched) : undefined;
     const partners = step
       .storeOf(other)
       .range(step.key, timestamp - other.reachMs, timestamp + side.reachMs);
     for (const row of partners) {
       if (other.emitsUnmatched) unmatched?.write(unmatchedId(row, other), undefined);
       const partner = step.decode(...unpackRecord(other.topic, row.entry.value));
-      this.#emit(step, side, { key, value, partner, timestamp: Math.max(timestamp, row.time) });
+      this.#emit(step, side, { partner, timestamp: Math.max(timestamp, row.time) });
     }
-    const id = { key: step.key, time: timestamp, sequence: offset };
+    const id = { key: step.key, time: timestamp, sequence: raw.offset };
     const due = timestamp + beforeMs + afterMs + graceMs + 1;
     const entry = { value: packRecord(raw), timestamp, due, fires: false };
     if (partners.length === 0 && side.emitsUnmatched) {
@@ -147,32 +143,43 @@ export class StreamJoin implements TopologyNode {
     }
     if (due > own.streamTime) return own.write(id, entry);
     step.drop(side, "late", onLate !== undefined);
-    if (onLate !== undefined) step.emit(onLate, record, state);
+    if (onLate !== undefined) step.emitFromRecord(onLate, (record) => record, state);
   }
 
   #expired(step: OperatorStep, { sequence, time: timestamp, entry }: StateRow): void {
     const side = sequence % 2 === 0 ? this.#left : this.#right;
     if (!side.emitsUnmatched) return;
     const value = step.decode(...unpackRecord(side.topic, entry.value));
-    this.#emit(step, side, { key: step.decodeKey(), value, partner: null, timestamp });
+    const event = { key: step.decodeKey(), ...pairOf(side, value, null), timestamp };
+    step.emit(this.#handler, event, this.#options.state);
   }
 
   #emit(
     step: OperatorStep,
-    { isLeft }: JoinSide,
-    result: { key: unknown; value: unknown; partner: unknown; timestamp: number },
+    side: JoinSide,
+    { partner, timestamp }: { partner: unknown; timestamp: number },
   ): void {
-    const { key, value, partner, timestamp } = result;
-    const [left, right] = isLeft ? [value, partner] : [partner, value];
-    step.emit(this.#handler, { key, left, right, timestamp }, this.#options.state);
+    step.emitFromRecord(
+      this.#handler,
+      ({ key, value }) => ({ key, ...pairOf(side, value, partner), timestamp }),
+      this.#options.state,
+    );
   }
+}
+
+function pairOf(
+  { isLeft }: JoinSide,
+  own: unknown,
+  partner: unknown,
+): JoinedPair<unknown, unknown, JoinType> {
+  return isLeft ? { left: own, right: partner } : { left: partner, right: own };
 }
 
 function sideOf(name: string, which: "left" | "right", options: AnyOptions): JoinSide {
   return {
     name: `${name}-${which}`,
     kind: "join",
-    clock: "own",
+    clock: "join",
     topic: options[which],
     isLeft: which === "left",
     reachMs: which === "left" ? options.afterMs : options.beforeMs,

@@ -19,9 +19,9 @@ export interface LocalTable<K, V> extends KeyedState<K, TableHandle<V>, V | unde
  */
 export function localTable<K, V>(topic: InputTopic<K, V>): LocalTable<K, V> {
   checkArgument("topic", topic, TOPIC);
-  const handle: InputHandler["handle"] = (step, _, raw) => {
+  const handle: InputHandler["handle"] = (step, raw) => {
     if (step.key === null) return step.drop(operator, "null_key");
-    const entry = { value: packRecord(raw), timestamp: raw.timestamp, due: NEVER, fires: false };
+    const entry = { value: packRecord(raw), timestamp: step.timestamp, due: NEVER, fires: false };
     step.storeOf(operator).write(onlyRowOf(step.key), raw.value === null ? undefined : entry);
   };
   const operator: LocalTable<K, V>[typeof OPERATOR] = {

@@ -44,7 +44,7 @@ export function tableJoin(
     type === "outer" || (type === "left" && table === left);
   const sideOf = (own: typeof left, other: typeof left): InputHandler => ({
     topic: own.topic,
-    handle(step, record, raw) {
+    handle(step, raw) {
       if (step.key === null) return;
       const id = onlyRowOf(step.key);
       const entry = step.storeOf(other[OPERATOR]).get(id);
@@ -54,13 +54,17 @@ export function tableJoin(
         if (isDeletion && step.storeOf(own[OPERATOR]).get(id) === undefined) return;
       }
       const partner = entry ? step.decode(...unpackRecord(other.topic, entry.value)) : null;
-      const pair =
-        own === left
-          ? { left: record.value, right: partner }
-          : { left: partner, right: record.value };
       const hasResult = !isDeletion || (entry !== undefined && sufficesAlone(other));
-      const timestamp = Math.max(record.timestamp, entry?.timestamp ?? -1);
-      step.emit(handler, { key: record.key, value: hasResult ? pair : null, timestamp }, state);
+      const timestamp = Math.max(step.timestamp, entry?.timestamp ?? -1);
+      step.emitFromRecord(
+        handler,
+        ({ key, value }) => {
+          const pair =
+            own === left ? { left: value, right: partner } : { left: partner, right: value };
+          return { key, value: hasResult ? pair : null, timestamp };
+        },
+        state,
+      );
     },
   });
   return {

@@ -9,7 +9,7 @@ import {
   type OperatorStep,
   type StreamHandler,
 } from "../engine/state.ts";
-import { checkTimestamp } from "../engine/step.ts";
+import { checkTimestamp } from "../engine/input.ts";
 import { onlyRowOf } from "../storage/row.ts";
 import {
   checkArgument,
@@ -26,7 +26,9 @@ export interface TimerEvent<K> {
   readonly key: K;
   /** The time that the timer was set to. */
   readonly timestamp: number;
-  /** Sets the timer again, to a later time. */
+  /** The current stream time, or for a wall timer the wall clock. */
+  readonly now: number;
+  /** Sets the timer again, to a later time. Over 1,000 missed intervals are skipped. */
   readonly reschedule: (timestamp: number) => void;
 }
 
@@ -50,6 +52,9 @@ export interface TimerHandle {
 
 export type KeyedTimer<K> = KeyedState<K, TimerHandle, number | undefined>;
 
+/** A backlog replays missed intervals, but one wrong timestamp must not cause millions. */
+const MISSED_INTERVALS_MAX = 1000;
+
 /** Declares a timer. Timers fire between records, in the order of time and key. */
 export function timer<K = string, S extends States<K> = NoStates>(
   name: string,
@@ -71,6 +76,7 @@ export function timer<K = string, S extends States<K> = NoStates>(
     name,
     kind: "timer",
     clock: options.time === "wall" ? "wall" : "task",
+    delay: options.time === "wall" ? undefined : { name, ms: 0 },
     uses: options.state,
     bind: (step) => ({
       get: () =>
@@ -81,13 +87,19 @@ export function timer<K = string, S extends States<K> = NoStates>(
       },
     }),
     expired(step, { entry: { timestamp } }) {
+      const now = step.timeOf(operator);
       const reschedule = (next: number): void => {
-        if (next > timestamp) return set(step, next);
-        throw new Rejected(`Cannot reschedule "${name}" to ${next}: expected over ${timestamp}`);
+        if (!(next > timestamp)) {
+          throw new Rejected(`Cannot reschedule "${name}" to ${next}: expected over ${timestamp}`);
+        }
+        const missed = Math.floor((now - next) / (next - timestamp));
+        if (!(missed > MISSED_INTERVALS_MAX)) return set(step, next);
+        step.drop(operator, "missed_intervals");
+        set(step, next + missed * (next - timestamp));
       };
       step.emit(
         options.onFire,
-        { key: step.decodeKey() as K, timestamp, reschedule },
+        { key: step.decodeKey() as K, timestamp, now, reschedule },
         options.state,
       );
     },

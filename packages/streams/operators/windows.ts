@@ -20,7 +20,7 @@ export interface KeyWindows {
   readonly streamTime: number;
   get(start: number, end: number): RowEntry | undefined;
   /** In the order of their ends. Both times are inclusive. */
-  endingBetween(from: number, to: number): StoredWindow[];
+  endingBetween(from: number, to: number, limit?: number): StoredWindow[];
 }
 
 /** How a record changes one window. */
@@ -40,6 +40,8 @@ export interface Windowing<Kind extends string = "fixed" | "sliding" | "session"
   readonly shape: string;
   /** A window is closed once stream time is this far past its end. */
   readonly closesAfterMs: number;
+  /** How far the highest timestamp of a window can be before its end. */
+  readonly spanMs: number;
   /** May include closed windows, for which the record is late. */
   changes(timestamp: number, stored: KeyWindows): WindowChange[];
   /** The stream time until which `changes` needs a closed window. */
@@ -74,6 +76,7 @@ export function hopping(
     kind: "fixed",
     shape: `window of ${sizeMs} ms every ${advanceMs} ms`,
     closesAfterMs: graceMs,
+    spanMs: sizeMs,
     changes(timestamp, stored) {
       const changes: WindowChange[] = [];
       const first = Math.max(0, Math.floor((timestamp - sizeMs) / advanceMs) + 1) * advanceMs;
@@ -93,6 +96,7 @@ export function sliding(options: GraceOption & { readonly sizeMs: number }): Win
     kind: "sliding",
     shape: `sliding window of ${sizeMs} ms`,
     closesAfterMs: graceMs + 1,
+    spanMs: sizeMs,
     changes(timestamp, stored) {
       const end = timestamp + sizeMs;
       if (stored.streamTime > end + graceMs) return [{ start: timestamp, end }];
@@ -139,16 +143,18 @@ export function session(options: GraceOption & { readonly gapMs: number }): Wind
     kind: "session",
     shape: `session with gaps of ${gapMs} ms`,
     closesAfterMs: gapMs + graceMs + 1,
+    spanMs: 0,
     changes(timestamp, stored) {
+      // Sessions are more than a gap apart, so a record connects at most two.
       const merged = stored
-        .endingBetween(timestamp - gapMs, NEVER)
+        .endingBetween(timestamp - gapMs, NEVER, 2)
         .filter(({ start }) => start <= timestamp + gapMs);
       const start = Math.min(timestamp, merged[0]?.start ?? timestamp);
       return [{ start, end: Math.max(timestamp, merged.at(-1)?.end ?? timestamp), merged }];
     },
     // One record that is not late can still extend a closed session, or connect it to the next.
     retainedUntil({ end }, stored) {
-      const [next] = stored.endingBetween(end + 1, NEVER);
+      const [next] = stored.endingBetween(end + 1, NEVER, 1);
       const last = next !== undefined && next.start <= end + 2 * gapMs ? next.end : end;
       return last + 2 * gapMs + graceMs + 1;
     },

@@ -14,17 +14,23 @@ import {
   sizeOf,
   type StagedOutput,
 } from "@odradek/client/internal";
+import type { DueRow } from "../engine/clock.ts";
 import type { Operator } from "../engine/state.ts";
-import type { DroppedRecord } from "../engine/step.ts";
-import { type DueRow, StreamTask } from "../engine/task.ts";
+import { StreamTask } from "../engine/task.ts";
+import { WallClock } from "../engine/wall_clock.ts";
 import type { CommitHistory } from "../group/commit_metadata.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { type RowChange, toBytes } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
+import type { CommittedTime } from "../time/group_time.ts";
+import { TaskTime } from "../time/task_time.ts";
 import { InputQueue } from "./input_queue.ts";
 import type { KeySampler } from "./keys.ts";
 import type { LocalStore } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
+import type { StreamTaskStatus } from "./status.ts";
+import { StepWarnings } from "./step_warnings.ts";
+import { TaskWork, WorkQueue } from "./work_queue.ts";
 
 export interface ActiveTaskContext extends InstanceContext {
   readonly spec: TaskSpec;
@@ -35,14 +41,6 @@ export interface ActiveTaskContext extends InstanceContext {
   readonly serializer: OutputSerializer;
   /** Called when the task may have a step to run. */
   readonly wake: () => void;
-}
-
-/** The subject of a step: the head of an input, or a due row. */
-export interface TaskWork {
-  readonly task: ActiveTask;
-  readonly source: InputQueue | DueRow;
-  /** For a due row, a record of its changelog with offset -1, for warnings and dead letters. */
-  readonly record: ConsumerRecord;
 }
 
 interface StepEffects {
@@ -57,6 +55,8 @@ interface StepEffects {
 export interface TaskCommit extends StepEffects {
   readonly task: ActiveTask;
   readonly offsets: readonly GroupOffset[];
+  /** One for each offset. */
+  readonly times: readonly CommittedTime[];
   /** `endOffset` follows the changes, once they are written. */
   readonly changelogs: readonly {
     readonly local: LocalStore;
@@ -65,68 +65,83 @@ export interface TaskCommit extends StepEffects {
   }[];
 }
 
-const DROP_CAUSES = {
-  late: "is late. Raise graceMs, or handle it with onLate",
-  null_key: "has no key",
-  null_value: "has no value",
-} as const;
-
 export class ActiveTask {
   readonly spec: TaskSpec;
   readonly engine: StreamTask;
+  readonly wall: WallClock;
+  readonly time: TaskTime;
+  readonly queue: WorkQueue;
   readonly inputs: readonly InputQueue[];
   readonly stores: ReadonlyMap<Operator, StorePartition>;
   /** "stopping": it starts no step, but can still commit. */
   phase: "running" | "stopping" | "closed" = "running";
-  /** The step that is running, or waiting for a retry. */
-  current: TaskWork | undefined;
   /** The input records that it has processed. */
   recordCount = 0;
   readonly #context: ActiveTaskContext;
   #effects = noEffects();
-  #hasSteps = false;
+  readonly #warnings: StepWarnings;
+  /** The times of the last commit, as JSON. */
+  #reported = "";
 
   constructor(context: ActiveTaskContext) {
-    const { spec, plan, serializer, cluster, wake } = context;
-    const changed = ({ head }: InputQueue): void => {
+    const { spec, plan, serializer, cluster, run, wake } = context;
+    const wall = new WallClock(() => cluster.clock.now(), plan.options.maxFutureMs);
+    const changed = (input: InputQueue): void => {
+      const { head } = input;
       if (head !== undefined) context.keys.sampleRecord(spec, head).catch(context.failed);
+      this.time.passBarriers(input);
       wake();
     };
     this.#context = context;
     this.spec = spec;
-    this.inputs = spec.inputs.map((input) => new InputQueue(input, { ...context, changed }));
+    this.inputs = spec.inputs.map((input) => new InputQueue(input, { ...context, wall, changed }));
     this.stores = new Map(context.stores.map(({ operator, store }) => [operator, store]));
     this.engine = new StreamTask({
       plan,
       serializer,
       subtopology: spec.definition,
       stores: this.stores,
-      clock: cluster.clock,
-      dropped: (drop) => this.#dropped(drop),
+      wall,
     });
+    this.wall = wall;
+    this.time = new TaskTime(this, context);
+    this.queue = new WorkQueue(run.order === "key" ? run.concurrency : 1);
+    this.#warnings = new StepWarnings(context);
   }
 
   get history(): CommitHistory {
     return this.#context.history;
   }
 
-  get pendingSteps(): number {
-    return this.#effects.stepCount;
+  get timeStatus(): Pick<StreamTaskStatus, "streamTime" | "heldBy"> {
+    const streamTime = this.spec.definition.isTimed ? this.engine.clock.time : -1;
+    const heldBy = this.time.hold?.heldBy;
+    return { ...(streamTime >= 0 && { streamTime }), ...(heldBy !== undefined && { heldBy }) };
   }
 
   get hasUncommitted(): boolean {
     if (this.phase === "closed" || this.inputs.some(({ offset }) => offset === undefined))
       return false;
-    return this.#hasSteps || this.inputs.some(({ offset, committed }) => offset !== committed);
+    if (
+      this.#effects.stepCount > 0 ||
+      this.inputs.some(({ offset, committed }) => offset !== committed)
+    )
+      return true;
+    if (this.phase !== "running") return false;
+    // Time also advances without steps.
+    if (this.stores.values().some(({ hasPending }) => hasPending)) return true;
+    const isAligned = this.#context.plan.aligned.includes(this.spec.definition);
+    return isAligned && JSON.stringify(this.time.report()) !== this.#reported;
   }
 
   /** Whether it has nothing to process. */
   get isIdle(): boolean {
     const isRead = this.inputs.every(({ lag }) => lag === 0);
-    return isRead && this.current === undefined && this.engine.nextDue() === undefined;
+    return isRead && this.queue.size === 0 && this.engine.nextDue() === undefined;
   }
 
   start(offsets: readonly CommittedOffset[]): void {
+    this.time.resume(offsets);
     for (const input of this.inputs) {
       const { topic, partition } = input;
       const from =
@@ -139,59 +154,49 @@ export class ActiveTask {
     }
   }
 
-  /** Selects a due row, or else the record with the lowest timestamp. */
-  next(): TaskWork | undefined {
-    if (this.current !== undefined || this.phase !== "running") return undefined;
+  /** Selects a step that may start: a due row, or else a record. */
+  next(stepsMax: number): TaskWork | undefined {
+    const { queue, engine, time } = this;
+    if (this.phase !== "running") return undefined;
+    if (queue.ready.length > 0) return queue.ready.shift();
     // The start offsets are committed first, or a crash would move "latest" past some records.
     for (const { committed } of this.inputs) if (committed === undefined) return undefined;
-    const due = this.engine.nextDue();
-    this.current = due
-      ? { task: this, source: due, record: this.#recordOf(due) }
-      : this.#nextRecord();
-    return this.current;
+    while (!queue.isFull && this.#effects.stepCount + queue.size < stepsMax) {
+      const due = engine.nextDue(time.firesWallTimers);
+      // A running step of its key may still change the row.
+      if (due !== undefined && queue.isBusy(due.row.key)) return undefined;
+      if (due?.operator.delay !== undefined) engine.clock.expiring.add(due);
+      const work = due ? new TaskWork(this, due, this.#recordOf(due)) : this.#nextRecord();
+      if (work === undefined || queue.add(work)) return work;
+    }
+    return undefined;
   }
 
-  /** Ends the current step. Returns by how many bytes the next transaction has grown. */
-  complete(outputs: readonly StagedOutput[]): number {
-    const work = this.current as TaskWork;
-    const effects = this.#effects;
-    let bytes = this.engine.keep();
-    for (const output of outputs) {
-      effects.outputs.push(output);
-      bytes += sizeOf(output);
-    }
-    if (work.source instanceof InputQueue) {
-      work.source.shift();
-      effects.recordCount++;
-      this.recordCount++;
-    }
-    effects.stepCount++;
-    effects.last = work;
-    this.#hasSteps = true;
-    this.current = undefined;
+  /** Ends a step. Returns by how many bytes the next transaction has grown. */
+  complete(work: TaskWork, outputs: readonly StagedOutput[]): number {
+    let bytes = 0;
+    this.queue.finish(work, outputs);
+    for (let first = this.queue.shift(); first; first = this.queue.shift())
+      bytes += this.#keep(first);
     return bytes;
   }
 
   /** Like `complete`, for a step whose only effect is a dead letter. */
-  deadLetter(letter: DeadLetter): number {
-    const { source } = this.current as TaskWork;
-    if (!(source instanceof InputQueue)) this.engine.skip(source);
-    this.#effects.letters.push(letter);
-    return this.complete([]) + sizeOf(letter.record);
-  }
-
-  /** Requires `isIdle`. */
-  advanceIdle(elapsedMs: number): void {
-    this.engine.idle(elapsedMs);
-    this.engine.keep();
-    this.#hasSteps = true;
+  deadLetter(work: TaskWork, letter: DeadLetter): number {
+    if (!(work.source instanceof InputQueue)) {
+      work.step = this.engine.dueStep(work.source);
+      void work.step.run();
+    }
+    work.letter = letter;
+    return this.complete(work, []) + sizeOf(letter.record);
   }
 
   /** Always includes the offsets, because only they fence a former owner. */
   beginCommit(): TaskCommit {
     const effects = this.#effects;
     this.#effects = noEffects();
-    this.#hasSteps = false;
+    const times = this.time.report();
+    this.#reported = JSON.stringify(times);
     const changelogs = this.#context.stores.map((local) => {
       return {
         local,
@@ -199,7 +204,13 @@ export class ActiveTask {
         endOffset: local.store.checkpoint.offset,
       };
     });
-    return { ...effects, task: this, changelogs, offsets: this.inputs.map((one) => one.position) };
+    return {
+      ...effects,
+      task: this,
+      changelogs,
+      times,
+      offsets: this.inputs.map((one) => one.position),
+    };
   }
 
   endCommit({ changelogs, offsets }: TaskCommit): void {
@@ -222,23 +233,47 @@ export class ActiveTask {
   /** Discards all uncommitted work. */
   close(): void {
     this.phase = "closed";
-    this.engine.discard();
+    this.queue.discard();
     for (const store of this.stores.values()) store.rollBack();
     for (const input of this.inputs) this.#context.fetcher.unassign(input);
   }
 
   #nextRecord(): TaskWork | undefined {
-    let first: TaskWork | undefined;
-    for (const source of this.inputs) {
-      const record = source.head;
-      if (record === undefined) {
-        // Its next record may be the earliest (KIP-695).
-        if (source.lag !== 0) return undefined;
-      } else if (first === undefined || record.timestamp < first.record.timestamp) {
-        first = { task: this, source, record };
-      }
+    const input = this.time.select();
+    if (input === undefined) return undefined;
+    const work = new TaskWork(this, input, input.head as ConsumerRecord);
+    work.time = input.headTime;
+    input.take();
+    return work;
+  }
+
+  #keep(work: TaskWork): number {
+    const { source, step, letter, outputs = [] } = work;
+    const effects = this.#effects;
+    const isRecord = source instanceof InputQueue;
+    const time = isRecord && step && source.planned.advancesTime ? work.time : -1;
+    if (!isRecord) this.engine.clock.expiring.delete(source);
+    let bytes = step ? this.engine.keep(step, time) : 0;
+    work.step = undefined;
+    if (step?.drops !== undefined)
+      for (const drop of step.drops) this.#warnings.dropped(work, drop);
+    if (letter !== undefined) effects.letters.push(letter);
+    for (const output of outputs) {
+      effects.outputs.push(output);
+      bytes += sizeOf(output);
+      if (!this.#context.plan.inputs.has(output.topic)) continue;
+      this.time.feedsRepartition = true;
+      this.#warnings.checkRoute(work, output.topic);
     }
-    return first;
+    if (isRecord) {
+      source.processed(work.record, work.time);
+      this.time.processed(source, time);
+      effects.recordCount++;
+      this.recordCount++;
+    }
+    effects.stepCount++;
+    effects.last = work;
+    return bytes;
   }
 
   #recordOf({ operator, row }: DueRow): ConsumerRecord {
@@ -254,15 +289,6 @@ export class ActiveTask {
       value: toBytes(entry.value),
       headers: entry.fires ? callbackHeaders(operator, row) : [],
     };
-  }
-
-  #dropped({ operator, reason, isHandled }: DroppedRecord): void {
-    const { plan, meter, events } = this.#context;
-    const { topic, partition, offset } = (this.current as TaskWork).record;
-    meter.count("dropped_records_total", { group: plan.id, store: operator.name, reason });
-    if (isHandled) return;
-    const what = `"${operator.name}" dropped ${topic}-${partition} at offset ${offset}`;
-    events.warn("ODRADEK_DROPPED", `${what}: it ${DROP_CAUSES[reason]}`);
   }
 }
 

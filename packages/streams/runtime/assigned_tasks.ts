@@ -76,7 +76,8 @@ export class AssignedTasks {
     return [...this.state.byTask].map(([spec, stores]) => {
       const { id } = spec;
       const lags = this.find(spec)?.inputs.map(({ lag }) => lag);
-      if (lags !== undefined) return { id, state: "running", lag: totalLag(lags) };
+      if (lags !== undefined)
+        return { id, state: "running", lag: totalLag(lags), ...this.find(spec)?.timeStatus };
       const state = this.#restoring.has(spec) ? "restoring" : "standby";
       return { id, state, lag: this.reader.lagOf(stores) };
     });
@@ -182,8 +183,7 @@ export class AssignedTasks {
     if (signal.aborted || context.signal.aborted) return;
     this.keys.sampleStores(spec, context.stores);
     for (const [{ store }, writes = []] of repairs) {
-      for (const row of writes) store.write(row, row.entry);
-      store.keep();
+      for (const row of writes) store.put(row, row.entry);
     }
     const task = new ActiveTask({
       ...context,

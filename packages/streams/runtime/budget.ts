@@ -38,9 +38,10 @@ export class TransactionBudget {
     return Math.min(...this.#setbacks.values().map(({ sinceMs }) => sinceMs));
   }
 
-  admits(task: ActiveTask): boolean {
-    if (this.#setbacks.size === 0) return true;
-    return task.pendingSteps < (this.#setbacks.get(task.spec)?.stepsMax ?? this.#stepsMax);
+  /** How many uncommitted steps the task may have. */
+  stepsMaxOf({ spec }: ActiveTask): number {
+    if (this.#setbacks.size === 0) return this.#stepsMax;
+    return this.#setbacks.get(spec)?.stepsMax ?? this.#stepsMax;
   }
 
   /** Counts a completed step. */

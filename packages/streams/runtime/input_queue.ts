@@ -1,9 +1,14 @@
 // The fetched records of one input partition. It holds one chunk, while the fetcher gets the next.
 
 import type { ConsumerRecord, GroupOffset, TopicPartition } from "@odradek/client";
-import type { Chunk, Fetcher, RawRecords } from "@odradek/client/internal";
+import { type Chunk, type Fetcher, isPromise, type RawRecords } from "@odradek/client/internal";
+import { decodeInput } from "../engine/input.ts";
+import { type ExecutionPlan, isRepartition, type PlannedInput } from "../engine/plan.ts";
+import type { WallClock } from "../engine/wall_clock.ts";
 
 export interface InputQueueOptions {
+  readonly plan: ExecutionPlan;
+  readonly wall: WallClock;
   readonly fetcher: Fetcher;
   /** Called when records have become available, or the position has moved without any. */
   readonly changed: (queue: InputQueue) => void;
@@ -13,13 +18,29 @@ export interface InputQueueOptions {
 export class InputQueue implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
+  readonly planned: PlannedInput;
+  readonly isExternal: boolean;
   /** The next record to process. */
   head: ConsumerRecord | undefined;
+  /** The head's event time. It is -1 if that is invalid, so that the head delays no others. */
+  headTime = -1;
+  /** The highest event time up to the record at `offset`. */
+  time = -1;
+  /** The wall clock at which the head was fetched. */
+  fetchedAtMs = 0;
+  /** The high watermark at the last poll. */
+  polledEnd = 0;
+  /** The records that it has processed. */
+  recordCount = 0;
   /** All earlier records are processed. Undefined until the start offset is known. */
   offset: number | undefined;
   committed: number | undefined;
   readonly #options: InputQueueOptions;
   #leaderEpoch = -1;
+  /** The records that are taken and not yet processed, and the position after them. */
+  #takenCount = 0;
+  #readOffset: number | undefined;
+  #readEpoch = -1;
   #source: { readonly chunk: Chunk; readonly parts: AsyncIterator<RawRecords> } | undefined;
   #records: Iterator<ConsumerRecord, undefined> | undefined;
 
@@ -27,6 +48,17 @@ export class InputQueue implements TopicPartition {
     this.topic = topic;
     this.partition = partition;
     this.#options = options;
+    this.planned = options.plan.inputs.get(topic) as PlannedInput;
+    this.isExternal = !isRepartition(this.planned.topic);
+  }
+
+  get knownEnd(): number {
+    return Math.max(this.polledEnd, this.#options.fetcher.endOf(this) ?? 0);
+  }
+
+  /** Whether all records that the fetcher knows of are taken. */
+  get isDrained(): boolean {
+    return (this.#readOffset ?? -1) >= (this.#options.fetcher.endOf(this) ?? Infinity);
   }
 
   get lag(): number | undefined {
@@ -44,13 +76,14 @@ export class InputQueue implements TopicPartition {
 
   start(from: GroupOffset | "earliest" | "latest"): void {
     if (typeof from === "string") return this.#options.fetcher.assign(this, from);
-    this.offset = this.committed = from.offset;
-    this.#leaderEpoch = from.leaderEpoch ?? -1;
+    this.committed = from.offset;
+    this.#readTo(from.offset, from.leaderEpoch ?? -1);
     this.#options.fetcher.assign(this, from.offset, this.#leaderEpoch);
   }
 
   accept(chunk: Chunk): void {
     this.#options.fetcher.hold(this);
+    this.fetchedAtMs = this.#options.wall.now();
     this.#jumpTo(chunk.firstOffset);
     this.#source = { chunk, parts: chunk.records() };
     this.#refill().catch(this.#options.failed);
@@ -61,36 +94,80 @@ export class InputQueue implements TopicPartition {
     if (this.#source === undefined) this.#jumpTo(this.#options.fetcher.positionOf(this));
   }
 
-  /** Marks the head as processed. */
-  shift(): void {
+  /** Removes the head. `processed` must follow, in the same order. */
+  take(): void {
     const { offset, leaderEpoch } = this.head as ConsumerRecord;
+    this.#takenCount++;
+    this.#readTo(offset + 1, leaderEpoch);
+    const extracting = this.#loadHead();
+    if (this.head === undefined) this.#refill(extracting).catch(this.#options.failed);
+  }
+
+  processed({ offset, leaderEpoch }: ConsumerRecord, time: number): void {
     this.offset = offset + 1;
     this.#leaderEpoch = leaderEpoch;
-    this.head = this.#records?.next().value;
-    if (this.head === undefined) this.#refill().catch(this.#options.failed);
+    this.time = Math.max(this.time, time);
+    this.recordCount++;
+    this.#takenCount--;
+    this.#catchUp();
   }
 
   #jumpTo(offset: number | undefined): void {
-    if (offset === undefined || offset === this.offset) return;
-    this.offset = offset;
-    this.#leaderEpoch = -1;
+    if (offset !== undefined && offset !== this.#readOffset) this.#readTo(offset, -1);
   }
 
-  async #refill(): Promise<void> {
+  #readTo(offset: number, leaderEpoch: number): void {
+    this.#readOffset = offset;
+    this.#readEpoch = leaderEpoch;
+    this.#catchUp();
+  }
+
+  #catchUp(): void {
+    if (this.#takenCount > 0) return;
+    this.offset = this.#readOffset;
+    this.#leaderEpoch = this.#readEpoch;
+    this.time = Math.max(this.time, this.headTime);
+  }
+
+  /** Returns a promise if the extractor waits for a serde. The record's step reports any error. */
+  #loadHead(): Promise<void> | undefined {
+    const record = this.#records?.next().value;
+    this.head = undefined;
+    if (record === undefined) return undefined;
+    try {
+      const stamped = this.planned.timestampOf ? decodeInput(this.planned, record) : record;
+      if (!isPromise(stamped)) return this.#setHead(record, stamped.timestamp);
+      return stamped.then(
+        ({ timestamp }) => this.#setHead(record, timestamp),
+        () => this.#setHead(record, -1),
+      );
+    } catch {
+      return this.#setHead(record, -1);
+    }
+  }
+
+  #setHead(record: ConsumerRecord, timestamp: number): undefined {
+    this.head = record;
+    this.headTime = this.#options.wall.timeOf(timestamp);
+    this.#catchUp();
+  }
+
+  async #refill(extracting?: Promise<void>): Promise<void> {
     const { fetcher, changed } = this.#options;
-    while (this.head === undefined && this.#source !== undefined) {
+    let waiting = extracting;
+    while (waiting === undefined && this.head === undefined && this.#source !== undefined) {
       const { chunk, parts } = this.#source;
       const part = await parts.next();
       if (fetcher.isStale(chunk)) return;
       this.#records = part.done ? undefined : part.value[Symbol.iterator]();
-      this.head = this.#records?.next().value;
+      waiting = this.#loadHead();
       if (!part.done) continue;
       // This passes transaction markers and aborted records.
-      this.offset = chunk.nextOffset;
-      this.#leaderEpoch = chunk.leaderEpoch;
+      this.#readTo(chunk.nextOffset, chunk.leaderEpoch);
       this.#source = undefined;
       fetcher.letGo(this);
     }
+    if (waiting !== undefined) await waiting;
     changed(this);
   }
 }

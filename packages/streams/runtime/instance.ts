@@ -9,10 +9,10 @@ import { BrokerRefused, Fault, type Rebalance, TransactionError } from "@odradek
 import { Membership, tellRebalance } from "@odradek/client/internal";
 import { TaskProtocol } from "../group/task_protocol.ts";
 import { type TaskSpec, verifyTopics } from "../group/topics.ts";
+import { TimePoller } from "../time/time_poller.ts";
 import { TransactionBudget } from "./budget.ts";
 import { TaskCommitter } from "./committer.ts";
 import { checkRepartitions } from "./consistency.ts";
-import { IdleTime } from "./idle_time.ts";
 import { periodically, trimRepartitions } from "./maintenance.ts";
 import type { StreamsSample } from "./meter.ts";
 import type { InstanceContext } from "./options.ts";
@@ -34,6 +34,7 @@ export class StreamsInstance {
   readonly #context: InstanceContext;
   readonly #protocol: TaskProtocol;
   readonly #membership: Membership;
+  readonly #time: TimePoller;
   readonly #writer: TaskWriter;
   readonly #committer: TaskCommitter;
   #membershipChanged: () => void = () => undefined;
@@ -68,6 +69,7 @@ export class StreamsInstance {
       { ...context, coordinator: this.#membership.coordinator },
       budget,
     );
+    this.#time = new TimePoller(context, this.tasks.scheduler, this.#membership.aside);
     this.#writer = new TaskWriter(context, this.#membership);
     this.#committer = new TaskCommitter({
       ...context,
@@ -84,7 +86,8 @@ export class StreamsInstance {
     if (this.#membership.isCutOff || failures >= UNHEALTHY_FAILURES) return "unreachable";
     if (scheduler.dispatcher.isStuck || this.#committer.isStuck) return "stuck";
     if (this.#membership.mustJoin) return "joining";
-    return isRestoring ? "restoring" : "reading";
+    if (isRestoring) return "restoring";
+    return this.#time.waitingTask ? "waiting" : "reading";
   }
 
   /** Resolves after the shutdown that follows the context's signal. Errors go to `failed`. */
@@ -103,7 +106,7 @@ export class StreamsInstance {
     Promise.all([
       tasks.fetch(),
       tasks.reader.run(),
-      new IdleTime(context, tasks).run(),
+      this.#time.run(),
       trimRepartitions(context, tasks),
       periodically(context, VERIFY_INTERVAL_MS, () => verifyTopics(context, layout)),
       periodically(context, FLUSH_INTERVAL_MS, () => this.#maintainState()),
@@ -231,7 +234,7 @@ export class StreamsInstance {
       const labels = { group, store: operator.name };
       return { name: "state_memory_bytes", labels, value: store.memoryBytes };
     });
-    return [...ofTasks, ...ofStores];
+    return [...ofTasks, ...ofStores, ...this.#time.samples()];
   };
 }
 

@@ -1,6 +1,6 @@
 // The options of an instance, and the context that its components share.
 
-import type { Cluster, ProcessorOptions } from "@odradek/client";
+import type { Cluster, ProcessorOptions, ProcessorRunOptions } from "@odradek/client";
 import {
   consumerSettings,
   PROCESSOR_NAMES,
@@ -53,6 +53,16 @@ export interface StreamsOptions
   readonly onRestore?: ((progress: RestoreProgress) => void) | undefined;
   /** Maximum number of records, timers and expired rows per transaction. Default: 1,000,000. */
   readonly maxRecords?: number;
+  /**
+   * How many records a task may read ahead of the slowest task's event time, if they lead to a
+   * repartition. It limits the open windows after it. Default: 25,000.
+   */
+  readonly maxLeadRecords?: number;
+}
+
+export interface StreamsRunOptions extends ProcessorRunOptions {
+  /** With "key", `concurrency` also applies to different keys of one task. Default: "partition". */
+  readonly order?: "partition" | "key";
 }
 
 type OwnOptions = Omit<StreamsOptions, keyof ProcessorOptions>;
@@ -60,6 +70,7 @@ type OwnOptions = Omit<StreamsOptions, keyof ProcessorOptions>;
 export interface StreamsSettings extends OwnOptions, ProcessorSettings {
   readonly cacheBytes: number;
   readonly standbys: number;
+  readonly maxLeadRecords: number;
   readonly consumer: GroupConsumerSettings;
 }
 
@@ -78,11 +89,13 @@ export interface InstanceContext extends TopicContext {
 const DEFAULT_CACHE_BYTES = 32 * 1024 * 1024;
 /** Higher than a processor's: a transaction writes a key once, however many records change it. */
 const DEFAULT_MAX_RECORDS = 1_000_000;
+const DEFAULT_LEAD_RECORDS = 25_000;
 
 const OWN_RULES: Record<keyof OwnOptions, ArgumentRule> = {
   stateDirectory: optional(STRING),
   cacheBytes: optional(integerFrom(0)),
   standbys: optional(integerFrom(0)),
+  maxLeadRecords: optional(integerFrom(1)),
   endpoint: optional(STRING),
   replicationFactor: optional(integerFrom(1)),
   topicConfigs: optional(OBJECT),
@@ -110,6 +123,7 @@ export function streamsSettings(
   const {
     cacheBytes = DEFAULT_CACHE_BYTES,
     standbys = 0,
+    maxLeadRecords = DEFAULT_LEAD_RECORDS,
     maxRecords = DEFAULT_MAX_RECORDS,
   } = options;
   const processor = processorSettings(cluster, id, {
@@ -117,5 +131,12 @@ export function streamsSettings(
     maxRecords,
   });
   const consumer = consumerSettings(processor.consumer, cluster);
-  return { ...pickOptions(options, OWN_RULES), ...processor, consumer, cacheBytes, standbys };
+  return {
+    ...pickOptions(options, OWN_RULES),
+    ...processor,
+    consumer,
+    cacheBytes,
+    standbys,
+    maxLeadRecords,
+  };
 }

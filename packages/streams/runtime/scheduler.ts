@@ -6,19 +6,23 @@ import {
   backoffMs,
   type DeadLetter,
   Dispatcher,
-  decodedRecord,
   type HandlerFailure,
+  isPromise,
   RecordTask,
   type StagedOutput,
   smallerLetter,
   type TaskSource,
   tracedHandler,
 } from "@odradek/client/internal";
+import { decodeInput } from "../engine/input.ts";
 import { UnreadableState } from "../engine/state_serdes.ts";
-import type { ActiveTask, TaskWork } from "./active_task.ts";
+import type { TaskStep } from "../engine/step.ts";
+import type { ActiveTask } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
 import { InputQueue } from "./input_queue.ts";
 import type { InstanceContext } from "./options.ts";
+import { SizeLimits } from "./size_limits.ts";
+import type { TaskWork } from "./work_queue.ts";
 
 type Attempt = RecordTask<TaskWork>;
 
@@ -42,11 +46,19 @@ export class StepScheduler implements TaskSource<Attempt> {
 
   constructor(context: InstanceContext, budget: TransactionBudget) {
     const { cluster, plan, run, settings } = context;
+    const limits = new SizeLimits(context);
+    const runStep = ({ work }: Attempt, step: TaskStep): unknown => {
+      work.step = step;
+      const outputs = step.run();
+      return isPromise(outputs)
+        ? outputs.then((all) => limits.check(work, all))
+        : limits.check(work, outputs);
+    };
     const process = tracedHandler(
       cluster,
       plan.id,
       (record: ConsumerRecord<unknown, unknown>, attempt: Attempt) =>
-        attempt.work.task.engine.process(attempt.record, record, attempt),
+        runStep(attempt, attempt.work.task.engine.recordStep(attempt.record, record, attempt)),
     );
     this.#context = context;
     this.#budget = budget;
@@ -57,13 +69,13 @@ export class StepScheduler implements TaskSource<Attempt> {
       tickRecordsMax: TICK_RECORDS_MAX,
       decode: (record) => {
         const input = record.offset < 0 ? undefined : plan.inputs.get(record.topic);
-        return input && decodedRecord(record, input.topic);
+        return input && decodeInput(input, record);
       },
       handle: (record, attempt) => {
         const { task, source } = attempt.work;
         return source instanceof InputQueue
           ? process(record, attempt)
-          : task.engine.expire(source, attempt);
+          : runStep(attempt, task.engine.dueStep(source, attempt));
       },
     });
   }
@@ -71,11 +83,11 @@ export class StepScheduler implements TaskSource<Attempt> {
   /** Starts the steps that can run now. */
   readonly wake = (): void => this.dispatcher.fill();
 
-  /** Cancels the task's current step without waiting for its handler, and starts no other. */
+  /** Cancels the task's steps without waiting for their handlers, and starts no other. */
   halt(task: ActiveTask): void {
     const isOwn = ({ work }: Attempt): boolean => work.task === task;
     task.phase = "stopping";
-    task.engine.discard();
+    task.queue.discard();
     this.#retries = this.#retries.filter((attempt) => !isOwn(attempt));
     this.dispatcher.cancelRetries(isOwn);
     this.dispatcher.abort(isOwn, new DOMException("The task was stopped", "AbortError"));
@@ -138,7 +150,7 @@ export class StepScheduler implements TaskSource<Attempt> {
   }
 
   succeeded({ work }: Attempt, outputs: unknown): void {
-    this.#budget.add(work.task.complete(outputs as StagedOutput[]));
+    this.#budget.add(work.task.complete(work, outputs as StagedOutput[]));
   }
 
   retry(attempt: Attempt, error: unknown): void {
@@ -151,20 +163,20 @@ export class StepScheduler implements TaskSource<Attempt> {
   }
 
   postpone(attempt: Attempt, waitMs: number): void {
-    attempt.work.task.engine.discard();
+    attempt.work.discard();
     this.dispatcher.backOff(attempt, waitMs, () => {
       this.#retries.push(attempt);
       this.wake();
     });
   }
 
-  giveUp({ work: { task }, record }: Attempt, failure: HandlerFailure): void {
+  giveUp({ work, record }: Attempt, failure: HandlerFailure): void {
     const { run, failed } = this.#context;
     const { error, deliveryCount } = failure;
-    task.engine.discard();
+    work.discard();
     // Dead letters would delete every window that the serde cannot read.
     if (run.deadLetters !== undefined && !(error instanceof UnreadableState))
-      return this.#budget.add(task.deadLetter({ record, failure }));
+      return this.#budget.add(work.task.deadLetter(work, { record, failure }));
     const times = deliveryCount === 1 ? "once" : `${deliveryCount} times`;
     failed(
       error instanceof RecordError
@@ -174,7 +186,7 @@ export class StepScheduler implements TaskSource<Attempt> {
   }
 
   putBack({ work }: Attempt): void {
-    work.task.engine.discard();
+    work.discard();
   }
 
   ended(attempt: Attempt, wasActive: boolean): void {
@@ -188,7 +200,7 @@ export class StepScheduler implements TaskSource<Attempt> {
     if (work === undefined) return undefined;
     const letter = this.#rejected.size > 0 ? this.#rejected.get(idOf(work)) : undefined;
     if (letter === undefined) return new RecordTask(work, work.record, undefined);
-    this.#budget.add(work.task.deadLetter(letter));
+    this.#budget.add(work.task.deadLetter(work, letter));
     return this.#next(nowMs);
   }
 
@@ -202,7 +214,7 @@ export class StepScheduler implements TaskSource<Attempt> {
     for (let left = tasks.length; left > 0; left--, this.#turn++) {
       this.#turn %= tasks.length;
       const task = tasks[this.#turn] as ActiveTask;
-      const work = this.#budget.admits(task) ? task.next() : undefined;
+      const work = task.next(this.#budget.stepsMaxOf(task));
       if (work !== undefined) return work;
     }
     return undefined;

@@ -2,8 +2,11 @@
 
 import type { ConsumerHealth } from "@odradek/client";
 
-/** Like a consumer's. "restoring": a task is loading its state, while the others run. */
-export type StreamsHealth = Exclude<ConsumerHealth, "late"> | "restoring";
+/**
+ * Like a consumer's. "restoring": a task is loading its state, while the others run. "waiting": a
+ * task has made no progress for a minute, and its `heldBy` says why.
+ */
+export type StreamsHealth = Exclude<ConsumerHealth, "late"> | "restoring" | "waiting";
 
 export interface StreamTaskStatus {
   /** The alphabetically first input topic, and the partition: `orders-3`. */
@@ -11,6 +14,10 @@ export interface StreamTaskStatus {
   readonly state: "restoring" | "running" | "standby";
   /** Unread offsets of the inputs while it runs, otherwise of the changelogs, if known. */
   readonly lag: number | undefined;
+  /** Epoch ms, if it runs and has windows, joins, timers or TTLs. */
+  readonly streamTime?: number;
+  /** What keeps it from reading or from closing windows, such as the partition `orders-3`. */
+  readonly heldBy?: string;
 }
 
 export type QueryResult<T> =

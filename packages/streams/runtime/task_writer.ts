@@ -198,7 +198,7 @@ function producerOf({ cluster, settings, plan }: InstanceContext): Producer {
 
 function offsetsOf(
   { plan, layout }: InstanceContext,
-  { task, changelogs, offsets }: TaskCommit,
+  { task, changelogs, offsets, times }: TaskCommit,
 ): GroupOffset[] {
   const stores = changelogs.map(({ local: { operator, store }, endOffset }): StoreCommit => {
     return [operator.name, operator.kind, endOffset, store.nextChecksum];
@@ -207,9 +207,16 @@ function offsetsOf(
   const sources = Object.fromEntries(
     plan.externalInputs.map((name) => [name, factsOf(name).partitions]),
   );
-  return offsets.map((offset) => {
+  return offsets.map((offset, i) => {
     const { origin } = factsOf(offset.topic);
-    const fields = { stores, position: offset.offset, origin, sources, ...task.history };
+    const fields = {
+      stores,
+      position: offset.offset,
+      origin,
+      sources,
+      time: times[i],
+      ...task.history,
+    };
     return { ...offset, metadata: encodeCommitMetadata(plan, task.spec.definition, fields) };
   });
 }

@@ -24,7 +24,17 @@ import {
 const STREAM_TIME: RowId = { key: "", time: -1, sequence: 0 };
 const PAGE_ROWS = 256;
 
+/** A write of a step. Those of one key are kept in their order, or undone in reverse. */
+export interface StoreWrite {
+  readonly store: StorePartition;
+  readonly cell: RowCell;
+  readonly before: RowEntry | undefined;
+  readonly after: RowEntry | undefined;
+}
+
 export class StorePartition {
+  /** The writes of the step that is using the store. */
+  journal: StoreWrite[] = [];
   /** Describes the committed rows. */
   checkpoint: StoreCheckpoint;
   readonly #disk: DiskPartition | undefined;
@@ -34,7 +44,6 @@ export class StorePartition {
   #checksumChange = 0;
   #cells = new Cells();
   #streamTime: RowCell;
-  readonly #undoLog: { readonly cell: RowCell; readonly before: RowEntry | undefined }[] = [];
   #pending: RowCell[] = [];
   #inFlight: (RowChange & { readonly cell: RowCell })[] = [];
   readonly #unflushed = new Set<RowCell>();
@@ -57,14 +66,28 @@ export class StorePartition {
     return (this.checkpoint.checksum + this.#checksumChange) | 0;
   }
 
-  /** The highest timestamp passed to `advance`, or -1. */
+  /** The time that the task's clock has set, or -1. */
   get streamTime(): number {
     return this.#streamTime.entry?.timestamp ?? -1;
   }
 
-  advance(timestamp: number): void {
-    if (timestamp <= this.streamTime) return;
-    this.#write(this.#streamTime, { value: "", timestamp, due: NEVER, fires: false });
+  /** Whether the next commit has changes. */
+  get hasPending(): boolean {
+    return this.#pending.length > 0;
+  }
+
+  setTime(timestamp: number): void {
+    this.mark(STREAM_TIME, timestamp);
+  }
+
+  /** Writes a time that all keys share. */
+  mark(id: RowId, timestamp: number): void {
+    this.put(id, { value: "", timestamp, due: NEVER, fires: false });
+  }
+
+  /** A write that belongs to no step, so only `rollBack` reverts it. */
+  put(id: RowId, entry: RowEntry | undefined): void {
+    this.keep(this.#write(this.#load(id), entry));
   }
 
   get(id: RowId): RowEntry | undefined {
@@ -121,33 +144,26 @@ export class StorePartition {
 
   /** Undefined deletes the row. */
   write(id: RowId, entry: RowEntry | undefined): void {
-    if (entry !== undefined || this.get(id) !== undefined) this.#write(this.#load(id), entry);
+    if (entry === undefined && this.get(id) === undefined) return;
+    this.journal.push(this.#write(this.#load(id), entry));
   }
 
-  /** Accepts the writes of a step. Returns by how many bytes the next transaction has grown. */
-  keep(): number {
-    let bytes = 0;
-    for (let last = this.#undoLog.pop(); last !== undefined; last = this.#undoLog.pop()) {
-      const { cell } = last;
-      bytes += (cell.entry?.value.length ?? 0) - (cell.pending?.value.length ?? 0);
-      cell.pending = cell.entry;
-      if (cell.isPending) {
-        cell.pins--;
-        continue;
-      }
-      cell.isPending = true;
-      this.#pending.push(cell);
-      bytes += CELL_BYTES + cell.key.length;
+  /** Accepts a write. Returns by how many bytes the next transaction has grown. */
+  keep({ cell, after }: StoreWrite): number {
+    const bytes = (after?.value.length ?? 0) - (cell.pending?.value.length ?? 0);
+    cell.pending = after;
+    if (cell.isPending) {
+      cell.pins--;
+      return bytes;
     }
-    return bytes;
+    cell.isPending = true;
+    this.#pending.push(cell);
+    return bytes + CELL_BYTES + cell.key.length;
   }
 
-  /** Reverts the writes of a step. */
-  undo(): void {
-    for (let last = this.#undoLog.pop(); last !== undefined; last = this.#undoLog.pop()) {
-      this.#cells.set(last.cell, last.before);
-      this.#unpin(last.cell);
-    }
+  undo({ cell, before }: StoreWrite): void {
+    this.#cells.set(cell, before);
+    this.#unpin(cell);
   }
 
   /** Returns the last version of each row that completed steps have written. */
@@ -170,9 +186,8 @@ export class StorePartition {
     this.#inFlight = [];
   }
 
-  /** Reverts everything that is not known to be committed. */
+  /** Reverts the kept writes that are not known to be committed. Others must be undone. */
   rollBack(): void {
-    this.undo();
     for (const { cell } of this.#inFlight.splice(0)) this.#revert(cell);
     for (const cell of this.#pending.splice(0)) this.#revert(cell);
   }
@@ -217,10 +232,11 @@ export class StorePartition {
     this.#dueCursor = "start";
   }
 
-  #write(cell: RowCell, entry: RowEntry | undefined): void {
+  #write(cell: RowCell, after: RowEntry | undefined): StoreWrite {
+    const write = { store: this, cell, before: cell.entry, after };
     cell.pins++;
-    this.#undoLog.push({ cell, before: cell.entry });
-    this.#cells.set(cell, entry);
+    this.#cells.set(cell, after);
+    return write;
   }
 
   #commit(cell: RowCell, entry: RowEntry | undefined): void {

@@ -49,16 +49,17 @@ function compareWithModel(store: StorePartition, seed: number): void {
         .filter((row) => compareIds(row, id) !== 0)
         .concat(choice < 7 ? { ...id, entry } : []);
     } else if (choice < 13) {
-      store.keep();
+      for (const write of store.journal.splice(0)) store.keep(write);
       kept = current;
     } else if (choice < 14) {
-      store.undo();
+      for (const write of store.journal.splice(0).reverse()) store.undo(write);
       current = kept;
     } else if (choice < 17) {
       if (inFlight === undefined) store.beginCommit();
       else store.endCommit();
       [committed, inFlight] = inFlight === undefined ? [committed, kept] : [inFlight, undefined];
     } else if (choice < 18) {
+      for (const write of store.journal.splice(0).reverse()) store.undo(write);
       store.rollBack();
       [current, kept, inFlight] = [committed, committed, undefined];
     } else if (choice < 19 || i < 500) store.flush();
@@ -116,8 +117,7 @@ test("a database keeps only committed rows, and reports a second user or damage"
     const store = new StorePartition(first.open("a"));
     for (const time of [5, 9]) {
       store.endCommit();
-      store.advance(time);
-      store.keep();
+      store.setTime(time);
       store.beginCommit();
     }
     store.checkpoint.offset = 7;

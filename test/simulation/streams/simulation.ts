@@ -1,5 +1,6 @@
 // Three instances of @odradek/streams on real nodes, under faults of instances, single requests,
-// nodes and the network. Their committed results must equal those of an undisturbed run.
+// nodes and the network. They run a generated topology live or on a backlog, and an undisturbed
+// instance does the opposite. Both must commit the results of the test driver.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,14 +11,7 @@ import { EndTxn } from "@odradek/protocol/messages/end_txn";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { SyncGroup } from "@odradek/protocol/messages/sync_group";
 import { TxnOffsetCommit } from "@odradek/protocol/messages/txn_offset_commit";
-import {
-  hopping,
-  type StreamsOptions,
-  session,
-  sliding,
-  tumbling,
-  type Windowing,
-} from "@odradek/streams";
+import type { StreamsOptions } from "@odradek/streams";
 import { Brokers } from "../client/brokers.ts";
 import type { RequestFault } from "../client/faulty_socket.ts";
 import { ClusterFaults } from "../cluster/faults.ts";
@@ -26,17 +20,21 @@ import { oneOf } from "../workload/chances.ts";
 import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
 import { InstanceProcess } from "./instance_process.ts";
-import { CLICKS, ClickSource, differenceOf, isDrained, pipeline, readResults } from "./pipeline.ts";
+import {
+  ClickSource,
+  differenceOf,
+  generateShape,
+  isDrained,
+  type PipelineShape,
+  pipeline,
+  readResults,
+} from "./pipeline.ts";
 
-const FAULTS_MS = 45_000;
+const FAULTS_MS = 36_000;
 const RECOVERY_MS_MAX = 180_000;
 const SESSION_TIMEOUT_MS = 4000;
-const WINDOWS = [
-  tumbling({ sizeMs: 100, graceMs: 10 }),
-  hopping({ sizeMs: 100, advanceMs: 40, graceMs: 10 }),
-  sliding({ sizeMs: 20, graceMs: 20 }),
-  session({ gapMs: 15, graceMs: 5 }),
-];
+const BATCHES = 20;
+const BATCH_RECORDS = 12;
 const CRITICAL_APIS = [EndTxn, EndTxn, TxnOffsetCommit, Produce, SyncGroup];
 const REQUEST_FAULTS: readonly RequestFault[] = ["request lost", "response lost", 1000, 6000];
 
@@ -71,14 +69,15 @@ class StreamsSimulation {
   readonly #random: Random;
   readonly #brokers: Brokers;
   readonly #kafka: Cluster;
-  readonly #window: Windowing;
+  readonly #shape: PipelineShape;
   readonly #faultsEnd = new AbortController();
 
   constructor(world: World, folder: string) {
     this.#world = world;
     this.#folder = folder;
     this.#random = world.chance();
-    this.#window = oneOf<Windowing>(this.#random, WINDOWS);
+    this.#shape = generateShape(this.#random);
+    world.transcript.note("topology", JSON.stringify(this.#shape));
     const nodes = this.#random.below(3) === 0 ? 3 : 1;
     this.#brokers = new Brokers(world, { nodes, sessionTimeoutMs: SESSION_TIMEOUT_MS });
     const ports = {
@@ -92,10 +91,16 @@ class StreamsSimulation {
   async run(): Promise<void> {
     const world = this.#world;
     const { machines } = this.#brokers;
-    const source = new ClickSource(this.#random.below(2 ** 30), 20);
+    const source = new ClickSource(this.#random.below(2 ** 30), this.#shape);
     for (const machine of machines) machine.powerOn();
     await this.#until("the nodes serve", async () => this.#brokers.areServing);
     await source.prepare(this.#kafka, ["disturbed", "undisturbed"]);
+    const isLive = this.#random.below(3) > 0;
+    if (!isLive) {
+      const single = this.#start("undisturbed", {});
+      await this.#produce(source, 500);
+      await this.#check("undisturbed", [single], source);
+    }
     const coverage = { count: (name: string) => this.#count(name) };
     const faults = new LosslessFaults({
       world,
@@ -107,25 +112,26 @@ class StreamsSimulation {
     });
     const standbys = this.#random.below(2);
     const supervising = Promise.all(["a", "b", "c"].map((name) => this.#supervise(name, standbys)));
-    const running = Promise.all([faults.run(), this.#produce(source)]);
+    const running = Promise.all([
+      faults.run(),
+      isLive && this.#produce(source, (2 * FAULTS_MS) / BATCHES),
+    ]);
     await sleep(world.clock, FAULTS_MS);
     this.#faultsEnd.abort();
     faults.heal();
     await running;
-    const actual = await this.#finish("disturbed", await supervising);
-    const expected = await this.#finish("undisturbed", [this.#start("undisturbed", {})]);
-    const difference = differenceOf(actual, expected);
-    this.totals.read = actual.length;
-    if (difference !== undefined) world.fail("streams_results", difference);
+    await this.#check("disturbed", await supervising, source);
+    if (isLive) await this.#check("undisturbed", [this.#start("undisturbed", {})], source);
   }
 
-  async #produce(source: ClickSource): Promise<void> {
+  async #produce(source: ClickSource, restMsMax: number): Promise<void> {
     await using producer = this.#kafka.producer({ deliveryTimeoutMs: RECOVERY_MS_MAX });
-    while (await this.#rest(3000)) {
-      await producer.sendAll(CLICKS, source.next(40));
-      this.totals.acknowledged += 40;
+    for (let i = 0; i < BATCHES; i++) {
+      await this.#rest(restMsMax);
+      await source.write(producer, BATCH_RECORDS);
+      this.totals.acknowledged += BATCH_RECORDS;
     }
-    await producer.sendAll(CLICKS, source.last());
+    await source.finish(producer);
   }
 
   /** Disturbs and restarts one instance. Returns its last process. */
@@ -175,7 +181,10 @@ class StreamsSimulation {
 
   #start(id: string, options: StreamsOptions): InstanceProcess {
     const name = `instance-${++this.totals.starts}`;
+    const { below } = this.#random;
+    const lookUp = () => sleep(this.#world.clock, below(id === "disturbed" ? 400 : 40));
     const timing = {
+      maxLeadRecords: below(2) === 0 ? 24 : 25_000,
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       commitIntervalMs: 1000,
       maxWaitMs: 3000,
@@ -184,9 +193,13 @@ class StreamsSimulation {
       world: this.#world,
       brokers: this.#brokers,
       name,
-      topology: pipeline(id, this.#window),
+      topology: pipeline(id, this.#shape, lookUp),
       options: { ...timing, ...options },
-      run: { deadLetters: `${id}.dead` },
+      run: {
+        deadLetters: `${id}.dead`,
+        concurrency: 4,
+        order: below(2) === 0 ? "key" : "partition",
+      },
     });
     void process.ended.then((error) => {
       // The last commit of a shutdown may fail.
@@ -197,13 +210,20 @@ class StreamsSimulation {
     return process;
   }
 
-  async #finish(id: string, processes: readonly InstanceProcess[]): Promise<string[]> {
+  async #check(
+    id: string,
+    processes: readonly InstanceProcess[],
+    source: ClickSource,
+  ): Promise<void> {
     await this.#until(`the ${id} run is complete and healthy`, async () => {
       const isHealthy = processes.every(({ instance }) => instance.health === "reading");
       return isHealthy && this.#brokers.areServing && (await isDrained(this.#kafka, id));
     });
     await Promise.all(processes.map(({ kafka }) => kafka.close()));
-    return await readResults(this.#kafka, id);
+    const actual = await readResults(this.#kafka, id);
+    const difference = differenceOf(actual, await source.expected());
+    this.totals.read = actual.length;
+    if (difference !== undefined) this.#world.fail("streams_results", `${id}: ${difference}`);
   }
 
   #count(name: string): void {

@@ -1,9 +1,9 @@
 // Compares results with Kafka's, step by step. The guide lists the deliberate differences.
 
-import { type OracleCase, runCase, type StepResults } from "./cases.ts";
+import { type CaseRecord, type OracleCase, runCase, type StepResults } from "./cases.ts";
 
 /** Returns "equal", the deliberate difference that explains the results, or "DIFFERENT". */
-export async function compareResults(
+async function compareResults(
   one: OracleCase,
   ours: StepResults,
   kafka: StepResults,
@@ -25,6 +25,39 @@ export async function compareResults(
   if (one.operator !== "session") return "DIFFERENT";
   const retained = await runCase({ ...one, operator: "retained session" });
   return areEqual(retained, kafka) ? "limited retention" : "DIFFERENT";
+}
+
+/**
+ * Each of Kafka's operators has its own stream time. A tick on every input after every record
+ * gives them all the time of the task.
+ */
+export function withTicks(one: OracleCase): OracleCase {
+  const sides = one.operator === "stream-stream" ? (["L", "R"] as const) : (["L"] as const);
+  const records = one.records.flatMap((record) => [
+    record,
+    ...sides.map((side): CaseRecord => [side, `tick${side}`, "t", record[3]]),
+  ]);
+  return { ...one, records };
+}
+
+/** `ticked` has Kafka's results for `withTicks`, if the case is different without them. */
+export async function explain(
+  one: OracleCase,
+  kafka: StepResults,
+  ticked?: StepResults,
+): Promise<string> {
+  const ours = await runCase(one);
+  if (ticked === undefined) return await compareResults(one, ours, kafka);
+  const size = ticked.length / ours.length;
+  const steps = ours.map((_, i) =>
+    ticked
+      .slice(i * size, (i + 1) * size)
+      .flat()
+      .filter((result) => !result.startsWith("tick")),
+  );
+  return (await compareResults(one, ours, steps)) === "DIFFERENT"
+    ? "DIFFERENT"
+    : "one clock per task";
 }
 
 /** Order matters within a key or window. Returns the index of a record, or -1. */
@@ -55,7 +88,7 @@ function atEndOfGrace({ records, mode, a, b, grace }: OracleCase, kafka: StepRes
     const endMs = time + (side === "L" ? b : a) + grace;
     const closing = Math.max(
       i,
-      records.findIndex((other) => !other.includes(null) && other[3] > endMs),
+      records.findIndex((other) => other[3] > endMs),
     );
     if (`${fixed.slice(0, closing + 1)}`.includes(value)) continue;
     steps[closing]?.push(`${key} ${side === "L" ? `${value}+null` : `null+${value}`} ${time}`);

@@ -8,7 +8,7 @@ import { compileJava, kafkaVersion, QUICK_JAVA } from "../../harness/java/kafka.
 import { mavenClasses } from "../../harness/java/maven.ts";
 import { runCommand } from "../../harness/run_command.ts";
 import { generateCase, type OracleCase, runCase, type StepResults } from "./cases.ts";
-import { compareResults, firstDifference } from "./compare.ts";
+import { explain, firstDifference, withTicks } from "./compare.ts";
 
 const { values: flags } = parseArgs({
   options: {
@@ -48,16 +48,24 @@ console.log(`Running ${cases.length} cases on Kafka Streams ${version}`);
 const expected = await runOnKafka(cases, version);
 if (cases.length === 0 || expected.length !== cases.length)
   throw new Error(`Kafka has run ${expected.length} cases`);
+const different: OracleCase[] = [];
+for (const [i, one] of cases.entries()) {
+  if ((await explain(one, expected[i] ?? [])) === "DIFFERENT") different.push(one);
+}
+const rerun = await runOnKafka(different.map(withTicks), version);
+const ticked = new Map(different.map((one, i) => [one, rerun[i]]));
 if (flags.record !== undefined) {
   await writeFile(
     flags.record,
-    cases.map((one, i) => `${JSON.stringify([one, expected[i]])}\n`),
+    cases.map(
+      (one, i) => `${JSON.stringify([one, expected[i], ticked.get(one)].filter(Boolean))}\n`,
+    ),
   );
 }
 const counts = new Map<string, number>();
 for (const [i, one] of cases.entries()) {
   const [ours, kafka] = [await runCase(one), expected[i] ?? []];
-  const comparison = await compareResults(one, ours, kafka);
+  const comparison = await explain(one, kafka, ticked.get(one));
   const line = `${one.operator} ${one.mode}: ${comparison}`;
   counts.set(line, (counts.get(line) ?? 0) + 1);
   if (comparison !== "DIFFERENT" || counts.get(line) !== 1) continue;

@@ -3,12 +3,12 @@
 import { readFileSync } from "node:fs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type OracleCase, runCase, type StepResults, VARIANTS } from "./cases.ts";
-import { compareResults } from "./compare.ts";
+import { type OracleCase, type StepResults, VARIANTS } from "./cases.ts";
+import { explain } from "./compare.ts";
 
 const test = suite("streams/oracle");
 
-const RECORDED: [OracleCase, StepResults][] = readFileSync(
+const RECORDED: [OracleCase, StepResults, StepResults?][] = readFileSync(
   new URL("recorded.jsonl", import.meta.url),
   "utf8",
 )
@@ -20,12 +20,8 @@ for (const variant of VARIANTS) {
   test(`${variant} gives the results of Kafka Streams`, async () => {
     const cases = RECORDED.filter(([{ operator, mode }]) => `${operator} ${mode}` === variant);
     assert.ok(cases.length >= 10);
-    for (const [one, kafka] of cases) {
-      assert.is.not(
-        await compareResults(one, await runCase(one), kafka),
-        "DIFFERENT",
-        JSON.stringify(one),
-      );
+    for (const [one, kafka, ticked] of cases) {
+      assert.is.not(await explain(one, kafka, ticked), "DIFFERENT", JSON.stringify(one));
     }
   });
 }

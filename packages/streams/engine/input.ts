@@ -1,0 +1,49 @@
+// Decodes an input record for one handler call, and gives it its event time.
+
+import { type ConsumerRecord, Rejected, type Serde } from "@odradek/client";
+import { decodedRecord, isPromise, textParserOf } from "@odradek/client/internal";
+import type { PlannedInput } from "./plan.ts";
+
+export type InputRecord = ConsumerRecord<unknown, unknown>;
+
+/** The last ms of the year 9999. Sums of a timestamp and durations remain safe integers. */
+export const TIMESTAMP_MAX = 253_402_300_799_999;
+
+export function checkTimestamp(timestamp: number): void {
+  if (Number.isInteger(timestamp) && timestamp >= 0 && timestamp <= TIMESTAMP_MAX) return;
+  throw new Rejected(`Invalid timestamp ${timestamp}: expected whole ms since the Unix epoch`);
+}
+
+/** The result shares no memory with `raw`, so a handler may change it. */
+export function decodeInput(
+  { topic: serdes, timestampOf }: PlannedInput,
+  raw: ConsumerRecord,
+): InputRecord | Promise<InputRecord> {
+  const { topic, partition, offset, timestamp, timestampType, leaderEpoch } = raw;
+  const key = unshared(raw.key, serdes.key);
+  const value = unshared(raw.value, serdes.value);
+  const headers =
+    raw.headers.length === 0
+      ? []
+      : raw.headers.map((one) => ({ key: one.key, value: unshared(one.value) }));
+  const decoded = decodedRecord<unknown, unknown>(
+    { topic, partition, offset, timestamp, timestampType, leaderEpoch, key, value, headers },
+    serdes,
+  );
+  if (timestampOf === undefined) return decoded;
+  const stamp = (record: InputRecord): InputRecord => {
+    const extracted = timestampOf(record) ?? timestamp;
+    checkTimestamp(extracted);
+    return Object.assign(record, { timestamp: extracted });
+  };
+  return isPromise(decoded) ? decoded.then(stamp) : stamp(decoded);
+}
+
+/** Any serde that does not parse text may return a view of its input. */
+function unshared(bytes: Uint8Array | null, serde?: Serde<unknown, never>): Uint8Array | null {
+  if (bytes === null || (serde && textParserOf(serde.decode))) return bytes;
+  // Buffers come from a pool, which is several times as fast as a new Uint8Array.
+  const copy = Buffer.allocUnsafe(bytes.length);
+  copy.set(bytes);
+  return Buffer.isBuffer(bytes) ? copy : new Uint8Array(copy.buffer, copy.byteOffset, copy.length);
+}

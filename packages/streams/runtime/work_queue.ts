@@ -1,0 +1,114 @@
+// The steps of a task that have begun, in order. They may finish in any order, but take effect in
+// this one, so that a committed offset covers exactly the committed state and output.
+
+import type { ConsumerRecord } from "@odradek/client";
+import type { DeadLetter, StagedOutput } from "@odradek/client/internal";
+import type { DueRow } from "../engine/clock.ts";
+import type { TaskStep } from "../engine/step.ts";
+import { type Binary, toBinary } from "../storage/row.ts";
+import type { ActiveTask } from "./active_task.ts";
+import type { InputQueue } from "./input_queue.ts";
+
+/** The subject of a step: a record of an input, or a due row. */
+export class TaskWork {
+  readonly task: ActiveTask;
+  readonly source: InputQueue | DueRow;
+  /** For a due row, a record of its changelog with offset -1, for warnings and dead letters. */
+  readonly record: ConsumerRecord;
+  /** The record's `InputQueue.headTime`. */
+  time = -1;
+  /** The current attempt. */
+  step: TaskStep | undefined;
+  /** Set when it has finished. */
+  outputs: readonly StagedOutput[] | undefined;
+  letter: DeadLetter | undefined;
+  next: TaskWork | undefined;
+  nextOfKey: TaskWork | undefined;
+
+  constructor(task: ActiveTask, source: InputQueue | DueRow, record: ConsumerRecord) {
+    this.task = task;
+    this.source = source;
+    this.record = record;
+  }
+
+  /** Reverts the current attempt. */
+  discard(): void {
+    this.step?.cancel();
+    this.step = undefined;
+  }
+}
+
+/** Records that wait for their key or their turn must not starve the handlers. */
+const STEPS_PER_HANDLER = 16;
+const STEPS_MAX = 10_000;
+const RECORD_BYTES_MAX = 16 * 1024 * 1024;
+
+export class WorkQueue {
+  size = 0;
+  /** Steps that may start, because the previous one of their key has finished. */
+  readonly ready: TaskWork[] = [];
+  readonly #sizeMax: number;
+  /** The last step of each key that has an unfinished one. */
+  readonly #lastOfKey = new Map<Binary, TaskWork>();
+  #first: TaskWork | undefined;
+  #last: TaskWork | undefined;
+  #recordBytes = 0;
+
+  constructor(concurrency: number) {
+    this.#sizeMax = concurrency === 1 ? 1 : Math.min(concurrency * STEPS_PER_HANDLER, STEPS_MAX);
+  }
+
+  get isFull(): boolean {
+    return this.size >= this.#sizeMax || this.#recordBytes >= RECORD_BYTES_MAX;
+  }
+
+  isBusy(key: Binary): boolean {
+    return this.#lastOfKey.has(key);
+  }
+
+  /** Returns whether the step may start now. */
+  add(work: TaskWork): boolean {
+    if (this.#last === undefined) this.#first = work;
+    else this.#last.next = work;
+    this.#last = work;
+    this.size++;
+    this.#recordBytes += work.record.value?.length ?? 0;
+    const key = this.#keyOf(work);
+    if (key === undefined) return true;
+    const previous = this.#lastOfKey.get(key);
+    this.#lastOfKey.set(key, work);
+    if (previous !== undefined) previous.nextOfKey = work;
+    return previous === undefined;
+  }
+
+  finish(work: TaskWork, outputs: readonly StagedOutput[]): void {
+    const key = this.#keyOf(work);
+    work.outputs = outputs;
+    if (work.nextOfKey !== undefined) this.ready.push(work.nextOfKey);
+    else if (key !== undefined) this.#lastOfKey.delete(key);
+  }
+
+  /** Removes the first step, if it has finished. */
+  shift(): TaskWork | undefined {
+    const work = this.#first;
+    if (work?.outputs === undefined) return undefined;
+    this.#first = work.next;
+    if (work.next === undefined) this.#last = undefined;
+    work.next = work.nextOfKey = undefined;
+    this.size--;
+    this.#recordBytes -= work.record.value?.length ?? 0;
+    return work;
+  }
+
+  /** Reverts all steps, the last one first. The queue must not be used afterwards. */
+  discard(): void {
+    const all: TaskWork[] = [];
+    for (let work = this.#first; work !== undefined; work = work.next) all.push(work);
+    for (const work of all.reverse()) work.discard();
+    this.#first = this.#last = undefined;
+  }
+
+  #keyOf({ record: { key } }: TaskWork): Binary | undefined {
+    return this.#sizeMax === 1 || key === null ? undefined : toBinary(key);
+  }
+}

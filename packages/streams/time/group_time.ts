@@ -1,0 +1,191 @@
+// Computes how far the tasks before a repartition are in event time, from the group's committed
+// offsets and the ends of its inputs. It does no I/O, and every instance runs it for itself.
+//
+// Handlers choose their destinations at run time, so all earlier subtopologies count as upstream.
+// The ends are read after the offsets, so they include the output of every commit that is seen.
+
+import { keyOf } from "@odradek/base";
+import type { GroupPositions } from "@odradek/client/internal";
+import type { ExecutionPlan, PlannedSubtopology } from "../engine/plan.ts";
+import { timeOf } from "../group/commit_metadata.ts";
+import type { TaskSpec } from "../group/topics.ts";
+import { NEVER } from "../storage/row.ts";
+
+/** What a task commits with the offset of each input. `TaskClock` describes the times. */
+export interface CommittedTime {
+  /** `InputQueue.time`. */
+  readonly input: number;
+  readonly seen: number;
+  readonly target: number;
+  readonly completed?: number | undefined;
+  /** The earliest results of the operators that a repartition names in `from`. */
+  readonly results?: Readonly<Record<string, number>> | undefined;
+}
+
+/** A time, and what keeps it from being higher. */
+export interface TimeBound {
+  readonly time: number;
+  readonly heldBy?: string | undefined;
+  /** An open window holds it, which is normal for any length of time. */
+  readonly isWindow?: boolean;
+}
+
+export interface SubtopologyBounds {
+  /** The highest stream time. It holds once a task has read its repartitions to their ends. */
+  readonly limit: TimeBound;
+  /** Likewise, how far it may read its other inputs. The wall clock, if no upstream task lags. */
+  readonly upstream: TimeBound;
+  /** The progress of the slowest task, upstream or downstream. */
+  readonly slowest: TimeBound;
+  /** The highest timestamp in any partition, which tasks after a repartition share. */
+  readonly seen: number;
+}
+
+/** Work of one task: an input to read, or callbacks to run. */
+interface WorkCursor {
+  readonly name: string;
+  readonly position: number;
+  /** Infinite if it is unknown. */
+  readonly goal: number;
+  /** The remaining work is not older than this, apart from the disorder that a grace covers. */
+  readonly time: number;
+}
+
+/**
+ * The lowest time of any unfinished work. A busy cursor never reaches its current goal, but once it
+ * passes an earlier one, it has done all that preceded the bound of that moment.
+ */
+class TimeFrontier {
+  readonly #samples = new Map<string, { passed: number; goal: number; bound: number }>();
+
+  /** Each stage can create work for the later ones. */
+  advance(ceiling: TimeBound, stages: readonly (readonly WorkCursor[])[]): TimeBound {
+    let lowest = ceiling;
+    for (const stage of stages) {
+      const bound = lowest.time;
+      for (const cursor of stage) {
+        const time = Math.max(cursor.time, this.#passed(cursor, bound));
+        if (time < lowest.time) lowest = { time, heldBy: cursor.name };
+      }
+    }
+    return lowest;
+  }
+
+  #passed({ name, position, goal }: WorkCursor, bound: number): number {
+    let sample = this.#samples.get(name) ?? { passed: -1, goal, bound };
+    if (position >= goal) sample = { passed: bound, goal, bound };
+    else if (position >= sample.goal) sample = { passed: sample.bound, goal, bound };
+    else if (goal <= sample.goal) sample = { passed: sample.passed, goal, bound };
+    this.#samples.set(name, sample);
+    return sample.passed;
+  }
+}
+
+interface TaskReport {
+  readonly id: string;
+  readonly time: CommittedTime | undefined;
+  readonly inputs: readonly (WorkCursor & { readonly isExternal: boolean })[];
+}
+
+export class GroupTime {
+  readonly #plan: ExecutionPlan;
+  readonly #frontiers = new Map<string, TimeFrontier>();
+
+  constructor(plan: ExecutionPlan) {
+    this.#plan = plan;
+  }
+
+  /** `nowMs` is the wall clock before the positions were requested. */
+  update(
+    tasks: readonly TaskSpec[],
+    positions: GroupPositions,
+    nowMs: number,
+  ): Map<PlannedSubtopology, SubtopologyBounds> {
+    const all = this.#plan.aligned.map((subtopology) => {
+      const own = tasks.filter(({ definition }) => definition === subtopology);
+      const reports = own.map((spec) => this.#reportOf(spec, positions));
+      return { subtopology, reports, inputs: reports.flatMap((one) => one.inputs) };
+    });
+    const [allReports, allInputs] = [
+      all.flatMap((one) => one.reports),
+      all.map((one) => one.inputs),
+    ];
+    const bounds = new Map<PlannedSubtopology, SubtopologyBounds>();
+    const earlier: WorkCursor[][] = [];
+    for (const [i, { subtopology, reports, inputs }] of all.entries()) {
+      const highest = (name: "seen" | "target"): number =>
+        Math.max(-1, ...reports.map(({ time }) => time?.[name] ?? -1));
+      const slowest = this.#frontier(`slowest ${i}`).advance({ time: highest("seen") }, allInputs);
+      let own = { ...unbounded(nowMs), slowest };
+      if (subtopology.isDownstream) {
+        const ceiling = beforeResults({ time: highest("target") }, subtopology, allReports);
+        // Its external inputs may lead to its own repartitions.
+        const stages = [...earlier, inputs.filter(({ isExternal }) => isExternal)];
+        own = {
+          limit: this.#frontier(`limit ${i}`).advance(ceiling, stages),
+          upstream: this.#frontier(`upstream ${i}`).advance({ time: nowMs }, earlier),
+          slowest,
+          seen: Math.min(highest("seen"), nowMs),
+        };
+      }
+      bounds.set(subtopology, own);
+      earlier.push(
+        inputs,
+        reports.map((report) => callbacksOf(report, own)),
+      );
+    }
+    return bounds;
+  }
+
+  #frontier(name: string): TimeFrontier {
+    const frontier = this.#frontiers.get(name) ?? new TimeFrontier();
+    this.#frontiers.set(name, frontier);
+    return frontier;
+  }
+
+  #reportOf(spec: TaskSpec, { committed, ends }: GroupPositions): TaskReport {
+    let time: CommittedTime | undefined;
+    const inputs = spec.inputs.map((input) => {
+      const offset = committed.get(keyOf(input));
+      const own = offset && (timeOf(offset) as CommittedTime | undefined);
+      const isExternal = this.#plan.externalInputs.includes(input.topic);
+      time ??= own;
+      return {
+        name: `${input.topic}-${input.partition}`,
+        position: offset?.offset ?? 0,
+        goal: ends.get(keyOf(input)) ?? NEVER,
+        // A repartition has many writers, so its records say nothing about the next ones.
+        time: isExternal ? (own?.input ?? -1) : -1,
+        isExternal,
+      };
+    });
+    return { id: spec.id, time, inputs };
+  }
+}
+
+/** The bounds of a subtopology that depends on no other. */
+export function unbounded(nowMs: number): SubtopologyBounds {
+  return { limit: { time: NEVER }, upstream: { time: nowMs }, slowest: { time: NEVER }, seen: -1 };
+}
+
+function beforeResults(
+  ceiling: TimeBound,
+  { awaited }: PlannedSubtopology,
+  reports: readonly TaskReport[],
+): TimeBound {
+  let lowest = ceiling;
+  for (const { name } of awaited) {
+    for (const report of reports) {
+      const time = report.time?.results?.[name] ?? NEVER;
+      if (time < lowest.time) lowest = { time, heldBy: `${name} of ${report.id}`, isWindow: true };
+    }
+  }
+  return lowest;
+}
+
+/** A task without lag still has work if its bounds let it close windows. */
+function callbacksOf({ id, time }: TaskReport, { limit, seen }: SubtopologyBounds): WorkCursor {
+  const goal = Math.min(Math.max(time?.target ?? -1, seen), limit.time);
+  const position = time?.completed ?? goal;
+  return { name: `callbacks of ${id}`, position, goal, time: position };
+}

@@ -1,0 +1,231 @@
+// Applies the group's progress to one task: which input it reads next, and how far its clock goes.
+//
+// Repartitions are always read, because that is how bounds take effect. External inputs wait for
+// the other inputs, and for the slowest task, which limits the windows that are open downstream.
+
+import { keyOf } from "@odradek/base";
+import type { CommittedOffset } from "@odradek/client";
+import type { TaskClock } from "../engine/clock.ts";
+import { timeOf } from "../group/commit_metadata.ts";
+import type { ActiveTask } from "../runtime/active_task.ts";
+import type { InputQueue } from "../runtime/input_queue.ts";
+import type { InstanceContext } from "../runtime/options.ts";
+import { NEVER } from "../storage/row.ts";
+import type { CommittedTime, SubtopologyBounds, TimeBound } from "./group_time.ts";
+
+/** The result of one poll. */
+export interface TimeBarrier extends SubtopologyBounds {
+  /** The ends that the inputs were known to have before the poll. */
+  readonly earlierEnds: ReadonlyMap<InputQueue, number>;
+}
+
+const BARRIERS_MAX = 64;
+/** The lead over the slowest task is measured in this many parts. */
+const LEAD_PARTS = 8;
+const UNKNOWN: TimeBound = { time: -1, heldBy: "group coordinator" };
+
+export class TaskTime {
+  /** What keeps the task from reading or from closing windows, as of the last `review`. */
+  hold: (TimeBound & { readonly sinceMs: number }) | undefined;
+  /** False until it has read the records that waited at its start, which may cancel timers. */
+  firesWallTimers = true;
+  /** Whether its external inputs can open windows after a repartition. */
+  feedsRepartition: boolean;
+  /** Whether it needs polls. */
+  readonly isPolled: boolean;
+  readonly #context: InstanceContext;
+  readonly #task: ActiveTask;
+  readonly #clock: TaskClock;
+  readonly #isAligned: boolean;
+  /** Whether an input without records counts as read only after a poll has confirmed it. */
+  readonly #confirmsEnds: boolean;
+  readonly #startMs: number;
+  readonly #ahead = new Map<InputQueue, { end: number; barrier: TimeBarrier }[]>();
+  readonly #passed = new Map<InputQueue, TimeBarrier>();
+  /** The timestamps of sampled records that the slowest task has not reached. */
+  #lead: number[] = [];
+  #unsampledCount = 0;
+  #latest: TimeBarrier | undefined;
+  #blocker: TimeBound | undefined;
+  #quiet = { mark: "", sinceMs: 0, advancedToMs: 0 };
+
+  constructor(task: ActiveTask, context: InstanceContext) {
+    const { plan, cluster } = context;
+    const { definition } = task.spec;
+    const { alignInputs = true, idleMs } = plan.options;
+    this.#context = context;
+    this.#task = task;
+    this.#clock = task.engine.clock;
+    this.#startMs = cluster.clock.now();
+    this.#isAligned = alignInputs && plan.aligned.includes(definition);
+    this.#confirmsEnds =
+      alignInputs && task.inputs.length > 1 && (definition.isTimed || definition.isDownstream);
+    this.feedsRepartition = definition.isDownstream;
+    for (const [{ clock }, store] of task.stores) {
+      if (clock === "wall" && store.firstDue(NEVER) !== undefined) this.firesWallTimers = false;
+    }
+    this.isPolled =
+      this.#isAligned || this.#confirmsEnds || (definition.isTimed && idleMs !== undefined);
+  }
+
+  resume(offsets: readonly CommittedOffset[]): void {
+    const { wall, inputs, spec } = this.#task;
+    for (const { name } of this.#clock.rewind(wall.horizon, wall.now())) {
+      const what = `The stream time of "${name}" in task ${spec.id} was beyond maxFutureMs`;
+      this.#context.events.warn("ODRADEK_STREAM_TIME", `${what}: it is set back`);
+    }
+    let last: CommittedTime | undefined;
+    for (const input of inputs) {
+      const offset = offsets.find(({ topic }) => topic === input.topic);
+      const committed = offset && (timeOf(offset) as CommittedTime | undefined);
+      if (committed === undefined || wall.isFuture(committed.target)) continue;
+      input.time = wall.timeOf(committed.input);
+      last = committed;
+    }
+    this.#clock.resume(last);
+    this.#limitClock();
+  }
+
+  /** What to commit with each input. */
+  report(): CommittedTime[] {
+    const clock = this.#clock;
+    const { seen, target, completedTime: completed } = clock;
+    let results: Record<string, number> | undefined;
+    for (const operator of this.#context.plan.aligned.flatMap(({ awaited }) => awaited)) {
+      const time = clock.earliestResult(operator);
+      if (time < NEVER) results = { ...results, [operator.name]: time };
+    }
+    return this.#task.inputs.map(({ time }) => ({ input: time, seen, target, completed, results }));
+  }
+
+  /** The input whose head is next: the earliest, unless that one has to wait. */
+  select(): InputQueue | undefined {
+    let first: InputQueue | undefined;
+    let repartition: InputQueue | undefined;
+    let unread: InputQueue | undefined;
+    for (const input of this.#task.inputs) {
+      if (input.head === undefined) {
+        // Its next record may be the earliest (KIP-695).
+        if (!input.isDrained) unread = input;
+        continue;
+      }
+      if (first === undefined || input.headTime < first.headTime) first = input;
+      if (!input.isExternal && input.headTime < (repartition?.headTime ?? NEVER))
+        repartition = input;
+    }
+    if (unread !== undefined) {
+      this.#blocker = first && heldBy(unread);
+      return undefined;
+    }
+    this.#blocker = this.isPolled && first?.isExternal ? this.#blockerOf(first) : undefined;
+    return this.#blocker === undefined ? first : repartition;
+  }
+
+  /** Called after each record. `time` is what it has contributed to the clock. */
+  processed(input: InputQueue, time: number): void {
+    if (this.#ahead.size > 0) this.passBarriers(input);
+    if (!this.#isAligned || !this.feedsRepartition || !input.isExternal) return;
+    if (time <= (this.#latest?.slowest.time ?? -1)) return;
+    if (++this.#unsampledCount < this.#context.settings.maxLeadRecords / LEAD_PARTS) return;
+    this.#unsampledCount = 0;
+    this.#lead.push(time);
+  }
+
+  /** The barrier takes effect for each input that is processed up to its end in `ends`. */
+  accept(barrier: TimeBarrier, ends: ReadonlyMap<string, number>): void {
+    this.#latest = barrier;
+    this.#lead = this.#lead.filter((time) => time > barrier.slowest.time);
+    for (const input of this.#task.inputs) {
+      const end = ends.get(keyOf(input));
+      if (end === undefined) continue;
+      const earlier = this.#ahead.get(input)?.filter((one) => one.end < end) ?? [];
+      this.#ahead.set(input, [...earlier.slice(0, BARRIERS_MAX), { end, barrier }]);
+      input.polledEnd = end;
+      this.passBarriers(input);
+    }
+    this.#addIdleTime(barrier);
+  }
+
+  passBarriers(input: InputQueue): void {
+    if (this.#task.phase !== "running") return;
+    const ahead = this.#ahead.get(input) ?? [];
+    while (ahead[0] !== undefined && ahead[0].end <= (input.offset ?? -1)) {
+      this.#passed.set(input, ahead[0].barrier);
+      ahead.shift();
+      this.#limitClock();
+      this.firesWallTimers ||= this.#task.inputs.every(
+        (one) => (this.#passed.get(one)?.upstream.time ?? -1) >= this.#startMs,
+      );
+    }
+  }
+
+  /** Updates `hold`, whose time counts from the last progress. `nowMs` is monotonic. */
+  review(nowMs: number): void {
+    const { time, target, isAwaited } = this.#clock;
+    const isBehind = time < target && isAwaited;
+    const unread = this.#task.inputs.find((one) => this.#passed.get(one) !== this.#latest);
+    const bound = (isBehind ? this.#latest?.limit : this.#latest?.upstream) ?? UNKNOWN;
+    let cause = this.#blocker;
+    if (isBehind || !this.firesWallTimers)
+      cause = bound.heldBy ? bound : ((unread && heldBy(unread)) ?? UNKNOWN);
+    const progress = isBehind ? time : this.#task.recordCount;
+    const sinceMs = this.hold?.time === progress && !this.hold.isWindow ? this.hold.sinceMs : nowMs;
+    this.hold = cause && { ...cause, time: progress, sinceMs };
+  }
+
+  #blockerOf(input: InputQueue): TimeBound | undefined {
+    const { headTime, planned, fetchedAtMs } = input;
+    const slowest = this.#latest?.slowest ?? UNKNOWN;
+    if (this.#lead.length >= LEAD_PARTS && planned.advancesTime && headTime > slowest.time) {
+      return slowest;
+    }
+    if (!this.#confirmsEnds) return undefined;
+    for (const other of this.#task.inputs) {
+      // The head of a repartitioned table may be followed by earlier rows of other writers.
+      const isHeadLater = other.head !== undefined && (other.isExternal || !other.planned.isTable);
+      if (isHeadLater || (other.isExternal && headTime < other.time)) continue;
+      // The fetcher's lag omits open transactions, and is outdated during an outage.
+      const barrier = this.#passed.get(other);
+      if (!barrier || (input.head?.offset ?? 0) >= (barrier.earlierEnds.get(input) ?? 0)) {
+        return heldBy(other);
+      }
+      const { upstream } = barrier;
+      if (!other.isExternal && Math.min(headTime, fetchedAtMs) > upstream.time) {
+        return upstream.heldBy ? upstream : heldBy(other);
+      }
+    }
+    return undefined;
+  }
+
+  #limitClock(): void {
+    const { plan, layout } = this.#context;
+    const { inputs, spec } = this.#task;
+    if (!this.#isAligned || !spec.definition.isDownstream) return this.#clock.limitTo(NEVER);
+    const barriers = inputs.flatMap((one) => (one.isExternal ? [] : [this.#passed.get(one)]));
+    const limit = Math.min(...barriers.map((barrier) => barrier?.limit.time ?? -1));
+    const hasOneWriter =
+      plan.aligned[1] === spec.definition &&
+      layout.topics.get(plan.aligned[0]?.inputs[0]?.name ?? "")?.partitions === 1;
+    this.#clock.limitTo(hasOneWriter && spec.definition.keepsWriterOrder ? NEVER : limit);
+    this.#clock.observe(Math.min(limit, this.#latest?.seen ?? -1));
+  }
+
+  /** Implements `idleMs`. Time passes only while the inputs provably have no records. */
+  #addIdleTime(barrier: TimeBarrier): void {
+    const { idleMs = NEVER } = this.#context.plan.options;
+    const { inputs, wall } = this.#task;
+    const nowMs = wall.now();
+    const mark = `${this.#clock.seen} ${inputs.map((one) => one.planned.advancesTime && one.recordCount)}`;
+    if (mark !== this.#quiet.mark) this.#quiet = { mark, sinceMs: nowMs, advancedToMs: nowMs };
+    const readToMs = Math.min(...inputs.map((one) => this.#passed.get(one)?.upstream.time ?? -1));
+    const elapsedMs = readToMs - this.#quiet.advancedToMs;
+    if (readToMs - this.#quiet.sinceMs < idleMs || elapsedMs <= 0 || !this.#clock.isAwaited) return;
+    if (inputs.some((one) => one.planned.advancesTime && this.#passed.get(one) !== barrier)) return;
+    this.#quiet.advancedToMs = readToMs;
+    this.#clock.idle(elapsedMs, nowMs);
+  }
+}
+
+function heldBy({ topic, partition }: InputQueue): TimeBound {
+  return { time: -1, heldBy: `${topic}-${partition}` };
+}
