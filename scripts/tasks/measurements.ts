@@ -43,7 +43,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     name: "bench-streams",
     purpose: "Compares the CPU time and memory of @odradek/streams with Kafka Streams",
     module: "test/streams/bench/main.ts",
-    usage: "[--records N] [--keys N] [--only memory,disk,growth]",
+    usage: "[--records N] [--keys N] [--only memory,disk,growth,backlog,lookup]",
     needs: ["Kafka", "Linux"],
     smoke: { runs: ["--only growth --records 100000"], seconds: 10 },
   },

@@ -3,8 +3,14 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { json, type ProcessorRunOptions, type TypedRecord, text, topic } from "@odradek/client";
-import { type StreamsOptions, store, type StreamTopology, topology } from "@odradek/streams";
+import { json, type TypedRecord, text, topic } from "@odradek/client";
+import {
+  type StreamsOptions,
+  type StreamsRunOptions,
+  store,
+  type StreamTopology,
+  topology,
+} from "@odradek/streams";
 import { LETTERS, Scenario } from "../simulation/client/consumer_protocol/scenario.ts";
 import { InstanceProcess } from "../simulation/streams/instance_process.ts";
 
@@ -27,7 +33,7 @@ export const COUNTING: StreamTopology = topology("app").on(
 
 export interface StartOptions extends StreamsOptions {
   readonly topology?: StreamTopology;
-  readonly run?: ProcessorRunOptions;
+  readonly run?: StreamsRunOptions;
 }
 
 export class StreamsFixture {

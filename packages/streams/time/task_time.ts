@@ -22,7 +22,7 @@ export interface TimeBarrier extends SubtopologyBounds {
 const BARRIERS_MAX = 64;
 /** The lead over the slowest task is measured in this many parts. */
 const LEAD_PARTS = 8;
-const UNKNOWN: TimeBound = { time: -1, heldBy: "group coordinator" };
+const UNKNOWN: TimeBound = { time: -1, heldBy: "the group's offsets" };
 
 export class TaskTime {
   /** What keeps the task from reading or from closing windows, as of the last `review`. */

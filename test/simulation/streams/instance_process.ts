@@ -2,8 +2,14 @@
 
 import { cpSync, existsSync } from "node:fs";
 import type { Clock, Timer } from "@odradek/base";
-import { Cluster, type ProcessorRunOptions, type Warning } from "@odradek/client";
-import { type Streams, type StreamsOptions, streams, type StreamTopology } from "@odradek/streams";
+import { Cluster, type Warning } from "@odradek/client";
+import {
+  type Streams,
+  type StreamsOptions,
+  type StreamsRunOptions,
+  streams,
+  type StreamTopology,
+} from "@odradek/streams";
 import type { Brokers } from "../client/brokers.ts";
 import { FaultySocket, type RequestFault } from "../client/faulty_socket.ts";
 import type { World } from "../world/world.ts";
@@ -14,7 +20,7 @@ export interface InstanceProcessOptions {
   readonly name: string;
   readonly topology: StreamTopology;
   readonly options: StreamsOptions;
-  readonly run?: ProcessorRunOptions;
+  readonly run?: StreamsRunOptions;
 }
 
 export class InstanceProcess {

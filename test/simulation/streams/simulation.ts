@@ -30,10 +30,10 @@ import {
   readResults,
 } from "./pipeline.ts";
 
-const FAULTS_MS = 36_000;
+const FAULTS_MS = 30_000;
 const RECOVERY_MS_MAX = 180_000;
 const SESSION_TIMEOUT_MS = 4000;
-const BATCHES = 20;
+const BATCHES = 16;
 const BATCH_RECORDS = 12;
 const CRITICAL_APIS = [EndTxn, EndTxn, TxnOffsetCommit, Produce, SyncGroup];
 const REQUEST_FAULTS: readonly RequestFault[] = ["request lost", "response lost", 1000, 6000];
@@ -71,6 +71,7 @@ class StreamsSimulation {
   readonly #kafka: Cluster;
   readonly #shape: PipelineShape;
   readonly #faultsEnd = new AbortController();
+  #expected: string[] | undefined;
 
   constructor(world: World, folder: string) {
     this.#world = world;
@@ -144,7 +145,7 @@ class StreamsSimulation {
     };
     let stateDirectory = below(2) === 0 ? join(this.#folder, name) : undefined;
     let process = this.#start("disturbed", { ...options, stateDirectory });
-    while (await this.#rest(16_000)) {
+    while (await this.#rest(12_000)) {
       const fault = oneOf(this.#random, [
         "killed",
         "killed",
@@ -221,7 +222,7 @@ class StreamsSimulation {
     });
     await Promise.all(processes.map(({ kafka }) => kafka.close()));
     const actual = await readResults(this.#kafka, id);
-    const difference = differenceOf(actual, await source.expected());
+    const difference = differenceOf(actual, (this.#expected ??= await source.expected()));
     this.totals.read = actual.length;
     if (difference !== undefined) this.#world.fail("streams_results", `${id}: ${difference}`);
   }

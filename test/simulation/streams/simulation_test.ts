@@ -11,7 +11,6 @@ import { simulateStreams } from "./simulation.ts";
 const test = suite("simulation/streams");
 
 test("faults do not change an application's results", async () => {
-  // In this seed, a static member rejoins while its own TxnOffsetCommit is delayed.
   const { failure, faults, read } = await simulateStreams(17);
   assert.is(failure, undefined, failure?.message);
   assert.ok(faults > 10 && read > 100);

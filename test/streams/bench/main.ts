@@ -18,12 +18,13 @@ import { mavenClasses } from "../../harness/java/maven.ts";
 import { median } from "../../harness/statistics.ts";
 import { ensureTopics } from "../../harness/topics.ts";
 import { Verdicts } from "../../harness/verdicts.ts";
+import { lookupRate } from "./lookup.ts";
 
 const { values: flags } = parseArgs({
   options: {
     records: { type: "string", default: "10000000" },
     keys: { type: "string", default: "10000" },
-    only: { type: "string", default: "memory,disk,growth" },
+    only: { type: "string", default: "memory,disk,growth,backlog,lookup" },
   },
 });
 const records = Number(flags.records);
@@ -64,6 +65,7 @@ async function fill(name: string, keyOf: (i: number) => string, valueBytes: numb
 async function sample(
   [command = "", ...args]: readonly string[],
   workload: readonly string[],
+  total = records,
 ): Promise<CostSample[]> {
   const id = `bench-${runCount++}`;
   const all = [...args, nodes.addresses, id, ...workload, join(nodes.folder, id)];
@@ -80,7 +82,7 @@ async function sample(
         cpuMs: cpuMs(child.pid ?? 0),
         residentMb: Number(residentKb) / 1024,
       });
-      if (Number(line) >= records) return samples;
+      if (Number(line) >= total) return samples;
     }
     throw new Error(`${command} has exited early`);
   } finally {
@@ -102,6 +104,28 @@ function costOf(
     micros: (1000 * growthOf("cpuMs")) / growthOf("count"),
     mb: median(some.map((one) => one.residentMb)),
   };
+}
+
+/** One partition has 70 % of the records, so the other tasks would run far ahead in event time. */
+async function backlogPeakMb(total: number): Promise<number> {
+  const input = topic(`backlog-${total}`);
+  await ensureTopics(kafka.admin, [{ name: input.name, partitions: 4 }]);
+  await using producer = kafka.producer();
+  const [value, startMs] = [Buffer.alloc(100, "x"), Date.now() - total];
+  const recordOf = (i: number) => ({
+    key: `key-${i % 2000}`,
+    value,
+    timestamp: startMs + i,
+    partition: Math.max(0, (i % 10) - 6),
+  });
+  for (let first = 0; first < total; first += 10_000) {
+    await producer.sendAll(
+      input,
+      Array.from({ length: 10_000 }, (_, i) => recordOf(first + i)),
+    );
+  }
+  const samples = await sample(node, [input.name, "shuffle", "memory"], total);
+  return Math.max(...samples.map(({ residentMb }) => residentMb));
 }
 
 function judge(what: string, [value, base]: readonly [number, number], target: number): void {
@@ -145,7 +169,7 @@ if (storages.length > 0) {
       judge(
         `${workload}, ${storage}: CPU µs per record, ours / Kafka's`,
         [ours.micros, theirs.micros],
-        storage === "disk" ? 2 : 1,
+        1,
       );
       if (storage === "memory")
         judge(`${workload}, memory: resident MiB, ours / Kafka's`, [ours.mb, theirs.mb], 1 / 3);
@@ -158,5 +182,20 @@ if (parts.includes("growth")) {
   const [small, large] = [costOf(samples, 0.07, 0.1), costOf(samples, 0.9, 1)];
   console.log(`a new key on disk takes ${large.micros.toFixed(1)} CPU µs`);
   judge(`disk: resident MiB at ${records} keys / at a tenth`, [large.mb, small.mb], 1.2);
+}
+if (parts.includes("backlog")) {
+  const small = await backlogPeakMb(records / 10);
+  judge(
+    `peak resident MiB for a backlog of ${records} / of a tenth`,
+    [await backlogPeakMb(records), small],
+    1.2,
+  );
+}
+if (parts.includes("lookup")) {
+  const [serial, byKey] = [
+    await lookupRate(kafka, "partition", 200),
+    await lookupRate(kafka, "key", 20_000),
+  ];
+  judge("lookups per second, in the order of the partition / of keys", [serial, byKey], 1 / 20);
 }
 process.exitCode = verdicts.end();
