@@ -18,6 +18,7 @@ import { decodeInput } from "./engine/input.ts";
 import type { PlannedInput, PlannedSubtopology, ExecutionPlan } from "./engine/plan.ts";
 import { type ScanEntry, type ScanOptions, StateQuery } from "./engine/query.ts";
 import type { Operator, KeyedState } from "./engine/state.ts";
+import { KeyFormats } from "./engine/key_formats.ts";
 import type { TaskStep } from "./engine/step.ts";
 import { StreamTask } from "./engine/task.ts";
 import { WallClock } from "./engine/wall_clock.ts";
@@ -38,6 +39,7 @@ export interface TestDriverOptions {
 interface DrivenTask {
   readonly task: StreamTask;
   readonly subtopology: PlannedSubtopology;
+  readonly keys: KeyFormats;
   readonly unprocessed: ConsumerRecord[];
   lastRecordMs: number;
   /** The wall clock up to which stream time includes the idle time. */
@@ -78,7 +80,8 @@ export class TestDriver {
       const stores = new Map(subtopology.operators.map((one) => [one, new StorePartition()]));
       for (const [operator, store] of stores) this.#stores.set(operator, store);
       const task = new StreamTask({ ...shared, subtopology, stores });
-      return { task, subtopology, unprocessed: [], lastRecordMs: nowMs, advancedToMs: nowMs };
+      const keys = new KeyFormats();
+      return { task, subtopology, keys, unprocessed: [], lastRecordMs: nowMs, advancedToMs: nowMs };
     });
   }
 
@@ -168,6 +171,9 @@ export class TestDriver {
     for (let raw = unprocessed.shift(); raw !== undefined; raw = unprocessed.shift()) {
       const input = this.#plan.inputs.get(raw.topic) as PlannedInput;
       const record = await decodeInput(input, raw);
+      const isStateful = subtopology.operators.length > 0;
+      const conflict = isStateful && raw.key && driven.keys.observe(input, raw.key, record.key);
+      if (conflict) process.emitWarning(conflict, "OdradekWarning", "ODRADEK_KEY_MISMATCH");
       const time = input.advancesTime ? this.#wall.timeOf(record.timestamp) : -1;
       if (input.advancesTime) driven.lastRecordMs = driven.advancedToMs = this.#nowMs;
       await this.#step(task, task.recordStep(raw, record, this.#attempt), time);

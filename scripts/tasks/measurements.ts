@@ -48,6 +48,13 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--only growth --records 100000"], seconds: 10 },
   },
   {
+    name: "streams-state-cost",
+    purpose: "Measures writes to large lists and maps of @odradek/streams, and SQLite's size",
+    module: "test/streams/state_cost.ts",
+    smoke: { coveredBy: "packages/streams/state_test.ts" },
+    scheduled: [""],
+  },
+  {
     name: "idle-cost",
     purpose: "Measures the memory of idle partitions, connections and groups",
     module: "test/measure/idle_cost.ts",

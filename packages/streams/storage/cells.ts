@@ -27,13 +27,17 @@ export class RowCell implements RowId {
 /** The approximate memory of a cell, its entry and its index slots. */
 export const CELL_BYTES = 300;
 
+/** The sorted cells of a key. Short, non-empty pages limit the cost of an insertion. */
+type Pages = RowCell[][];
+const PAGE_CELLS_MAX = 256;
+
 export class Cells {
   sizeBytes = 0;
   /** Most keys have one row, for which an array would add memory and two cache misses. */
-  readonly #byKey = new Map<Binary, RowCell | RowCell[]>();
+  readonly #byKey = new Map<Binary, RowCell | Pages>();
   /** A write usually follows a read of the same row. */
   #lastKey: Binary | undefined;
-  #lastCells: RowCell | RowCell[] | undefined;
+  #lastCells: RowCell | Pages | undefined;
   /** A binary min-heap of the cells that have a due time. */
   readonly #heap: (RowCell & StateRow)[] = [];
 
@@ -47,37 +51,51 @@ export class Cells {
 
   find({ key, time, sequence }: RowId): RowCell | undefined {
     const cells = this.#get(key);
-    const cell = Array.isArray(cells) ? cells[lowerBound(cells, time, sequence)] : cells;
+    const page = Array.isArray(cells) ? cells[pageIndex(cells, time, sequence)] : undefined;
+    const cell = page ? page[lowerBound(page, time, sequence)] : (cells as RowCell | undefined);
     return cell?.time === time && cell.sequence === sequence ? cell : undefined;
   }
 
   /** The cells of a key from an id to a time, inclusive. Empty ones do not count for the limit. */
   range({ key, time, sequence }: RowId, to: number, limit: number): RowCell[] {
-    const cells = asArray(this.#get(key));
-    const start = lowerBound(cells, time, sequence);
-    let end = start;
-    for (let left = limit; left > 0 && end < cells.length; end++) {
-      const cell = cells[end] as RowCell;
-      if (cell.time > to) break;
-      if (cell.entry !== undefined) left--;
+    const pages = asPages(this.#get(key));
+    const found: RowCell[] = [];
+    for (
+      let index = pageIndex(pages, time, sequence), left = limit;
+      index < pages.length;
+      index++
+    ) {
+      const page = pages[index] as RowCell[];
+      for (let i = lowerBound(page, time, sequence); i < page.length; i++) {
+        const cell = page[i] as RowCell;
+        if (cell.time > to || left === 0) return found;
+        if (cell.entry !== undefined) left--;
+        found.push(cell);
+      }
     }
-    return cells.slice(start, end);
+    return found;
   }
 
   add(cell: RowCell): RowCell {
-    const cells = asArray(this.#get(cell.key));
-    cells.splice(lowerBound(cells, cell.time, cell.sequence), 0, cell);
-    this.#put(cell.key, cells);
+    const pages = asPages(this.#get(cell.key));
+    const index = pageIndex(pages, cell.time, cell.sequence);
+    const page = pages[index] as RowCell[];
+    page.splice(lowerBound(page, cell.time, cell.sequence), 0, cell);
+    if (page.length > PAGE_CELLS_MAX) pages.splice(index + 1, 0, page.splice(PAGE_CELLS_MAX / 2));
+    this.#put(cell.key, pages);
     this.sizeBytes += CELL_BYTES + cell.key.length;
     return cell;
   }
 
   /** Removes a cell that has no entry. */
   remove(cell: RowCell): void {
-    const cells = asArray(this.#get(cell.key));
-    if (cells[0] === cell) cells.shift();
-    else cells.splice(lowerBound(cells, cell.time, cell.sequence), 1);
-    this.#put(cell.key, cells);
+    const pages = asPages(this.#get(cell.key));
+    const index = pageIndex(pages, cell.time, cell.sequence);
+    const page = pages[index] as RowCell[];
+    if (page[0] === cell) page.shift();
+    else page.splice(lowerBound(page, cell.time, cell.sequence), 1);
+    if (page.length === 0 && pages.length > 1) pages.splice(index, 1);
+    this.#put(cell.key, pages);
     this.sizeBytes -= CELL_BYTES + cell.key.length;
   }
 
@@ -99,7 +117,7 @@ export class Cells {
   onlyPinned(): Cells {
     const kept = new Cells();
     for (const cells of this.#byKey.values()) {
-      for (const cell of asArray(cells)) {
+      for (const cell of Array.isArray(cells) ? cells.flat() : [cells]) {
         if (cell.pins === 0) continue;
         const { entry } = cell;
         cell.entry = undefined;
@@ -110,15 +128,16 @@ export class Cells {
     return kept;
   }
 
-  #get(key: Binary): RowCell | RowCell[] | undefined {
+  #get(key: Binary): RowCell | Pages | undefined {
     if (key !== this.#lastKey) this.#lastCells = this.#byKey.get(key);
     this.#lastKey = key;
     return this.#lastCells;
   }
 
-  #put(key: Binary, cells: RowCell[]): void {
+  #put(key: Binary, pages: Pages): void {
+    const first = pages[0] as RowCell[];
     this.#lastKey = key;
-    this.#lastCells = cells.length > 1 ? cells : cells[0];
+    this.#lastCells = pages.length > 1 || first.length > 1 ? pages : first[0];
     if (this.#lastCells === undefined) this.#byKey.delete(key);
     else this.#byKey.set(key, this.#lastCells);
   }
@@ -149,16 +168,30 @@ export class Cells {
   }
 }
 
-function asArray(cells: RowCell | RowCell[] = []): RowCell[] {
-  return Array.isArray(cells) ? cells : [cells];
+function asPages(cells: RowCell | Pages | undefined): Pages {
+  return Array.isArray(cells) ? cells : [cells === undefined ? [] : [cells]];
+}
+
+/** The first page that does not end before an id, or else the last one. */
+function pageIndex(pages: Pages, time: number, sequence: number): number {
+  let low = 0;
+  for (let high = pages.length - 1; low < high; ) {
+    const middle = (low + high) >> 1;
+    if (precedes(pages[middle]?.at(-1) as RowCell, time, sequence)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function precedes(cell: RowCell, time: number, sequence: number): boolean {
+  return cell.time < time || (cell.time === time && cell.sequence < sequence);
 }
 
 function lowerBound(cells: readonly RowCell[], time: number, sequence: number): number {
   let low = 0;
   for (let high = cells.length; low < high; ) {
     const middle = (low + high) >> 1;
-    const cell = cells[middle] as RowCell;
-    if (cell.time < time || (cell.time === time && cell.sequence < sequence)) low = middle + 1;
+    if (precedes(cells[middle] as RowCell, time, sequence)) low = middle + 1;
     else high = middle;
   }
   return low;

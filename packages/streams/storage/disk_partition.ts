@@ -34,9 +34,26 @@ export interface SqlAccess {
 
 type Columns = Record<string, unknown>;
 type Statements = Record<
-  "get" | "range" | "keys" | "due" | "put" | "delete" | "clear" | "checkpoint",
+  | "get"
+  | "range"
+  | "keys"
+  | "due"
+  | "put"
+  | "delete"
+  | "clear"
+  | "checkpoint"
+  | "anyTail"
+  | "putTail"
+  | "deleteTail"
+  | "clearTails",
   StatementSync
 >;
+
+/**
+ * A row of just over a third or half of a 4 KiB page wastes the rest. Such a value is split into a
+ * head, of which four fill a page, and a tail in a second table.
+ */
+const SPLIT = { bytesMin: 1200, bytesMax: 2900, headBytes: 900 };
 
 function prepare(sql: DatabaseSync, id: number): Statements {
   const table = `state${id}`;
@@ -45,29 +62,40 @@ function prepare(sql: DatabaseSync, id: number): Statements {
   const byId = `key = ${blob} AND time = ? AND sequence = ?`;
   const dueOrder = "due, key, time, sequence";
   const entry = "timestamp, due, fires, checksum, value";
+  const tails = `${table}_tails`;
+  const value = `iif(length(value) = ${SPLIT.headBytes},
+    CAST(value || ifnull((SELECT tail FROM ${tails} WHERE owner = id), '') AS BLOB), value)`;
+  const whole = `timestamp, due, fires, checksum, ${value} AS value`;
+  const owner = `(SELECT id FROM ${table} WHERE ${byId})`;
   // WITHOUT ROWID would give each value above a quarter of a page its own overflow page.
   sql.exec(`
     CREATE TABLE IF NOT EXISTS ${table} (
       key BLOB, time INTEGER, sequence INTEGER, timestamp INTEGER, due INTEGER, fires INTEGER,
-      checksum INTEGER, value BLOB, UNIQUE (key, time, sequence)
+      checksum INTEGER, value BLOB, id INTEGER PRIMARY KEY, UNIQUE (key, time, sequence)
     );
+    CREATE TABLE IF NOT EXISTS ${tails} (owner INTEGER PRIMARY KEY, tail BLOB);
     CREATE INDEX IF NOT EXISTS ${table}_due ON ${table} (${dueOrder}) WHERE due IS NOT NULL`);
   return {
-    get: sql.prepare(`SELECT ${entry} FROM ${table} WHERE ${byId}`),
+    get: sql.prepare(`SELECT ${whole} FROM ${table} WHERE ${byId}`),
     // With a bare parameter as its limit, SQLite would compile the statement for every call.
     range: sql.prepare(`
-      SELECT time, sequence, ${entry} FROM ${table}
+      SELECT time, sequence, ${whole} FROM ${table}
       WHERE key = ${blob} AND (time, sequence) >= (?, ?) AND time <= ?
       ORDER BY time, sequence LIMIT +?`),
     keys: sql.prepare(`SELECT DISTINCT key FROM ${table} WHERE key >= ${blob} ORDER BY 1 LIMIT ?`),
     due: sql.prepare(`
-      SELECT * FROM ${table} WHERE due IS NOT NULL AND (${dueOrder}) > (?, ${blob}, ?, ?)
+      SELECT key, time, sequence, ${whole} FROM ${table}
+      WHERE due IS NOT NULL AND (${dueOrder}) > (?, ${blob}, ?, ?)
       ORDER BY ${dueOrder} LIMIT ?`),
     put: sql.prepare(`
-      INSERT INTO ${table} VALUES (${blob}, ?, ?, ?, ?, ?, ?, ${blob})
+      INSERT INTO ${table} VALUES (${blob}, ?, ?, ?, ?, ?, ?, ${blob}, NULL)
       ON CONFLICT DO UPDATE SET (${entry}) = (${entry.replace(/\w+/g, "excluded.$&")})`),
     delete: sql.prepare(`DELETE FROM ${table} WHERE ${byId}`),
     clear: sql.prepare(`DELETE FROM ${table}`),
+    anyTail: sql.prepare(`SELECT 1 FROM ${tails} LIMIT 1`),
+    putTail: sql.prepare(`REPLACE INTO ${tails} VALUES (${owner}, ?)`),
+    deleteTail: sql.prepare(`DELETE FROM ${tails} WHERE owner = ${owner}`),
+    clearTails: sql.prepare(`DELETE FROM ${tails}`),
     checkpoint: sql.prepare(`
       UPDATE partitions SET (topicId, offset, currentAtMs, checksum) =
       (:topicId, :offset, :currentAtMs, :checksum) WHERE id = ${id}`),
@@ -119,18 +147,24 @@ export class DiskPartition {
   write(changes: RowChange[], checkpoint: StoreCheckpoint): void {
     const statements = this.#statements;
     this.#database.transaction(() => {
+      const hasTails = statements.anyTail.get() !== undefined;
       // In key order, each page of the index is written once.
       for (const change of changes.sort(compareIds)) {
         const { time, sequence, entry } = change;
         const key = toBytes(change.key);
+        const value = toBytes(entry?.value ?? "");
+        const isSplit = value.length >= SPLIT.bytesMin && value.length <= SPLIT.bytesMax;
+        if (hasTails && !isSplit) statements.deleteTail.run(key, time, sequence);
         if (entry === undefined) {
           statements.delete.run(key, time, sequence);
           continue;
         }
-        const { timestamp, fires, value } = entry;
+        const { timestamp, fires } = entry;
+        const head = isSplit ? value.subarray(0, SPLIT.headBytes) : value;
         const due = entry.due === NEVER ? null : entry.due;
         const checksum = checksumOf(change, entry);
-        statements.put.run(key, time, sequence, timestamp, due, +fires, checksum, toBytes(value));
+        statements.put.run(key, time, sequence, timestamp, due, +fires, checksum, head);
+        if (isSplit) statements.putTail.run(key, time, sequence, value.subarray(head.length));
       }
       statements.checkpoint.run({ ...checkpoint });
     });
@@ -139,6 +173,7 @@ export class DiskPartition {
   clear(checkpoint: StoreCheckpoint): void {
     this.#database.transaction(() => {
       this.#statements.clear.run();
+      this.#statements.clearTails.run();
       this.#statements.checkpoint.run({ ...checkpoint });
     });
   }

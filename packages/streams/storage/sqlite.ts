@@ -17,7 +17,6 @@ const SETUP = `
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   PRAGMA cache_size = -16384;
-  PRAGMA wal_autocheckpoint = 16384;
   PRAGMA journal_size_limit = 0;
   PRAGMA application_id = ${APPLICATION_ID};
   PRAGMA user_version = ${FORMAT_VERSIONS.sqlite};
@@ -29,6 +28,7 @@ const SETUP = `
 const DAMAGE_CODES = [1, 11, 19, 26];
 const MIGRATION_ROWS = 1000;
 const SHRINK_PAGES_MAX = 8192;
+const WAL_PAGES = { min: 1000, max: 16384 };
 
 /** The file is deleted when the database closes, so a new instance rebuilds it. */
 export class DamagedDatabase extends Fault {}
@@ -100,14 +100,16 @@ export class StateDatabase implements SqlAccess {
   drop(name: string): void {
     this.transaction((sql) => {
       const deleted = sql.prepare("DELETE FROM partitions WHERE name = ? RETURNING id").all(name);
-      for (const { id } of deleted) sql.exec(`DROP TABLE state${id}`);
+      for (const { id } of deleted) sql.exec(`DROP TABLE state${id}; DROP TABLE state${id}_tails`);
     });
   }
 
-  /** Returns free pages to the file system, if they are more than a tenth of the file. */
+  /** Limits the write-ahead log and the free pages to about a tenth of the file each. */
   shrink(): void {
-    const free = Number(this.#value("PRAGMA freelist_count"));
-    if (free * 10 <= Number(this.#value("PRAGMA page_count"))) return;
+    const tenth = Math.ceil(Number(this.#value("PRAGMA page_count")) / 10);
+    const walPages = Math.min(Math.max(tenth, WAL_PAGES.min), WAL_PAGES.max);
+    this.#value(`PRAGMA wal_autocheckpoint = ${walPages}`);
+    if (Number(this.#value("PRAGMA freelist_count")) <= tenth) return;
     this.use((sql) =>
       sql.exec(`PRAGMA incremental_vacuum(${SHRINK_PAGES_MAX}); PRAGMA wal_checkpoint(TRUNCATE)`),
     );

@@ -39,7 +39,7 @@ function compareWithModel(store: StorePartition, seed: number): void {
     const choice = below(20);
     if (choice < 10) {
       const entry = {
-        value: KEYS[below(KEYS.length)] ?? "",
+        value: (KEYS[below(KEYS.length)] ?? "").repeat([1, 900, 2000][below(3)] ?? 1),
         timestamp: i,
         due: below(20) || NEVER,
         fires: i % 2 === 0,
@@ -107,6 +107,22 @@ test("due rows come from the disk in order, a page at a time", () => {
   }
   assert.is(store.firstDue(1), undefined);
   database.close();
+});
+
+test("the rows of a large key stay in order", () => {
+  const store = new StorePartition();
+  const entry = { value: "", timestamp: 0, due: NEVER, fires: false };
+  const times = Array.from({ length: 2000 }, (_, i) => (i * 7919) % 2000);
+  const isKept = (time: number): boolean => time % 900 > 600;
+  for (const time of times) store.restore({ key: "k", time, sequence: 0, entry });
+  for (const time of times.filter((one) => !isKept(one))) {
+    store.restore({ key: "k", time, sequence: 0, entry: undefined });
+  }
+  const expected = times.filter((time) => isKept(time) && time >= 700).sort((a, b) => a - b);
+  assert.equal(
+    store.range("k", 700, NEVER).map(({ time }) => time),
+    expected,
+  );
 });
 
 test("a database keeps only committed rows, and reports a second user or damage", () => {
