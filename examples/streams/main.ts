@@ -1,7 +1,15 @@
 // Sums the orders of each country every 2 s: a table lookup, a repartition and a window.
 
 import { connect, json, text, topic } from "@odradek/client";
-import { aggregate, localTable, repartition, streams, topology, tumbling } from "@odradek/streams";
+import {
+  aggregate,
+  aggregates,
+  localTable,
+  repartition,
+  streams,
+  topology,
+  tumbling,
+} from "@odradek/streams";
 
 // Both inputs have the customer as their key.
 const customers = topic("customer-countries", { value: text });
@@ -12,9 +20,7 @@ const country = localTable(customers);
 const byCountry = repartition("by-country", { value: json<number>() });
 const sums = aggregate("sums", {
   window: tumbling({ sizeMs: 2000, graceMs: 1000 }),
-  value: json<number>(),
-  initial: () => 0,
-  add: (sum, cents: number) => sum + cents,
+  ...aggregates.sum,
   onClose: ({ key, start, value }, { send }) =>
     send(revenue, { key, value: { start, cents: value } }),
 });

@@ -221,6 +221,14 @@ export const FAULT_TASKS: readonly Task[] = [
     scheduled: ["", "--of kafka"],
   },
   {
+    name: "streams-upgrade",
+    purpose: "Rolls a streams application from another checkout's library to this one, and back",
+    module: "test/streams/upgrade.ts",
+    usage: "[--from CHECKOUT]",
+    smoke: { coveredBy: "test/released/streams_test.ts" },
+    scheduled: [""],
+  },
+  {
     name: "streams-oracle",
     purpose: "Compares the windows and joins of @odradek/streams with those of Kafka Streams",
     module: "test/streams/oracle/main.ts",

@@ -3,12 +3,15 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { json, type TypedRecord, text, topic } from "@odradek/client";
+import { type ConsumerRecord, json, type TypedRecord, text, topic } from "@odradek/client";
 import {
+  repartition,
+  type StreamHandler,
   type StreamsOptions,
   type StreamsRunOptions,
   store,
   type StreamTopology,
+  type TopologyOptions,
   topology,
 } from "@odradek/streams";
 import { LETTERS, Scenario } from "../simulation/client/consumer_protocol/scenario.ts";
@@ -21,15 +24,27 @@ export const CHANGELOG = "app-count-changelog";
 /** Keys of partitions 0 and 1. */
 export const [A, D] = ["a", "d"];
 
-export const COUNTING: StreamTopology = topology("app").on(
-  INPUT,
-  { count: COUNT },
-  ({ key, value }, { state, send }) => {
-    if (value === null) return state.count.delete();
-    state.count.set((state.count.get() ?? 0) + 1);
-    send(OUTPUT, { key, value: `${key}${state.count.get()}` });
-  },
-);
+type CountHandler = StreamHandler<ConsumerRecord<string, string>, { count: typeof COUNT }>;
+
+const count: CountHandler = ({ key, value }, { state, send }) => {
+  if (value === null) return state.count.delete();
+  state.count.set((state.count.get() ?? 0) + 1);
+  send(OUTPUT, { key, value: `${key}${state.count.get()}` });
+};
+
+export function counting(options?: TopologyOptions): StreamTopology {
+  return topology("app", options).on(INPUT, { count: COUNT }, count);
+}
+
+export const COUNTING: StreamTopology = counting();
+
+/** Like `counting`, with a repartition before the store. */
+export function rerouted(options?: TopologyOptions, handler = count): StreamTopology {
+  const again = repartition("again", { value: text });
+  return topology("app", options)
+    .on(INPUT, {}, (record, { send }) => send(again, record))
+    .on(again, { count: COUNT }, handler);
+}
 
 export interface StartOptions extends StreamsOptions {
   readonly topology?: StreamTopology;
@@ -124,6 +139,17 @@ export class StreamsFixture {
     await this.write(keys);
     await (await this.running(options)).kafka.close();
   }
+}
+
+/** The counts of an instance, after it has had the time to process its input. */
+export async function countsOf(
+  { scenario }: StreamsFixture,
+  { instance }: InstanceProcess,
+): Promise<Record<string, number>> {
+  await scenario.sleep(3000);
+  return Object.fromEntries(
+    await Array.fromAsync(instance.scan(COUNT), ({ key, value }) => [key, value]),
+  );
 }
 
 export function metricOf({ kafka }: InstanceProcess, name: string): number | undefined {

@@ -10,7 +10,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { textOf } from "../harness/commands.ts";
 import { until } from "../harness/wait.ts";
-import { COUNTING, INPUT, OUTPUT } from "./fixture.ts";
+import { CHANGELOG, COUNTING, INPUT, OUTPUT } from "./fixture.ts";
 
 const test = suite("streams/reset");
 
@@ -55,5 +55,17 @@ test("streams-application-reset starts an application over, whose output continu
     );
     assert.ok(warnings.includes("ODRADEK_STATE_DISCARDED"));
   }));
+
+test("dead-letters resend skips the letter of a callback", async () => {
+  await using broker = await startBroker({ topics: ["dead", CHANGELOG] });
+  await using kafka = connect(broker.address);
+  const headers = Object.entries({ topic: CHANGELOG, partition: "0", offset: "-1" }).map(
+    ([name, value]) => ({ key: `__dlq.errors.${name}`, value }),
+  );
+  await kafka.producer().send({ topic: "dead", key: "a", value: "1", headers });
+  const command = `dead-letters resend --topic dead --execute --bootstrap-server ${broker.address}`;
+  assert.match(await textOf(...command.split(" ")), "Skipping 1 failed callback");
+  assert.equal(await broker.records(CHANGELOG), []);
+});
 
 test.run();

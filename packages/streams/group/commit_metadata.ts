@@ -67,8 +67,10 @@ export function commitsOf(offsets: readonly CommittedOffset[]): CommitMetadata[]
   return offsets.flatMap((offset) => commitOf(offset) ?? []);
 }
 
+/** The event-time progress of an input, unless a tool has moved its offset since. */
 export function timeOf(offset: CommittedOffset): unknown {
-  return offset.metadata.startsWith(PREFIX) ? commitOf(offset)?.time : undefined;
+  const { time, position = offset.offset } = commitOf(offset) ?? {};
+  return position === offset.offset ? time : undefined;
 }
 
 /** By name. The inputs of a task have different commits after its topology has changed. */

@@ -165,9 +165,10 @@ function conclude(
     .map(([name]) => name)
     .filter((name) => !plan.operators.some((operator) => operator.name === name));
   if (missing.length > 0) reportMismatch(context, "other_version", missingStateText(plan, missing));
-  const dormant = latestOf(commits.flatMap((commit) => commit.dormant ?? []));
-  for (const { operator, topic, partition } of stores) {
-    if (!dormant.has(operator.name)) continue;
+  const committed = latestOf(commits.flatMap((commit) => commit.stores));
+  const added = stores.filter(({ operator }) => !committed.has(operator.name));
+  for (const { store, topic, partition } of commits.length > 0 ? added : []) {
+    if (store.checkpoint.checksum === 0) continue;
     const what = `${topic}-${partition} lacks the records that a version without it has processed`;
     reportMismatch(context, "other_version", `${what}. To start empty, give the state a new name`);
   }
@@ -175,13 +176,14 @@ function conclude(
     const { position, origin } = commitOf(offset) ?? {};
     return position !== offset.offset || origin !== layout.topics.get(offset.topic)?.origin;
   });
+  const hasOtherStores = added.length > 0 || committed.size !== stores.length;
   const start = { offset: 0, leaderEpoch: -1, metadata: "" };
   const isNew = spec.isAdded && offsets.length === 0;
   return {
     offsets: isNew ? spec.inputs.map((input) => ({ ...input, ...start })) : offsets,
     history,
     repairs,
-    mustCommit: isNew || isOutdated || repairs.size > 0,
+    mustCommit: isNew || isOutdated || hasOtherStores || repairs.size > 0,
   };
 }
 

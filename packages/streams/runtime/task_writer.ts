@@ -145,7 +145,7 @@ export class TaskWriter {
         const ends = (task.history.sent[topic] ??= []);
         for (const sent of [await sending].flat()) {
           const end = sent.offset + ("count" in sent ? sent.count : 1);
-          ends[sent.partition] = Math.max(end, ends[sent.partition] ?? 0);
+          if (sent.offset >= 0) ends[sent.partition] = end;
         }
       });
   }

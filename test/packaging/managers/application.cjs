@@ -5,7 +5,7 @@ const assert = require("node:assert/strict");
 module.exports = async function run(load) {
   const { connect, Fault, SchemaMismatch, text, topic } = await load("@odradek/client");
   const { jsonSchema, schemaRegistry } = await load("@odradek/serdes");
-  const { streams, topology } = await load("@odradek/streams");
+  const { mapStore, streams, topology } = await load("@odradek/streams");
   const { startBroker } = await load("@odradek/testing");
   assert.equal(typeof (await load("@odradek/kafkajs")).Kafka, "function");
   assert.throws(() => schemaRegistry("no URL"), Fault);
@@ -20,11 +20,14 @@ module.exports = async function run(load) {
   await kafka.producer({ compression: "lz4" }).send(input, { key: "a", value: 21 });
 
   const { promise: handled, resolve } = Promise.withResolvers();
-  const doubling = topology("doubling").on(input, {}, (record, { send }) => {
+  const seen = mapStore("seen");
+  const doubling = topology("doubling").on(input, { seen }, (record, { state, send }) => {
+    // Under Jest, the clone has the classes of another realm.
+    state.seen.set("at", [structuredClone({ at: new Date(record.value) }), Buffer.of(1)]);
     send(output, { value: `${record.value * 2}` });
-    resolve(record.value);
+    resolve(state.seen.get("at")[0].at.getTime());
   });
-  const application = streams(kafka, doubling);
+  const application = streams(kafka, doubling, { stateDirectory: "state" });
   const running = application.run();
   assert.equal(await Promise.race([handled, running]), 21);
   await application.close();
