@@ -52,6 +52,10 @@ async function chaos(options: Options): Promise<number> {
   const { addresses } = nodes;
   await using history = new HistoryRecorder(options.history ?? `${nodes.folder}/history.jsonl`);
   const timeline = new Timeline();
+  // Clients are expected to warn during a fault. The summary counts the warnings by code.
+  process.removeAllListeners("warning").on("warning", (warning: Error & { code?: string }) => {
+    timeline.failed("warning", new Error(warning.code ?? warning.message));
+  });
   await using cluster = patiently(addresses);
   const admin = new Admin(cluster);
   await createTopic(admin, TARGET);

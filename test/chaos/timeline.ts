@@ -31,19 +31,31 @@ export class Timeline {
   readonly #acknowledged: Acknowledgement[] = [];
   /** How often. None of them is a problem by itself. */
   readonly errors = new Map<string, number>();
+  readonly #now: () => number;
+
+  constructor(now: () => number = Date.now) {
+    this.#now = now;
+  }
 
   get acknowledgedCount(): number {
     return this.#acknowledged.length;
   }
 
   acknowledged(sentAt: number, partition = 0): void {
-    const at = Date.now();
+    const at = this.#now();
     this.#acknowledged.push({ at, waitMs: at - sentAt, partition });
   }
 
   failed(what: string, { message }: Error): void {
     const name = `${what}: ${message}`;
     this.errors.set(name, (this.errors.get(name) ?? 0) + 1);
+  }
+
+  /** The acknowledgements of the records that were sent in a span, in order of arrival. */
+  sentIn({ from, until }: Span): Acknowledgement[] {
+    return this.#acknowledged.filter(({ at, waitMs }) =>
+      at - waitMs >= from && at - waitMs < until
+    );
   }
 
   countIn(span: Span): number {

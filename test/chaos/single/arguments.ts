@@ -24,7 +24,7 @@ export const USAGE = `Usage: node scripts/chaos/run_all.ts [FAULT â€¦] [OPTION â
   --seconds N                  how long a fault lasts
   --seed N                     whom it hurts
   --on processes|compose       six processes, or docker-compose.yml's containers
-  --report FOLDER              outcomes, pictures of latencies, logs
+  --report FOLDER              outcomes, latency charts, logs of nodes and clients
   --grafana http://USER:PASSWORD@HOST:3000     marks the faults in the dashboards
   --acks 1 --replicas 2 --unclean              a cluster that may lose records: see what it costs
 

@@ -1,7 +1,7 @@
 // One fault after the other, each on a cluster of its own: see `USAGE`. Ends with 1 if a verdict is
 // bad.
 
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Fault } from "@odradek/base";
@@ -16,45 +16,51 @@ import type { Logs, Options } from "./stages.ts";
 const ONE = fileURLToPath(new URL("one.ts", import.meta.url));
 const PROBLEMS_SHOWN = 10;
 
-async function main({ faults, options, report, grafana }: Asked): Promise<number> {
+async function main({ faults, options, report: named, grafana }: Asked): Promise<number> {
   const began = performance.now();
-  const folder = await temporaryFolder("chaos");
+  const report = named ?? await temporaryFolder("chaos-report");
   const outcomes: Outcome[] = [];
-  if (report !== undefined) await mkdir(report, { recursive: true });
+  await mkdir(report, { recursive: true });
   console.log(headLine());
   for (const fault of faults) {
-    const seen = await see(fault, options, join(folder, `${fault}.json`));
+    const seen = await see(fault, options, report);
     if (seen === undefined) {
-      console.log(`${fault}: could not be gone through`);
+      console.log(`${fault}: the run failed before its verdict`);
       continue;
     }
     const { outcome, logs } = seen;
     outcomes.push(outcome);
     console.log(lineFor(outcome));
     for (const problem of outcome.problems.slice(0, PROBLEMS_SHOWN)) console.log(`  ${problem}`);
-    if (report !== undefined) await writePictures(report, outcome, logs);
+    if (outcome.problems.length > 0 && outcome.loadPerCore > 1) {
+      console.log(`  the load average was ${outcome.loadPerCore} per core, which lengthens waits`);
+    }
+    await writePictures(report, outcome, logs);
+    await writeFile(join(report, "outcomes.json"), `${JSON.stringify(outcomes, undefined, 2)}\n`);
     if (grafana !== undefined) await annotate(grafana, outcome);
-  }
-  await removeFolder(folder);
-  if (report !== undefined) {
-    const text = `${JSON.stringify(outcomes, undefined, 2)}\n`;
-    await writeFile(join(report, "outcomes.json"), text);
   }
   const good = outcomes.filter(({ problems }) => problems.length === 0).length;
   const minutes = ((performance.now() - began) / 60_000).toFixed(1);
   console.log(`${good} of ${faults.length} verdicts are good, after ${minutes} minutes`);
-  return good === faults.length ? 0 : 1;
+  const isGood = good === faults.length;
+  if (isGood && named === undefined) await removeFolder(report);
+  else console.log(`The report, with the logs of nodes and clients, is in ${report}`);
+  return isGood ? 0 : 1;
 }
 
 /** Undefined if it did not come to its end; it has said why. */
 async function see(
   fault: string,
   options: Options,
-  file: string,
+  report: string,
 ): Promise<{ readonly outcome: Outcome; readonly logs: Logs } | undefined> {
-  const args = [ONE, fault, JSON.stringify(options), file];
+  const file = join(report, `${fault}.tmp`);
+  const args = [ONE, fault, JSON.stringify(options), file, join(report, `${fault}-clients.log`)];
   const code = await again(args, { isApart: options.on === "processes" });
-  return code === 0 ? JSON.parse(await readFile(file, "utf8")) : undefined;
+  if (code !== 0) return undefined;
+  const text = await readFile(file, "utf8");
+  await rm(file);
+  return JSON.parse(text);
 }
 
 async function writePictures(report: string, outcome: Outcome, logs: Logs): Promise<void> {

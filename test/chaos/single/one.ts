@@ -1,12 +1,17 @@
-// one NAME OPTIONS FILE: a fault gone through in a process of its own, which may have a network of
-// its own. Its outcome is written to a file, as JSON, with what the nodes have logged.
+// one NAME OPTIONS FILE CLIENT_LOG: runs one fault in its own process, which may have its own
+// network. Writes the outcome to FILE as JSON, with the logs of the nodes.
 
-import { writeFile } from "node:fs/promises";
+import { appendFileSync, writeFileSync } from "node:fs";
 import { FAULTS } from "./faults/mod.ts";
 import type { Fault } from "./fault.ts";
 import { goThrough, type Options } from "./stages.ts";
 
-const [name = "", options = "{}", file = ""] = process.argv.slice(2);
+const [name = "", options = "{}", file = "", clientLog = ""] = process.argv.slice(2);
+// Clients are expected to warn during a fault. Node's own listener would print into the table.
+writeFileSync(clientLog, "");
+process.removeAllListeners("warning").on("warning", (warning) => {
+  appendFileSync(clientLog, `${new Date().toISOString()} ${warning}\n`);
+});
 const seen = await goThrough(name, FAULTS[name] as Fault, JSON.parse(options) as Options);
-await writeFile(file, JSON.stringify(seen));
+writeFileSync(file, JSON.stringify(seen));
 process.exit(0);

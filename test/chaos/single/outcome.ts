@@ -1,8 +1,9 @@
 // What came of one fault, and how a terminal has it: a line each, below one head.
 
 import type { Slice } from "../timeline.ts";
+import type { Timing } from "./timing.ts";
 
-export interface Outcome {
+export interface Outcome extends Omit<Timing, "missedTargets"> {
   readonly fault: string;
   readonly on: string;
   readonly seed: number;
@@ -15,12 +16,10 @@ export interface Outcome {
   readonly healMs: number;
   readonly endMs: number;
   readonly acknowledged: number;
-  /** Of the partition that was without an acknowledgement for longest. */
-  readonly unavailableMs: number;
+  /** The machine's load average over the last minute of the run, per core. */
+  readonly loadPerCore: number;
   /** How often clients were told each. */
   readonly errors: Readonly<Record<string, number>>;
-  /** Until a record was acknowledged. */
-  readonly p99Ms: { readonly before: number; readonly during: number; readonly after: number };
   /** Empty: all is well. */
   readonly problems: readonly string[];
   readonly slices: readonly Slice[];

@@ -26,6 +26,8 @@ const OUTCOME: Outcome = {
   endMs: 45_000,
   acknowledged: 9000,
   unavailableMs: 350,
+  longestWaitMs: 400,
+  loadPerCore: 0.5,
   errors: { "send: gone": 2, "commit: <late>": 1 },
   p99Ms: { before: 4, during: 120, after: 5 },
   problems: [],

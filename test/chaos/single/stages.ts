@@ -1,6 +1,7 @@
 // One fault, from a cluster that is made for it to the check of what its clients were told:
 // warm-up, steady, fault, impact, heal, recovery, check.
 
+import { availableParallelism, loadavg } from "node:os";
 import { seededRandom } from "@odradek/base";
 import { Admin, Consumer, unwrap } from "@odradek/client";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
@@ -19,6 +20,7 @@ import { RackedContainers } from "./clusters/racked_containers.ts";
 import { startRackedProcesses } from "./clusters/racked_processes.ts";
 import type { Fault, Scene, Wound } from "./fault.ts";
 import type { Outcome } from "./outcome.ts";
+import { type Moments, timingOf } from "./timing.ts";
 
 /** Of each node, by its id: what it has logged. */
 export type Logs = Readonly<Record<string, string>>;
@@ -43,18 +45,6 @@ const LAYOUT = { partitions: 6, group: "chaos-group" } as const;
 const LOAD = { producers: 2, members: 2, recordsPerSecond: 100 } as const;
 const IN_SYNC_MS_MAX = 60_000;
 const SLICE_MS = 250;
-/** Progress while it hurts, unless nobody can serve. */
-const ACKNOWLEDGED_MIN = 100;
-
-interface Moments {
-  readonly began: number;
-  readonly steady: number;
-  readonly fault: number;
-  readonly heal: number;
-  readonly healed: number;
-  readonly inSync: number;
-  readonly end: number;
-}
 
 interface Suffered {
   readonly what: string;
@@ -84,6 +74,7 @@ export async function goThrough(
   const durationMs = seconds.impact * 1000;
   const scene = { cluster, admin, topic, random: seededRandom(seed), durationMs };
   const { what, at, problems } = await suffer(fault, scene, options);
+  const loadPerCore = Number(((loadavg()[0] ?? 0) / availableParallelism()).toFixed(1));
   await workload.stopWriting();
   await untilRead(admin, workload, target);
   await workload.stopReading();
@@ -91,8 +82,9 @@ export async function goThrough(
   problems.push(...await problemsOf(history), ...await differences(cluster, topic));
   unwrap((await admin.deleteTopics([topic])).get(topic));
   await removeFolder(folder);
-  const seen = figuresOf(timeline, fault, at);
-  problems.push(...slowness(fault, seen, timeline.countIn({ from: at.fault, until: at.healed })));
+  const { missedTargets, ...timing } = timingOf(timeline, fault, at);
+  problems.push(...missedTargets.filter((missed) => !passesTarget(missed, false)));
+  const seen = { ...timing, loadPerCore, ...figuresOf(timeline, at) };
   const logs: Record<string, string> = {};
   for (const id of NODES) logs[id] = await cluster.outputOf(id);
   return { outcome: { fault: name, on: options.on, seed, what, problems, ...seen }, logs };
@@ -123,14 +115,12 @@ async function suffer(
   const { admin, topic } = scene;
   problems.push(...await untilInSync(admin, { topic, replicas, msMax: IN_SYNC_MS_MAX }));
   const inSync = Date.now();
-  await pause(healed + seconds.recovery * 1000 - Date.now());
+  await pause(seconds.recovery * 1000);
   const at = { began, steady, fault: faultAt, heal, healed, inSync, end: Date.now() };
   return { what: wound.what, at, problems };
 }
 
-function figuresOf(timeline: Timeline, fault: Fault, at: Moments) {
-  const p99 = (from: number, until: number): number => timeline.waitMs(0.99, { from, until });
-  const servedFrom = fault.countedFrom === "heal" ? at.heal : at.fault;
+function figuresOf(timeline: Timeline, at: Moments) {
   return {
     beganAt: at.began,
     steadyMs: at.steady - at.began,
@@ -138,13 +128,7 @@ function figuresOf(timeline: Timeline, fault: Fault, at: Moments) {
     healMs: at.heal - at.began,
     endMs: at.end - at.began,
     acknowledged: timeline.acknowledgedCount,
-    unavailableMs: timeline.unavailableMs({ from: servedFrom, until: at.end }, at.fault),
     errors: Object.fromEntries(timeline.errors),
-    p99Ms: {
-      before: p99(at.steady, at.fault),
-      during: p99(at.fault, at.healed),
-      after: p99(at.inSync, at.end),
-    },
     slices: timeline.slices({ from: at.began, until: at.end }, SLICE_MS),
   };
 }
@@ -182,19 +166,4 @@ async function differences({ addresses }: RackedCluster, topic: string): Promise
   const own = lines.split("\n").filter((line) => line.startsWith(`${topic}-`));
   if (own.length < LAYOUT.partitions) return [`replicas verify says: ${lines}`];
   return own.filter((line) => !/ (are|is) the same, /.test(line));
-}
-
-function slowness(
-  { unavailableMsMax, countedFrom }: Fault,
-  { unavailableMs }: Pick<Outcome, "unavailableMs">,
-  acknowledged: number,
-): string[] {
-  return [
-    ...unavailableMs > unavailableMsMax
-      ? [`a partition took nothing for ${unavailableMs} ms, ${unavailableMsMax} at most`]
-      : [],
-    ...countedFrom === undefined && acknowledged < ACKNOWLEDGED_MIN
-      ? [`${acknowledged} records were acknowledged meanwhile, ${ACKNOWLEDGED_MIN} at least`]
-      : [],
-  ].filter((missed) => !passesTarget(missed, false));
 }
