@@ -1,5 +1,5 @@
-# An Odradek node, with the conventions of the apache/kafka image: KAFKA_* variables, CLUSTER_ID,
-# /mnt/shared/config/server.properties, the tools in /opt/kafka/bin, the data in /var/lib/kafka/data.
+# An Odradek node that can replace apache/kafka, cp-kafka and bitnami/kafka: see
+# docs/deploy/replace_image.md.
 
 FROM node:26-bookworm-slim AS build
 WORKDIR /build
@@ -16,8 +16,11 @@ RUN mkdir -p /opt/kafka/bin && \
     done
 
 FROM node:26-bookworm-slim AS runtime
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libgssapi-krb5-2 && \
-    rm -rf /var/lib/apt/lists/*
+# Health checks use nc. /bin/sh becomes bash, as in cp-kafka: dash would drop variables with a hyphen
+# in their name, such as those for SCRAM-SHA-512.
+RUN apt-get update -qq && \
+    apt-get install -y -qq --no-install-recommends libgssapi-krb5-2 netcat-openbsd && \
+    rm -rf /var/lib/apt/lists/* && ln -sf bash /bin/sh
 
 FROM runtime
 COPY --from=build /build/node_modules /opt/odradek/node_modules
@@ -27,18 +30,16 @@ COPY --from=build /opt/kafka/bin /opt/kafka/bin
 COPY docker /etc/kafka/docker
 # The start script and probes that the Strimzi operator runs.
 COPY docker/strimzi /opt/kafka
-ENV PATH=/opt/kafka/bin:$PATH NODE_COMPILE_CACHE=/opt/odradek/cache
+ENV PATH=/opt/kafka/bin:$PATH NODE_COMPILE_CACHE=/opt/odradek/cache ODRADEK_START_DIR=/var/lib/kafka
 # The replay cache of Kerberos. This directory is writable even on a read-only file system.
 ENV KRB5RCACHEDIR=/dev/shm
-RUN mkdir -p /var/lib/kafka/data /mnt/shared/config /opt/odradek/cache /etc/kafka/secrets && \
-    chown 1000:1000 /var/lib/kafka/data /opt/odradek/cache /etc/kafka/secrets
+RUN /etc/kafka/docker/install
 # Mount points of docker-compose.secure.yml: a new volume takes the owner of its mount point.
 RUN for name in controller-1 controller-2 controller-3 broker-1 broker-2 broker-3 \
         node-1 node-2 node-3 prometheus; do \
       mkdir -p /etc/kafka/volumes/$name && chown 1000:1000 /etc/kafka/volumes/$name; \
     done
 USER 1000:1000
-WORKDIR /var/lib/kafka
 # Fills the compile cache, so that starts are fast even on a read-only file system.
 RUN /etc/kafka/docker/warm
 VOLUME /var/lib/kafka/data

@@ -1,51 +1,203 @@
-// What the container starts, by the variables that it is given.
+// What the container starts, by its variables and mounted files.
 
-import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startInContainer } from "./launcher/container.mjs";
+import { readSettings } from "./launcher/settings.mjs";
 
 const test = suite("container");
 
+type Texts = Readonly<Record<string, string>>;
+
 const SINGLE_NODE = ["/etc/kafka/docker/server.properties"];
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
+const OWN = "/var/lib/kafka/data";
+const CONFIG = "/bitnami/kafka/config";
 const NODE = { KAFKA_NODE_ID: "1", KAFKA_PROCESS_ROLES: "broker,controller" };
 
-test("startInContainer takes the single node where no variable says who the node is", () => {
-  const told = [
+/** Plans a start in a root directory with these files. `~` in an input stands for that root. */
+function plan(variables: Texts, files: Texts = {}, given: readonly string[] = []) {
+  const root = mkdtempSync(join(tmpdir(), "odradek-container-"));
+  const replace = <T>(value: T, from: string, to: string): T =>
+    JSON.parse(JSON.stringify(value).replaceAll(from, to));
+  try {
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(root, path)), { recursive: true });
+      writeFileSync(join(root, path), text);
+    }
+    const start = startInContainer(
+      replace([...given], "~", root),
+      replace(variables, "~", root),
+      root,
+    );
+    const values = Object.fromEntries(readSettings(start.args, start.env).values);
+    return replace({ ...start, values }, root, "");
+  } catch (error) {
+    throw new Error(String(error).replaceAll(root, ""));
+  } finally {
+    rmSync(root, { recursive: true });
+  }
+}
+
+function formatted(...dirs: readonly string[]): Texts {
+  return Object.fromEntries(dirs.map((dir) => [`${dir}/meta.properties`, ""]));
+}
+
+function bitnami(protocol: string, more: Texts = {}): Texts {
+  const protocols = `PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,${protocol}:${protocol}`;
+  return {
+    ...NODE,
+    KAFKA_CFG_LISTENERS: `PLAINTEXT://a:9092,CONTROLLER://:9093,${protocol}://a:9094`,
+    KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: protocols,
+    KAFKA_CFG_CONTROLLER_LISTENER_NAMES: "CONTROLLER",
+    KAFKA_CFG_CONTROLLER_QUORUM_VOTERS: "1@a:9093",
+    ...more,
+  };
+}
+
+test("startInContainer takes the single node unless a variable identifies the node", () => {
+  const others: Texts[] = [
     {},
     { KAFKA_HEAP_OPTS: "-Xmx1g" },
     { KAFKA_HOME: "/opt/kafka" },
     { KAFKA_SERVICE_HOST: "10.0.0.1" },
     { KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka:9092" },
   ];
-  for (const env of told) assert.equal(startInContainer([], env).args, SINGLE_NODE);
+  for (const env of others) assert.equal(plan(env).args, SINGLE_NODE);
   const overrides = ["--override", "num.partitions=3"];
-  assert.equal(startInContainer(overrides, {}).args, [...SINGLE_NODE, ...overrides]);
+  assert.equal(plan({}, {}, overrides).args, [...SINGLE_NODE, ...overrides]);
+  assert.equal(plan({}, {}, ["KAFKA_NODE_ID=1"]).args, []);
 });
 
-test("startInContainer puts the data of a node of the environment in the volume", () => {
-  const { args, env } = startInContainer([], NODE);
-  assert.equal(args, []);
-  assert.equal(env, { KAFKA_LOG_DIRS: "/var/lib/kafka/data", CLUSTER_ID });
-  const elsewhere = startInContainer([], { ...NODE, KAFKA_CFG_LOG_DIR: "/bitnami/kafka" });
-  assert.equal(elsewhere.env, { CLUSTER_ID });
+test("startInContainer stores data in the image's volume by default", () => {
+  for (const env of [NODE, { ...NODE, KAFKA_LOG_DIRS: "" }]) {
+    assert.equal(plan(env).args, []);
+    assert.equal(plan(env).env, { ...NODE, KAFKA_LOG_DIRS: OWN, CLUSTER_ID });
+  }
+  const elsewhere = plan({ ...NODE, KAFKA_CFG_LOG_DIR: "~/logs" });
+  assert.equal(elsewhere.env, { ...NODE, KAFKA_CFG_LOG_DIR: "/logs", CLUSTER_ID });
 });
 
-test("startInContainer gives the image's cluster id to new nodes alone", () =>
-  inTemporaryDirectory(async (folder) => {
-    const own = { ...NODE, KAFKA_LOG_DIRS: `/none,${folder}` };
-    assert.equal(startInContainer([], own).env, { CLUSTER_ID });
-    for (const name of ["CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"]) {
-      assert.equal(startInContainer([], { ...own, [name]: "other" }).env, {});
-    }
-    const properties = join(folder, "server.properties");
-    await writeFile(properties, "cluster.id=other\n");
-    assert.equal(startInContainer([properties], own), { args: [properties], env: {} });
-    await writeFile(join(folder, "meta.properties"), "");
-    assert.equal(startInContainer([], own).env, {});
-  }));
+test("startInContainer gives the image's cluster id only to new nodes", () => {
+  const own = { ...NODE, KAFKA_LOG_DIRS: "~/a,~/b" };
+  assert.is(plan(own).values["cluster.id"], CLUSTER_ID);
+  for (const name of ["CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"]) {
+    assert.is(plan({ ...own, [name]: "other" }).values["cluster.id"], "other");
+  }
+  const { args, values } = plan(own, { "/file": "cluster.id=other" }, ["~/file"]);
+  assert.equal([args, values["cluster.id"]], [["/file"], "other"]);
+  assert.is(plan(own, formatted("/b")).values["cluster.id"], undefined);
+});
+
+for (const dir of [OWN, "/tmp/kafka-logs", "/tmp/kraft-combined-logs", "/bitnami/kafka/data"]) {
+  test(`startInContainer serves a cluster in ${dir}, and formats nothing beside it`, () => {
+    const files = formatted(dir);
+    for (const env of [{}, NODE])
+      assert.equal(plan(env, files).env, { ...env, KAFKA_LOG_DIRS: dir });
+    const typo = { ...NODE, KAFKA_LOG_DIRS: "~/new" };
+    assert.throws(() => plan(typo, files), new RegExp(`Cannot format /new .*_LOG_DIRS=${dir} `));
+    const ignoring = { ...typo, ODRADEK_IGNORE_DATA_DIRS: `~${dir}/` };
+    assert.is(plan(ignoring, files).values["log.dirs"], "/new");
+    const added = { ...NODE, KAFKA_LOG_DIRS: `~${dir},~/new` };
+    assert.is(plan(added, files).values["log.dirs"], `${dir},/new`);
+  });
+}
+
+test("startInContainer does not choose between two clusters", () => {
+  const files = formatted(OWN, "/tmp/kafka-logs");
+  assert.throws(() => plan(NODE, files), /kafka-logs and \S+data each have a cluster/);
+  assert.is(plan({ ...NODE, KAFKA_LOG_DIRS: `~${OWN}` }, files).values["log.dirs"], OWN);
+  const separate = { ...NODE, KAFKA_METADATA_LOG_DIR: `~${OWN}` };
+  assert.is(plan(separate, files).values["log.dirs"], "/tmp/kafka-logs");
+});
+
+test("startInContainer creates a cluster in the volume that the user mounted", () => {
+  const anonymous = `/volumes/${"a".repeat(64)}/_data ${OWN} rw`;
+  for (const [expected, ...mounts] of [
+    ["/bitnami/kafka/data", anonymous, "/volumes/kafka/_data /bitnami rw"],
+    ["/tmp/kafka-logs", anonymous, "/home/logs /tmp/kafka-logs rw,relatime"],
+    [OWN, anonymous, "/ /tmp rw", "/certs /bitnami ro", `/config ${CONFIG} rw`],
+    [OWN, `/volumes/kafka/_data ${OWN} rw`, "/home/logs /tmp/kafka-logs rw"],
+  ]) {
+    const table = ["/ / rw", ...mounts].map((mount) => `2 1 0:1 ${mount} - ext4\n`).join("");
+    assert.is(plan(NODE, { "/proc/self/mountinfo": table }).values["log.dirs"], expected);
+  }
+});
+
+test("startInContainer requires client certificates where Bitnami does", () => {
+  const truststore = `${CONFIG}/certs/kafka.truststore.jks`;
+  const values = (more?: Texts) => plan(bitnami("SSL", more), { [truststore]: "" }).values;
+  assert.is(values()["ssl.client.auth"], "required");
+  assert.is(values()["ssl.truststore.location"], truststore);
+  for (const name of ["KAFKA_TLS_CLIENT_AUTH", "KAFKA_CFG_SSL_CLIENT_AUTH"]) {
+    assert.is(values({ [name]: "none" })["ssl.client.auth"], "none");
+  }
+  for (const [name, listener] of [
+    ["KAFKA_TLS_SSL_CLIENT_AUTH", "ssl"],
+    ["KAFKA_CFG_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH", "sasl_ssl"],
+    ["KAFKA_CFG_LISTENER_NAME_SASL_SSL_CLIENT_AUTH", "sasl"],
+  ] as const) {
+    const key = `listener.name.${listener}.ssl.client.auth`;
+    assert.is(values({ [name]: "requested" })[key], "requested");
+  }
+  assert.is(plan({ ...NODE, KAFKA_LISTENERS: "SSL://:9092" }).values["ssl.client.auth"], undefined);
+});
+
+test("startInContainer creates Bitnami's users, and logs no password", () => {
+  const users = { KAFKA_CLIENT_USERS: "al;bo", KAFKA_CLIENT_PASSWORDS_FILE: "~/words" };
+  const { env, values, files, notes } = plan(bitnami("SASL_PLAINTEXT", users), {
+    "/words": "secret1,secret2\n",
+  });
+  const jaas = values["listener.name.sasl_plaintext.plain.sasl.jaas.config"] ?? "";
+  assert.match(jaas, 'PlainLoginModule required user_al="secret1" user_bo="secret2";');
+  const scram = files[values["odradek.format.scram.file"] ?? ""] ?? "";
+  assert.match(scram, 'SCRAM-SHA-512=[name=bo,password="secret2"');
+  const { warnings } = readNodeConfig({ environment: env, overrides: [] });
+  assert.not.match([...notes, ...warnings].join(), /secret\d|no effect/);
+});
+
+test("startInContainer adds nothing to a complete SASL configuration", () => {
+  const env = bitnami("SASL_PLAINTEXT", {
+    KAFKA_CFG_SASL_ENABLED_MECHANISMS: "PLAIN",
+    KAFKA_CFG_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG: "own",
+  });
+  assert.equal(plan(env).env, { ...env, KAFKA_LOG_DIRS: OWN, CLUSTER_ID });
+});
+
+test("startInContainer reads Bitnami's mounted files", () => {
+  const { values, env } = plan(
+    { KAFKA_CFG_NODE_ID: "7" },
+    {
+      [`${CONFIG}/server.properties`]: `node.id=7\nssl.keystore.location=/opt${CONFIG}/my.jks`,
+      [`${CONFIG}/my.jks`]: "",
+      [`${CONFIG}/kafka_jaas.conf`]: "",
+    },
+  );
+  assert.is(values["ssl.keystore.location"], `${CONFIG}/my.jks`);
+  assert.match(env["KAFKA_OPTS"] ?? "", `login.config=${CONFIG}/kafka_jaas.conf`);
+});
+
+const CFG = { KAFKA_CFG_NODE_ID: "1" };
+const UNSUPPORTED: readonly (readonly [RegExp, Texts, Texts?])[] = [
+  [/no truststore.*KAFKA_TLS_CLIENT_AUTH=none/, bitnami("SSL")],
+  [/KAFKA_CLIENT_PASSWORDS is not set/, bitnami("SASL_PLAINTEXT")],
+  [/one password for each name/, bitnami("SASL_PLAINTEXT", { KAFKA_CLIENT_PASSWORDS: "a,b" })],
+  [/_FILE=\/none: .* does not exist/, { ...CFG, KAFKA_CLIENT_PASSWORDS_FILE: "~/none" }],
+  [/replace it with KAFKA_CFG_NODE_ID=/, { ...CFG, KAFKA_NODE_ID_COMMAND: "echo 1" }],
+  [/FORMAT_QUORUM_ENABLE/, { ...CFG, KAFKA_LOG_DIRS: "~/a", KAFKA_INITIAL_CONTROLLERS: "1@a:1:b" }],
+  [/can delete records/, { KAFKA_LOG_RETENTION_MS: "1" }, formatted("/bitnami/kafka/data")],
+  [/KAFKA_CFG_NODE_ID differs/, CFG, { [`${CONFIG}/server.properties`]: "node.id=2" }],
+  [/a\.sh is not run/, CFG, { "/docker-entrypoint-initdb.d/a.sh": "" }],
+];
+
+for (const [message, env, files] of UNSUPPORTED) {
+  test(`startInContainer stops with ${message}`, () => {
+    assert.throws(() => plan(env, files), message);
+  });
+}
 
 test.run();

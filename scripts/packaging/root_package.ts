@@ -1,7 +1,7 @@
 // The packages as they are published, in one folder of their own: what the package of the
 // repository's root has of them. Node finds them there as if npm had installed them.
 
-import { cp, glob, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
 import { relativeSpecifier, rewriteImports } from "./module_tree.ts";
@@ -36,8 +36,8 @@ export async function gatherPackages(names: readonly string[]): Promise<void> {
 /** Makes the launcher's imports relative: Yarn's Plug'n'Play searches no node_modules folder. */
 async function relocateLauncher(): Promise<void> {
   const packages = join(folder, "node_modules", "@odradek");
-  for (const name of await readdir(join(packages, "cli", "launcher"))) {
-    const module = `cli/launcher/${name}`;
+  for await (const name of glob("**/*.mjs", { cwd: join(packages, "cli", "launcher") })) {
+    const module = `cli/launcher/${name.replaceAll("\\", "/")}`;
     const text = await readFile(join(packages, module), "utf8");
     const relocated = rewriteImports(text, module, (target) => relativeSpecifier(module, target));
     await writeFile(join(packages, module), relocated);

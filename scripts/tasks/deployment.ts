@@ -13,9 +13,18 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
   },
   {
     name: "compose-check",
-    purpose: "Kills and restarts the Compose cluster, and runs files made for apache/kafka",
+    purpose: "Kills and restarts the Compose cluster, and runs the other Compose files",
     module: "test/compose/main.ts",
+    usage: "[cluster] [small] [apache] [registry] [tiered] [mirror]",
     needs: ["Docker"],
+  },
+  {
+    name: "image-swap",
+    purpose: "Runs the image in place of Kafka's images, and under Testcontainers",
+    module: "test/compose/image/main.ts",
+    usage: "[volumes] [empty] [commands] [security] [java] [node] [python] [go]",
+    details: "First run `docker build -t odradek .`.",
+    needs: ["Docker", "Kafka", "Python", "Go"],
   },
   {
     name: "compose-queries",

@@ -1,9 +1,10 @@
 // What an operator does with docker-compose.yml: starts it, writes and reads from the host, loses a
 // broker and a controller, takes all down and finds the data again. Then compose files that were
-// written for the apache/kafka image.
+// written for the apache/kafka image, and those for the registry, tiered storage and mirroring.
 
 import * as assert from "uvu/assert";
 import { checkConsole } from "../console/smoke.ts";
+import { eventually, pause, until } from "../harness/wait.ts";
 import { odradek, Project } from "./project.ts";
 
 const TOPIC = "letters";
@@ -15,10 +16,11 @@ class Letters {
   readonly #address: string;
   #written = 0;
 
-  constructor(address: string, replicas: number) {
+  constructor(address: string, replicas: number, configs: readonly string[] = []) {
     this.#address = address;
     const layout = ["--partitions", "3", "--replication-factor", String(replicas)];
-    odradek(["topics", ...this.#at, "--create", ...layout]);
+    const flags = configs.flatMap((config) => ["--config", config]);
+    odradek(["topics", ...this.#at, "--create", ...layout, ...flags]);
   }
 
   get #at(): string[] {
@@ -31,9 +33,10 @@ class Letters {
     this.#written += count;
   }
 
-  read(): void {
+  read(address = this.#address): void {
+    const at = ["--bootstrap-server", address, "--topic", TOPIC];
     const most = ["--max-messages", String(this.#written), "--timeout-ms", "30000"];
-    const read = odradek(["consume", ...this.#at, "--from-beginning", ...most]);
+    const read = odradek(["consume", ...at, "--from-beginning", ...most]);
     const numbers = read.split("\n").filter((line) => line !== "").map(Number);
     const expected = Array.from({ length: this.#written }, (_, i) => i);
     assert.equal(numbers.sort((a, b) => a - b), expected);
@@ -102,25 +105,83 @@ function say(what: string, ms?: number): void {
   console.log(ms === undefined ? what : `${what} (up in ${(ms / 1000).toFixed(1)} s)`);
 }
 
-await checkCluster();
-await checkExample({
-  name: "profile small: three combined nodes",
-  project: new Project({
-    files: ["docker-compose.yml"],
-    services: ["node-1", "node-2", "node-3"],
-  }),
-  address: "localhost:9092",
-  replicas: 3,
-});
-await checkExample({
-  name: "a single node's file for the apache/kafka image",
-  project: new Project({ files: ["test/compose/single_node.yml"] }),
-  address: "localhost:9092",
-  replicas: 1,
-});
-await checkExample({
-  name: "three nodes' file for the apache/kafka image",
-  project: new Project({ files: ["test/compose/three_nodes.yml"] }),
-  address: "localhost:29092",
-  replicas: 3,
-});
+async function checkApacheFiles(): Promise<void> {
+  await checkExample({
+    name: "a single node's file for the apache/kafka image",
+    project: new Project({ files: ["test/compose/single_node.yml"] }),
+    address: "localhost:9092",
+    replicas: 1,
+  });
+  await checkExample({
+    name: "three nodes' file for the apache/kafka image",
+    project: new Project({ files: ["test/compose/three_nodes.yml"] }),
+    address: "localhost:29092",
+    replicas: 3,
+  });
+}
+
+function checkCombined(): Promise<void> {
+  return checkExample({
+    name: "profile small: three combined nodes",
+    project: new Project({
+      files: ["docker-compose.yml"],
+      services: ["node-1", "node-2", "node-3"],
+    }),
+    address: "localhost:9092",
+    replicas: 3,
+  });
+}
+
+async function checkRegistry(): Promise<void> {
+  const files = ["docker-compose.yml", "docker-compose.registry.yml"];
+  await using project = new Project({ files });
+  const ms = await project.up();
+  const url = (port: number): string => `http://127.0.0.1:${port}/subjects/letters-value/versions`;
+  const headers = { "content-type": "application/json" };
+  const body = JSON.stringify({ schema: '"string"' });
+  await eventually(async () => {
+    assert.is((await fetch(url(8081), { method: "POST", headers, body })).status, 200);
+    for (const port of [8082, 8083]) assert.equal(await (await fetch(url(port))).json(), [1]);
+  });
+  say("registry: all brokers serve a registered schema", ms);
+}
+
+async function checkTiered(): Promise<void> {
+  await using project = new Project({ files: ["docker-compose.yml", "docker-compose.tiered.yml"] });
+  const ms = await project.up();
+  const configs = ["remote.storage.enable=true", "segment.ms=1000", "local.retention.ms=1000"];
+  const letters = new Letters("localhost:9092", 3, configs);
+  await until("a segment is in MinIO", async () => {
+    letters.write(100);
+    await pause(5000);
+    return (await project.compose("exec", "-T", "minio", "find", "/data/odradek")).includes(".log");
+  });
+  letters.read();
+  say("tiered: segments reach MinIO", ms);
+}
+
+async function checkMirror(): Promise<void> {
+  await using project = new Project({ files: ["docker-compose.mirror.yml"] });
+  const ms = await project.up();
+  const letters = new Letters("localhost:9092", 1);
+  letters.write(100);
+  const standby = "localhost:9192";
+  odradek(["mirror", "create", "--link", "primary", "--execute", "--bootstrap-server", standby]);
+  await eventually(() => letters.read(standby));
+  say("mirror: the standby serves the primary's records", ms);
+}
+
+const PARTS = new Map([
+  ["cluster", checkCluster],
+  ["small", checkCombined],
+  ["apache", checkApacheFiles],
+  ["registry", checkRegistry],
+  ["tiered", checkTiered],
+  ["mirror", checkMirror],
+]);
+
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys()) {
+  const check = PARTS.get(name);
+  assert.ok(check, `Invalid part ${name}: expected ${[...PARTS.keys()].join(", ")}`);
+  await check();
+}

@@ -132,6 +132,15 @@ export function keyOf(variable) {
     .replaceAll("_", ".").replaceAll("...", "-").replaceAll("..", "_");
 }
 
+/**
+ * The inverse of `keyOf`.
+ * @param {string} key
+ */
+export function variableOf(key) {
+  const name = key.replaceAll("_", "__").replaceAll("-", "___").replaceAll(".", "_");
+  return `KAFKA_${name.toUpperCase()}`;
+}
+
 /** @param {string} variable */
 function isKey(variable) {
   return /^KAFKA_(CFG_)?[^_]/.test(variable) && !OF_JAVA.has(variable) &&

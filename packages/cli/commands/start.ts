@@ -55,6 +55,12 @@ export async function start(options: StartOptions): Promise<number> {
   // One line has all that one asks first about a node, and costs a start nothing: it comes after.
   if (isTerminal) console.log(ready);
   else logger.info(startFields(node), ready);
+  const awaited = process.env["ODRADEK_READY_TEXT"];
+  if (awaited) {
+    const line = `For tools that wait for Kafka's log: ${awaited}`;
+    if (isTerminal) console.log(line);
+    else logger.info({}, line);
+  }
   const signal = await told;
   logger.info({ reason: signal }, `odradek ${config.nodeId} stops: it received ${signal}`);
   try {

@@ -18,3 +18,12 @@ export function logDirs(args, env) {
     resolve(dir)
   );
 }
+
+/**
+ * The image's working directory is /, as in apache/kafka. A node's relative paths, such as the
+ * default ./data, must still lead into the volume.
+ */
+export function enterStartDirectory() {
+  const directory = process.env["ODRADEK_START_DIR"];
+  if (directory && process.cwd() === "/") process.chdir(directory);
+}

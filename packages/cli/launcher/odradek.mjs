@@ -33,7 +33,7 @@ import { fileURLToPath } from "node:url";
 import { checkArguments } from "./arguments.mjs";
 import { cacheFolder } from "./cache_folder.mjs";
 import { existsSync, mkdirSync, readFileSync } from "./fs.mjs";
-import { logDirs } from "./log_dirs.mjs";
+import { enterStartDirectory, logDirs } from "./log_dirs.mjs";
 import { become, CALLER_PID, findRuntime, NO_NODE_ON_WINDOWS, V8_FLAGS } from "./runtime.mjs";
 import { readSettings } from "./settings.mjs";
 import { threadLimitWarning } from "./thread_limit.mjs";
@@ -51,6 +51,7 @@ const STORE_ROOTS = ["rsm.config.storage.root", "odradek.backup.storage.root"];
 function main() {
   const args = process.argv.slice(2);
   checkArguments(args);
+  if (args[0] === "start") enterStartDirectory();
   const runtime = findRuntime(here);
   const cache = process.env["NODE_COMPILE_CACHE"] ?? compileCache();
   const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : [])];

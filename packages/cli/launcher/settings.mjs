@@ -104,7 +104,7 @@ function overrides(args) {
 }
 
 /** @param {string[]} args */
-function propertiesFile(args) {
+export function propertiesFile(args) {
   const named = args.find((arg, i) => !arg.startsWith("--") && args[i - 1] !== "--override");
   if (named !== undefined) return named;
   return existsSync(MOUNTED_PROPERTIES) ? MOUNTED_PROPERTIES : undefined;
