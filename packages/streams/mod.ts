@@ -2,7 +2,7 @@
 
 export type { KeyPartitioner } from "./engine/partitioners.ts";
 export type { TimestampExtractor, TopologyOptions } from "./engine/plan.ts";
-export type { ScanEntry, ScanOptions } from "./engine/query.ts";
+export type { ScanEntry, KeyScanOptions } from "./engine/query.ts";
 export type { KeyedState, States, StreamContext, StreamHandler } from "./engine/state.ts";
 export {
   type Aggregate,

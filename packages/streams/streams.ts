@@ -10,7 +10,7 @@ import {
   runSettings,
 } from "@odradek/client/internal";
 import type { ExecutionPlan } from "./engine/plan.ts";
-import { type ScanEntry, type ScanOptions, StateQuery } from "./engine/query.ts";
+import { type ScanEntry, type KeyScanOptions, StateQuery } from "./engine/query.ts";
 import type { KeyedState } from "./engine/state.ts";
 import { prepareTopics, type TopicLayout } from "./group/topics.ts";
 import { StreamsInstance } from "./runtime/instance.ts";
@@ -120,7 +120,7 @@ export class Streams implements AsyncDisposable {
    */
   async *scan<K, Result>(
     state: KeyedState<K, unknown, Result>,
-    options: ScanOptions = {},
+    options: KeyScanOptions = {},
   ): AsyncGenerator<ScanEntry<K, Result>> {
     yield* scanTasks(this.#instance?.queryContext, new StateQuery(this.#plan, state), options);
   }

@@ -16,7 +16,7 @@ import {
 } from "@odradek/client/internal";
 import { decodeInput } from "./engine/input.ts";
 import type { PlannedInput, PlannedSubtopology, ExecutionPlan } from "./engine/plan.ts";
-import { type ScanEntry, type ScanOptions, StateQuery } from "./engine/query.ts";
+import { type ScanEntry, type KeyScanOptions, StateQuery } from "./engine/query.ts";
 import type { Operator, KeyedState } from "./engine/state.ts";
 import { KeyFormats } from "./engine/key_formats.ts";
 import type { TaskStep } from "./engine/step.ts";
@@ -117,7 +117,7 @@ export class TestDriver {
   /** Lists the state of all keys, in no particular order. */
   scan<K, Result>(
     state: KeyedState<K, unknown, Result>,
-    options: ScanOptions = {},
+    options: KeyScanOptions = {},
   ): Promise<ScanEntry<K, Result>[]> {
     return this.#inTurn(() =>
       Array.fromAsync(new StateQuery(this.#plan, state).scan(this.#stores, options)),

@@ -139,6 +139,8 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/(node|cli|testing)\//,
   /^packages\/operations\/dead_letters\/resent_offsets\.ts$/,
   /^packages\/streams\/storage\/sqlite\.ts$/,
+  // These use only zlib's CRC-32, which is pure.
+  /^packages\/streams\/(storage\/checksum|engine\/partitioners)\.ts$/,
   // The console's page runs in a browser.
   /^packages\/console\/(web\/|server\/assets\.ts$)/,
   // The simulated drivers, and what tests need around them.

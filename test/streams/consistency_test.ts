@@ -43,7 +43,7 @@ async function copy(
 }
 
 for (const storage of ["memory", "disk"]) {
-  test(`state in ${storage} that is newer than the offsets is rolled back, also in its changelog`, () =>
+  test(`state in ${storage} that is newer than the offsets is rolled back, permanently`, () =>
     run(async (f) => {
       const options = storage === "disk" ? { stateDirectory: f.stateDirectory } : {};
       await f.prepare([A, "b"], options);

@@ -83,7 +83,7 @@ test("new partitions of a stateless input are read completely, without a restore
     assert.equal(await countsOf(f, await f.running(options)), allAt(3));
   }));
 
-test("new partitions of a stateful input commit no wrong result, and a repartition keeps the state", () =>
+test("a grown stateful input commits no wrong result, and a repartition keeps the state", () =>
   run(async (f) => {
     await f.write(KEYS);
     const first = await f.running();

@@ -59,7 +59,7 @@ export function withUncommitted(
 /** More than fit in a commit with the default `message.max.bytes`. */
 const OFFSETS_PER_COMMIT = 25_000;
 
-/** Like `commitGroupOffsets`, without leader epochs. It keeps only the metadata of streams state. */
+/** Like `commitGroupOffsets`, without leader epochs. It keeps only streams metadata. */
 export async function writeGroupOffsets(
   admin: Admin,
   group: TypedGroup,

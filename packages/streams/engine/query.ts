@@ -8,7 +8,7 @@ import { keyInputOf, type PlannedSubtopology, type ExecutionPlan } from "./plan.
 import { OPERATOR, type Operator, type KeyedState } from "./state.ts";
 import { valueContext } from "./state_serdes.ts";
 
-export interface ScanOptions {
+export interface KeyScanOptions {
   /** Selects the keys whose serialized form begins with it. */
   readonly prefix?: string | Uint8Array;
 }
@@ -62,7 +62,7 @@ export class StateQuery<K, Result> {
   /** `check` is called before the stores are read again, and throws if they are no longer valid. */
   async *scan(
     stores: Stores,
-    options: ScanOptions,
+    options: KeyScanOptions,
     check?: () => void,
   ): AsyncGenerator<ScanEntry<K, Result>> {
     const { prefix = "", ...others } = options;

@@ -17,7 +17,7 @@ export function valueContext(plan: ExecutionPlan, codec: StateCodec<unknown>): S
 }
 
 /** A serde cannot read what is stored. That is a mistake in the deployment, not in a record. */
-export class UnreadableState extends Fault {}
+export class UnreadableValue extends Fault {}
 
 /** The conversions of one step. */
 export class StateSerdes {
@@ -70,7 +70,7 @@ export class StateSerdes {
   #suspend(waiting: Promise<unknown>, context: SerdeContext): never {
     this.suspension = Promise.all([waiting, ...(this.#refreshes?.splice(0) ?? [])]).catch(
       (error) => {
-        throw error instanceof UnreadableState ? error : failure(context, error);
+        throw error instanceof UnreadableValue ? error : failure(context, error);
       },
     );
     // The step awaits it only after its handler has returned.
@@ -93,5 +93,5 @@ function failure({ topic, isKey }: SerdeContext, cause: unknown): Error {
 function unreadable(context: SerdeContext, cause: unknown): Fault {
   const remedy = "If its type has changed, wrap the serde in migrating()";
   const message = `${failure(context, cause).message}. ${remedy}`;
-  return new UnreadableState("configuration", message, { cause });
+  return new UnreadableValue("configuration", message, { cause });
 }

@@ -148,7 +148,7 @@ export async function verifyTopics(context: TopicContext, layout: TopicLayout): 
   layout.tombstoneRetentionMs = await checkChangelogs(context);
 }
 
-/** Adds the tasks of a stateless input that has grown. Throws Fault for any other topic that has. */
+/** Adds the tasks of a stateless input that has grown. Throws Fault if another topic has. */
 export function adoptPartitions(
   plan: ExecutionPlan,
   { tasks, topics }: TopicLayout,

@@ -53,7 +53,8 @@ export function checkPositions(
       reportInconsistency(context, `Task ${spec.id} has state, but ${lostText(topic, own)}`);
     }
     if (own === undefined || commit?.position === undefined) continue;
-    const moved = `The offset of ${topic}-${partition} was moved from ${commit.position} to ${own.offset}`;
+    const change = `from ${commit.position} to ${own.offset}`;
+    const moved = `The offset of ${topic}-${partition} was moved ${change}`;
     if (own.offset > commit.position) {
       reportMismatch(context, "skipped_input", `${moved}: the state lacks the records in between`);
     } else if (own.offset < commit.position) {

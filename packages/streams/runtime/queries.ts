@@ -2,7 +2,7 @@
 
 import { Fault } from "@odradek/client";
 import { LoopPacer } from "@odradek/client/internal";
-import type { ScanEntry, ScanOptions, StateQuery } from "../engine/query.ts";
+import type { ScanEntry, KeyScanOptions, StateQuery } from "../engine/query.ts";
 import type { InstanceAssignment } from "../group/task_protocol.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { type Binary, toBytes } from "../storage/row.ts";
@@ -48,7 +48,7 @@ export async function queryKey<K, T>(
 export async function* scanTasks<K, T>(
   context: QueryContext | undefined,
   query: StateQuery<K, T>,
-  options: ScanOptions,
+  options: KeyScanOptions,
 ): AsyncGenerator<ScanEntry<K, T>> {
   const unavailable = (why: string): Fault =>
     new Fault("network", `Cannot scan "${query.operator.name}": ${why}. Retry later`);

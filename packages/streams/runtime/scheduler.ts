@@ -15,7 +15,7 @@ import {
   tracedHandler,
 } from "@odradek/client/internal";
 import { decodeInput } from "../engine/input.ts";
-import { UnreadableState } from "../engine/state_serdes.ts";
+import { UnreadableValue } from "../engine/state_serdes.ts";
 import type { TaskStep } from "../engine/step.ts";
 import type { ActiveTask } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
@@ -155,7 +155,7 @@ export class StepScheduler implements TaskSource<Attempt> {
 
   retry(attempt: Attempt, error: unknown): void {
     const { events, run, cluster } = this.#context;
-    if (error instanceof UnreadableState && attempt.failures >= UNREADABLE_ATTEMPTS_MAX) {
+    if (error instanceof UnreadableValue && attempt.failures >= UNREADABLE_ATTEMPTS_MAX) {
       return this.giveUp(attempt, { error, deliveryCount: attempt.failures });
     }
     this.postpone(attempt, backoffMs(attempt.failures, run.backoff, cluster.random));
@@ -175,7 +175,7 @@ export class StepScheduler implements TaskSource<Attempt> {
     const { error, deliveryCount } = failure;
     work.discard();
     // Dead letters would delete every window that the serde cannot read.
-    if (run.deadLetters !== undefined && !(error instanceof UnreadableState))
+    if (run.deadLetters !== undefined && !(error instanceof UnreadableValue))
       return this.#budget.add(work.task.deadLetter(work, { record, failure }));
     const times = deliveryCount === 1 ? "once" : `${deliveryCount} times`;
     failed(

@@ -21,6 +21,6 @@ export function checkVersion(
   subject: string,
 ): void {
   if (version <= FORMAT_VERSIONS[format]) return;
-  const what = `${subject} has format ${version}, but this release reads ${FORMAT_VERSIONS[format]}`;
+  const what = `${subject} has format ${version}, which this release cannot read`;
   throw new Fault("configuration", `${what}. Upgrade @odradek/streams`);
 }
