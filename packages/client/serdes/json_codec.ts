@@ -12,6 +12,7 @@ export class JsonCodec {
 
   /** Throws TypeError for undefined, a bigint or a cycle. */
   readonly stringify = (value: unknown): string => {
+    if (typeof value === "number" && Number.isFinite(value)) return `${value}`;
     const text = JSON.stringify(value) as string | undefined;
     if (text === undefined) throw new TypeError(`Cannot serialize type ${typeof value} as JSON`);
     if (!this.#hasWarnedOfEncoding && MAY_BE_LOSSY.test(text) && isLossy(value)) {

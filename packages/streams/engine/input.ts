@@ -39,11 +39,20 @@ export function decodeInput(
   return isPromise(decoded) ? decoded.then(stamp) : stamp(decoded);
 }
 
+/** Small copies share a slab, which is several times as fast as allocating each. */
+const SLAB_BYTES = 32 * 1024;
+let slab = new ArrayBuffer(SLAB_BYTES);
+let slabUsed = 0;
+
 /** Any serde that does not parse text may return a view of its input. */
 function unshared(bytes: Uint8Array | null, serde?: Serde<unknown, never>): Uint8Array | null {
   if (bytes === null || (serde && textParserOf(serde.decode))) return bytes;
-  // Buffers come from a pool, which is several times as fast as a new Uint8Array.
-  const copy = Buffer.allocUnsafe(bytes.length);
+  const { length } = bytes;
+  if (bytes instanceof Buffer) return Buffer.from(bytes);
+  if (length > SLAB_BYTES / 8) return bytes.slice();
+  if (slabUsed + length > SLAB_BYTES) [slab, slabUsed] = [new ArrayBuffer(SLAB_BYTES), 0];
+  const copy = new Uint8Array(slab, slabUsed, length);
+  slabUsed += length;
   copy.set(bytes);
-  return Buffer.isBuffer(bytes) ? copy : new Uint8Array(copy.buffer, copy.byteOffset, copy.length);
+  return copy;
 }

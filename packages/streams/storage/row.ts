@@ -70,16 +70,36 @@ export function toBytes(binary: Binary): Uint8Array {
   return Buffer.from(binary, "latin1");
 }
 
-function toContent(binary: Binary): Content {
-  return isAscii(binary) ? binary : toBytes(binary);
+/** Checks only `variable`, because scanning a concatenation would first copy it. */
+function toContent(whole: Binary, variable: Binary): Content {
+  return isAscii(variable) ? whole : toBytes(whole);
+}
+
+const decimals = new Map<number, string>();
+const DECIMALS_MAX = 4096;
+
+/** V8 formats epoch ms slowly, as floating-point numbers, and the rows of a commit share them. */
+function decimal(integer: number): string {
+  if ((integer | 0) === integer) return `${integer | 0}`;
+  const known = decimals.get(integer);
+  if (known !== undefined) return known;
+  if (decimals.size >= DECIMALS_MAX) decimals.clear();
+  const digits = `${integer}`;
+  decimals.set(integer, digits);
+  return digits;
 }
 
 export function encodeChange(change: RowChange, partition: number): TypedRecord {
-  const key = toContent(`${change.key}@${change.time},${change.sequence}`);
-  if (change.entry === undefined) return { partition, key, value: null };
-  const { timestamp, due, fires, value } = change.entry;
-  const head = `${timestamp},${due === NEVER ? "" : due},${+fires}`;
-  return { partition, key, value: toContent(`${head}:${value}`) };
+  const { time, sequence, entry } = change;
+  const suffix = time === 0 && sequence === 0 ? "@0,0" : `@${decimal(time)},${decimal(sequence)}`;
+  const key = toContent(change.key + suffix, change.key);
+  if (entry === undefined) return { partition, key, value: null };
+  const { timestamp, due, fires, value } = entry;
+  const times =
+    timestamp === 0 && due === NEVER
+      ? "0,"
+      : `${decimal(timestamp)},${due === NEVER ? "" : decimal(due)}`;
+  return { partition, key, value: toContent(times + (fires ? ",1:" : ",0:") + value, value) };
 }
 
 const KEY_SUFFIX = /@(-?\d+),(\d+)$/;
