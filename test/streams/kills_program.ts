@@ -1,4 +1,4 @@
-// An instance for kills.ts. Arguments: bootstrap servers, application id, options and shape as JSON.
+// An instance for kills.ts. Arguments: brokers, application id, options and shape as JSON.
 
 import { connect } from "@odradek/client";
 import { streams } from "@odradek/streams";

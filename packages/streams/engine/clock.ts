@@ -1,5 +1,5 @@
 // The stream time of a task. Records and idleness raise its target, upstream tasks limit it, and
-// each store gets a copy. It changes only between steps' effects, so no step has to undo it.
+// each store gets a copy. A record counts only when its step is kept, so nothing is undone.
 
 import { NEVER, type RowId, type StateRow } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
@@ -10,7 +10,7 @@ import type { Operator } from "./state.ts";
 export const LAST_CLOSED: RowId = { key: "", time: -2, sequence: 0 };
 /** Its timestamp is `TimedStore.ownTime`. An aggregate without this row has its own time. */
 const OWN_TIME: RowId = { key: "", time: -3, sequence: 0 };
-export const FOLLOWS_TASK = -2;
+const FOLLOWS_TASK = -2;
 
 export interface DueRow {
   readonly operator: Operator;
@@ -99,14 +99,19 @@ export class TaskClock {
     this.observe(-1);
   }
 
-  /** Records a call of `add`. `observe` applies it. */
+  /** Makes an aggregate follow the task's time. */
+  attach(operator: Operator): void {
+    for (const timed of this.#timed) {
+      if (timed.operator !== operator || timed.ownTime === FOLLOWS_TASK) continue;
+      setOwnTime(timed, FOLLOWS_TASK);
+      this.observe(-1);
+    }
+  }
+
+  /** Advances an aggregate's own time. `observe` applies it. */
   added(operator: Operator, timestamp: number): void {
     for (const timed of this.#timed) {
-      if (timed.operator !== operator) continue;
-      setOwnTime(
-        timed,
-        timestamp === FOLLOWS_TASK ? timestamp : Math.max(timestamp, timed.ownTime),
-      );
+      if (timed.operator === operator) setOwnTime(timed, Math.max(timestamp, timed.ownTime));
     }
   }
 

@@ -1,7 +1,7 @@
 // Stream time, as-of joins and the isolation of inputs, through the test driver.
 
 import { seededRandom } from "@odradek/base";
-import { json, type Serde, text, topic } from "@odradek/client";
+import { json, type Serde, type Topic, text, topic } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -42,7 +42,11 @@ function counting(built = topology("app")): StreamTopology {
 function drive(built: StreamTopology, options?: TestDriverOptions) {
   const driver = testDriver(built, options);
   const read = async () => (await driver.read(output)).map(({ value }) => value).join();
-  const send = (timestamp: number, value: string | null = "", to = input): Promise<string> =>
+  const send = (
+    timestamp: number,
+    value: string | null = "",
+    to: Topic<string, string> = input,
+  ): Promise<string> =>
     driver.send(to, { key: "k", value, timestamp }).then(read, (error: Error) => error.message);
   return { driver, read, send };
 }
@@ -51,6 +55,11 @@ test("a filtered record closes a window, and a table's record does not", async (
   const { send } = drive(counting().on(input, { table: localTable(other) }, () => undefined));
   assert.equal([await send(1), await send(99, "", other), await send(2)], ["", "", ""]);
   assert.is(await send(10, "skip"), "0: 2");
+});
+
+test("the first addition to an aggregate can be late", async () => {
+  const { send } = drive(counting());
+  assert.equal([await send(10, "skip"), await send(9)], ["", "late"]);
 });
 
 test("an aggregate that is given timestamps keeps its own time", async () => {
@@ -170,10 +179,10 @@ test("an as-of join equals a search of the table's whole history", async () => {
     .sort((a, b) => a.timestamp - b.timestamp);
   const expected = records
     .filter(({ to }) => to === input)
-    .map(
-      ({ key, value, timestamp }) =>
-        `${value}=${versions.findLast((one) => one.key === key && one.timestamp <= timestamp)?.value ?? null}`,
-    );
+    .map(({ key, value, timestamp }) => {
+      const version = versions.findLast((one) => one.key === key && one.timestamp <= timestamp);
+      return `${value}=${version?.value ?? null}`;
+    });
   assert.equal((await send(999)).split(",").sort(), expected.sort());
 });
 

@@ -3,8 +3,7 @@
 import { type ConsumerRecord, Rejected, type Serde } from "@odradek/client";
 import { decodedRecord, isPromise, textParserOf } from "@odradek/client/internal";
 import type { PlannedInput } from "./plan.ts";
-
-export type InputRecord = ConsumerRecord<unknown, unknown>;
+import type { InputRecord } from "./state.ts";
 
 /** The last ms of the year 9999. Sums of a timestamp and durations remain safe integers. */
 export const TIMESTAMP_MAX = 253_402_300_799_999;

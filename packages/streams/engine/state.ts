@@ -9,7 +9,6 @@ import type {
 } from "@odradek/client";
 import type { Binary, StateRow } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
-import type { InputRecord } from "./input.ts";
 
 /** Hides the implementation of a declaration from applications. */
 export const OPERATOR: unique symbol = Symbol("operator");
@@ -65,6 +64,8 @@ export interface Operator {
   /** Called after a due row has been deleted. */
   expired?(step: OperatorStep, row: StateRow): void;
 }
+
+export type InputRecord = ConsumerRecord<unknown, unknown>;
 
 export interface InputHandler {
   readonly topic: AnyTopic;

@@ -19,8 +19,8 @@ import {
 } from "@odradek/client/internal";
 import { type Binary, NEVER } from "../storage/row.ts";
 import type { StorePartition, StoreWrite } from "../storage/store_partition.ts";
-import { FOLLOWS_TASK } from "./clock.ts";
-import { checkTimestamp, decodeInput, type InputRecord } from "./input.ts";
+import type { TaskClock } from "./clock.ts";
+import { checkTimestamp, decodeInput } from "./input.ts";
 import {
   isRepartition,
   keyInputOf,
@@ -30,6 +30,7 @@ import {
 } from "./plan.ts";
 import {
   type DropReason,
+  type InputRecord,
   OPERATOR,
   type Operator,
   type KeyedState,
@@ -54,6 +55,7 @@ export interface StepScope {
   readonly stores: ReadonlyMap<Operator, StorePartition>;
   readonly subtopology: PlannedSubtopology;
   readonly serializer: OutputSerializer;
+  readonly clock: TaskClock;
   readonly wall: WallClock;
 }
 
@@ -75,6 +77,7 @@ export class TaskStep implements OperatorStep {
   timestamp = 0;
   readonly attempt: HandlerContext;
   readonly writes: StoreWrite[] = [];
+  /** The timestamps for aggregates that have their own time. */
   additions: { readonly operator: Operator; readonly timestamp: number }[] | undefined;
   drops: DroppedRecord[] | undefined;
   readonly #scope: StepScope;
@@ -197,10 +200,10 @@ export class TaskStep implements OperatorStep {
   noteAddition(operator: Operator, given: number | undefined): void {
     if (!this.checkTime(operator, given ?? this.timestamp)) return;
     // The time of a wall timer is unrelated to that of the task.
-    const usual = this.#subject.operator?.clock === "wall" ? this.timestamp : FOLLOWS_TASK;
-    const addition = { operator, timestamp: given ?? usual };
-    if (this.additions === undefined) this.additions = [addition];
-    else this.additions.push(addition);
+    if (given === undefined && this.#subject.operator?.clock !== "wall") {
+      return this.#scope.clock.attach(operator);
+    }
+    (this.additions ??= []).push({ operator, timestamp: given ?? this.timestamp });
   }
 
   encode<T>(codec: StateCodec<T>, value: T): Binary {

@@ -5,9 +5,8 @@ import { type ConsumerRecord, type HandlerContext, text } from "@odradek/client"
 import { type Binary, isAscii, NEVER, toBinary } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import { type DueRow, TaskClock } from "./clock.ts";
-import type { InputRecord } from "./input.ts";
 import type { PlannedInput } from "./plan.ts";
-import type { InputHandler, Operator } from "./state.ts";
+import type { InputHandler, InputRecord, Operator } from "./state.ts";
 import { type StepScope, type StepSubject, TaskStep } from "./step.ts";
 
 export class StreamTask {
@@ -17,13 +16,19 @@ export class StreamTask {
   /** A timer or TTL, which depends on the timestamp of every record. */
   readonly #strict: Operator | undefined;
 
-  constructor(scope: StepScope) {
-    this.#scope = scope;
+  constructor(scope: Omit<StepScope, "clock">) {
     this.clock = new TaskClock(scope.stores);
+    this.#scope = { ...scope, clock: this.clock };
     this.#timed = [...scope.stores]
       .map(([operator, store]) => ({ operator, store }))
       .filter(({ operator }) => operator.clock !== "none");
     this.#strict = scope.subtopology.operators.find(({ clock }) => clock === "task");
+  }
+
+  get hasWallTimers(): boolean {
+    return this.#timed.some(
+      ({ operator, store }) => operator.clock === "wall" && store.firstDue(NEVER),
+    );
   }
 
   /** The earliest due row. All of them must be expired before the next record is processed. */

@@ -30,7 +30,7 @@ import type { LocalStore } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import type { StreamTaskStatus } from "./status.ts";
 import { StepWarnings } from "./step_warnings.ts";
-import { TaskWork, WorkQueue } from "./work_queue.ts";
+import { QueuedStep, StepQueue } from "./step_queue.ts";
 
 export interface ActiveTaskContext extends InstanceContext {
   readonly spec: TaskSpec;
@@ -42,6 +42,8 @@ export interface ActiveTaskContext extends InstanceContext {
   /** Called when the task may have a step to run. */
   readonly wake: () => void;
 }
+
+export type TaskWork = QueuedStep<ActiveTask>;
 
 interface StepEffects {
   readonly outputs: StagedOutput[];
@@ -70,7 +72,7 @@ export class ActiveTask {
   readonly engine: StreamTask;
   readonly wall: WallClock;
   readonly time: TaskTime;
-  readonly queue: WorkQueue;
+  readonly queue: StepQueue<ActiveTask>;
   readonly inputs: readonly InputQueue[];
   readonly stores: ReadonlyMap<Operator, StorePartition>;
   /** "stopping": it starts no step, but can still commit. */
@@ -105,7 +107,7 @@ export class ActiveTask {
     });
     this.wall = wall;
     this.time = new TaskTime(this, context);
-    this.queue = new WorkQueue(run.order === "key" ? run.concurrency : 1);
+    this.queue = new StepQueue(run.order === "key" ? run.concurrency : 1);
     this.#warnings = new StepWarnings(context);
   }
 
@@ -166,7 +168,7 @@ export class ActiveTask {
       // A running step of its key may still change the row.
       if (due !== undefined && queue.isBusy(due.row.key)) return undefined;
       if (due?.operator.delay !== undefined) engine.clock.expiring.add(due);
-      const work = due ? new TaskWork(this, due, this.#recordOf(due)) : this.#nextRecord();
+      const work = due ? new QueuedStep(this, due, this.#recordOf(due)) : this.#nextRecord();
       if (work === undefined || queue.add(work)) return work;
     }
     return undefined;
@@ -241,7 +243,7 @@ export class ActiveTask {
   #nextRecord(): TaskWork | undefined {
     const input = this.time.select();
     if (input === undefined) return undefined;
-    const work = new TaskWork(this, input, input.head as ConsumerRecord);
+    const work = new QueuedStep(this, input, input.head as ConsumerRecord);
     work.time = input.headTime;
     input.take();
     return work;

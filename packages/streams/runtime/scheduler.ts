@@ -17,12 +17,11 @@ import {
 import { decodeInput } from "../engine/input.ts";
 import { UnreadableValue } from "../engine/state_serdes.ts";
 import type { TaskStep } from "../engine/step.ts";
-import type { ActiveTask } from "./active_task.ts";
+import type { ActiveTask, TaskWork } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
 import { InputQueue } from "./input_queue.ts";
 import type { InstanceContext } from "./options.ts";
 import { SizeLimits } from "./size_limits.ts";
-import type { TaskWork } from "./work_queue.ts";
 
 type Attempt = RecordTask<TaskWork>;
 

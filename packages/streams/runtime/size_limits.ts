@@ -9,8 +9,8 @@ import {
   type StagedOutput,
 } from "@odradek/client/internal";
 import { encodeChange, NEVER } from "../storage/row.ts";
+import type { TaskWork } from "./active_task.ts";
 import type { InstanceContext } from "./options.ts";
-import type { TaskWork } from "./work_queue.ts";
 
 /** Smaller records are not checked. */
 const LARGE_BYTES = 8192;

@@ -2,9 +2,12 @@
 
 import { isRepartition } from "../engine/plan.ts";
 import type { DroppedRecord } from "../engine/step.ts";
+import type { TaskSpec } from "../group/topics.ts";
 import { InputQueue } from "./input_queue.ts";
 import type { InstanceContext } from "./options.ts";
-import type { TaskWork } from "./work_queue.ts";
+import type { QueuedStep } from "./step_queue.ts";
+
+type TaskWork = QueuedStep<{ readonly spec: TaskSpec }>;
 
 const DROP_CAUSES = {
   late: "is late. Raise graceMs, or handle it with onLate",

@@ -6,8 +6,10 @@
 import { keyOf } from "@odradek/base";
 import type { CommittedOffset } from "@odradek/client";
 import type { TaskClock } from "../engine/clock.ts";
+import type { StreamTask } from "../engine/task.ts";
+import type { WallClock } from "../engine/wall_clock.ts";
 import { timeOf } from "../group/commit_metadata.ts";
-import type { ActiveTask } from "../runtime/active_task.ts";
+import type { TaskSpec } from "../group/topics.ts";
 import type { InputQueue } from "../runtime/input_queue.ts";
 import type { InstanceContext } from "../runtime/options.ts";
 import { NEVER } from "../storage/row.ts";
@@ -19,6 +21,15 @@ export interface TimeBarrier extends SubtopologyBounds {
   readonly earlierEnds: ReadonlyMap<InputQueue, number>;
 }
 
+interface TimedTask {
+  readonly spec: TaskSpec;
+  readonly engine: StreamTask;
+  readonly wall: WallClock;
+  readonly inputs: readonly InputQueue[];
+  readonly phase: "running" | "stopping" | "closed";
+  readonly recordCount: number;
+}
+
 const BARRIERS_MAX = 64;
 /** The lead over the slowest task is measured in this many parts. */
 const LEAD_PARTS = 8;
@@ -28,13 +39,13 @@ export class TaskTime {
   /** What keeps the task from reading or from closing windows, as of the last `review`. */
   hold: (TimeBound & { readonly sinceMs: number }) | undefined;
   /** False until it has read the records that waited at its start, which may cancel timers. */
-  firesWallTimers = true;
+  firesWallTimers: boolean;
   /** Whether its external inputs can open windows after a repartition. */
   feedsRepartition: boolean;
   /** Whether it needs polls. */
   readonly isPolled: boolean;
   readonly #context: InstanceContext;
-  readonly #task: ActiveTask;
+  readonly #task: TimedTask;
   readonly #clock: TaskClock;
   readonly #isAligned: boolean;
   /** Whether an input without records counts as read only after a poll has confirmed it. */
@@ -49,7 +60,7 @@ export class TaskTime {
   #blocker: TimeBound | undefined;
   #quiet = { mark: "", sinceMs: 0, advancedToMs: 0 };
 
-  constructor(task: ActiveTask, context: InstanceContext) {
+  constructor(task: TimedTask, context: InstanceContext) {
     const { plan, cluster } = context;
     const { definition } = task.spec;
     const { alignInputs = true, idleMs } = plan.options;
@@ -61,9 +72,7 @@ export class TaskTime {
     this.#confirmsEnds =
       alignInputs && task.inputs.length > 1 && (definition.isTimed || definition.isDownstream);
     this.feedsRepartition = definition.isDownstream;
-    for (const [{ clock }, store] of task.stores) {
-      if (clock === "wall" && store.firstDue(NEVER) !== undefined) this.firesWallTimers = false;
-    }
+    this.firesWallTimers = !task.engine.hasWallTimers;
     this.isPolled =
       this.#isAligned || this.#confirmsEnds || (definition.isTimed && idleMs !== undefined);
   }
@@ -215,7 +224,8 @@ export class TaskTime {
     const { idleMs = NEVER } = this.#context.plan.options;
     const { inputs, wall } = this.#task;
     const nowMs = wall.now();
-    const mark = `${this.#clock.seen} ${inputs.map((one) => one.planned.advancesTime && one.recordCount)}`;
+    const counts = inputs.map((one) => one.planned.advancesTime && one.recordCount);
+    const mark = `${this.#clock.seen} ${counts}`;
     if (mark !== this.#quiet.mark) this.#quiet = { mark, sinceMs: nowMs, advancedToMs: nowMs };
     const readToMs = Math.min(...inputs.map((one) => this.#passed.get(one)?.upstream.time ?? -1));
     const elapsedMs = readToMs - this.#quiet.advancedToMs;

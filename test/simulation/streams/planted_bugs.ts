@@ -51,7 +51,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "steps_of_one_key_overlap",
-    file: "packages/streams/runtime/work_queue.ts",
+    file: "packages/streams/runtime/step_queue.ts",
     text: "if (key === undefined) return true;",
     instead: "return true;",
     caughtBy,

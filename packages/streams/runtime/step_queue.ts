@@ -6,12 +6,11 @@ import type { DeadLetter, StagedOutput } from "@odradek/client/internal";
 import type { DueRow } from "../engine/clock.ts";
 import type { TaskStep } from "../engine/step.ts";
 import { type Binary, toBinary } from "../storage/row.ts";
-import type { ActiveTask } from "./active_task.ts";
 import type { InputQueue } from "./input_queue.ts";
 
 /** The subject of a step: a record of an input, or a due row. */
-export class TaskWork {
-  readonly task: ActiveTask;
+export class QueuedStep<Task> {
+  readonly task: Task;
   readonly source: InputQueue | DueRow;
   /** For a due row, a record of its changelog with offset -1, for warnings and dead letters. */
   readonly record: ConsumerRecord;
@@ -22,10 +21,10 @@ export class TaskWork {
   /** Set when it has finished. */
   outputs: readonly StagedOutput[] | undefined;
   letter: DeadLetter | undefined;
-  next: TaskWork | undefined;
-  nextOfKey: TaskWork | undefined;
+  next: QueuedStep<Task> | undefined;
+  nextOfKey: QueuedStep<Task> | undefined;
 
-  constructor(task: ActiveTask, source: InputQueue | DueRow, record: ConsumerRecord) {
+  constructor(task: Task, source: InputQueue | DueRow, record: ConsumerRecord) {
     this.task = task;
     this.source = source;
     this.record = record;
@@ -43,15 +42,15 @@ const STEPS_PER_HANDLER = 16;
 const STEPS_MAX = 10_000;
 const RECORD_BYTES_MAX = 16 * 1024 * 1024;
 
-export class WorkQueue {
+export class StepQueue<Task> {
   size = 0;
   /** Steps that may start, because the previous one of their key has finished. */
-  readonly ready: TaskWork[] = [];
+  readonly ready: QueuedStep<Task>[] = [];
   readonly #sizeMax: number;
   /** The last step of each key that has an unfinished one. */
-  readonly #lastOfKey = new Map<Binary, TaskWork>();
-  #first: TaskWork | undefined;
-  #last: TaskWork | undefined;
+  readonly #lastOfKey = new Map<Binary, QueuedStep<Task>>();
+  #first: QueuedStep<Task> | undefined;
+  #last: QueuedStep<Task> | undefined;
   #recordBytes = 0;
 
   constructor(concurrency: number) {
@@ -67,7 +66,7 @@ export class WorkQueue {
   }
 
   /** Returns whether the step may start now. */
-  add(work: TaskWork): boolean {
+  add(work: QueuedStep<Task>): boolean {
     if (this.#last === undefined) this.#first = work;
     else this.#last.next = work;
     this.#last = work;
@@ -81,7 +80,7 @@ export class WorkQueue {
     return previous === undefined;
   }
 
-  finish(work: TaskWork, outputs: readonly StagedOutput[]): void {
+  finish(work: QueuedStep<Task>, outputs: readonly StagedOutput[]): void {
     const key = this.#keyOf(work);
     work.outputs = outputs;
     if (work.nextOfKey !== undefined) this.ready.push(work.nextOfKey);
@@ -89,7 +88,7 @@ export class WorkQueue {
   }
 
   /** Removes the first step, if it has finished. */
-  shift(): TaskWork | undefined {
+  shift(): QueuedStep<Task> | undefined {
     const work = this.#first;
     if (work?.outputs === undefined) return undefined;
     this.#first = work.next;
@@ -102,13 +101,13 @@ export class WorkQueue {
 
   /** Reverts all steps, the last one first. The queue must not be used afterwards. */
   discard(): void {
-    const all: TaskWork[] = [];
+    const all: QueuedStep<Task>[] = [];
     for (let work = this.#first; work !== undefined; work = work.next) all.push(work);
     for (const work of all.reverse()) work.discard();
     this.#first = this.#last = undefined;
   }
 
-  #keyOf({ record: { key } }: TaskWork): Binary | undefined {
+  #keyOf({ record: { key } }: QueuedStep<Task>): Binary | undefined {
     return this.#sizeMax === 1 || key === null ? undefined : toBinary(key);
   }
 }
