@@ -54,6 +54,8 @@ jobs:
       - run: .ci/install
       - if: startsWith(matrix.task, 'check-debian')
         run: sudo apt-get install -y debootstrap debian-archive-keyring
+      - if: matrix.task == 'applications debezium'
+        run: sudo apt-get install -y postgresql
       - if: startsWith(matrix.task, 'platforms ')
         run: .ci/install-emulators
       - name: Run the task

@@ -11,6 +11,7 @@ import { GENERATED } from "../checks/prose/markdown.ts";
 import { root } from "../checks/sources.ts";
 import { SUBJECTS } from "../tasks/table.ts";
 import { aclTable } from "./acls.ts";
+import { applicationTables } from "./applications.ts";
 import { chartOf } from "./benchmark_chart.ts";
 import { commandSections } from "./commands.ts";
 import { versionTables } from "./compatibility.ts";
@@ -34,6 +35,7 @@ export function generateDocs(): Promise<[string, string][]> {
         ["docs/images/workloads.svg", chartOf(read("BENCHMARKS.md"))],
         fill("scripts/README.md", taskTables()),
         fill("docs/reference/acls.md", [aclTable()]),
+        fill("docs/reference/applications.md", applicationTables()),
         fill("docs/reference/cli.md", await commandSections()),
         fill("docs/reference/compatibility.md", await versionTables(port)),
         fill("docs/reference/health_rules.md", [healthRuleTable()]),

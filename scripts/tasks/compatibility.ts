@@ -24,6 +24,25 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
     scheduled: ["", "--nodes 3"],
   },
   {
+    name: "applications",
+    purpose: "Runs Flink, Spark, Debezium and other applications with TLS and ACLs under faults",
+    module: "test/applications/main.ts",
+    usage: "[--keep] [NAME …]",
+    details:
+      "docs/reference/applications.md has the names. The applications share one cluster. " +
+      "Logs and data are kept after a failure, or with --keep. CI tests only the verdicts.",
+    needs: ["JDK", "Python", "Go", "PostgreSQL", "Linux"],
+    smoke: { coveredBy: "test/applications/verdicts_test.ts" },
+    scheduled: [
+      "flink flink-1",
+      "spark",
+      "debezium",
+      "spring spring-consumer",
+      "clickhouse otel rsyslog",
+      "quix faust",
+    ],
+  },
+  {
     name: "check-texts",
     purpose: "Compares CLI output with the recorded output of Kafka's tools",
     module: "test/compatibility/check_texts.ts",

@@ -10,6 +10,7 @@ export type Requirement =
   | "Chromium"
   | "nginx"
   | "MinIO"
+  | "PostgreSQL"
   | "rclone"
   | "strace"
   | "GNU time"
