@@ -5,8 +5,14 @@
 import { assert, type Clock, type DataFile, type Files } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import { compact, type CompactContext, findRange, isSameCleanup } from "./compaction/compact.ts";
-import type { CompactionRange } from "./compaction/range.ts";
+import {
+  compact,
+  type CompactContext,
+  findDirtyPart,
+  findRange,
+  isSameCleanup,
+} from "./compaction/compact.ts";
+import type { CompactionRange, DirtyPart } from "./compaction/range.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type EvictionRequest, evictOffsets } from "./eviction.ts";
@@ -338,6 +344,11 @@ export class PartitionLog {
   /** The segments that are due for compaction; undefined: there are none. */
   compactionRange(lastStableOffset: number): Promise<CompactionRange | undefined> {
     return findRange(this.#core, lastStableOffset);
+  }
+
+  /** Undefined unless the log is compacted and has a closed segment. It reads no file. */
+  dirtyPart(lastStableOffset: number): DirtyPart | undefined {
+    return findDirtyPart(this.#core, lastStableOffset);
   }
 
   /**

@@ -25,6 +25,7 @@ import type { MovingState } from "./moving/relocation.ts";
 import { type Dispatch, keptOf, type Opened, type RequestOutcome } from "./dispatch.ts";
 import type { SpareBuffers } from "./frames.ts";
 import { Pacing } from "./incoming/pacing.ts";
+import { RemovedVersion } from "./incoming/removed_version.ts";
 import { RequestFrames } from "./incoming/request_frames.ts";
 import { RequestSignal } from "./incoming/request_signal.ts";
 import type { Logger } from "./logging.ts";
@@ -108,7 +109,8 @@ export class Connection implements Receiver {
     this.#answers = answers.queue;
     this.#signal = new RequestSignal(clock);
     const parts = { socket, frames, answers, held, turns, clock, facts, goOn: () => this.#goOn() };
-    this.#pacing = new Pacing({ ...parts, readLeft: () => this.#cut(undefined) });
+    const { counters } = dispatch;
+    this.#pacing = new Pacing({ ...parts, counters, readLeft: () => this.#cut(undefined) });
     this.#departure = new Departure(parts);
     const { before } = options;
     if (before !== undefined) {
@@ -285,9 +287,10 @@ export class Connection implements Receiver {
   }
 
   #start(opened: Opened, sizeBytes: number): void {
+    const { queueMs, resumedAtMs } = this.#pacing;
     const slot = new Slot(opened, sizeBytes, {
       connection: this.facts,
-      receivedAtMs: this.lastActiveMs,
+      receivedAtMs: queueMs > 0 ? resumedAtMs - queueMs : this.lastActiveMs,
       signal: this.#signal.current,
     });
     this.#answers.push(slot);
@@ -309,7 +312,8 @@ export class Connection implements Receiver {
       return this.#refuse(error);
     }
     const nowMs = this.#clock.monotonic();
-    slot.localMs = nowMs - Math.max(this.#workedUntilMs, this.lastActiveMs);
+    slot.queueMs = queueMs;
+    slot.localMs = nowMs - Math.max(this.#workedUntilMs, this.lastActiveMs, resumedAtMs);
     this.#workedUntilMs = nowMs;
     this.#bounds.turns.count(nowMs);
     if (outcome instanceof Promise) {
@@ -361,11 +365,10 @@ export class Connection implements Receiver {
     this.#frames.end();
     // Most of the request is still to come: TLS would decrypt it in vain.
     if (error instanceof NoRoom) this.#socket.pause();
-    this.#bounds.met(
-      boundMet(error, this.facts),
-      `Closing connection from ${clientAddress}: ${reason(error)}`,
-      { connection: id, client: clientAddress },
-    );
+    const text = `Closing connection from ${clientAddress}: ${reason(error)}`;
+    const fields = { connection: id, client: clientAddress };
+    if (error instanceof RemovedVersion) this.#bounds.metOldClient(text, fields);
+    else this.#bounds.met(boundMet(error, this.facts), text, fields);
     this.#endIfDone();
   }
 

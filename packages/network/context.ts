@@ -72,6 +72,8 @@ export interface RequestContext {
   readonly signal: AbortSignal;
   /** The time that `runSliced` has spent on the request in later turns, for its quota. */
   slicedMs?: number;
+  /** What a failed request without a response would have returned, for the error metrics. */
+  unsentResponse?: object;
   /** Keeps a lease on bytes of the response until that is sent or the connection ends. */
   hold(lease: Lease): void;
   /** Closes the connection after this request's response. */

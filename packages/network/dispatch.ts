@@ -6,6 +6,7 @@ import { Bug, Fault, type FaultKind, reason } from "@odradek/base";
 import { apiName } from "@odradek/protocol/apis";
 import { Refusal } from "@odradek/protocol/refusal";
 import { FEW_ELEMENTS, readRequest, RequestTooLarge } from "@odradek/protocol/request_limits";
+import { ErrorCodes } from "@odradek/protocol/schema/error_codes";
 import { StepwiseEncoder } from "@odradek/protocol/schema/stepwise";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Reader } from "@odradek/protocol/wire/reader";
@@ -13,8 +14,9 @@ import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import type { Writer } from "@odradek/protocol/wire/writer";
 import { runSliced } from "./answers/sliced_work.ts";
 import type { LargeRequests, ReleaseCharge } from "./bounds/large_requests.ts";
-import { FETCH_OF_FOLLOWER, rowOfKey } from "./counters/request_counters.ts";
+import { FETCH_OF_FOLLOWER, ROWS, rowOfKey } from "./counters/request_counters.ts";
 import { ThreadCounters } from "./counters/thread_counters.ts";
+import { RemovedVersion } from "./incoming/removed_version.ts";
 import { ShutdownFault } from "./incoming/shutdown_fault.ts";
 import type { Logger } from "./logging.ts";
 import type { ConnectionFacts, Hooks, RequestContext } from "./context.ts";
@@ -76,6 +78,8 @@ interface DecodedRequest {
 export class Dispatch {
   readonly hooks: Hooks;
   readonly #endpoints: ReadonlyMap<number, Endpoint>;
+  /** By counter row and version. */
+  readonly #errorCodes: (ErrorCodes[] | undefined)[] = Array.from({ length: ROWS });
   readonly #logger: Logger;
   readonly #fatal: (bug: Bug) => void;
   readonly #quotas: ClientQuotas | undefined;
@@ -118,13 +122,17 @@ export class Dispatch {
     } = header;
     const endpoint = this.#endpoints.get(key);
     if (endpoint === undefined) {
-      throw new Malformed(`Cannot serve ${apiName(key)}: not enabled on this listener`);
+      const problem = "not enabled on this listener";
+      throw new Malformed(`Cannot serve ${apiName(key)} to ${clientText(clientId)}: ${problem}`);
     }
     const { 0: min, 1: max } = endpoint.versions;
     const isUnknownVersion = version < min || version > max;
     if (isUnknownVersion && endpoint.unknownVersion === undefined) {
-      const supported = `supported versions are ${min} to ${max}`;
-      throw new Malformed(`Cannot serve ${apiName(key)} version ${version}: ${supported}`);
+      const request = `${apiName(key)} version ${version} to ${clientText(clientId)}`;
+      const problem = `Cannot serve ${request}: supported versions are ${min} to ${max}`;
+      // Without a client id, it may be any protocol whose messages begin with zeros.
+      if (version < 0 || version > max || !clientId) throw new Malformed(problem);
+      throw new RemovedVersion(`${problem}. Upgrade its Kafka client`);
     }
     if (!isUnknownVersion && endpoint.api.requestHeaderVersion(version) === 2) {
       skipTags(reader);
@@ -150,7 +158,7 @@ export class Dispatch {
   #carryOut(opened: Opened, context: RequestContext): RequestOutcome | Promise<RequestOutcome> {
     const { endpoint, version, body } = opened;
     if (opened.isUnknownVersion) {
-      return { answer: endpoint.unknownVersion?.(), version: 0, closes: false };
+      return this.#answered({ ...opened, version: 0 }, endpoint.unknownVersion?.());
     }
     const { request, elements } = readRequest(endpoint.api, body, version);
     const limiter = this.#largeRequests;
@@ -204,6 +212,7 @@ export class Dispatch {
     answer: unknown,
     { request, context }: DecodedRequest,
   ): RequestOutcome | Promise<RequestOutcome> {
+    if (answer === undefined) return this.#answered(opened, answer, context.unsentResponse);
     const { api } = opened.endpoint;
     const clock = this.#largeRequests?.clock;
     if (api.response.isFrequent || clock === undefined) return this.#answered(opened, answer);
@@ -212,24 +221,23 @@ export class Dispatch {
     if (!isLarge || TIME_CRITICAL.test(api.name)) return this.#answered(opened, answer);
     const encode = async () => await runSliced(clock, encoder.encodeArrays(answer), context);
     return encode().then(
-      (encoded) => this.#answered(opened, encoded),
+      (encoded) => this.#answered(opened, encoded, answer),
       (error: unknown) => this.#failed(opened, error, { request, context }),
     );
   }
 
-  #answered({ row, version }: Opened, answer: unknown): RequestOutcome {
-    const code = (answer as { readonly errorCode?: number } | undefined)?.errorCode ?? 0;
-    if (code !== 0) this.counters.requests.refused(row, code);
+  /** Counts the error codes of `draft`, which is the response before any encoding. */
+  #answered({ endpoint, row, version }: Opened, answer: unknown, draft = answer): RequestOutcome {
+    const byVersion = (this.#errorCodes[row] ??= []);
+    const codes = (byVersion[version] ??= ErrorCodes.of(endpoint.api.response, version));
+    codes.count(draft, this.counters.requests, row);
     return { answer, version, closes: false };
   }
 
-  #refused(
-    { endpoint, row, version }: Opened,
-    request: unknown,
-    refusal: Refusal,
-  ): RequestOutcome {
-    this.counters.requests.refused(row, refusal.code);
-    return { answer: endpoint.refuse(request, refusal, version), version, closes: false };
+  #refused(opened: Opened, request: unknown, refusal: Refusal): RequestOutcome {
+    const answer = opened.endpoint.refuse(request, refusal, opened.version);
+    if (answer === undefined) this.counters.requests.countError(opened.row, refusal.code);
+    return this.#answered(opened, answer);
   }
 
   #failed(opened: Opened, error: unknown, { request, context }: DecodedRequest): RequestOutcome {
@@ -258,6 +266,12 @@ export class Dispatch {
     const refusal = new Refusal("UNKNOWN_SERVER_ERROR");
     return { ...this.#refused(opened, request, refusal), closes: true };
   }
+}
+
+const LOGGED_CLIENT_ID_LENGTH_MAX = 256;
+
+function clientText(clientId: string | null): string {
+  return `client ${JSON.stringify((clientId ?? "").slice(0, LOGGED_CLIENT_ID_LENGTH_MAX))}`;
 }
 
 /** A delay of these requests stalls replication, or costs a member its session. */

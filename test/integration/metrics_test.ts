@@ -57,6 +57,9 @@ function sumOf(series: ReadonlyMap<string, number>, pattern: RegExp): number {
     .reduce((sum, [, value]) => sum + value, 0);
 }
 
+/** The produced records and two committed offsets. */
+const APPENDED = RECORDS + 2;
+
 /** Made once a second: until it tells of everything that was before. */
 async function scrapeUntil(
   base: string,
@@ -74,7 +77,7 @@ test("GET /metrics tells what clients did, whichever thread served them", async 
   // Each reactor tells of its partitions when it has time.
   const series = await scrapeUntil(base, (one) =>
     sumOf(one, /requests_total\{request="Heartbeat"/) > 0 &&
-    one.get("kafka_server_brokertopicmetrics_messagesin_total") === RECORDS
+    one.get("kafka_server_brokertopicmetrics_messagesin_total") === APPENDED
   );
   const count = 'kafka_network_requestmetrics_totaltimems_count{request="Produce"}';
   const produced = series.get(count) ?? 0;
@@ -86,6 +89,8 @@ test("GET /metrics tells what clients did, whichever thread served them", async 
   assert.ok((series.get('odradek_response_bytes_total{request="Fetch"}') ?? 0) > RECORDS * 100);
   assert.is(sumOf(series, /requests_total\{request="FetchFollower"/), 0);
   assert.is(sumOf(series, /requestmetrics_errors_total\{request="Heartbeat"/), 1);
+  assert.is(sumOf(series, /errors_total\{request="Produce",error="NONE"/), RECORDS);
+  assert.is(sumOf(series, /errors_total\{request="FetchConsumer"/), 0);
   assert.ok(sumOf(series, /connection_count\{listener="PLAINTEXT"/) >= 1);
   assert.ok(sumOf(series, /creation_total\{listener="PLAINTEXT"/) >= 2);
   assert.is(series.get('kafka_server_raftmetrics_current_state{current_state="leader"}'), 1);
@@ -93,7 +98,7 @@ test("GET /metrics tells what clients did, whichever thread served them", async 
   assert.is(series.get("kafka_server_kafkaserver_brokerstate"), 3);
   assert.is(series.get('kafka_topic_partitions{topic="counted"}'), 6);
   assert.is(series.get("odradek_bugs_total"), 0);
-  assert.is(series.get("kafka_server_brokertopicmetrics_messagesin_total"), RECORDS);
+  assert.is(series.get("kafka_server_brokertopicmetrics_messagesin_total"), APPENDED);
   const ofTopic = 'kafka_server_brokertopicmetrics_messagesin_total{topic="counted"}';
   assert.is(series.get(ofTopic), RECORDS);
   assert.ok((series.get("kafka_server_brokertopicmetrics_bytesout_total") ?? 0) > RECORDS * 100);
@@ -161,7 +166,9 @@ test("GET /metrics keeps the broker's sums when a topic goes", async ({ base, cl
   await new Admin(cluster).deleteTopics(["counted"]);
   const name = "kafka_server_brokertopicmetrics_messagesin_total";
   const series = await scrapeUntil(base, (one) => !one.has(`${name}{topic="counted"}`));
-  assert.is(series.get(name), RECORDS);
+  // The deletion also appends tombstones for the group's offsets.
+  const internal = series.get(`${name}{topic="__consumer_offsets"}`) ?? 0;
+  assert.is(series.get(name), RECORDS + internal);
 });
 
 test.run();

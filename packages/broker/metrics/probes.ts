@@ -18,7 +18,7 @@ export interface LogPosition extends PartitionRef {
 export interface ReactorProbes {
   /**
    * For each position, the timestamp of the first committed record at or after it. Null if there is
-   * none; undefined if this reactor cannot read the partition. No request goes to tiered storage:
+   * none; undefined if this reactor has no current replica. No request goes to tiered storage:
    * the time of a remote record is estimated, or else that of the first local one.
    */
   recordTimes(positions: readonly LogPosition[]): Promise<(number | null | undefined)[]>;
@@ -61,7 +61,7 @@ export function reactorProbes(
       const times: (number | null | undefined)[] = [];
       for (const { topicId, partition, offset } of positions) {
         const found = partitions.get(topicId, partition);
-        times.push(found && (await recordTime(found, offset)));
+        times.push(found?.isHighWatermarkCurrent ? await recordTime(found, offset) : undefined);
         // Requests run between two reads.
         if (found !== undefined) await new Promise<void>((resolve) => clock.soon(resolve));
       }

@@ -11,6 +11,7 @@ import type { ScrubTotals } from "../features/scrubbing/scrubber.ts";
 import type { ShareSessionTotals } from "../features/share/share_sessions.ts";
 import type { ShareStateCounts } from "../features/share/counts.ts";
 import type { Replica } from "../replica/replica.ts";
+import { Backlogs } from "./backlogs.ts";
 import type { BalancerTotals } from "./balancer_totals.ts";
 import type { GroupCount, GroupFigures } from "./group_figures.ts";
 import type { ReactorProbes } from "./probes.ts";
@@ -22,6 +23,8 @@ export const FIGURES = [
   "startOffset",
   "endOffset",
   "highWatermark",
+  /** 1 or 0: see `Replica.isHighWatermarkCurrent`. */
+  "isCurrent",
   "lastStableOffset",
   "sizeBytes",
   "segments",
@@ -42,7 +45,10 @@ export interface Totals
     ShareSessionTotals,
     TransactionCounts,
     TransactionFigures,
-    BalancerTotals {}
+    BalancerTotals {
+  /** See `MetadataFeed.errors`. */
+  readonly metadataLoadErrors: number;
+}
 
 /** Figures of all partitions of a reactor together. */
 export interface PartitionTotals
@@ -75,7 +81,7 @@ export interface ReactorFigures {
   readonly traffic: Float64Array;
   /** The `TRAFFIC` counters of removed topics, kept so that totals never decrease. */
   readonly gone: readonly number[];
-  readonly totals: Totals;
+  readonly totals: Totals & Omit<Backlogs, "add">;
 }
 
 /** The metrics interface of a reactor on this thread or another. */
@@ -157,9 +163,11 @@ export async function reactorFigures(
   for (const [i, [, counts]] of topics.entries()) {
     traffic.set(TRAFFIC.map((name) => counts[name]), i * TRAFFIC.length);
   }
+  const backlogs = new Backlogs();
   for (const [i, partition] of partitions.entries()) {
     if (i % SLICE === SLICE - 1) await new Promise<void>((resolve) => clock.soon(resolve));
     fill(cells, i * FIGURES.length, partition);
+    backlogs.add(partition);
   }
   return {
     mark,
@@ -167,7 +175,7 @@ export async function reactorFigures(
     cells,
     traffic,
     gone,
-    totals: totals(),
+    totals: { ...totals(), ...backlogs },
   };
 }
 
@@ -198,6 +206,7 @@ function fill(cells: Float64Array, from: number, partition: Replica): void {
   cells[at++] = log.logStartOffset;
   cells[at++] = log.endOffset;
   cells[at++] = highWatermark;
+  cells[at++] = partition.isHighWatermarkCurrent ? 1 : 0;
   cells[at++] = lastStableOffset;
   cells[at++] = log.sizeBytes;
   cells[at++] = log.segments.length;

@@ -371,7 +371,8 @@ export class Reactor {
     const moves = this.#balancer?.totals ?? NO_BALANCER;
     const { shareSessions } = this.#serving;
     const counts = () => ({ ...this.#counts, ...this.#share.counts, ...shareSessions.totals() });
-    const totals = () => ({ ...this.#data.totals(), ...transactions, ...counts(), ...moves });
+    const others = { ...transactions, ...moves, metadataLoadErrors: this.#feed.errors };
+    const totals = () => ({ ...this.#data.totals(), ...counts(), ...others });
     const sheet = this.#sheet;
     return await reactorFigures(this.#data.partitions, { sheet, knownMark, clock, totals });
   }

@@ -102,6 +102,8 @@ export class Replica {
   #image: PartitionImage | undefined;
   #leadership: Leadership | undefined;
   #highWatermark: number;
+  /** The last one that a follower has received in this leader epoch; otherwise -1. */
+  #leaderHighWatermark = -1;
   /** Undefined until the replica is first used. */
   #activity: Activity | undefined;
 
@@ -260,6 +262,7 @@ export class Replica {
 
   private become(role: ReplicaRole, leadership?: Leadership): void {
     this.#role = role;
+    this.#leaderHighWatermark = -1;
     this.#leadership = leadership;
   }
 
@@ -403,6 +406,20 @@ export class Replica {
     return this.#highWatermark >= (this.#leadership?.startOffset ?? 0);
   }
 
+  /**
+   * Whether the high watermark is the partition's. That of an in-sync follower trails by at most
+   * one fetch, because the leader commits nothing without it.
+   */
+  get isHighWatermarkCurrent(): boolean {
+    return this.isLeader ? this.isHighWatermarkKnown : this.followerLag === 0 && this.isInSync;
+  }
+
+  /** Committed records that a follower lacks. Undefined until its leader has responded. */
+  get followerLag(): number | undefined {
+    if (this.#leaderHighWatermark < 0) return undefined;
+    return Math.max(0, this.#leaderHighWatermark - this.log.endOffset);
+  }
+
   /** Consumers with `read_committed` may read the records below it. */
   get lastStableOffset(): number {
     const { highWatermark, log } = this;
@@ -440,6 +457,7 @@ export class Replica {
   followLeader(leaderEpoch: number, { highWatermark, logStartOffset }: LeaderOffsets): void {
     if (!this.isFollowerIn(leaderEpoch)) return;
     const { log } = this;
+    this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, highWatermark);
     const reached = Math.min(highWatermark, log.endOffset);
     const start = Math.min(logStartOffset, Math.max(reached, this.#highWatermark));
     if (reached <= this.#highWatermark && start <= log.logStartOffset) return;

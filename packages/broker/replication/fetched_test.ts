@@ -290,4 +290,18 @@ test("takeFetched and cutDiverging make logs the same, wherever they parted", as
   );
 });
 
+test("only a follower that is in sync and caught up has a current high watermark", async () => {
+  const { partition } = await followerOf([[1, 3]]);
+  const state = () => [partition.followerLag, partition.isHighWatermarkCurrent];
+  assert.equal(state(), [undefined, false]);
+  partition.followLeader(EPOCH, { highWatermark: 3, logStartOffset: 0 });
+  assert.equal(state(), [0, true]);
+  partition.follow({ ...FOLLOWED, isr: [FOLLOWED.leader] });
+  assert.equal(state(), [0, false]);
+  partition.followLeader(EPOCH, { highWatermark: 10, logStartOffset: 0 });
+  assert.equal(state(), [7, false]);
+  partition.follow(partitionImage({ replicas: [2, 1], leader: 2, leaderEpoch: EPOCH + 1 }));
+  assert.equal(state(), [undefined, false]);
+});
+
 test.run();

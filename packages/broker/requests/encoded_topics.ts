@@ -28,10 +28,16 @@ interface Page {
   readonly bytes: Uint8Array;
 }
 
+interface DescribedTopic {
+  readonly partitions: readonly { readonly errorCode: number }[];
+}
+
 interface Encoding {
   readonly topics: ClusterImage["topics"];
   readonly brokers: ClusterImage["brokers"];
   readonly pages: readonly Page[];
+  /** The error codes of partitions, for the topics that have any other than NONE. */
+  readonly failures: WeakMap<TopicImage, readonly number[]>;
   usedMs: number;
 }
 
@@ -42,7 +48,7 @@ export interface AllTopicsQuery {
   /** Monotonic ms. */
   readonly nowMs: number;
   /** Builds a topic's entry. It may depend only on the brokers, the version and the listener. */
-  readonly describe: (topic: TopicImage) => Steps<object>;
+  readonly describe: (topic: TopicImage) => Steps<DescribedTopic>;
   readonly isVisible: (name: string) => boolean;
 }
 
@@ -57,16 +63,19 @@ export class EncodedTopics {
     const known = this.#encodings.get(key);
     const reusable = known?.brokers === image.brokers ? known : undefined;
     const isCurrent = reusable?.topics === image.topics;
-    const pages = isCurrent ? reusable.pages : yield* encodePages(query, reusable?.pages ?? []);
+    const old = reusable?.pages ?? [];
+    const failures: Encoding["failures"] = reusable?.failures ?? new WeakMap();
+    const pages = isCurrent ? old : yield* encodePages(query, old, failures);
     this.#encodings.delete(key);
     this.#encodings.set(key, {
       topics: image.topics,
       brokers: image.brokers,
       pages,
+      failures,
       usedMs: nowMs,
     });
     this.evict(nowMs);
-    return yield* visibleTopics(pages, query.isVisible);
+    return yield* visibleTopics({ pages, failures }, query.isVisible);
   }
 
   evict(nowMs: number): void {
@@ -77,7 +86,11 @@ export class EncodedTopics {
   }
 }
 
-function* encodePages(query: AllTopicsQuery, previous: readonly Page[]): Steps<Page[]> {
+function* encodePages(
+  query: AllTopicsQuery,
+  previous: readonly Page[],
+  failures: Encoding["failures"],
+): Steps<Page[]> {
   const { image, version, describe } = query;
   const encoder = StepwiseEncoder.of(Metadata.response, version).elementsOf("topics");
   const old = new PageCursor(previous);
@@ -91,8 +104,12 @@ function* encodePages(query: AllTopicsQuery, previous: readonly Page[]): Steps<P
     while (next < names.length && writer.length < PAGE_BYTES) {
       const topic = topicNamed(image, names[next++] as string) as TopicImage;
       const bytes = old.bytesOf(topic);
-      if (bytes === undefined) yield* encoder.write(writer, yield* describe(topic));
-      else writer.copy(bytes);
+      if (bytes === undefined) {
+        const described = yield* describe(topic);
+        const codes = described.partitions.map(({ errorCode }) => errorCode).filter(Boolean);
+        if (codes.length > 0) failures.set(topic, codes);
+        yield* encoder.write(writer, described);
+      } else writer.copy(bytes);
       topics.push(topic);
       ends.push(writer.length);
       if (meter.isDue(TOPIC_UNITS)) yield;
@@ -132,22 +149,28 @@ function bytesBetween({ bytes, ends }: Page, start: number, end: number): Uint8A
 }
 
 function* visibleTopics(
-  pages: readonly Page[],
+  { pages, failures }: Pick<Encoding, "pages" | "failures">,
   isVisible: AllTopicsQuery["isVisible"],
 ): Steps<EncodedArray> {
   const meter = new WorkMeter();
   const parts: Uint8Array[] = [];
-  let length = 0;
+  const errors = new Map<number, number>();
+  let [length, successes] = [0, 0];
   for (const page of pages) {
     const { topics } = page;
     const runs: Uint8Array[] = [];
     for (let start = 0, end = 0; start < topics.length; start = ++end) {
-      while (end < topics.length && isVisible((topics[end] as TopicImage).name)) end++;
+      for (let topic = topics[end]; topic && isVisible(topic.name); topic = topics[++end]) {
+        const codes = failures.get(topic);
+        successes += 1 + topic.partitions.length - (codes?.length ?? 0);
+        if (codes === undefined) continue;
+        for (const code of codes) errors.set(code, (errors.get(code) ?? 0) + 1);
+      }
       if (end > start) runs.push(bytesBetween(page, start, end));
       length += end - start;
     }
     parts.push(...(runs.length > 1 ? [Buffer.concat(runs)] : runs));
     for (let units = topics.length * TOPIC_UNITS; meter.isDue(units); units = 0) yield;
   }
-  return new EncodedArray(length, parts);
+  return new EncodedArray(length, parts, errors.set(0, successes));
 }

@@ -216,23 +216,30 @@ function checkAcks(acks: number): void {
 }
 
 function answer(
-  { services, floods, request: { acks }, context }: IncomingProduce,
+  produce: IncomingProduce,
   parts: readonly Part[],
   outcomes: Outcomes<AppendAnswer>,
 ): ProduceResponse | undefined {
+  const { floods, request, context } = produce;
   let next = 0;
   for (const part of parts) {
     if (part.call === undefined) continue;
     part.outcome = asKnownIn(context.version, outcomes[next++]);
     if (part.outcome && isRefused(part.outcome)) floods?.report(context, part.outcome);
   }
-  if (acks === ACKS_NONE) {
-    // With acks=0 there is no response, so closing the connection reports the error.
-    if (parts.some(({ outcome }) => outcome === undefined || isRefused(outcome))) {
-      context.closeConnection();
-    }
-    return undefined;
+  if (request.acks !== ACKS_NONE) return responseOf(produce, parts);
+  // With acks=0 there is no response, so closing the connection reports the error.
+  if (parts.some(({ outcome }) => outcome === undefined || isRefused(outcome))) {
+    context.unsentResponse = responseOf(produce, parts);
+    context.closeConnection();
   }
+  return undefined;
+}
+
+function responseOf(
+  { services, context }: IncomingProduce,
+  parts: readonly Part[],
+): ProduceResponse {
   const leaders: number[] = [];
   const responses: TopicAnswer[] = [];
   const image = services.image();

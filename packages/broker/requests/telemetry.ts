@@ -9,6 +9,7 @@ import { PushTelemetry } from "@odradek/protocol/messages/push_telemetry";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { PushSender } from "../features/telemetry/receiver.ts";
 import {
+  isLibrdkafka,
   MetricsSubscriptions,
   type RequestedMetrics,
 } from "../features/telemetry/subscriptions.ts";
@@ -54,10 +55,12 @@ function subscriptionsEndpoint(services: TelemetryServices, requestedOf: Request
     handle({ clientInstanceId: given }, context) {
       const clientInstanceId = given === ZERO_UUID ? randomUuid(services.random) : given;
       const { id, intervalMs, prefixes } = requestedOf(clientInstanceId, context);
+      // librdkafka prints each new id on standard error. It needs one only to push.
+      const needsId = prefixes.length > 0 || !isLibrdkafka(context.connection.software);
       return {
         ...NO_SUBSCRIPTION,
         errorCode: errors.NONE.code,
-        clientInstanceId,
+        clientInstanceId: needsId ? clientInstanceId : given,
         subscriptionId: id,
         pushIntervalMs: intervalMs,
         telemetryMaxBytes: services.config.value("telemetry.max.bytes"),

@@ -8,7 +8,7 @@ import { type RewriteContext, rewrite } from "../rewriting/rewrite.ts";
 import type { Segment } from "../segments/segment.ts";
 import { type CompactionPlan, compactSegments } from "./compact_job.ts";
 import { markCompacted } from "./mark.ts";
-import { type CompactionRange, compactionRange } from "./range.ts";
+import { type CompactionRange, compactionRange, type DirtyPart, dirtyPart } from "./range.ts";
 import type { CompactionShare } from "./share.ts";
 
 export interface CompactContext extends RewriteContext {
@@ -46,6 +46,15 @@ export async function findRange(
     now,
     firstTimestamp: (segment) => times.get(segment) ?? -1,
   });
+}
+
+/** As `PartitionLog.dirtyPart`. */
+export function findDirtyPart(core: LogCore, lastStableOffset: number): DirtyPart | undefined {
+  const config = core.config.compaction;
+  if (config === undefined || core.segments.length < 2) return undefined;
+  const { segments, localStartOffset: startOffset, endOffset, compactedTo } = core;
+  const offsets = { startOffset, endOffset, compactedTo, lastStableOffset };
+  return dirtyPart(segments, { config, now: core.clock.now(), ...offsets });
 }
 
 /** Whether a round that began under one configuration may continue under the other. */

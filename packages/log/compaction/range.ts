@@ -52,13 +52,24 @@ export interface CompactionRange {
   readonly dirtyRatio: number;
   /** Whether the round only removes expired tombstones, and leaves the dirty part as it is. */
   readonly isExpiryOnly: boolean;
+  /** How far its oldest dirty segment is beyond `max.compaction.lag.ms`, or 0. */
+  readonly overdueMs: number;
 }
 
-/** Undefined: there is nothing to be gained yet. `segments` as in a log: the last is written to. */
-export function compactionRange(
+/** The part of a log that could be compacted now. */
+export interface DirtyPart
+  extends Pick<CompactionRange, "firstDirtyOffset" | "upTo" | "dirtyRatio"> {
+  /** All closed segments from the first dirty offset on, including those after `upTo`. */
+  readonly dirty: readonly Segment[];
+  readonly dirtyBytes: number;
+  readonly isAboveRatio: boolean;
+}
+
+/** `segments` as in a log: the last is written to. */
+export function dirtyPart(
   segments: readonly Segment[],
-  terms: RangeTerms,
-): CompactionRange | undefined {
+  terms: Omit<RangeTerms, "tombstones" | "firstTimestamp">,
+): DirtyPart {
   const { config, startOffset, endOffset, compactedTo = startOffset } = terms;
   const isInside = compactedTo >= startOffset && compactedTo <= endOffset;
   const firstDirtyOffset = isInside ? compactedTo : startOffset;
@@ -77,14 +88,25 @@ export function compactionRange(
   const cleanBytes = bytesOf(closed.filter(({ baseOffset }, i) =>
     baseOffset < firstDirtyOffset && endsAt(i) <= firstDirtyOffset
   ));
-  const dirtyRatio = dirtyBytes / (cleanBytes + dirtyBytes);
-  if (dirtyBytes > 0 && (dirtyRatio > config.dirtyRatioMin || isOverdue(dirty, terms))) {
-    return { firstDirtyOffset, upTo, dirtyRatio, isExpiryOnly: false };
+  const dirtyRatio = dirtyBytes === 0 ? 0 : dirtyBytes / (cleanBytes + dirtyBytes);
+  const isAboveRatio = dirtyRatio > config.dirtyRatioMin;
+  return { firstDirtyOffset, upTo, dirty, dirtyBytes, dirtyRatio, isAboveRatio };
+}
+
+/** Undefined: there is nothing to be gained yet. */
+export function compactionRange(
+  segments: readonly Segment[],
+  terms: RangeTerms,
+): CompactionRange | undefined {
+  const { firstDirtyOffset, upTo, dirtyRatio, ...part } = dirtyPart(segments, terms);
+  const overdueMs = overdueMsOf(part.dirty, terms);
+  if (part.dirtyBytes > 0 && (part.isAboveRatio || overdueMs > 0)) {
+    return { firstDirtyOffset, upTo, dirtyRatio, isExpiryOnly: false, overdueMs };
   }
-  if (firstDirtyOffset === startOffset || !isExpiryDue(terms)) return undefined;
+  if (firstDirtyOffset === terms.startOffset || !isExpiryDue(terms)) return undefined;
   const cleanEnd = segments.find(({ baseOffset }) => baseOffset >= firstDirtyOffset)?.baseOffset;
   if (cleanEnd === undefined || cleanEnd > upTo) return undefined;
-  return { firstDirtyOffset, upTo: cleanEnd, dirtyRatio: 0, isExpiryOnly: true };
+  return { firstDirtyOffset, upTo: cleanEnd, dirtyRatio: 0, isExpiryOnly: true, overdueMs };
 }
 
 function isExpiryDue({ tombstones, config, now }: RangeTerms): boolean {
@@ -92,10 +114,10 @@ function isExpiryDue({ tombstones, config, now }: RangeTerms): boolean {
   return now >= tombstones.horizonMs && Math.abs(now - tombstones.checkedMs) >= delayMs;
 }
 
-function isOverdue(
+function overdueMsOf(
   dirty: readonly Segment[],
   { config, now, firstTimestamp }: RangeTerms,
-): boolean {
+): number {
   const times = dirty.map(firstTimestamp).filter((timestamp) => timestamp > 0);
-  return Math.min(...times) < now - config.lagMaxMs;
+  return times.reduce((most, time) => Math.max(most, now - config.lagMaxMs - time), 0);
 }

@@ -27,6 +27,7 @@ export class Slot implements RequestContext, AnsweredRequest {
   closes = false;
   /** See `AnsweredRequest`. */
   localMs = 0;
+  queueMs = 0;
   /** Undefined: the request is still being carried out. */
   outcome: RequestOutcome | undefined;
 

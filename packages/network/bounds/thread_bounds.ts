@@ -5,7 +5,7 @@ import type { Clock } from "@odradek/base";
 import type { Logger } from "../logging.ts";
 import { ByteBudget } from "./byte_budget.ts";
 import { type Bound, NodeBounds } from "./node_bounds.ts";
-import { RareLines } from "./rare_lines.ts";
+import { PER_RESOURCE, RareLines } from "./rare_lines.ts";
 import { TimeSlices } from "./time_slices.ts";
 
 /** What clients meet that are not to blame for it, or are merely fast, is no warning. */
@@ -25,6 +25,7 @@ export class ThreadBounds {
   readonly bytes: ByteBudget;
   readonly turns: TimeSlices;
   readonly #lines: RareLines;
+  readonly #oldClientLines: RareLines;
   readonly #clock: Clock;
 
   constructor(clock: Clock, logger: Logger, node: NodeBounds = NodeBounds.of()) {
@@ -33,6 +34,7 @@ export class ThreadBounds {
     this.bytes = new ByteBudget(node, clock, () => this.#tellFull());
     this.turns = new TimeSlices(clock);
     this.#lines = new RareLines(clock, logger);
+    this.#oldClientLines = new RareLines(clock, logger, PER_RESOURCE);
   }
 
   /** Counts a reached limit and logs it, rate-limited. `text` ends with the remedy, if any. */
@@ -40,6 +42,12 @@ export class ThreadBounds {
     this.node.met(bound, this.#clock.now());
     const level = LEVELS[bound] ?? "warn";
     this.#lines.write(bound, { level, fields: { bound, ...fields }, text });
+  }
+
+  /** Each distinct text has its own rate limit, so that one client does not hide the others. */
+  metOldClient(text: string, fields: object): void {
+    this.node.met("malformed", this.#clock.now());
+    this.#oldClientLines.write(text, { level: "warn", fields, text });
   }
 
   /** The limits at which any thread of the node has rejected a producer in the last minute. */

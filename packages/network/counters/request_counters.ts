@@ -33,7 +33,8 @@ const LOCAL_AT = BUCKETS_AT + DURATION_BUCKETS;
 /** Buckets of frame sizes: bucket n counts those below 2^n bytes. */
 export const SIZE_BUCKETS = 32;
 const REMOTE_AT = LOCAL_AT + DURATION_BUCKETS;
-const SIZES_AT = REMOTE_AT + DURATION_BUCKETS;
+const QUEUE_AT = REMOTE_AT + DURATION_BUCKETS;
+const SIZES_AT = QUEUE_AT + DURATION_BUCKETS;
 const CELLS = SIZES_AT + SIZE_BUCKETS;
 
 /** A request at the time that its response is sent. */
@@ -46,6 +47,8 @@ export interface AnsweredRequest {
   readonly receivedAtMs: number;
   /** How long this thread processed it before it completed or had to wait, in ms. */
   readonly localMs?: number;
+  /** How long it waited for other connections of this thread before it started, in ms. */
+  readonly queueMs?: number;
 }
 
 /** A snapshot of one row. */
@@ -62,6 +65,8 @@ export interface RequestCounts {
   readonly local: Float64Array;
   /** Histogram of the wait for records, followers, another thread or earlier responses. */
   readonly remote: Float64Array;
+  /** Histogram of `AnsweredRequest.queueMs`. */
+  readonly queue: Float64Array;
   /** See `SIZE_BUCKETS`. */
   readonly sizes: Float64Array;
   /** By code, where there were any. */
@@ -88,25 +93,26 @@ export class RequestCounters {
     this.#add(at + MS, ms);
     this.#add(at + VERSIONS_AT + within(request.version, VERSIONS), 1);
     this.#add(at + BUCKETS_AT + durationBucket(ms), 1);
-    const { localMs = ms } = request;
+    const { localMs = ms, queueMs = 0 } = request;
     this.#add(at + LOCAL_AT + durationBucket(localMs), 1);
-    this.#add(at + REMOTE_AT + durationBucket(ms - localMs), 1);
+    this.#add(at + REMOTE_AT + durationBucket(ms - localMs - queueMs), 1);
+    this.#add(at + QUEUE_AT + durationBucket(queueMs), 1);
     this.#add(at + SIZES_AT + 32 - Math.clz32(request.frameBytes), 1);
   }
 
-  /** Counts a request that was rejected as a whole, by error code. */
-  refused(row: number, code: number): void {
-    this.#add(row * CELLS + CODES_AT + within(code - CODE_MIN, CODES), 1);
+  /** Counts an error code of a response, of which each topic or partition can have one. */
+  countError(row: number, code: number, count = 1): void {
+    this.#add(row * CELLS + CODES_AT + within(code - CODE_MIN, CODES), count);
   }
 
   /** A copy. Undefined: there was no such request. */
   of(row: number): RequestCounts | undefined {
-    const live = this.#cells.subarray(row * CELLS, (row + 1) * CELLS);
-    const versions = live.slice(VERSIONS_AT, CODES_AT);
-    if (versions.every((count) => count === 0)) return undefined;
-    const cells = live.slice();
+    if (!this.#isUsed(row)) return undefined;
+    const cells = this.#cells.slice(row * CELLS, (row + 1) * CELLS);
+    const versions = cells.subarray(VERSIONS_AT, CODES_AT);
     const errors = new Map<number, number>();
-    for (const [i, count] of cells.subarray(CODES_AT, BUCKETS_AT).entries()) {
+    for (let i = 0; i < CODES; i++) {
+      const count = cells[CODES_AT + i] ?? 0;
       if (count > 0) errors.set(i + CODE_MIN, count);
     }
     const [bytesIn = 0, bytesOut = 0, ms = 0] = cells;
@@ -117,10 +123,17 @@ export class RequestCounters {
       versions,
       buckets: cells.subarray(BUCKETS_AT, LOCAL_AT),
       local: cells.subarray(LOCAL_AT, REMOTE_AT),
-      remote: cells.subarray(REMOTE_AT, SIZES_AT),
+      remote: cells.subarray(REMOTE_AT, QUEUE_AT),
+      queue: cells.subarray(QUEUE_AT, SIZES_AT),
       sizes: cells.subarray(SIZES_AT),
       errors,
     };
+  }
+
+  #isUsed(row: number): boolean {
+    const from = row * CELLS + VERSIONS_AT;
+    for (let at = from; at < from + VERSIONS; at++) if (this.#cells[at] !== 0) return true;
+    return false;
   }
 
   #add(at: number, amount: number): void {
@@ -148,6 +161,7 @@ function added(one: RequestCounts, other: RequestCounts): RequestCounts {
     buckets: sum(({ buckets }) => buckets),
     local: sum(({ local }) => local),
     remote: sum(({ remote }) => remote),
+    queue: sum(({ queue }) => queue),
     sizes: sum(({ sizes }) => sizes),
     errors,
   };

@@ -10,7 +10,8 @@ const LISTENERS_MAX = 60;
 
 const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN] = [0, 1, 2, 3, 4];
 const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, WRONG_NODES, POLICY_VIOLATIONS] = [5, 6, 7, 8];
-const COLLECTIONS_AT = 9;
+const QUEUED = 9;
+const COLLECTIONS_AT = 10;
 /** Kinds of collections of garbage, as Prometheus' client names them. */
 export const COLLECTIONS = ["minor", "major", "incremental", "weakcb"] as const;
 /** Of each how many there were, and how many ms they took. */
@@ -92,6 +93,15 @@ export class ThreadCounters {
 
   closedCount(listener: number): number {
     return this.#cell(CLOSED_AT + listener);
+  }
+
+  /** A connection has joined (1) or left (-1) the queue of `TimeSlices`. */
+  queued(change: 1 | -1): void {
+    this.#cells[QUEUED] = this.#cell(QUEUED) + change;
+  }
+
+  get queuedCount(): number {
+    return this.#cell(QUEUED);
   }
 
   /** Counts an operation that the ACLs do not allow a client. */

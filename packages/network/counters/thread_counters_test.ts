@@ -16,7 +16,7 @@ test("ThreadCounters are the same over one memory", () => {
   const produce = { row: 0, version: 11, frameBytes: 200, receivedAtMs: 5 };
   counting.requests.answered(produce, 60, 7);
   counting.requests.answered({ ...produce, version: 9 }, 60, 9);
-  counting.requests.refused(0, 35);
+  counting.requests.countError(0, 35);
   counting.opened(2);
   counting.opened(2);
   counting.closed(2);
@@ -35,7 +35,7 @@ test("RequestCounters keep what nobody expects within the row", () => {
   const odd = { row: 18, version: 32_767, frameBytes: 20, receivedAtMs: 0 };
   requests.answered(odd, 10, 1e9);
   requests.answered({ ...odd, version: -1 }, 10, -5);
-  for (const code of [-1, 9999]) requests.refused(18, code);
+  for (const code of [-1, 9999]) requests.countError(18, code);
   assert.equal([17, 19].map((row) => requests.of(row)), [undefined, undefined]);
   assert.equal([...requests.of(18)?.errors.values() ?? []], [1, 1]);
 });
@@ -45,8 +45,8 @@ test("sumOf adds what several threads have counted", () => {
   const fetch = { row: FETCH_OF_FOLLOWER, version: 18, frameBytes: 100, receivedAtMs: 0 };
   one.answered(fetch, 1000, 1);
   other.answered(fetch, 2000, 2);
-  one.refused(FETCH_OF_FOLLOWER, 6);
-  other.refused(FETCH_OF_FOLLOWER, 6);
+  one.countError(FETCH_OF_FOLLOWER, 6);
+  other.countError(FETCH_OF_FOLLOWER, 6);
   const sum = sumOf([one, other].map((all) => all.of(FETCH_OF_FOLLOWER)));
   assert.equal([sum?.bytesIn, sum?.bytesOut, sum?.ms, sum?.versions[18]], [200, 3000, 3, 2]);
   assert.is(sum?.errors.get(6), 2);

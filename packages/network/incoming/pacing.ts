@@ -8,6 +8,7 @@ import type { AnswerWriter } from "../answers/answer_writer.ts";
 import type { HeldBytes } from "../bounds/held_bytes.ts";
 import type { TimeSlices } from "../bounds/time_slices.ts";
 import type { ConnectionFacts } from "../context.ts";
+import type { ThreadCounters } from "../counters/thread_counters.ts";
 import type { RequestFrames } from "./request_frames.ts";
 
 /** What pacing needs of a connection. */
@@ -19,6 +20,7 @@ export interface PacedConnection {
   readonly turns: TimeSlices;
   readonly clock: Clock;
   readonly facts: ConnectionFacts;
+  readonly counters: Pick<ThreadCounters, "queued">;
   /** Takes requests out of what was left when reading paused. */
   readonly readLeft: () => void;
   /** Goes on after a rest: writes answers, starts requests and reads. */
@@ -26,6 +28,10 @@ export interface PacedConnection {
 }
 
 export class Pacing {
+  /** The duration of a rest, while the requests that have waited for its end start; otherwise 0. */
+  queueMs = 0;
+  /** When the last rest ended, in monotonic ms. */
+  resumedAtMs = 0;
   readonly #connection: PacedConnection;
   readonly #socket: Socket;
   readonly #frames: RequestFrames;
@@ -116,9 +122,16 @@ export class Pacing {
     this.#isResting = true;
     const isLong = expectsMuch || this.#answers.queue.isLarge;
     const leftBytes = isLong ? Infinity : this.#held.inFlight + this.#frames.leftBytes;
-    this.#connection.turns.rest(leftBytes, () => {
+    const { turns, clock, counters } = this.#connection;
+    const sinceMs = clock.monotonic();
+    counters.queued(1);
+    turns.rest(leftBytes, () => {
+      counters.queued(-1);
       this.#isResting = false;
+      this.resumedAtMs = clock.monotonic();
+      this.queueMs = this.resumedAtMs - sinceMs;
       this.#connection.goOn();
+      this.queueMs = 0;
     });
   }
 

@@ -1,5 +1,5 @@
 // Metrics as values, before they become text. Names and meanings are those that dashboards and
-// alerts for Kafka use; our own begin with "odradek".
+// alerts for Kafka use; our own begin with "odradek". NaN is an unknown value, and has no series.
 
 export type Labels = Readonly<Record<string, string | number>>;
 

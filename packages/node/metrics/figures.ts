@@ -24,6 +24,8 @@ const NO_ROWS: Rows = { partitions: new Map(), topics: new Map() };
 
 /** Time for a reactor's answer. If it is late, its last figures are used. */
 const MS_MAX = 200;
+/** The time for a reactor that has no earlier figures. */
+const FIRST_MS_MAX = 2000;
 const WIDTH = FIGURES.length;
 
 interface Known {
@@ -48,16 +50,18 @@ export class FigureReader {
     for (const reactor of this.#reactors.slice(this.#known.length)) {
       this.#known.push({ reactor, mark: -1, rows: NO_ROWS, last: undefined });
     }
-    await Promise.all(this.#known.map((known) => this.#ask(known, timeoutMs)));
-    return new Figures(this.#known.flatMap(({ rows, last }) =>
-      last === undefined ? [] : [{ rows, last }]
-    ));
+    await Promise.all(this.#known.map((known) => {
+      const ms = known.last === undefined ? Math.max(timeoutMs, FIRST_MS_MAX) : timeoutMs;
+      return withTimeout(this.#ask(known), { clock: this.#clock, timeoutMs: ms });
+    }));
+    const reported = this.#known.flatMap(({ rows, last }) => (last ? [{ rows, last }] : []));
+    return new Figures(reported, reported.length === this.#known.length);
   }
 
-  async #ask(known: Known, timeoutMs: number): Promise<void> {
+  /** A late response serves the next scrape. */
+  async #ask(known: Known): Promise<void> {
     // A reactor that is stopping does not answer.
-    const answer = known.reactor.figures(known.mark).catch(() => undefined);
-    const told = await withTimeout(answer, { clock: this.#clock, timeoutMs });
+    const told = await known.reactor.figures(known.mark).catch(() => undefined);
     if (told === undefined) return;
     if (told.partitions !== undefined) known.rows = rowsOf(told.partitions);
     else if (told.mark !== known.mark) return;
@@ -78,9 +82,15 @@ function rowsOf({ topicIds, numbers, topics }: NonNullable<ReactorFigures["parti
 
 /** The figures of all partitions of this broker. */
 export class Figures {
+  /** False until every reactor has reported. Sums and maxima are then NaN. */
+  readonly isComplete: boolean;
   readonly #reactors: readonly { readonly rows: Rows; readonly last: ReactorFigures }[];
 
-  constructor(reactors: readonly { readonly rows: Rows; readonly last: ReactorFigures }[]) {
+  constructor(
+    reactors: readonly { readonly rows: Rows; readonly last: ReactorFigures }[],
+    isComplete = true,
+  ) {
+    this.isComplete = isComplete;
     this.#reactors = reactors;
   }
 
@@ -96,7 +106,7 @@ export class Figures {
   /** The traffic of a topic's partitions on this broker. */
   traffic(topicId: Uuid, name: TrafficName): number {
     const place = TRAFFIC.indexOf(name);
-    let sum = 0;
+    let sum = this.#zero;
     for (const { rows, last } of this.#reactors) {
       const row = rows.topics.get(topicId);
       if (row !== undefined) sum += last.traffic[row * TRAFFIC.length + place] ?? 0;
@@ -120,11 +130,15 @@ export class Figures {
 
   /** As `total`, of the reactor that has most. */
   most(name: keyof Totals): number {
-    return Math.max(0, ...this.#reactors.map(({ last: { totals } }) => totals[name]));
+    return Math.max(this.#zero, ...this.#reactors.map(({ last: { totals } }) => totals[name]));
   }
 
   #sum(of: (reactor: ReactorFigures) => number): number {
-    return this.#reactors.reduce((sum, { last }) => sum + of(last), 0);
+    return this.#reactors.reduce((sum, { last }) => sum + of(last), this.#zero);
+  }
+
+  get #zero(): number {
+    return this.isComplete ? 0 : Number.NaN;
   }
 }
 

@@ -48,10 +48,11 @@ export class MetricsText {
     const registry = new Registry();
     const parts: BodyPart[] = [];
     for (const family of families) {
-      const { name, samples, rows, series } = family;
+      const { name, rows, series } = family;
+      const samples = family.samples.filter(({ value }) => !Number.isNaN(value));
       const hasSeries = series !== undefined && series().next().done !== true;
       if (!hasSeries && samples.length + (rows?.labels.length ?? 0) === 0) continue;
-      registry.registerMetric(metricOf(family));
+      registry.registerMetric(metricOf({ ...family, samples }));
       const text = await registry.getSingleMetricAsString(name);
       parts.push(Buffer.from(`${parts.length > 0 ? "\n" : ""}${text.trimEnd()}\n`));
       if (hasSeries) parts.push(() => chunksOf(name, series()));
@@ -98,7 +99,7 @@ function isSame(before: Rows, now: Rows, from: number): boolean {
   const end = Math.min(from + TOGETHER, now.labels.length);
   if (end !== Math.min(from + TOGETHER, before.labels.length)) return false;
   for (let i = from; i < end; i++) {
-    if (before.values[i] !== now.values[i] || before.labels[i] !== now.labels[i]) return false;
+    if (!Object.is(before.values[i], now.values[i]) || before.labels[i] !== now.labels[i]) return false;
   }
   return true;
 }
@@ -118,6 +119,8 @@ function* chunksOf(name: string, series: Series): Generator<string> {
 function linesOf(name: string, { labels, values }: Rows, from: number): string {
   let lines = "";
   const end = Math.min(from + TOGETHER, labels.length);
-  for (let i = from; i < end; i++) lines += `${name}{${labels[i]}} ${values[i]}\n`;
+  for (let i = from; i < end; i++) {
+    if (!Number.isNaN(values[i])) lines += `${name}{${labels[i]}} ${values[i]}\n`;
+  }
   return lines;
 }

@@ -25,7 +25,12 @@ import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
 import { auditFamilies, type AuditFileStatus } from "./families/audit.ts";
-import { brokerFamilies, type BrokerState } from "./families/broker.ts";
+import {
+  brokerFamilies,
+  type BrokerState,
+  clusterFamilies,
+  reportsCluster,
+} from "./families/broker.ts";
 import {
   authenticationFamilies,
   certificateFamilies,
@@ -38,6 +43,7 @@ import { groupFamilies, lagFamilies } from "./families/groups.ts";
 import {
   type Hosted,
   hostedPartitions,
+  leaderlessPartitions,
   partitionFamilies,
   partitionTroubles,
 } from "./families/partitions.ts";
@@ -308,13 +314,19 @@ export class NodeMetrics {
       hasLags ? parts.groupLags?.read() : undefined,
     ]);
     const hosted = await this.#hosted(image, figures);
+    const isReporter = reportsCluster(image, this.#options.node.nodeId);
+    const leaderless =
+      isReporter && hasDetails ? await inSlices(systemClock, leaderlessPartitions(image)) : [];
+    const isServing = this.#state === "running" && figures.isComplete;
     return [
       ...brokerFamilies({
         image,
         appliedEndOffset: this.#options.appliedEndOffset(),
         state: this.progress.state,
+        loadErrors: figures.most("metadataLoadErrors"),
       }),
-      ...partitionFamilies(hosted, { isServing: this.#state === "running", hasDetails }),
+      ...isReporter ? clusterFamilies(image) : [],
+      ...partitionFamilies(hosted, { isServing, hasDetails, leaderless }),
       ...transactionFamilies({
         hosted,
         figures,

@@ -10,7 +10,7 @@ interface Mark {
 export class Rates {
   readonly #marks = new Map<string, readonly [before: Mark, last: Mark]>();
 
-  /** The rate of a count, per second; 0 at its first call. `nowMs`: monotonic. */
+  /** The rate of a count, per second; NaN at its first call. `nowMs`: monotonic. */
   of(name: string, value: number, nowMs: number): number {
     const now = { atMs: nowMs, value };
     const [before, last] = this.#marks.get(name) ?? [now, now];
@@ -18,6 +18,6 @@ export class Rates {
       this.#marks.set(name, [last, now]);
     }
     const ms = nowMs - before.atMs;
-    return ms <= 0 ? 0 : Math.max(0, value - before.value) * 1000 / ms;
+    return ms <= 0 ? Number.NaN : Math.max(0, value - before.value) * 1000 / ms;
   }
 }

@@ -505,6 +505,18 @@ const CASES: readonly RuleCase[] = [
     /^topic t: 5 writes were rejected within ten seconds: their batches are larger .* max\.me/,
   ],
   [
+    "rejected-writes",
+    {
+      samples: [
+        {
+          ...{ node: "1", name: "odradek_rejected_produce_requests_total", value: 9, grown: 4 },
+          labels: { topic: "t" },
+        },
+      ],
+    },
+    /^topic t: 4 writes were rejected/,
+  ],
+  [
     "client-limit",
     { logged: [{ ...logged("Closing a connection", 5), count: 7, bound: "max.connections" }] },
     /^max\.connections: clients reached this limit about 7 times .* recently: Closing a connection/,

@@ -30,8 +30,11 @@ export class EncodedArray {
   readonly length: number;
   /** The elements back to back, without their count. The bytes must not change. */
   readonly parts: readonly Uint8Array[];
+  /** How often each error code occurs in the elements, if a handler has encoded them itself. */
+  readonly errors: ReadonlyMap<number, number> | undefined;
 
-  constructor(length: number, parts: readonly Uint8Array[]) {
+  constructor(length: number, parts: readonly Uint8Array[], errors?: ReadonlyMap<number, number>) {
+    this.errors = errors;
     this.length = length;
     this.parts = parts;
   }

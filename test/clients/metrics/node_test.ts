@@ -4,6 +4,7 @@
 import { ZERO_UUID } from "@odradek/base";
 import { connect } from "@odradek/client";
 import { errorName } from "@odradek/protocol/errors";
+import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { GetTelemetrySubscriptions } from "@odradek/protocol/messages/get_telemetry_subscriptions";
 import { PushTelemetry } from "@odradek/protocol/messages/push_telemetry";
 import { startBroker } from "@odradek/testing";
@@ -31,6 +32,13 @@ async function requestedOf(clientId: string): Promise<string> {
   return `${[...found.requestedMetrics]} every ${found.pushIntervalMs}`;
 }
 
+async function idOfLibrdkafka(): Promise<string> {
+  await using cluster = connect(nodes.addresses);
+  const link = await cluster.link("any");
+  await link.ask(ApiVersions, { clientSoftwareName: "librdkafka", clientSoftwareVersion: "2.8.0" });
+  return (await link.ask(GetTelemetrySubscriptions, NEW)).clientInstanceId;
+}
+
 test.before(async () => {
   metricsAddress = `127.0.0.1:${await freePort()}`;
   const config = [`odradek.metrics.listener=${metricsAddress}`, "telemetry.max.bytes=1000"];
@@ -40,6 +48,7 @@ test.after(() => nodes[Symbol.asyncDispose]());
 
 test("without a subscription, nothing is requested", async () => {
   assert.is(await requestedOf("shop-1"), " every 300000");
+  assert.is(await idOfLibrdkafka(), ZERO_UUID, "librdkafka would print a new id");
   assert.is(await page("/client_metrics"), "");
   assert.match(await command("--clients"), "No client has pushed");
 });
@@ -110,6 +119,7 @@ test("the command explains likely mistakes", async () => {
 test("all metrics are requested in both forms that clients know", async () => {
   await command("--alter --name all --metrics *");
   await eventually(async () => assert.match(await requestedOf("any"), /^\*, every /));
+  assert.is.not(await idOfLibrdkafka(), ZERO_UUID);
 });
 
 test("a limit of 0 removes the APIs", async () => {

@@ -12,7 +12,7 @@ import type { ResponseDraft } from "@odradek/protocol/schema/mod";
 const ADMIN_CLIENT_ID = /adminclient|^odradek-console$/i;
 /** The first commits of a run are audited, since an operator may correct a reset. */
 const AUDITED_COMMITS = 3;
-/** A longer pause ends a run. */
+/** A longer pause ends a run, unless the connection is known to be a consumer's. */
 const PAUSE_MS_MAX = 120_000;
 /** Characters of the keys of one connection: about 20,000 partitions. */
 const KEYS_LENGTH_MAX = 1 << 20;
@@ -28,6 +28,8 @@ interface ConnectionRuns {
   keysLength: number;
 }
 
+const JAVA = "apache-kafka-java";
+
 const runsByConnection = new WeakMap<ConnectionFacts, ConnectionRuns>();
 
 /** Java's consumers commit on a connection of their own, which never looks up a coordinator. */
@@ -40,7 +42,7 @@ function noteDescribed(groups: readonly string[], connection: ConnectionFacts): 
 }
 
 const PREPARATIONS: Readonly<Record<string, (request: never, from: ConnectionFacts) => unknown>> = {
-  FindCoordinator: (_, from) => from.software?.name === "apache-kafka-java" && javaAdmins.add(from),
+  FindCoordinator: (_, from) => from.software?.name === JAVA && javaAdmins.add(from),
   DescribeGroups: ({ groups }: DescribeGroupsRequest, from) => noteDescribed(groups, from),
   ConsumerGroupDescribe: ({ groupIds }: ConsumerGroupDescribeRequest, from) =>
     noteDescribed(groupIds, from),
@@ -75,6 +77,8 @@ export function isConsumerProgress(
   }
   // The response lists the partitions in the order of the request.
   const results = response.topics.flatMap(({ partitions }) => partitions).values();
+  // Flink commits once per checkpoint, which can be many minutes apart.
+  const pauseMsMax = connection.software?.name === JAVA ? Infinity : PAUSE_MS_MAX;
   let shortest: number | undefined;
   for (const { name, topicId, partitions } of topics) {
     for (const { partitionIndex, committedOffset: offset } of partitions) {
@@ -82,7 +86,7 @@ export function isConsumerProgress(
       const key = `${name || topicId} ${partitionIndex} ${groupId}`;
       const last = runs.byPartition.get(key);
       if (last === undefined) runs.keysLength += key.length;
-      const continues = last && offset >= last.offset && atMs - last.atMs <= PAUSE_MS_MAX;
+      const continues = last && offset >= last.offset && atMs - last.atMs <= pauseMsMax;
       const count = continues ? last.count + 1 : 1;
       runs.byPartition.set(key, { offset, atMs, count });
       shortest = Math.min(shortest ?? count, count);

@@ -27,4 +27,18 @@ for (const [software, api, request, expected] of [
   });
 }
 
+test("a long pause ends a run of commits, except that of a Java consumer", () => {
+  const audited = (name: string) => {
+    const connection = { software: { name } };
+    return [1, 2, 3, 4, 5].filter((i) => {
+      const context = { connection, clientId: "job", receivedAtMs: i * 300_000 } as RequestContext;
+      const partitions = [{ partitionIndex: 0, committedOffset: BigInt(i), errorCode: 0 }];
+      const message = { groupId: "g", topics: [{ name: "t", partitions }] } as never;
+      return !isConsumerProgress(message, message, context);
+    });
+  };
+  assert.equal(audited("apache-kafka-java"), [1, 2, 3]);
+  assert.equal(audited("sarama"), [1, 2, 3, 4, 5]);
+});
+
 test.run();

@@ -21,14 +21,18 @@ export interface RequestedMetrics {
 const ALL_METRICS = ["*", ""];
 const KEY_PREFIX = configKey(CONFIG_RESOURCE.clientMetrics, "");
 
+export function isLibrdkafka(software: Record<"name" | "version", string> | undefined): boolean {
+  return /rdkafka|confluent-kafka/.test(`${software?.name} ${software?.version}`);
+}
+
 /**
  * librdkafka 2.5.0 aborts its process if no requested prefix matches; 2.5.3 has the fix. Bindings
  * report its version alone, or after their own as in `2.5.0-rdkafka-2.5.0`.
  */
 function mayAbort(client: ClientAttributes): boolean {
   const { client_software_name: name = "", client_software_version: version = "" } = client;
-  const isLibrdkafka = /rdkafka|confluent-kafka/.test(`${name} ${version}`);
-  return isLibrdkafka && /^v?2\.5\.[0-2]\b/.test(version.split("rdkafka-").at(-1) ?? "");
+  if (!isLibrdkafka({ name, version })) return false;
+  return /^v?2\.5\.[0-2]\b/.test(version.split("rdkafka-").at(-1) ?? "");
 }
 
 export class MetricsSubscriptions {

@@ -4,7 +4,6 @@
 import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
-import { Refusal } from "@odradek/protocol/refusal";
 import { RejectedFirstBatches } from "../../replica/batches/first_batches.ts";
 import { claimSpace, fullVolumeFault } from "../../directories/free_space.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
@@ -28,7 +27,6 @@ import type { ProducerLimit } from "./producer_limit.ts";
 import { TransactionEntry, type TransactionEntryOptions } from "./transaction_entry.ts";
 
 const ACKS_ALL = -1;
-const TOO_LARGE = new Set<ErrorName>(["MESSAGE_TOO_LARGE", "RECORD_LIST_TOO_LARGE"]);
 
 /** With these errors Kafka's produce answers leave out the log start offset. */
 const WITHOUT_LOG_START = new Set<ErrorName>([
@@ -271,8 +269,7 @@ function countAccepted({ partition, sizeBytes }: WantedAppend, records: number):
 }
 
 function countFailed({ partition: { traffic }, sizeBytes }: WantedAppend, error: unknown): void {
-  traffic.failedProduceRequests++;
-  if (error instanceof Refusal && TOO_LARGE.has(error.error)) traffic.bytesRejected += sizeBytes;
+  traffic.countProduceError(refusedBy(error).refused, sizeBytes);
 }
 
 /** False in a later epoch of the same leader: another one may have replaced the batch before. */

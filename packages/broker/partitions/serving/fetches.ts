@@ -69,11 +69,19 @@ export class Fetches {
       found.traffic.fetchRequests++;
       const fetched = fetchFrom(found, call, left);
       if (!(fetched instanceof Promise)) return counted(fetched, found, left);
-      return this.#access.attempt(found, async () => counted(await fetched, found, left));
+      return this.#access.attempt(found, async () => {
+        try {
+          return counted(await fetched, found, left);
+        } catch (error) {
+          found.traffic.countFetchError(refusedBy(error).refused);
+          throw error;
+        }
+      });
     } catch (error) {
       if (partition === undefined) return refusedBy(error);
-      partition.traffic.failedFetchRequests++;
-      return this.#access.refused(partition, error);
+      const outcome = this.#access.refused(partition, error);
+      partition.traffic.countFetchError(outcome.refused);
+      return outcome;
     }
   }
 }

@@ -33,11 +33,20 @@ export interface CompactorOptions {
   readonly checkpoint?: (partition: Replica) => Promise<void>;
 }
 
-/** The number of rounds, by outcome. */
 export interface CompactionTotals {
+  /** The number of rounds, by outcome. */
   compactionsCompleted: number;
   compactionsCancelled: number;
   compactionsFailed: number;
+  /** The duration of the last completed round. */
+  lastCompactionMs: number;
+  /** The largest `CompactionRange.overdueMs` of the last search for due logs. */
+  compactionOverdueMs: number;
+  /** The time since the last search or round began. */
+  sinceCompactionRunMs: number;
+  /** The logs whose last round has failed, and their dirty bytes. */
+  uncleanableLogs: number;
+  uncleanableBytes: number;
 }
 
 interface DueLog extends CompactionRange {
@@ -51,11 +60,15 @@ const BACKOFF_FACTOR_MAX = 16;
 const EXPIRY_GRACE_MS_MAX = 3_600_000;
 
 export class Compactor {
-  readonly totals: CompactionTotals = {
+  readonly #counts = {
     compactionsCompleted: 0,
     compactionsCancelled: 0,
     compactionsFailed: 0,
+    lastCompactionMs: 0,
+    compactionOverdueMs: 0,
   };
+  readonly #uncleanable = new Set<Replica>();
+  #lastRunMs: number;
   readonly #options: CompactorOptions;
   readonly #running = new Map<Replica, Promise<void>>();
   /** `untilMs` is monotonic, and Infinity for a damaged log. */
@@ -65,7 +78,28 @@ export class Compactor {
 
   constructor(options: CompactorOptions) {
     this.#options = options;
+    this.#lastRunMs = options.clock.monotonic();
     this.configured();
+  }
+
+  get totals(): CompactionTotals {
+    this.#pruneUncleanable();
+    let uncleanableBytes = 0;
+    for (const { log, lastStableOffset } of this.#uncleanable) {
+      uncleanableBytes += log.dirtyPart(lastStableOffset)?.dirtyBytes ?? 0;
+    }
+    return {
+      ...this.#counts,
+      sinceCompactionRunMs: this.#options.clock.monotonic() - this.#lastRunMs,
+      uncleanableLogs: this.#uncleanable.size,
+      uncleanableBytes,
+    };
+  }
+
+  #pruneUncleanable(): void {
+    for (const one of this.#uncleanable) {
+      if (one.isGone || one.log.config.compaction === undefined) this.#uncleanable.delete(one);
+    }
   }
 
   /** Called when the configuration may have changed. Applies to rounds in progress too. */
@@ -125,16 +159,19 @@ export class Compactor {
   async #round(partition: Replica, signal: AbortSignal): Promise<void> {
     // The replica may have changed while it waited for its turn.
     if (!this.#isEligible(partition)) return;
-    const { jobs, share } = this.#options;
+    const { jobs, share, clock } = this.#options;
+    const startMs = (this.#lastRunMs = clock.monotonic());
     const volume = scratchVolumeOf(partition.directory);
     const checkpoint = () => this.#checkpoint(partition);
     const suspendsExpiry = this.#suspendsExpiry(partition);
     const context = { jobs, signal, share, volume, checkpoint, suspendsExpiry };
     try {
       if (await partition.log.compact(partition.lastStableOffset, context)) {
-        this.totals.compactionsCompleted++;
+        this.#counts.compactionsCompleted++;
+        this.#counts.lastCompactionMs = clock.monotonic() - startMs;
       }
       this.#backoffs.delete(partition);
+      this.#uncleanable.delete(partition);
       // Retention skips a log during its rounds, which may follow each other without a break.
       await applyRetention(partition);
     } catch (error) {
@@ -153,6 +190,8 @@ export class Compactor {
   async #findDue(partitions: Iterable<Replica>, signal: AbortSignal): Promise<DueLog[]> {
     const slices = new Slices(this.#options.clock, signal);
     const due: DueLog[] = [];
+    this.#lastRunMs = this.#options.clock.monotonic();
+    this.#pruneUncleanable();
     for (const partition of partitions) {
       if (!this.#isEligible(partition) || this.#running.has(partition)) continue;
       try {
@@ -160,11 +199,13 @@ export class Compactor {
         const range = await partition.log.compactionRange(partition.lastStableOffset);
         const isSuspended = this.#suspendsExpiry(partition) && range?.isExpiryOnly;
         if (range !== undefined && !isSuspended) due.push({ ...range, partition });
+        else this.#uncleanable.delete(partition);
       } catch (error) {
         if (!partition.isGone) this.#handle(partition, error);
       }
       if (slices.isOverAfterStep) await slices.pause();
     }
+    this.#counts.compactionOverdueMs = due.reduce((most, one) => Math.max(most, one.overdueMs), 0);
     return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio);
   }
 
@@ -196,8 +237,9 @@ export class Compactor {
     const factor = exponentialBackoff(retries, 1, BACKOFF_FACTOR_MAX);
     const backoffMs = error.kind === "corrupt" ? Infinity : factor * this.#backoffMs;
     this.#backoffs.set(partition, { untilMs: clock.monotonic() + backoffMs, retries });
-    this.totals[isCancelled ? "compactionsCancelled" : "compactionsFailed"]++;
+    this.#counts[isCancelled ? "compactionsCancelled" : "compactionsFailed"]++;
     if (isCancelled) return;
+    this.#uncleanable.add(partition);
     if (error.kind !== "corrupt") return failed(partition, error);
     damaged?.(partition);
     const name = `${partition.topic}-${partition.partition}`;

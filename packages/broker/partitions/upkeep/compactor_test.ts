@@ -1,10 +1,11 @@
 // How many logs are compacted at a time, and how fast.
 
-import type { Jobs, Uuid } from "@odradek/base";
+import { Fault, type Jobs, type Uuid } from "@odradek/base";
 import { CompactionShare } from "@odradek/log";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { Backlogs } from "../../metrics/backlogs.ts";
 import { testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
 import { appendTo, batchOf } from "../../testing/world.ts";
@@ -16,7 +17,7 @@ const TOPIC: Uuid = testUuid(1);
 const PARTITIONS = 4;
 
 /** Dirty logs, and how many jobs were under way at a time until all were compacted. */
-async function compacted(keys: Readonly<Record<string, string>>) {
+async function compacted(keys: Readonly<Record<string, string>>, failures = 0) {
   const owned = ownedPartitions();
   const { world } = owned;
   const configs = {
@@ -36,6 +37,7 @@ async function compacted(keys: Readonly<Record<string, string>>) {
   let most = 0;
   const jobs: Jobs = {
     run: async (job, request, signal) => {
+      if (owned.warnings.length < failures) throw new Fault("disk full", "No space left");
       most = Math.max(most, ++running);
       try {
         return await world.context.jobs.run(job, request, signal);
@@ -56,9 +58,12 @@ async function compacted(keys: Readonly<Record<string, string>>) {
   const beganMs = world.clock.monotonic();
   const { signal } = new AbortController();
   await world.clock.runFor(compactor.compactAll(() => owned.partitions.all(), signal), 1e7);
-  assert.equal(owned.warnings, []);
+  assert.equal(owned.warnings, Array(failures).fill("No space left"));
+  const backlogs = new Backlogs();
+  for (const one of owned.partitions.all()) backlogs.add(one);
   const ms = world.clock.monotonic() - beganMs;
-  return { most, ms, isSmaller: sizeOf(owned.partitions.all()) < sizeBytes };
+  const metrics = { ...backlogs, ...compactor.totals };
+  return { most, ms, metrics, isSmaller: sizeOf(owned.partitions.all()) < sizeBytes };
 }
 
 function sizeOf(partitions: Iterable<{ readonly log: { readonly sizeBytes: number } }>): number {
@@ -80,6 +85,20 @@ test("log.cleaner.io.max.bytes.per.second holds compaction back", async () => {
   assert.ok(fast.isSmaller && slow.isSmaller);
   assert.ok(fast.ms < 2000, `${fast.ms} ms`);
   assert.ok(slow.ms > 60_000, `${slow.ms} ms`);
+});
+
+test("the backlog has the logs that a disabled or failing cleaner has left", async () => {
+  const { metrics: disabled } = await compacted({ "log.cleaner.threads": "0" });
+  assert.equal([disabled.dirtyRatioMax, disabled.uncleanableLogs], [1, 0]);
+  const logBytes = disabled.compactionBacklogBytes / PARTITIONS;
+  assert.ok(logBytes > 1000);
+  for (const failures of [0, 1]) {
+    const { metrics } = await compacted({}, failures);
+    assert.equal(
+      [metrics.uncleanableLogs, metrics.uncleanableBytes, metrics.compactionBacklogBytes],
+      [failures, failures * logBytes, failures * logBytes],
+    );
+  }
 });
 
 test.run();

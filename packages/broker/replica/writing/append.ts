@@ -136,6 +136,7 @@ export function appendOwn(
     if (offset !== undefined && offset !== replica.log.endOffset) {
       throw new Refusal("OFFSET_OUT_OF_RANGE");
     }
+    replica.traffic.countOwnAppend(kept.recordCount, kept.bytes.length);
     return store(replica, kept, leaderEpoch);
   });
 }

@@ -82,6 +82,7 @@ async function store(replica: Replica, batches: readonly Batch[]): Promise<void>
     offset = batch.nextOffset;
   }
   log.append(batches);
+  for (const { bytes } of batches) replica.traffic.countOwnAppend(1, bytes.length);
   replica.advance();
   replica.wakeFollowers();
 }

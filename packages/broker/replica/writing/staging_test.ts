@@ -162,8 +162,9 @@ test("an append that is rejected after it has waited counts as failed", async ()
     owned.service.append([{ ...ref(ALPHA), batch, acks: 1 }], { timeoutMs: 1000 }),
   );
   await owned.world.settle(Promise.all(results));
-  const { bytesIn, bytesRejected, failedProduceRequests } = owned.find(ALPHA).traffic;
-  assert.equal([bytesIn, bytesRejected, failedProduceRequests], [valid.length, tooLarge.length, 1]);
+  const { bytesIn, bytesRejected, rejectedProduceRequests: rejected } = owned.find(ALPHA).traffic;
+  assert.equal([bytesIn, bytesRejected, rejected], [valid.length, tooLarge.length, 1]);
+  assert.is(owned.find(ALPHA).traffic.failedProduceRequests, 0);
 });
 
 for (const isElected of [false, true]) {

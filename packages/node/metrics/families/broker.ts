@@ -1,6 +1,6 @@
 // Metrics of the broker and of the cluster, as its main thread knows them.
 
-import { addressText } from "@odradek/base";
+import { addressText, type NodeId } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { type Family, gauge, labelText } from "../family.ts";
 
@@ -9,14 +9,15 @@ export interface BrokerView {
   /** End offset of the metadata that all reactors have applied. */
   readonly appliedEndOffset: number;
   readonly state: BrokerState;
+  readonly loadErrors: number;
 }
 
 /** The states of a broker, with Kafka's numbers. */
 export const BROKER_STATES = { starting: 1, recovering: 2, running: 3, stopping: 6 } as const;
 export type BrokerState = keyof typeof BROKER_STATES;
 
-export function brokerFamilies({ image, appliedEndOffset, state }: BrokerView): Family[] {
-  const brokers = [...image.brokers.values()].filter(({ isFenced }) => !isFenced);
+export function brokerFamilies(view: BrokerView): Family[] {
+  const { image, appliedEndOffset, state, loadErrors } = view;
   return [
     gauge(
       "kafka_server_kafkaserver_brokerstate",
@@ -29,10 +30,30 @@ export function brokerFamilies({ image, appliedEndOffset, state }: BrokerView): 
       appliedEndOffset - 1,
     ),
     gauge(
+      "kafka_server_brokermetadatametrics_metadata_load_error_count",
+      "Metadata batches and snapshots that this broker could not load, and has skipped.",
+      loadErrors,
+    ),
+    gauge(
       "odradek_metadata_lag_records",
       "Metadata records that at least one thread has not applied yet.",
       Math.max(0, image.endOffset - Math.max(0, appliedEndOffset)),
     ),
+  ];
+}
+
+/**
+ * kafka_exporter has each series once per cluster. Those that belong to no leader or coordinator
+ * come from the live broker with the lowest id.
+ */
+export function reportsCluster({ brokers }: ClusterImage, nodeId: NodeId): boolean {
+  if (brokers.get(nodeId)?.isFenced !== false) return false;
+  return [...brokers.values()].every(({ id, isFenced }) => isFenced || id >= nodeId);
+}
+
+export function clusterFamilies(image: ClusterImage): Family[] {
+  const brokers = [...image.brokers.values()].filter(({ isFenced }) => !isFenced);
+  return [
     gauge("kafka_brokers", "Brokers of the cluster that are not fenced.", brokers.length),
     {
       name: "kafka_broker_info",

@@ -7,7 +7,7 @@ import {
   type NodeBounds,
   type ThreadCounters,
 } from "@odradek/network";
-import { counter, type Family, type Sample } from "../family.ts";
+import { counter, type Family, gauge, type Sample } from "../family.ts";
 import type { Rates } from "../rates.ts";
 
 /** A thread that has listeners. */
@@ -92,8 +92,17 @@ export function connectionFamilies(
       type: "counter",
       samples: each((counters, i) => counters.loginCount(i, result)),
     })),
+    queueFamily(threads),
     ...failureFamilies(threads),
   ];
+}
+
+function queueFamily(threads: readonly ListeningThread[]): Family {
+  return gauge(
+    "kafka_network_requestchannel_requestqueuesize",
+    "Connections whose next request waits while their thread serves others.",
+    threads.reduce((sum, { counters }) => sum + counters.queuedCount, 0),
+  );
 }
 
 function failureFamilies(threads: readonly ListeningThread[]): Family[] {

@@ -4,13 +4,23 @@ import type { GroupCount, GroupFigure } from "@odradek/broker";
 import { type Family, gauge, labelText, type Series } from "../family.ts";
 import type { LagTable } from "../groups/group_lags.ts";
 
+const CLASSIC_STATES = ["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead"];
+
 export function groupFamilies(counts: readonly GroupCount[]): Family[] {
   const offsets = counts.reduce((sum, { offsetCount }) => sum + offsetCount, 0);
+  const classic = counts.filter(({ type }) => type === "classic");
   return [
     gauge(
       "kafka_coordinator_group_groupmetadatamanager_numgroups",
-      "Groups that this broker coordinates.",
-      groupsIn(counts),
+      "Classic groups that this broker coordinates.",
+      groupsIn(classic),
+    ),
+    ...CLASSIC_STATES.map((state) =>
+      gauge(
+        `kafka_coordinator_group_groupmetadatamanager_numgroups${state.toLowerCase()}`,
+        `Classic groups in the state ${state}.`,
+        groupsIn(classic.filter((one) => one.state === state)),
+      ),
     ),
     gauge(
       "kafka_coordinator_group_groupmetadatamanager_numoffsets",
@@ -119,19 +129,23 @@ function* byPartition(tables: readonly LagTable[], column: Column): Series {
   }
 }
 
+/** With an unknown partition, a total is a lower limit. It is omitted if that is 0. */
 function* byTopic(tables: readonly LagTable[], column: Column, combine: typeof add): Series {
   for (const table of tables) {
     const { ofGroups, ofTopics } = table;
+    const incomplete = new Set<number>();
     let totals = new Map<number, [labels: string, value: number]>();
     for (let row = 0; row < ofGroups.length; row++) {
       const [topic, value] = [ofTopics[row] as number, column(table, row)];
-      if (!Number.isNaN(value)) {
+      if (Number.isNaN(value)) incomplete.add(topic);
+      else {
         const total = totals.get(topic);
         if (total === undefined) totals.set(topic, [labelsAt(table, row), value]);
         else total[1] = combine(total[1], value);
       }
       if (ofGroups[row + 1] === ofGroups[row]) continue;
-      yield* totals.values();
+      for (const [one, total] of totals) if (total[1] !== 0 || !incomplete.has(one)) yield total;
+      incomplete.clear();
       totals = new Map();
     }
   }

@@ -1,5 +1,5 @@
-// Metrics of partitions: what the metadata says of them, and what their logs hold. Of who leads a
-// partition and who is in sync its leader tells, so that everything is told once in the cluster.
+// Metrics of partitions: what the metadata says of them, and what their logs hold. Each leader
+// reports its partitions, and one broker those without a leader, so that no series exists twice.
 
 import type { NodeId } from "@odradek/base";
 import { type Steps, WorkMeter } from "@odradek/base/steps";
@@ -20,10 +20,13 @@ export interface PartitionsView {
   readonly figures: Figures;
 }
 
-/** A partition that has a replica here. */
-export interface Hosted {
+export interface ListedPartition {
   readonly topic: TopicImage;
   readonly partition: PartitionImage;
+}
+
+/** A partition that has a replica here. */
+export interface Hosted extends ListedPartition {
   /** No more than it has replicas. */
   readonly inSyncMin: number;
   readonly isLed: boolean;
@@ -36,20 +39,20 @@ const NAMED_MAX = 5;
 const REPLICAS = "kafka_server_replicamanager";
 const flag = (is: boolean): number => is ? 1 : 0;
 
-/** Replicas that are being added are not missed yet. */
-function isUnderReplicated({ partition: { replicas, adding, isr } }: Hosted): boolean {
-  const wanted = replicas.reduce((count, id) => adding.includes(id) ? count : count + 1, 0);
-  return isr.length < wanted;
+/** Unlike kafka_exporter, Kafka does not count the replicas that are being added. */
+function replicationFactor({ partition: { replicas, adding } }: Hosted): number {
+  return replicas.length - adding.length;
 }
 
+const isUnderReplicated = (one: Hosted) => one.partition.isr.length < replicationFactor(one);
 const isUnderMin = ({ partition, inSyncMin }: Hosted) => partition.isr.length < inSyncMin;
 const isAtMin = ({ partition, inSyncMin }: Hosted) => partition.isr.length === inSyncMin;
 
-type Told = readonly [name: string, help: string, of: (one: Hosted) => number];
+type Told<T = Hosted> = readonly [name: string, help: string, of: (one: T) => number];
 
 const OF_LED: readonly Told[] = [
-  ["kafka_cluster_partition_replicascount", "Replicas of a partition that this broker leads.",
-    ({ partition }) => partition.replicas.length],
+  ["kafka_cluster_partition_replicascount", "Replicas, without those that are being added.",
+    replicationFactor],
   ["kafka_cluster_partition_insyncreplicascount", "In-sync replicas of a partition.",
     ({ partition }) => partition.isr.length],
   ["kafka_cluster_partition_underreplicated", "1 if the partition is under-replicated.",
@@ -60,21 +63,27 @@ const OF_LED: readonly Told[] = [
     (one) => flag(isAtMin(one))],
   ["kafka_cluster_partition_laststableoffsetlag",
     "Records between the last stable offset and the high watermark.",
-    ({ figures }) => figures ? figures.get("highWatermark") - figures.get("lastStableOffset") : 0],
+    ({ figures }) =>
+      figures ? figures.get("highWatermark") - figures.get("lastStableOffset") : Number.NaN],
   ["kafka_topic_partition_current_offset", "High watermark of a partition.",
-    ({ figures }) => figures?.get("highWatermark") ?? 0],
+    ({ figures }) => figures?.get("isCurrent") === 1 ? figures.get("highWatermark") : Number.NaN],
   ["kafka_topic_partition_oldest_offset", "Oldest readable offset of a partition.",
-    ({ figures }) => figures?.get("startOffset") ?? 0],
+    ({ figures }) => figures?.get("startOffset") ?? Number.NaN],
   ["kafka_topic_partition_leader", "The broker that leads a partition.",
     ({ partition }) => partition.leader],
+];
+
+/** These exist for a partition without a leader too. */
+const OF_METADATA: readonly Told<ListedPartition>[] = [
   ["kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.",
     ({ partition }) => flag(partition.replicas[0] === partition.leader)],
   ["kafka_topic_partition_replicas", "Replicas of a partition.",
     ({ partition }) => partition.replicas.length],
   ["kafka_topic_partition_in_sync_replica", "In-sync replicas of a partition.",
     ({ partition }) => partition.isr.length],
-  ["kafka_topic_partition_under_replicated_partition", "1 if the partition is under-replicated.",
-    (one) => flag(isUnderReplicated(one))],
+  ["kafka_topic_partition_under_replicated_partition",
+    "1 if a replica is not in sync, even one that is being added.",
+    ({ partition }) => flag(partition.isr.length < partition.replicas.length)],
 ];
 
 const OF_LOGS: readonly Told[] = [
@@ -88,12 +97,20 @@ const OF_LOGS: readonly Told[] = [
     ({ figures }) => figures?.get("endOffset") ?? 0],
 ];
 
+export interface PartitionScope extends ScrapeScope {
+  /** Whether the broker is running and all reactors have reported their replicas. */
+  readonly isServing: boolean;
+  /** The partitions without a leader that this broker reports. */
+  readonly leaderless?: readonly ListedPartition[];
+}
+
 export function partitionFamilies(
   hosted: readonly Hosted[],
-  { isServing, hasDetails }: ScrapeScope & { readonly isServing: boolean },
+  { isServing, hasDetails, leaderless = [] }: PartitionScope,
 ): Family[] {
   const led = hosted.filter(({ isLed }) => isLed);
   const open = hosted.filter(({ figures }) => figures !== undefined);
+  const producers = open.reduce((sum, { figures }) => sum + (figures?.get("producers") ?? 0), 0);
   const count = (is: (one: Hosted) => boolean): number => led.filter(is).length;
   return [
     gauge(`${REPLICAS}_leadercount`, "Partitions that this broker leads.", led.length),
@@ -101,7 +118,7 @@ export function partitionFamilies(
     gauge(
       `${REPLICAS}_offlinereplicacount`,
       "Offline replicas on this broker.",
-      isServing ? hosted.length - open.length : 0,
+      isServing ? hosted.length - open.length : Number.NaN,
     ),
     gauge(
       `${REPLICAS}_underreplicatedpartitions`,
@@ -126,9 +143,17 @@ export function partitionFamilies(
     gauge(
       `${REPLICAS}_produceridcount`,
       "Idempotent producer ids on this broker, counted once per log.",
-      open.reduce((sum, { figures }) => sum + (figures?.get("producers") ?? 0), 0),
+      isServing ? producers : Number.NaN,
     ),
-    ...(hasDetails ? [...rowsOf(led, OF_LED), ...rowsOf(open, OF_LOGS)] : []),
+    ...(hasDetails ? [...leaderRows(led, leaderless), ...rowsOf(open, OF_LOGS)] : []),
+  ];
+}
+
+function leaderRows(led: readonly Hosted[], leaderless: readonly ListedPartition[]): Family[] {
+  const labels = led.map(labelsOf);
+  return [
+    ...rowsOf(led, OF_LED, labels),
+    ...rowsOf([...led, ...leaderless], OF_METADATA, labels.concat(leaderless.map(labelsOf))),
   ];
 }
 
@@ -150,8 +175,11 @@ function someOf(partitions: readonly Hosted[], what: string): string[] {
   return [`${partitions.length} partitions ${what}: ${names.join(", ")}${more}`];
 }
 
-function rowsOf(all: readonly Hosted[], told: readonly Told[]): Family[] {
-  const labels = all.map(labelsOf);
+function rowsOf<T extends ListedPartition>(
+  all: readonly T[],
+  told: readonly Told<T>[],
+  labels = all.map(labelsOf),
+): Family[] {
   return told.map(([name, help, of]) => ({
     name,
     help,
@@ -165,7 +193,7 @@ function rowsOf(all: readonly Hosted[], told: readonly Told[]): Family[] {
 /** The labels of local partitions, which are kept as long as the topic's image is unchanged. */
 const known = new WeakMap<TopicImage, Map<number, string>>();
 
-function labelsOf({ topic, partition: { partition } }: Hosted): string {
+function labelsOf({ topic, partition: { partition } }: ListedPartition): string {
   const byPartition = known.get(topic) ?? new Map<number, string>();
   let labels = byPartition.get(partition);
   if (labels === undefined) {
@@ -173,6 +201,23 @@ function labelsOf({ topic, partition: { partition } }: Hosted): string {
     known.set(topic, byPartition.set(partition, labels));
   }
   return labels;
+}
+
+const leaderlessByTopics = new WeakMap<ClusterImage["topics"], ListedPartition[]>();
+
+export function* leaderlessPartitions({ topics }: ClusterImage): Steps<ListedPartition[]> {
+  const cached = leaderlessByTopics.get(topics);
+  if (cached !== undefined) return cached;
+  const found: ListedPartition[] = [];
+  const meter = new WorkMeter();
+  for (const topic of topics.values()) {
+    for (const partition of topic.partitions) {
+      if (meter.isDue()) yield;
+      if (partition.leader < 0) found.push({ topic, partition });
+    }
+  }
+  leaderlessByTopics.set(topics, found);
+  return found;
 }
 
 export function* hostedPartitions(view: PartitionsView): Steps<Hosted[]> {

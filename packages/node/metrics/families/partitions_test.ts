@@ -6,7 +6,13 @@ import { EMPTY_IMAGE, type PartitionImage } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Figures } from "../figures.ts";
-import { hostedPartitions, partitionFamilies, partitionTroubles } from "./partitions.ts";
+import { MetricsText } from "../metrics.ts";
+import {
+  hostedPartitions,
+  leaderlessPartitions,
+  partitionFamilies,
+  partitionTroubles,
+} from "./partitions.ts";
 
 const test = suite("metrics of partitions");
 
@@ -89,9 +95,11 @@ test("partitionFamilies tell of each partition that is led here", () => {
   assert.equal(values("kafka_cluster_partition_underminisr"), [[0, 0], [1, 0], [2, 1], [3, 0]]);
   assert.equal(
     values("kafka_topic_partition_under_replicated_partition"),
-    [[0, 0], [1, 1], [2, 1], [3, 0]],
-    "a replica that is being added is not missed",
+    [[0, 0], [1, 1], [2, 1], [3, 1]],
+    "kafka_exporter counts a replica that is being added",
   );
+  assert.equal(values("kafka_cluster_partition_underreplicated"), [[0, 0], [1, 1], [2, 1], [3, 0]]);
+  assert.equal(values("kafka_cluster_partition_replicascount").at(-1), [3, 3]);
 });
 
 test("partitionFamilies want no more in sync than there are replicas", () => {
@@ -115,6 +123,21 @@ test("partitionTroubles name what is under min ISR, and what nobody leads", () =
     "6 partitions are led here with fewer in sync than min.insync.replicas: " +
     "a-1, a-2, a-3, a-4, a-5, …",
   ]);
+});
+
+test("a partition without a leader keeps its replicas, and unknown offsets are absent", async () => {
+  const offline = partition(1, { leader: nodeId(-1), replicas: ids(2), isr: [] });
+  const topics = EMPTY_IMAGE.topics.with(id, { ...topic, partitions: [partition(0), offline] });
+  const leaderless = runSteps(leaderlessPartitions({ ...image, topics }));
+  const scope = { isServing: false, hasDetails: true, leaderless };
+  const parts = await new MetricsText().of(partitionFamilies(hostedIn({ ...image, topics }), scope));
+  const text = Buffer.concat(parts).toString();
+  const series = text.matchAll(/^kafka_topic_partition_(\w+)\{.*partition="1"\} (.*)$/gm);
+  assert.equal(
+    Array.from(series, ([, name, value]) => `${name} ${value}`),
+    ["leader_is_preferred 0", "replicas 1", "in_sync_replica 0", "under_replicated_partition 1"],
+  );
+  assert.not.match(text, /^kafka_\w+(offset|offsetlag|offlinereplicacount)\b/m);
 });
 
 test.run();

@@ -31,13 +31,14 @@ export interface QuorumView {
 
 export function quorumFamilies(view: QuorumView): Family[] {
   const { gauges, isController } = view;
+  if (gauges.state === "none") return [];
   const current = { labels: { current_state: gauges.state }, value: 1 };
   return [
     {
       name: `${RAFT}_current_state`,
       help: "Role of this node in the quorum.",
       type: "gauge",
-      samples: gauges.state === "none" ? [] : [current],
+      samples: [current],
     },
     ...([
       [
@@ -58,7 +59,7 @@ export function quorumFamilies(view: QuorumView): Family[] {
         "Maximum commit latency of metadata records over 30 seconds, in ms.",
         "commitMsMax",
       ],
-    ] as const).map(([name, help, of]) => gauge(`${RAFT}_${name}`, help, gauges.value(of))),
+    ] as const).map(([name, help, of]) => gauge(`${RAFT}_${name}`, help, knownValue(gauges, of))),
     ...rateFamilies(view),
     ...channelFamilies(view),
     counter(
@@ -76,13 +77,34 @@ export function quorumFamilies(view: QuorumView): Family[] {
       "Votes that this node withheld because its metadata log was restored or lost.",
       gauges.value("withheldVotes"),
     ),
-    gauge(
-      "odradek_metadata_unreadable_states",
-      "Values of Odradek's own state in the metadata that this node cannot read.",
-      gauges.value("unreadableStates"),
-    ),
+    ...metadataErrorFamilies(view),
     ...(isController ? controllerFamilies(gauges) : []),
   ];
+}
+
+/** The gauges hold 0 for what has not been measured. */
+function knownValue(gauges: QuorumGauges, name: Parameters<QuorumGauges["value"]>[0]): number {
+  const value = gauges.value(name);
+  switch (name) {
+    case "commitMsMean":
+    case "commitMsMax":
+      return value || Number.NaN;
+    case "partitions":
+    case "offlinePartitions":
+    case "notPreferredPartitions":
+      return gauges.value("topics") > 0 && gauges.value("partitions") === 0 ? Number.NaN : value;
+    default:
+      return value;
+  }
+}
+
+/** Unreadable state is the only error of replaying metadata that does not stop a controller. */
+function metadataErrorFamilies({ gauges, isController }: QuorumView): Family[] {
+  const help = "Values of Odradek's own state in the metadata that this node cannot read.";
+  return [
+    "odradek_metadata_unreadable_states",
+    ...(isController ? [`${CONTROLLER}_metadataerrorcount`] : []),
+  ].map((name) => gauge(name, help, gauges.value("unreadableStates")));
 }
 
 /** The rates of appended and fetched records. Others fetch what the leader appends. */
@@ -137,7 +159,7 @@ function controllerFamilies(gauges: QuorumGauges): Family[] {
       "Partitions whose leader is not the preferred replica.",
       "notPreferredPartitions",
     ],
-  ] as const).map(([name, help, of]) => gauge(`${CONTROLLER}_${name}`, help, gauges.value(of)))
+  ] as const).map(([name, help, of]) => gauge(`${CONTROLLER}_${name}`, help, knownValue(gauges, of)))
     .concat(gauge(
       `${CONTROLLER}_lastappliedrecordoffset`,
       "Offset of the last metadata record that this controller has applied.",

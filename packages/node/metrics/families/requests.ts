@@ -24,6 +24,9 @@ const QUANTILES = ["0.50", "0.75", "0.95", "0.98", "0.99", "0.999"] as const;
 /** Exponents of the buckets for Prometheus: every second power of 2 from 2^6 to 2^26 us (67 s). */
 const POWERS = Array.from({ length: 11 }, (_, i) => 6 + 2 * i);
 
+/** Kafka counts their errors only under Fetch. */
+const FETCH_KINDS = new Set(["FetchConsumer", "FetchFollower"]);
+
 /** Counts by the request names of Kafka's metrics, which tell who fetches as well. */
 export function requestCounts(
   threads: Iterable<ThreadCounters>,
@@ -61,9 +64,9 @@ export function requestFamilies(
     },
     {
       name: "kafka_network_requestmetrics_errors_total",
-      help: "Requests rejected as a whole; excludes errors of individual partitions.",
+      help: "Error codes in responses, including those of each topic or partition, and NONE.",
       type: "counter",
-      samples: all.flatMap(([request, { errors }]) =>
+      samples: all.filter(([name]) => !FETCH_KINDS.has(name)).flatMap(([request, { errors }]) =>
         [...errors].map(([code, value]) => ({ labels: { request, error: errorName(code) }, value }))
       ),
       isDetailed: true,
@@ -94,6 +97,7 @@ export function requestFamilies(
 
 const SUMMARIES = [
   ["totaltimems", "buckets", "Time from request to response, in ms, over one to two minutes."],
+  ["requestqueuetimems", "queue", "Time that a request waited for its thread's turn, in ms."],
   [
     "localtimems",
     "local",
@@ -126,7 +130,7 @@ function summaries(
     samples: all.flatMap(([request, one]): Sample[] => {
       const lately = recent.get(`${name} ${request}`) ?? one[of];
       const quantileOf = of === "sizes" ? sizeQuantile : quantileMs;
-      const quantiles = QUANTILES.map((quantile) => ({
+      const quantiles = (lately.some(Boolean) ? QUANTILES : []).map((quantile) => ({
         labels: { request, quantile },
         value: quantileOf(lately, Number(quantile)),
       }));

@@ -21,7 +21,7 @@ function threads(): ThreadCounters[] {
   other.requests.answered({ row: 1, version: 17, ...start }, 1000, 2);
   other.requests.answered({ row: FETCH_OF_FOLLOWER, version: 18, ...start }, 500, 500);
   one.requests.answered({ row: 0, version: 11, ...start }, 50, 0.03);
-  one.requests.refused(0, 29);
+  one.requests.countError(0, 29);
   return [one, other];
 }
 

@@ -31,7 +31,7 @@ export function syncFamilies(
       help: "Duration of file syncs in ms, over the last one to two minutes.",
       type: "summary",
       samples: [
-        ...QUANTILES.map((quantile): Sample => ({
+        ...(countOf(recent) === 0 ? [] : QUANTILES).map((quantile): Sample => ({
           labels: { quantile },
           value: quantileMs(recent, Number(quantile)),
         })),

@@ -12,14 +12,22 @@ const TOPICS = "kafka_server_brokertopicmetrics";
 type Told = readonly [name: string, help: string, of: TrafficName];
 
 const OF_TOPICS: readonly Told[] = [
-  ["messagesin", "Records that producers have written.", "messagesIn"],
-  ["bytesin", "Bytes of records that producers have written.", "bytesIn"],
+  ["messagesin", "Records appended as the leader, including internal ones.", "messagesIn"],
+  ["bytesin", "Bytes appended as the leader, including internal records.", "bytesIn"],
   ["bytesout", "Bytes sent to consumers.", "bytesOut"],
   ["bytesrejected", "Bytes of batches rejected as too large.", "bytesRejected"],
   ["totalproducerequests", "Produce requests, counted once for each partition.", "produceRequests"],
   ["totalfetchrequests", "Fetch requests, counted once for each partition.", "fetchRequests"],
-  ["failedproducerequests", "Failed produce requests.", "failedProduceRequests"],
-  ["failedfetchrequests", "Failed fetch requests.", "failedFetchRequests"],
+  [
+    "failedproducerequests",
+    "Failed appends, except for oversized or corrupt batches, leader changes and storage errors.",
+    "failedProduceRequests",
+  ],
+  [
+    "failedfetchrequests",
+    "Failed reads, except for offsets out of range, leader changes and storage errors.",
+    "failedFetchRequests",
+  ],
 ];
 
 /** Only topics that share groups use have these series. */
@@ -60,9 +68,33 @@ export function trafficFamilies(hosted: readonly Hosted[], figures: Figures): Fa
       return { ...total(told), rows: { labels: shared.map(labelOf), values } };
     }),
     ...OF_BROKER.map(total),
+    rejectedFamily(topics, figures),
+    followerLagFamily(figures),
     ...waitingFamilies(figures),
     ...changeFamilies(figures),
   ];
+}
+
+function rejectedFamily(topics: readonly TopicImage[], figures: Figures): Family {
+  const countOf = ({ id }: TopicImage): number => figures.traffic(id, "rejectedProduceRequests");
+  const total = figures.trafficOfAll("rejectedProduceRequests");
+  const affected = total > 0 ? topics.filter((topic) => countOf(topic) > 0) : [];
+  const help = "Appends that a replica has rejected with any error; also by `topic`, if not 0.";
+  return {
+    ...counter("odradek_rejected_produce_requests_total", help, total),
+    rows: { labels: affected.map(labelOf), values: affected.map(countOf) },
+  };
+}
+
+function followerLagFamily(figures: Figures): Family {
+  const lag = figures.most("followerLagMax");
+  const isUnknown = lag === 0 && figures.total("unknownFollowerLags") > 0;
+  return {
+    name: "kafka_server_replicafetchermanager_maxlag",
+    help: "Largest lag of a follower on this broker at its last fetch, in records.",
+    type: "gauge",
+    samples: [{ labels: { clientId: "Replica" }, value: isUnknown ? Number.NaN : lag }],
+  };
 }
 
 function waitingFamilies(figures: Figures): Family[] {

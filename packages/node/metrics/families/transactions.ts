@@ -10,7 +10,7 @@ const LATE_MS = 5 * 60_000;
 export interface TransactionsView {
   /** The partitions with a replica here. */
   readonly hosted: readonly Hosted[];
-  readonly figures: Pick<Figures, "total" | "most">;
+  readonly figures: Pick<Figures, "total" | "most" | "isComplete">;
   /** `transaction.max.timeout.ms` */
   readonly timeoutMsMax: number;
   /** Wall clock. */
@@ -54,8 +54,8 @@ export function transactionFamilies(view: TransactionsView): Family[] {
     hangingFamily(figures),
     gauge(
       "kafka_server_replicamanager_partitionswithlatetransactionscount",
-      "Partitions that this broker leads with transactions that have been open too long.",
-      hosted.filter((one) => isLate(one, view)).length,
+      "Partitions that this broker leads with an overdue transaction, by its record timestamps.",
+      figures.isComplete ? hosted.filter((one) => isLate(one, view)).length : Number.NaN,
     ),
   ];
 }

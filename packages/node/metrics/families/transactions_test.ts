@@ -20,7 +20,7 @@ function hosted(writtenMs: number, isLed = true): Hosted {
 function valuesOf(partitions: readonly Hosted[]): Record<string, number> {
   const families = transactionFamilies({
     hosted: partitions,
-    figures: { total: (name) => name.length, most: () => 1500 },
+    figures: { total: (name) => name.length, most: () => 1500, isComplete: true },
     timeoutMsMax: 15 * MINUTE_MS,
     nowMs: NOW,
   });

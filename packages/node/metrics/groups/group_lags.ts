@@ -74,7 +74,9 @@ export class GroupLags {
     for (let row = 0; row < length; row++) {
       const position = positionAt(figures, row);
       const key = keyOf(position);
-      const lag = Math.max(0, (ends.get(key) ?? Number.NaN) - position.offset);
+      // A client can commit -1, which means that it has no position.
+      const end = position.offset < 0 ? undefined : ends.get(key);
+      const lag = Math.max(0, (end ?? Number.NaN) - position.offset);
       lags[row] = lag;
       if (lag > 0) agesMs[row] = this.#history.ageOf(key, position.offset, nowMs);
       if (meter.isDue()) yield;

@@ -154,4 +154,16 @@ test("ten times the offsets take ten times the slices, and no more lookups", asy
   assert.is(Math.min(...many.recordTimes), 90, "each group's ten largest lags are read");
 });
 
+test("a total lag of 0 is absent while the lag of a partition is unknown", async () => {
+  const lags = new GroupLags({
+    reactors: [{ groupFigures: async () => manyGroups(1, 2) }],
+    endOffsets: async () => new Map([["t 0", 2]]),
+    recordTimes: async () => new Map(),
+    clock: systemClock,
+  });
+  const families = lagFamilies(await lags.measure()).filter(({ name }) => name.includes("lag"));
+  const values = families.map(({ series }) => [...(series?.() ?? [])].map(([, value]) => value));
+  assert.equal(values, [[0], [], []]);
+});
+
 test.run();

@@ -1,5 +1,5 @@
-// Finds the end offsets and record timestamps that lag is computed from: in local replicas, or else
-// at the partitions' leaders. The main thread encodes and decodes these requests, so each is small.
+// Finds the end offsets and record timestamps that lag is computed from: in current local replicas,
+// or else at the partitions' leaders. The main thread handles these requests, so each is small.
 
 import {
   addressText,
@@ -38,6 +38,8 @@ export interface LookupContext {
   readonly logger: Logger;
 }
 
+/** End offsets from an earlier scrape would understate the lag. */
+const REACTOR_TIMEOUT_MS = 10_000;
 const REQUEST_PARTITIONS_MAX = 1000;
 const LEADERS_IN_FLIGHT_MAX = 8;
 /** No request for end offsets starts after this time, however many leaders are unreachable. */
@@ -50,7 +52,7 @@ export async function endOffsets(
   context: LookupContext,
   partitions: readonly TopicPartition[],
 ): Promise<Ends> {
-  const figures = await context.figures.read();
+  const figures = await context.figures.read(REACTOR_TIMEOUT_MS);
   const { image } = context.broker;
   const ends = new Map<string, number>();
   const byLeader = new Map<number, TopicPartition[]>();
@@ -58,9 +60,9 @@ export async function endOffsets(
     const topic = topicNamed(image, one.topic);
     const local = topic && figures.of(topic.id, one.partition);
     const leader = topic?.partitions[one.partition]?.leader ?? -1;
-    if (local !== undefined) ends.set(keyOf(one), local.get("highWatermark"));
+    if (local?.get("isCurrent") === 1) ends.set(keyOf(one), local.get("highWatermark"));
     else if (byLeader.has(leader)) byLeader.get(leader)?.push(one);
-    else if (leader >= 0) byLeader.set(leader, [one]);
+    else if (leader >= 0 && leader !== context.node.nodeId) byLeader.set(leader, [one]);
   };
   await inSlices(systemClock, forEachInSteps(partitions, lookUp));
   // Most brokers have replicas of all partitions that their groups read, and never need the client.

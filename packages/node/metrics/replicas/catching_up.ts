@@ -82,7 +82,7 @@ export class CatchingUp {
     this.#measuredMs = nowMs;
     try {
       const figures = await this.#options.figures.read();
-      this.#copiedBytes = figures.trafficOfAll("replicationBytesIn");
+      this.#copiedBytes = figures.trafficOfAll("replicationBytesIn") || this.#copiedBytes;
       missing.measure((topicId, partition) => figures.of(topicId, partition)?.get("endOffset"));
     } finally {
       this.#isMeasuring = false;

@@ -56,7 +56,8 @@ export const refusedWrites: Rule = ({ samples }) => {
     .flatMap(([topic, some]): FindingFields[] => {
       const sum = (pattern: RegExp): number =>
         some.filter(({ name }) => pattern.test(name)).reduce((all, { grown }) => all + grown, 0);
-      const refused = sum(/failedproducerequests/);
+      // Releases up to 0.4.0 count all rejections as failed.
+      const refused = Math.max(sum(/rejected_produce/), sum(/failedproducerequests/));
       if (refused < REFUSED_MIN) return [];
       const isTooLarge = sum(/bytesrejected/) > 0;
       return [
