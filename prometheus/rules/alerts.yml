@@ -50,6 +50,14 @@ groups:
         annotations:
           summary: "{{ $value }} replicas of {{ $labels.broker }} cannot be elected"
           description: The broker's log has the cause. If a partition has no leader, start its other replicas and run an unclean leader election.
+      # A new replica starts with a large lag, which is fine while it shrinks.
+      - alert: FollowerNotCatchingUp
+        expr: kafka_server_replicafetchermanager_maxlag > 0 and kafka_server_replicafetchermanager_maxlag >= kafka_server_replicafetchermanager_maxlag offset 5m
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A follower on {{ $labels.broker }} is {{ $value }} records behind, and is not catching up
+          description: Raise the replication throttle if a reassignment is in progress. Otherwise check this broker's disks and network.
       - alert: IsrFlapping
         expr: rate(kafka_server_replicamanager_isrshrinks_total[5m]) > 0
         for: 5m
@@ -88,6 +96,20 @@ groups:
         annotations:
           summary: The KRaft quorum of {{ $labels.cluster }} has frequent leader elections
           description: Check for an overloaded controller, a slow disk, or a slow network between the controllers.
+      - alert: MetadataErrors
+        expr: kafka_server_brokermetadatametrics_metadata_load_error_count > 0 or odradek_metadata_unreadable_states > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Node {{ $labels.broker }} cannot read a part of the cluster's metadata
+          description: Its log has the cause. Run `odradek doctor`, and check whether the node runs an older release than the others.
+      - alert: RequestsQueueing
+        expr: max by (cluster, broker) (kafka_network_requestmetrics_requestqueuetimems{quantile="0.99",request=~"Produce|Fetch"}) > 100
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The p99 request queue time of {{ $labels.broker }} is {{ $value | humanize }} ms
+          description: Its reactors are saturated. Find the busiest clients with `odradek top`, or give the node more cores.
       - alert: EventLoopLag
         expr: nodejs_eventloop_lag_p99_seconds > 0.2
         for: 2m
@@ -216,6 +238,21 @@ groups:
         annotations:
           summary: "{{ $value }} segments on {{ $labels.broker }} are damaged and could not be repaired"
           description: The broker's log names the files and the cause. Bring the other replicas back in sync, or restore the files from a backup.
+      - alert: UncleanablePartitions
+        expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} cannot compact {{ $value }} logs
+          description: They keep growing. The broker's log has the cause, which is usually a full disk or a damaged segment.
+      # Tune: the dirty bytes that may wait for an hour.
+      - alert: CompactionBacklog
+        expr: odradek_log_compaction_backlog_bytes > 1e9
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} has {{ $value | humanize }}B of logs waiting for compaction
+          description: Raise log.cleaner.threads or log.cleaner.io.max.bytes.per.second. Neither needs a restart.
       - alert: FsyncSlow
         expr: cluster_broker_dir:odradek_fsync_duration_seconds:p99 > 0.1
         for: 5m
@@ -233,6 +270,14 @@ groups:
         annotations:
           summary: The p99 produce latency of {{ $labels.broker }} is {{ $value | humanizeDuration }}
           description: The Latency dashboard shows where the time is spent. With acks=all, the cause is often a slow follower.
+      # Tune: the acceptable share of errors. Those of a leader change end sooner than `for`.
+      - alert: RequestErrors
+        expr: sum by (cluster, broker, request, error) (rate(kafka_network_requestmetrics_errors_total{request=~"Produce|Fetch",error!~"NONE|CONCURRENT_TRANSACTIONS"}[2m])) / ignoring (error) group_left sum by (cluster, broker, request) (rate(kafka_network_requestmetrics_errors_total[2m])) > 0.01
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: On {{ $labels.broker }}, {{ $value | humanizePercentage }} of the {{ $labels.request }} results are {{ $labels.error }}
+          description: Run `odradek doctor` for the topics that reject writes, and the clients that lack permissions. Otherwise see the clients' logs.
       # Tune: the acceptable lag per partition, in records.
       - alert: TooLargeConsumerGroupLag
         expr: kafka_consumergroup_lag > 1000
@@ -264,13 +309,14 @@ groups:
         annotations:
           summary: No records were produced to {{ $labels.topic }} for ten minutes
           description: Check that its producers are running. Silence this alert for topics that are often idle.
+      # Kafka's metric also counts healthy transactions with old record timestamps, so a last stable offset must be stuck too.
       - alert: HangingTransaction
-        expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
+        expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0 and on (cluster, broker) (kafka_cluster_partition_laststableoffsetlag offset 15m > 0 and kafka_topic_partition_current_offset - kafka_cluster_partition_laststableoffsetlag == kafka_topic_partition_current_offset offset 15m - kafka_cluster_partition_laststableoffsetlag offset 15m)
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Hanging transactions block read_committed consumers of {{ $value }} partitions led by {{ $labels.broker }}
-          description: Find them with `odradek transactions find-hanging --broker-id` and the node.id of this broker, then run `odradek transactions abort`.
+          description: Run `odradek transactions find-hanging --broker-id` with the node.id of this broker. Abort only the transactions that it lists, since others may still commit.
       - alert: DeadLettersFailing
         expr: odradek_share_dead_letters_pending > 0 and increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[1m]) > 0
         for: 2m

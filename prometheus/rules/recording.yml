@@ -13,6 +13,9 @@ groups:
       - record: kafka_network_requestmetrics_totaltimems
         expr: kafka_network_requestmetrics_totaltimems{quantile="0.5"}
         labels: { quantile: "0.50" }
+      - record: kafka_network_requestmetrics_requestqueuetimems
+        expr: kafka_network_requestmetrics_requestqueuetimems{quantile="0.5"}
+        labels: { quantile: "0.50" }
       - record: kafka_network_requestmetrics_localtimems
         expr: kafka_network_requestmetrics_localtimems{quantile="0.5"}
         labels: { quantile: "0.50" }

@@ -25,15 +25,12 @@ tests:
       - { series: 'kafka_server_replicamanager_underreplicatedpartitions{cluster="c",broker="2"}', values: "0x5 4x55" }
       - { series: 'kafka_server_replicamanager_underminisrpartitioncount{cluster="c",broker="1"}', values: "0x60" }
       - { series: 'kafka_server_replicamanager_underminisrpartitioncount{cluster="c",broker="2"}', values: "0x5 1x55" }
-      - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="1"}', values: "0x5 1x10 0x45" }
-      - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="2"}', values: "0x5 1x55" }
     promql_expr_test:
       - expr: count by (alertname, broker) (ALERTS{alertstate="firing",alertname!="BrokerCount"})
         eval_time: 8m
         exp_samples:
           - { labels: '{alertname="UnderReplicatedPartitions",broker="2"}', value: 1 }
           - { labels: '{alertname="UnderMinIsrPartitionCount",broker="2"}', value: 1 }
-          - { labels: '{alertname="HangingTransaction",broker="2"}', value: 1 }
 
   - name: lost records raise alerts at once, also at the first scrape, and withheld replicas after five minutes
     interval: 10s

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../checks/sources.ts";
+import { root, sources } from "../checks/sources.ts";
 import { dashboardFile } from "./dashboard.ts";
 import { COMING, MAY_BE_EMPTY } from "./expected.ts";
 import { DASHBOARDS, FOLDER } from "./main.ts";
@@ -14,6 +14,7 @@ import {
   metricsOf,
   panelQueries,
   RULES,
+  ruleQueries,
   type WrittenDashboard,
   type WrittenPanel,
 } from "./queries.ts";
@@ -73,6 +74,22 @@ test("dashboards and rules ask for metrics that nodes tell, or soon will", async
     const metrics = metricsOf(expr);
     assert.ok(metrics.length > 0, `${by} asks for nothing`);
     for (const metric of metrics) assert.ok(known.has(metric), `${by}: ${metric}`);
+  }
+});
+
+test("each alias is of a metric that nodes report", async () => {
+  const known = await knownMetrics();
+  const files = await sources("prometheus/aliases", [".yml"]);
+  const metrics = files.flatMap(({ text }) => ruleQueries(text)).flatMap((r) => metricsOf(r.expr));
+  assert.ok(metrics.length > 0);
+  assert.equal(metrics.filter((metric) => !known.has(metric)), []);
+});
+
+test("a panel of health, lag or latency does not show 0 without data", () => {
+  const titles = /^Offline Partitions Count|Lag|Breakdown/;
+  const panels = WRITTEN.flatMap(({ written }) => written.panels);
+  for (const panel of panels.filter(({ title }) => titles.test(title))) {
+    assert.not.match(JSON.stringify(panel), /vector\(0\)|"noValue":"0"/, panel.title);
   }
 });
 

@@ -86,8 +86,9 @@ function groupCounts(title: string, metric: string, label: string): Panel {
   return graph(title, [{ expr: `sum by (${label}) (${counts})`, legend: `{{${label}}}` }]);
 }
 
+/** One broker reports it for the cluster, so the choice of brokers does not apply. */
 function topicPartitions(): string {
-  return of("kafka_topic_partitions", `topic=~"$topic"`);
+  return `kafka_topic_partitions{cluster="$cluster",topic=~"$topic"}`;
 }
 
 /** While a partition changes its leader, two may tell of it: each counts once. */

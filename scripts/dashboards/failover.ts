@@ -84,7 +84,7 @@ export const failover: Dashboard = {
         byBroker(rate("kafka_server_brokertopicmetrics_messagesin_total", `topic=""`)),
       ], { unit: "ops" }),
       graph("Failed Produce Requests", [
-        byBroker(rate("kafka_server_brokertopicmetrics_failedproducerequests_total", `topic=""`)),
+        byBroker(rate("odradek_rejected_produce_requests_total", `topic=""`)),
       ], { unit: "reqps" }),
     ]],
   },

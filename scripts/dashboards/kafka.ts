@@ -1,5 +1,6 @@
 // Kafka: broker health, throughput and resource usage.
 
+import { BACKLOGS } from "./backlogs.ts";
 import type { Dashboard } from "./dashboard.ts";
 import { byBroker, graph, of, type Panel, type Query, rate, stat, table } from "./panels.ts";
 import { PROCESS } from "./process.ts";
@@ -62,13 +63,20 @@ export const kafka: Dashboard = {
       [
         graph("Produce Request Rate", requests("produce"), { unit: "reqps" }),
         graph("Fetch Request Rate", requests("fetch"), { unit: "reqps" }),
+        graph("Errors by Code", [{
+          expr: `sum by (request, error) (${
+            rate("kafka_network_requestmetrics_errors_total", `error!="NONE"`)
+          })`,
+          legend: "{{request}} {{error}}",
+        }], { unit: "ops", about: "Each partition of a response counts" }),
       ],
     ],
+    "Replication and compaction": BACKLOGS,
     "Transactions": [
       [
         stat("Partitions with Late Transactions", `sum(${of(LATE)})`, {
           good: "none",
-          about: "A hanging transaction blocks their read_committed consumers",
+          about: "A transaction hangs, or its records have old timestamps",
         }),
         stat("Open Transactions", `sum(${of("odradek_transactional_ids", `state="open"`)})`),
         stat("Oldest Transaction", `max(${of("odradek_oldest_transaction_seconds")})`, {

@@ -1,14 +1,15 @@
 // Latency: how long requests take, and where the time goes.
 
 import type { Dashboard } from "./dashboard.ts";
-import { graph, of, type Panel, type Query, rate } from "./panels.ts";
+import { byBroker, graph, of, type Panel, type Query, rate } from "./panels.ts";
 
 const QUANTILES = [["0.5", "p50"], ["0.95", "p95"], ["0.99", "p99"], ["0.999", "p99.9"]] as const;
 
 const RECORDED = "cluster_broker_request:odradek_request_duration_seconds:p99";
 
-/** Where a request spends its time, by the names that Kafka gives them. Here it has no queues. */
+/** Where a request spends its time, by the names that Kafka gives them. */
 const PARTS = {
+  requestqueuetimems: "queue: waiting for the thread",
   localtimems: "local: processing",
   remotetimems: "remote: waiting for replicas or data",
 };
@@ -46,6 +47,9 @@ export const latency: Dashboard = {
           expr: `max by (broker, thread) (${of("nodejs_eventloop_lag_p99_seconds")})`,
           legend: "{{broker}} {{thread}}",
         }], { unit: "s", about: "The delay of each thread's timers" }),
+        graph("Request Queue Size", [
+          byBroker(of("kafka_network_requestchannel_requestqueuesize")),
+        ], { about: "Connections that wait while their thread serves others" }),
         graph("Purgatory", [{
           expr: `sum by (delayedOperation) (${
             of("kafka_server_delayedoperationpurgatory_purgatorysize")

@@ -35,6 +35,12 @@ export const SOURCE = { type: "prometheus", uid: "${datasource}" };
 /** What is appended to a query whose series may be missing: one 0 if there is none at all. */
 export const ELSE_ZERO = " or on() vector(0)";
 
+/** A missing rate or count is 0. A missing lag, duration or health check is unknown. */
+function withoutData(title: string, { unit, good }: StatLooks) {
+  const isUnknown = good === "none" || unit === "s" || unit === "ms" || /\bLag\b/.test(title);
+  return isUnknown ? { fallback: "", noValue: "n/a" } : { fallback: ELSE_ZERO, noValue: "0" };
+}
+
 /** The series of a metric that the variables choose; `matchers` are further ones. */
 export function of(metric: string, matchers = ""): string {
   const more = matchers === "" ? "" : `,${matchers}`;
@@ -64,14 +70,19 @@ const STEPS: Record<NonNullable<StatLooks["good"]>, readonly object[]> = {
 /** One number. */
 export function stat(title: string, expr: string, looks: StatLooks = {}): Panel {
   const steps = looks.good === undefined ? [{ color: "text", value: null }] : STEPS[looks.good];
+  const { fallback, noValue } = withoutData(title, looks);
   return {
     ...head(title, "stat", looks),
     height: 4,
-    targets: [target({ expr: expr + ELSE_ZERO, legend: title }, 0)],
+    // Over a range, the last known value would stay on display.
+    targets: [{
+      ...target({ expr: expr + fallback, legend: title }, 0),
+      ...(fallback === "" && { instant: true, range: false }),
+    }],
     fieldConfig: {
       defaults: {
         unit: looks.unit ?? "short",
-        noValue: "0",
+        noValue,
         color: { mode: "thresholds" },
         thresholds: { mode: "absolute", steps },
       },
@@ -93,16 +104,17 @@ export function stat(title: string, expr: string, looks: StatLooks = {}): Panel 
 
 /** Lines over time. */
 export function graph(title: string, queries: readonly Query[], looks: Looks = {}): Panel {
+  const { fallback, noValue } = withoutData(title, looks);
   return {
     ...head(title, "timeseries", looks),
     height: 8,
     targets: queries.map((query, i) =>
-      target({ ...query, expr: i === 0 ? query.expr + ELSE_ZERO : query.expr }, i)
+      target({ ...query, expr: i === 0 ? query.expr + fallback : query.expr }, i)
     ),
     fieldConfig: {
       defaults: {
         unit: looks.unit ?? "short",
-        noValue: "0",
+        noValue,
         min: 0,
         color: { mode: "palette-classic" },
         custom: { drawStyle: "line", fillOpacity: 10, lineWidth: 1, showPoints: "auto" },
@@ -142,7 +154,7 @@ export function table(
       range: false,
     })),
     fieldConfig: {
-      defaults: { noValue: "0", custom: { align: "auto", filterable: true } },
+      defaults: { noValue: "n/a", custom: { align: "auto", filterable: true } },
       overrides: columns.flatMap(({ name, unit }) =>
         unit === undefined ? [] : [{
           matcher: { id: "byName", options: name },

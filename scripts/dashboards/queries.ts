@@ -52,7 +52,7 @@ export async function allRuleQueries(): Promise<Asked[]> {
   return texts.flatMap(ruleQueries);
 }
 
-const WORDS = new Set(["by", "on", "or", "and", "unless", "offset", "without", "ignoring", "bool"]);
+const WORDS = new Set("by on or and unless offset without ignoring bool group_left".split(" "));
 
 /** The metrics that a query reads. */
 export function metricsOf(expr: string): string[] {

@@ -25,13 +25,21 @@ const SECTIONS = Object.entries({
   Quotas: /byte_rate|throttle_time|request_time|controllermutation/,
   "Process and threads": /process_|nodejs|idle_percent|reactor|build_info/,
   "Page cache": /log_cache/,
-  "Disks, compaction and scrubbing": /disk|stall|fsync|logflush|logmanager|compaction|scrub/,
+  "Disks, compaction and scrubbing":
+    /disk|stall|fsync|logflush|logmanager|cleaner|compaction|scrub/,
   "Brokers and partitions": /broker|partition|replica|kafka_log|metadata|leader|truncation/,
   "Requests and connections": /./,
 });
 
 /** A scrape omits these until their thread has responded, or their first measurement. */
-const LATE = [/group_lag_seconds/, /http_responses/, /schema_registry/, /gc_duration/, /log_size/];
+const LATE = [
+  /group_lag_seconds/,
+  /http_responses/,
+  /schema_registry/,
+  /gc_duration/,
+  /append_records_rate/,
+  /log_size/,
+];
 
 /** The node has its metrics and its registry on the two ports after `port`. */
 export async function metricTables(port: number): Promise<string[]> {
