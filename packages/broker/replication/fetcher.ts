@@ -252,7 +252,8 @@ export class ReplicaFetcher {
       return undefined;
     }
     const taken = (): void => {
-      followed.isNear = isNear(partition, answer);
+      const bytesMax = this.#options.config().value("replica.fetch.max.bytes");
+      followed.isNear = isNear(partition, answer, bytesMax);
       followed.failures = 0;
     };
     const failed = (error: unknown): void => this.#failed(followed, error);

@@ -98,7 +98,12 @@ async function comeWithin({ leader, partitions }: FetcherParts, followed: Follow
  * Whether a replica has nearly everything that its leader has. An answer with few bytes had all
  * that was left. One without any says nothing, since others may have taken the room.
  */
-export function isNear({ log }: Replica, { records, highWatermark }: PartitionAnswer): boolean {
+export function isNear(
+  { log }: Replica,
+  { records, highWatermark }: PartitionAnswer,
+  partitionBytesMax: number,
+): boolean {
+  const nearBytes = Math.min(NEAR_BYTES, partitionBytesMax / 2);
   const bytes = records?.length ?? 0;
-  return log.endOffset >= safeInteger(highWatermark) || (bytes > 0 && bytes < NEAR_BYTES);
+  return log.endOffset >= safeInteger(highWatermark) || (bytes > 0 && bytes < nearBytes);
 }

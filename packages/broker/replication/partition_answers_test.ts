@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { openPartition, simulatedWorld } from "../testing/world.ts";
 import type { Followed } from "./followed_partitions.ts";
 import { LATEST, type PartitionAnswer } from "./leader.ts";
-import { carryOutAnswer } from "./partition_answers.ts";
+import { carryOutAnswer, isNear } from "./partition_answers.ts";
 
 const test = suite("replication/partition_answers");
 
@@ -38,6 +38,13 @@ test("a log outside the leader's is truncated", async () => {
 
 test("a fetcher does not truncate a replica that another one has taken over", async () => {
   assert.equal([await truncations(300, 1), await truncations(0, 2)], [[], []]);
+});
+
+test("a full response is not exempt from the throttle, however small the fetch size is", () => {
+  const replica = { log: { endOffset: 1 } } as never;
+  const response = { records: new Uint8Array(100_000), highWatermark: 100n } as never;
+  assert.not(isNear(replica, response, 100_000));
+  assert.ok(isNear(replica, response, 1_048_576));
 });
 
 test.run();
