@@ -51,6 +51,7 @@ export function withoutDetails(families: readonly Family[]): Family[] {
 
 /** The text of a label, with its value escaped. */
 export function labelText(name: string, value: string | number): string {
+  if (typeof value === "number" || !/[\\\n"]/.test(value)) return `${name}="${value}"`;
   const escaped = String(value).replaceAll("\\", "\\\\").replaceAll("\n", "\\n")
     .replaceAll('"', '\\"');
   return `${name}="${escaped}"`;

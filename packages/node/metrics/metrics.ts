@@ -2,7 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { type Metric, Registry } from "prom-client";
-import type { Family, Rows, Series } from "./family.ts";
+import { type Family, labelText, type Rows, type Series } from "./family.ts";
 import type { BodyPart } from "./http.ts";
 
 export const CONTENT_TYPE = Registry.PROMETHEUS_CONTENT_TYPE;
@@ -24,6 +24,8 @@ interface Told {
  */
 export class MetricsText {
   #told = new Map<string, Told>();
+  /** The HELP and TYPE lines, by name. */
+  readonly #headers = new Map<string, string>();
   #forgetting: NodeJS.Timeout | undefined;
 
   /** The whole text in memory, as parts in UTF-8. */
@@ -45,16 +47,15 @@ export class MetricsText {
   /** The text as the body of a response. Families without series are left out. */
   async body(families: readonly Family[]): Promise<BodyPart[]> {
     this.#forgetLater();
-    const registry = new Registry();
     const parts: BodyPart[] = [];
     for (const family of families) {
       const { name, rows, series } = family;
-      const samples = family.samples.filter(({ value }) => !Number.isNaN(value));
+      const samples = sampleLines(family);
       const hasSeries = series !== undefined && series().next().done !== true;
       if (!hasSeries && samples.length + (rows?.labels.length ?? 0) === 0) continue;
-      registry.registerMetric(metricOf({ ...family, samples }));
-      const text = await registry.getSingleMetricAsString(name);
-      parts.push(Buffer.from(`${parts.length > 0 ? "\n" : ""}${text.trimEnd()}\n`));
+      const header = this.#headers.get(name) ?? (await headerOf(family));
+      this.#headers.set(name, header);
+      parts.push(Buffer.from(`${parts.length > 0 ? "\n" : ""}${header}\n${samples}`));
       if (hasSeries) parts.push(() => chunksOf(name, series()));
       if (rows === undefined) continue;
       parts.push(...this.#partsOf(name, rows));
@@ -83,15 +84,23 @@ export class MetricsText {
   }
 }
 
-/** A metric for the registry of prom-client, which needs only these fields. */
-function metricOf({ name, help, type, samples }: Family): Metric {
-  const values = samples.map(({ labels = {}, value, suffix = "" }) => ({
-    metricName: `${name}${suffix}`,
-    // Otherwise the library would copy the labels for each series.
-    sharedLabels: labels,
-    value,
-  }));
-  return { name, get: () => Promise.resolve({ name, help, type, values }) } as unknown as Metric;
+async function headerOf({ name, help, type }: Family): Promise<string> {
+  const registry = new Registry();
+  const metric = { name, get: () => Promise.resolve({ name, help, type, values: [] }) };
+  registry.registerMetric(metric as unknown as Metric);
+  return (await registry.getSingleMetricAsString(name)).trimEnd();
+}
+
+function sampleLines({ name, samples }: Family): string {
+  let lines = "";
+  for (const { labels, value, suffix = "" } of samples) {
+    if (Number.isNaN(value)) continue;
+    let text = "";
+    for (const key in labels) text += `${text && ","}${labelText(key, labels[key] ?? "")}`;
+    const number = Number.isFinite(value) ? value : `${value < 0 ? "-" : "+"}Inf`;
+    lines += `${name}${suffix}${text && `{${text}}`} ${number}\n`;
+  }
+  return lines;
 }
 
 /** Whether the rows of one part are unchanged. */

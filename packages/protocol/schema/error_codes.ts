@@ -15,7 +15,7 @@ const CODE_FIELDS = ["errorCode", "partitionErrorCode"];
 
 /** The error codes of one struct type in one version. */
 export class ErrorCodes {
-  readonly #field: string | undefined;
+  #field: string | undefined;
   /** The arrays of structs that contain codes. */
   readonly #lists: { readonly name: string; readonly element: ErrorCodes }[] = [];
 
@@ -31,7 +31,10 @@ export class ErrorCodes {
   }
 
   static of(response: AnySchema, version: number): ErrorCodes {
-    return new ErrorCodes(response.type as unknown as StructType<Shape>, version);
+    const codes = new ErrorCodes(response.type as unknown as StructType<Shape>, version);
+    // Kafka leaves out the top-level code that version 13 has added.
+    if (response.name === "MetadataResponse") codes.#field = undefined;
+    return codes;
   }
 
   /** Counts every code, including NONE. It never throws: the encoder reports an invalid draft. */

@@ -19,7 +19,7 @@ for (const [api, version, draft, expected] of [
   [Fetch, 12, { responses: [{ partitions }, { partitions }] }, { 0: 3, 6: 4 }],
   [FindCoordinator, 3, { errorCode: 15, coordinators: partitions }, { 15: 1 }],
   [FindCoordinator, 4, { errorCode: 15, coordinators: partitions }, { 0: 1, 6: 2 }],
-  [Metadata, 12, { topics: encoded }, { 5: 7 }],
+  [Metadata, 13, { topics: encoded }, { 5: 7 }],
   [Produce, 3, { responses: [null, { partitionResponses: null }] }, {}],
 ] as const) {
   test(`ErrorCodes counts the codes of ${api.name} version ${version}`, () => {

@@ -31,9 +31,9 @@ export function groupFamilies(counts: readonly GroupCount[]): Family[] {
       name: "kafka_server_group_coordinator_metrics_group_count",
       help: "Groups by protocol.",
       type: "gauge",
-      samples: [...Map.groupBy(counts, ({ type }) => type)].map(([protocol, some]) => ({
+      samples: ["classic", ...Object.keys(STATES)].map((protocol) => ({
         labels: { protocol },
-        value: groupsIn(some),
+        value: groupsIn(counts.filter(({ type }) => type === protocol)),
       })),
     },
     stateFamily(counts, "consumer"),
@@ -48,9 +48,9 @@ function groupsIn(counts: readonly GroupCount[]): number {
 
 /** Kafka's labels of the states, by group type. */
 const STATES = {
-  consumer: ["Empty", "Assigning", "Reconciling", "Stable"],
-  share: ["Empty", "Stable"],
-  streams: ["Empty", "NotReady", "Assigning", "Reconciling", "Stable"],
+  consumer: ["Empty", "Assigning", "Reconciling", "Stable", "Dead"],
+  share: ["Empty", "Stable", "Dead"],
+  streams: ["Empty", "NotReady", "Assigning", "Reconciling", "Stable", "Dead"],
 } as const;
 
 function stateFamily(counts: readonly GroupCount[], type: keyof typeof STATES): Family {
