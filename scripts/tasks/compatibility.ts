@@ -14,6 +14,16 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
     scheduled: ["--record", "--reactors 3"],
   },
   {
+    name: "compare-metrics",
+    purpose: "Compares the values of metrics with those of Kafka under the JMX exporter",
+    module: "test/compatibility/metrics/main.ts",
+    usage: "[--kafka-results FILE]",
+    details: "--kafka-results saves Kafka's values, or reuses them if the file exists.",
+    needs: ["Kafka"],
+    smoke: { coveredBy: "test/compatibility/metrics/comparison_test.ts" },
+    scheduled: [""],
+  },
+  {
     name: "check-tools",
     purpose: "Runs Kafka's tools and kcat against one or three nodes",
     module: "test/compatibility/check_tools.ts",

@@ -77,9 +77,11 @@ export async function createQueue(address: Address, shape: QueueShape): Promise<
 }
 
 /** Creates a share group that starts at the first record of a queue. */
-export async function createGroup({ address, name, partitions }: Queue): Promise<string> {
+export async function createGroup(
+  { address, name, partitions }: Queue,
+  groupId: string = randomUUID(),
+): Promise<string> {
   const link = await openLink(address);
-  const groupId = randomUUID();
   const offsets = partitions.map((partitionIndex) => ({ partitionIndex, startOffset: 0n }));
   const topics = [{ topicName: name, partitions: offsets }];
   await untilAccepted("create a share group", async () => {
