@@ -16,7 +16,7 @@ export class Backlogs {
     const { log, followerLag } = replica;
     if (followerLag !== undefined) this.followerLagMax = Math.max(this.followerLagMax, followerLag);
     else if (replica.role === "follower") this.unknownFollowerLags++;
-    const dirty = log.dirtyPart(replica.lastStableOffset);
+    const dirty = log.config.compaction && log.dirtyPart(replica.lastStableOffset);
     if (dirty === undefined) return;
     this.dirtyRatioMax = Math.max(this.dirtyRatioMax, dirty.dirtyRatio);
     if (dirty.isAboveRatio) this.compactionBacklogBytes += dirty.dirtyBytes;

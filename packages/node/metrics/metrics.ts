@@ -108,7 +108,9 @@ function isSame(before: Rows, now: Rows, from: number): boolean {
   const end = Math.min(from + TOGETHER, now.labels.length);
   if (end !== Math.min(from + TOGETHER, before.labels.length)) return false;
   for (let i = from; i < end; i++) {
-    if (!Object.is(before.values[i], now.values[i]) || before.labels[i] !== now.labels[i]) return false;
+    const value = now.values[i];
+    if (value !== before.values[i] && !Object.is(value, before.values[i])) return false;
+    if (before.labels[i] !== now.labels[i]) return false;
   }
   return true;
 }

@@ -20,13 +20,13 @@ export interface PartitionsView {
   readonly figures: Figures;
 }
 
-export interface ListedPartition {
+export interface ReportedPartition {
   readonly topic: TopicImage;
   readonly partition: PartitionImage;
 }
 
 /** A partition that has a replica here. */
-export interface Hosted extends ListedPartition {
+export interface Hosted extends ReportedPartition {
   /** No more than it has replicas. */
   readonly inSyncMin: number;
   readonly isLed: boolean;
@@ -74,7 +74,7 @@ const OF_LED: readonly Told[] = [
 ];
 
 /** These exist for a partition without a leader too. */
-const OF_METADATA: readonly Told<ListedPartition>[] = [
+const OF_METADATA: readonly Told<ReportedPartition>[] = [
   ["kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.",
     ({ partition }) => flag(partition.replicas[0] === partition.leader)],
   ["kafka_topic_partition_replicas", "Replicas of a partition.",
@@ -101,7 +101,7 @@ export interface PartitionScope extends ScrapeScope {
   /** Whether the broker is running and all reactors have reported their replicas. */
   readonly isServing: boolean;
   /** The partitions without a leader that this broker reports. */
-  readonly leaderless?: readonly ListedPartition[];
+  readonly leaderless?: readonly ReportedPartition[];
 }
 
 export function partitionFamilies(
@@ -149,7 +149,7 @@ export function partitionFamilies(
   ];
 }
 
-function leaderRows(led: readonly Hosted[], leaderless: readonly ListedPartition[]): Family[] {
+function leaderRows(led: readonly Hosted[], leaderless: readonly ReportedPartition[]): Family[] {
   const labels = led.map(labelsOf);
   return [
     ...rowsOf(led, OF_LED, labels),
@@ -175,17 +175,24 @@ function someOf(partitions: readonly Hosted[], what: string): string[] {
   return [`${partitions.length} partitions ${what}: ${names.join(", ")}${more}`];
 }
 
-function rowsOf<T extends ListedPartition>(
+function rowsOf<T extends ReportedPartition>(
   all: readonly T[],
   told: readonly Told<T>[],
   labels = all.map(labelsOf),
 ): Family[] {
-  return told.map(([name, help, of]) => ({
+  const columns = told.map(([name, help, of]) => {
+    return { name, help, of, values: new Float64Array(all.length) };
+  });
+  // One pass, because the images of many partitions do not fit in the CPU's cache.
+  all.forEach((one, row) => {
+    for (const { of, values } of columns) values[row] = of(one);
+  });
+  return columns.map(({ name, help, values }) => ({
     name,
     help,
     type: "gauge",
     samples: [],
-    rows: { labels, values: all.map(of) },
+    rows: { labels, values },
     isDetailed: true,
   }));
 }
@@ -193,7 +200,7 @@ function rowsOf<T extends ListedPartition>(
 /** The labels of local partitions, which are kept as long as the topic's image is unchanged. */
 const known = new WeakMap<TopicImage, Map<number, string>>();
 
-function labelsOf({ topic, partition: { partition } }: ListedPartition): string {
+function labelsOf({ topic, partition: { partition } }: ReportedPartition): string {
   const byPartition = known.get(topic) ?? new Map<number, string>();
   let labels = byPartition.get(partition);
   if (labels === undefined) {
@@ -203,12 +210,12 @@ function labelsOf({ topic, partition: { partition } }: ListedPartition): string 
   return labels;
 }
 
-const leaderlessByTopics = new WeakMap<ClusterImage["topics"], ListedPartition[]>();
+const leaderlessByTopics = new WeakMap<ClusterImage["topics"], ReportedPartition[]>();
 
-export function* leaderlessPartitions({ topics }: ClusterImage): Steps<ListedPartition[]> {
+export function* leaderlessPartitions({ topics }: ClusterImage): Steps<ReportedPartition[]> {
   const cached = leaderlessByTopics.get(topics);
   if (cached !== undefined) return cached;
-  const found: ListedPartition[] = [];
+  const found: ReportedPartition[] = [];
   const meter = new WorkMeter();
   for (const topic of topics.values()) {
     for (const partition of topic.partitions) {

@@ -125,12 +125,13 @@ test("partitionTroubles name what is under min ISR, and what nobody leads", () =
   ]);
 });
 
-test("a partition without a leader keeps its replicas, and unknown offsets are absent", async () => {
+test("a partition without a leader keeps its replicas, but has no offsets", async () => {
   const offline = partition(1, { leader: nodeId(-1), replicas: ids(2), isr: [] });
   const topics = EMPTY_IMAGE.topics.with(id, { ...topic, partitions: [partition(0), offline] });
   const leaderless = runSteps(leaderlessPartitions({ ...image, topics }));
   const scope = { isServing: false, hasDetails: true, leaderless };
-  const parts = await new MetricsText().of(partitionFamilies(hostedIn({ ...image, topics }), scope));
+  const hosted = hostedIn({ ...image, topics });
+  const parts = await new MetricsText().of(partitionFamilies(hosted, scope));
   const text = Buffer.concat(parts).toString();
   const series = text.matchAll(/^kafka_topic_partition_(\w+)\{.*partition="1"\} (.*)$/gm);
   assert.equal(

@@ -59,7 +59,7 @@ export function quorumFamilies(view: QuorumView): Family[] {
         "Maximum commit latency of metadata records over 30 seconds, in ms.",
         "commitMsMax",
       ],
-    ] as const).map(([name, help, of]) => gauge(`${RAFT}_${name}`, help, knownValue(gauges, of))),
+    ] as const).map(([name, help, of]) => gauge(`${RAFT}_${name}`, help, measured(gauges, of))),
     ...rateFamilies(view),
     ...channelFamilies(view),
     counter(
@@ -83,7 +83,7 @@ export function quorumFamilies(view: QuorumView): Family[] {
 }
 
 /** The gauges hold 0 for what has not been measured. */
-function knownValue(gauges: QuorumGauges, name: Parameters<QuorumGauges["value"]>[0]): number {
+function measured(gauges: QuorumGauges, name: Parameters<QuorumGauges["value"]>[0]): number {
   const value = gauges.value(name);
   switch (name) {
     case "commitMsMean":
@@ -159,7 +159,7 @@ function controllerFamilies(gauges: QuorumGauges): Family[] {
       "Partitions whose leader is not the preferred replica.",
       "notPreferredPartitions",
     ],
-  ] as const).map(([name, help, of]) => gauge(`${CONTROLLER}_${name}`, help, knownValue(gauges, of)))
+  ] as const).map(([name, help, of]) => gauge(`${CONTROLLER}_${name}`, help, measured(gauges, of)))
     .concat(gauge(
       `${CONTROLLER}_lastappliedrecordoffset`,
       "Offset of the last metadata record that this controller has applied.",
