@@ -115,6 +115,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "Kafka misses an expansion if the metadata arrives before the controller's response.",
   },
   {
+    subject: "`underminisr`, `atminisr`",
+    series: /minisr(partitioncount\{node=2|\{node=2,partition=0,topic=moving)/,
+    holds: (ours = Number.NaN, kafka = Number.NaN) => Math.abs(ours - kafka) === 1,
+    reason: "A replica that is being added does not raise the effective minimum ISR.",
+  },
+  {
     subject: "quantiles",
     series: /quantile=|commit_latency/,
     holds: always,
