@@ -52,12 +52,19 @@ groups:
           description: The broker's log has the cause. If a partition has no leader, start its other replicas and run an unclean leader election.
       # A new replica starts with a large lag, which is fine while it shrinks.
       - alert: FollowerNotCatchingUp
-        expr: kafka_server_replicafetchermanager_maxlag > 0 and kafka_server_replicafetchermanager_maxlag >= kafka_server_replicafetchermanager_maxlag offset 5m
+        expr: kafka_server_replicafetchermanager_maxlag{clientId="Replica"} > 0 and kafka_server_replicafetchermanager_maxlag >= kafka_server_replicafetchermanager_maxlag offset 5m
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: A follower on {{ $labels.broker }} is {{ $value }} records behind, and is not catching up
           description: Raise the replication throttle if a reassignment is in progress. Otherwise check this broker's disks and network.
+      - alert: FollowerCannotFetch
+        expr: odradek_followers_without_fetch > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} followers on {{ $labels.broker }} have not fetched from their leader"
+          description: Check this broker's log, its connection to the inter-broker listeners, and the replication throttle.
       - alert: IsrFlapping
         expr: rate(kafka_server_replicamanager_isrshrinks_total[5m]) > 0
         for: 5m
@@ -76,15 +83,16 @@ groups:
           summary: Prometheus cannot scrape {{ $labels.instance }}
           description: Start the node if it is down. Otherwise check that Prometheus can reach `odradek.metrics.listener` and sends the bearer token, if one is required.
       # Tune: the number of brokers in the cluster.
+      # This alert and the next keep firing for an hour after the last series has disappeared.
       - alert: BrokerCount
-        expr: count by (cluster) (kafka_server_replicamanager_leadercount) < 3
+        expr: count by (cluster) (kafka_server_replicamanager_leadercount) < 3 or (0 * count by (cluster) (last_over_time(kafka_server_replicamanager_leadercount[1h])) unless on (cluster) kafka_server_replicamanager_leadercount)
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Only {{ $value }} brokers of {{ $labels.cluster }} are online
           description: Start the missing broker. If the cluster is meant to be smaller, change the threshold of this rule.
       - alert: AbnormalControllerState
-        expr: sum by (cluster) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        expr: (sum by (cluster) (kafka_controller_kafkacontroller_activecontrollercount) or 0 * count by (cluster) (last_over_time(kafka_controller_kafkacontroller_activecontrollercount[1h]))) != 1
         for: 10s
         labels: { severity: critical }
         annotations:
@@ -309,9 +317,10 @@ groups:
         annotations:
           summary: No records were produced to {{ $labels.topic }} for ten minutes
           description: Check that its producers are running. Silence this alert for topics that are often idle.
-      # Kafka's metric also counts healthy transactions with old record timestamps, so a last stable offset must be stuck too.
+      # Kafka's metric also counts healthy transactions with old record timestamps, so a broker is exempt
+      # if its partition series show that each last stable offset advances.
       - alert: HangingTransaction
-        expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0 and on (cluster, broker) (kafka_cluster_partition_laststableoffsetlag offset 15m > 0 and kafka_topic_partition_current_offset - kafka_cluster_partition_laststableoffsetlag == kafka_topic_partition_current_offset offset 15m - kafka_cluster_partition_laststableoffsetlag offset 15m)
+        expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0 unless on (cluster, broker) (kafka_topic_partition_current_offset unless on (cluster, broker) (kafka_cluster_partition_laststableoffsetlag > 0 unless kafka_topic_partition_current_offset - kafka_cluster_partition_laststableoffsetlag > kafka_topic_partition_current_offset offset 15m - kafka_cluster_partition_laststableoffsetlag offset 15m))
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,13 +1,13 @@
 # Broker 1 has a harmless form of each symptom, and only broker 2 must raise the alert.
-rule_files: [../rules/alerts.yml]
+rule_files: [../rules/alerts.yml, ../aliases/confluent.yml]
 evaluation_interval: 1m
 
 tests:
   - name: a follower that catches up, and one that does not
     interval: 1m
     input_series:
-      - { series: 'kafka_server_replicafetchermanager_maxlag{cluster="c",broker="1"}', values: "0x2 90000-1000x30" }
-      - { series: 'kafka_server_replicafetchermanager_maxlag{cluster="c",broker="2"}', values: "0x2 500+10x30" }
+      - { series: 'kafka_server_replicafetchermanager_maxlag{clientId="Replica",cluster="c",broker="1"}', values: "0x2 90000-1000x30" }
+      - { series: 'kafka_server_replicafetchermanager_maxlag{clientId="Replica",cluster="c",broker="2"}', values: "0x2 500+10x30" }
     promql_expr_test:
       - expr: count by (alertname, broker) (max_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 30m
@@ -50,7 +50,7 @@ tests:
   - name: transactions with old timestamps, and one that hangs
     interval: 1m
     input_series:
-      - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="1"}', values: "1x30" }
+      - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="1"}', values: "0x15 1x15" }
       - { series: 'kafka_topic_partition_current_offset{cluster="c",broker="1",topic="t",partition="0"}', values: "100+10x30" }
       - { series: 'kafka_cluster_partition_laststableoffsetlag{cluster="c",broker="1",topic="t",partition="0"}', values: "5x30" }
       - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="2"}', values: "1x30" }
@@ -61,3 +61,41 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{alertname="HangingTransaction",broker="2"}', value: 1 }
+
+  - name: a late transaction without partition series
+    interval: 1m
+    input_series:
+      - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="1"}', values: "1x2 0x8" }
+      - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="2"}', values: "1x10" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="HangingTransaction",broker="2"}', value: 1 }
+
+  - name: a follower that never reaches its leader
+    interval: 1m
+    input_series:
+      - { series: 'odradek_followers_without_fetch{cluster="c",broker="1"}', values: "4x1 0x19" }
+      - { series: 'odradek_followers_without_fetch{cluster="c",broker="2"}', values: "1x20" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="FollowerCannotFetch",broker="2"}', value: 1 }
+
+  - name: all nodes disappear
+    interval: 1m
+    input_series:
+      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="1"}', values: "1x2 stale" }
+      - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="1"}', values: "1x2 stale" }
+      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="2"}', values: "1x2 stale" }
+      - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="2"}', values: "0x2 stale" }
+      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="3"}', values: "1x2 stale" }
+      - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="3"}', values: "0x2 stale" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="BrokerCount"}', value: 1 }
+          - { labels: '{alertname="AbnormalControllerState"}', value: 1 }

@@ -19,9 +19,9 @@ const WIDTH = 24;
 /** Where the values of each variable come from. */
 const VARIABLES = {
   broker: `label_values(odradek_build_info{cluster="$cluster"}, broker)`,
-  topic: `label_values(kafka_topic_partitions{cluster="$cluster"}, topic)`,
+  topic: `label_values(kafka_log_log_size{cluster="$cluster"}, topic)`,
   partition:
-    `label_values(kafka_topic_partition_leader{cluster="$cluster",topic=~"$topic"}, partition)`,
+    `label_values(kafka_log_log_size{cluster="$cluster",topic=~"$topic"}, partition)`,
   consumergroup: `label_values(kafka_consumergroup_members{cluster="$cluster"}, consumergroup)`,
 };
 

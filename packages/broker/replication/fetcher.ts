@@ -226,13 +226,14 @@ export class ReplicaFetcher {
   /** Appends the records of a response. Returns the work that has to wait for the disk. */
   #takeAll(leader: LeaderLink, { responses }: LeaderFetchResponse): Promise<void>[] {
     const taking: Promise<void>[] = [];
+    const source = { leader, bytesMax: this.#options.config().value("replica.fetch.max.bytes") };
     for (const { topicId, partitions } of responses) {
       for (const answer of partitions) {
         const followed = this.#partitions.get({ topicId, partition: answer.partitionIndex });
         // The answer is for an earlier epoch if the partition was not fetched since `follow`.
         if (followed?.fetchOffset === undefined) continue;
         this.#partitions.name(followed);
-        const taken = this.#take(leader, followed, answer);
+        const taken = this.#take(source, followed, answer);
         if (taken !== undefined) taking.push(taken);
       }
     }
@@ -241,7 +242,7 @@ export class ReplicaFetcher {
 
   /** Returns undefined if nothing has to wait. */
   #take(
-    leader: LeaderLink,
+    { leader, bytesMax }: { readonly leader: LeaderLink; readonly bytesMax: number },
     followed: Followed,
     answer: PartitionAnswer,
   ): Promise<void> | undefined {
@@ -252,7 +253,6 @@ export class ReplicaFetcher {
       return undefined;
     }
     const taken = (): void => {
-      const bytesMax = this.#options.config().value("replica.fetch.max.bytes");
       followed.isNear = isNear(partition, answer, bytesMax);
       followed.failures = 0;
     };

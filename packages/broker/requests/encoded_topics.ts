@@ -36,8 +36,8 @@ interface Encoding {
   readonly topics: ClusterImage["topics"];
   readonly brokers: ClusterImage["brokers"];
   readonly pages: readonly Page[];
-  /** The error codes of partitions, for the topics that have any other than NONE. */
-  readonly failures: WeakMap<TopicImage, readonly number[]>;
+  /** The error codes of each topic's partitions, or their number if all are NONE. */
+  readonly errorCodes: WeakMap<TopicImage, readonly number[] | number>;
   usedMs: number;
 }
 
@@ -64,18 +64,18 @@ export class EncodedTopics {
     const reusable = known?.brokers === image.brokers ? known : undefined;
     const isCurrent = reusable?.topics === image.topics;
     const old = reusable?.pages ?? [];
-    const failures: Encoding["failures"] = reusable?.failures ?? new WeakMap();
-    const pages = isCurrent ? old : yield* encodePages(query, old, failures);
+    const errorCodes: Encoding["errorCodes"] = reusable?.errorCodes ?? new WeakMap();
+    const pages = isCurrent ? old : yield* encodePages(query, old, errorCodes);
     this.#encodings.delete(key);
     this.#encodings.set(key, {
       topics: image.topics,
       brokers: image.brokers,
       pages,
-      failures,
+      errorCodes,
       usedMs: nowMs,
     });
     this.evict(nowMs);
-    return yield* visibleTopics({ pages, failures }, query.isVisible);
+    return yield* visibleTopics({ pages, errorCodes }, query.isVisible);
   }
 
   evict(nowMs: number): void {
@@ -89,7 +89,7 @@ export class EncodedTopics {
 function* encodePages(
   query: AllTopicsQuery,
   previous: readonly Page[],
-  failures: Encoding["failures"],
+  errorCodes: Encoding["errorCodes"],
 ): Steps<Page[]> {
   const { image, version, describe } = query;
   const encoder = StepwiseEncoder.of(Metadata.response, version).elementsOf("topics");
@@ -106,8 +106,8 @@ function* encodePages(
       const bytes = old.bytesOf(topic);
       if (bytes === undefined) {
         const described = yield* describe(topic);
-        const codes = described.partitions.map(({ errorCode }) => errorCode).filter(Boolean);
-        if (codes.length > 0) failures.set(topic, codes);
+        const codes = described.partitions.map(({ errorCode }) => errorCode);
+        errorCodes.set(topic, codes.some(Boolean) ? codes : codes.length);
         yield* encoder.write(writer, described);
       } else writer.copy(bytes);
       topics.push(topic);
@@ -149,7 +149,7 @@ function bytesBetween({ bytes, ends }: Page, start: number, end: number): Uint8A
 }
 
 function* visibleTopics(
-  { pages, failures }: Pick<Encoding, "pages" | "failures">,
+  { pages, errorCodes }: Pick<Encoding, "pages" | "errorCodes">,
   isVisible: AllTopicsQuery["isVisible"],
 ): Steps<EncodedArray> {
   const meter = new WorkMeter();
@@ -161,10 +161,9 @@ function* visibleTopics(
     const runs: Uint8Array[] = [];
     for (let start = 0, end = 0; start < topics.length; start = ++end) {
       for (let topic = topics[end]; topic && isVisible(topic.name); topic = topics[++end]) {
-        const codes = failures.get(topic);
-        successes += 1 + topic.partitions.length - (codes?.length ?? 0);
-        if (codes === undefined) continue;
-        for (const code of codes) errors.set(code, (errors.get(code) ?? 0) + 1);
+        const codes = errorCodes.get(topic) ?? 0;
+        if (typeof codes === "number") successes += codes;
+        else for (const code of codes) errors.set(code, (errors.get(code) ?? 0) + 1);
       }
       if (end > start) runs.push(bytesBetween(page, start, end));
       length += end - start;
@@ -172,5 +171,7 @@ function* visibleTopics(
     parts.push(...(runs.length > 1 ? [Buffer.concat(runs)] : runs));
     for (let units = topics.length * TOPIC_UNITS; meter.isDue(units); units = 0) yield;
   }
-  return new EncodedArray(length, parts, errors.set(0, successes));
+  // Each topic has a code of its own, which is NONE.
+  errors.set(0, (errors.get(0) ?? 0) + successes + length);
+  return new EncodedArray(length, parts, errors);
 }

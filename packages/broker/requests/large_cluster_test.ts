@@ -6,6 +6,7 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll, type Hooks } from "@odradek/network";
 import { DescribeTopicPartitions } from "@odradek/protocol/messages/describe_topic_partitions";
 import { Metadata } from "@odradek/protocol/messages/metadata";
+import { ErrorCodes } from "@odradek/protocol/schema/error_codes";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { clusterImage, testUuid } from "../testing/images.ts";
@@ -61,6 +62,21 @@ test("cached topics equal those that are requested by name, in every version", a
   const { endpoint, request, names } = bench(170);
   for (const version of [...versionsOf(endpoint), 5, 6, 0]) {
     assert.equal(await request(null, version), await request(names, version), `${version}`);
+  }
+});
+
+test("cached topics have their error codes, without those of hidden topics", async () => {
+  const { state, endpoint, names } = bench(600);
+  state.hidden = (name) => name === names[0];
+  const context = { version: 5, connection, receivedAtMs: 0, signal: new AbortController().signal };
+  for (const round of ["encoded", "cached"]) {
+    const counts: number[] = [];
+    const countError = (_: number, code: number, count: number) => {
+      counts[code] = (counts[code] ?? 0) + count;
+    };
+    const response = await endpoint.handle({ topics: null }, context as never);
+    ErrorCodes.of(Metadata.response, 5).count(response, { countError }, 0);
+    assert.equal(counts, [599 * 3], round);
   }
 });
 

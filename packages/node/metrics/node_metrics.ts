@@ -314,7 +314,9 @@ export class NodeMetrics {
       hasLags ? parts.groupLags?.read() : undefined,
     ]);
     const hosted = await this.#hosted(image, figures);
-    const isReporter = reportsCluster(image, this.#options.node.nodeId);
+    const { gauges, node } = this.#options;
+    // A broker that is cut off from the quorum does not learn that it has been fenced.
+    const isReporter = gauges.value("isLeaderSilent") === 0 && reportsCluster(image, node.nodeId);
     const leaderless =
       isReporter && hasDetails ? await inSlices(systemClock, leaderlessPartitions(image)) : [];
     const isServing = this.#state === "running" && figures.isComplete;

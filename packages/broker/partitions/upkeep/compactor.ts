@@ -44,7 +44,7 @@ export interface CompactionTotals {
   compactionOverdueMs: number;
   /** The time since the last search or round began. */
   sinceCompactionRunMs: number;
-  /** The logs whose last round has failed, and their dirty bytes. */
+  /** The logs whose last round has failed or whose volume is full, and their dirty bytes. */
   uncleanableLogs: number;
   uncleanableBytes: number;
 }
@@ -193,6 +193,9 @@ export class Compactor {
     this.#lastRunMs = this.#options.clock.monotonic();
     this.#pruneUncleanable();
     for (const partition of partitions) {
+      if (partition.log.config.compaction !== undefined && isExhausted(partition.directory)) {
+        this.#uncleanable.add(partition);
+      }
       if (!this.#isEligible(partition) || this.#running.has(partition)) continue;
       try {
         await closeOverdue(partition);

@@ -43,12 +43,12 @@ function backlogFamilies(figures: Figures): Family[] {
     ),
     gauge(
       "kafka_log_logcleanermanager_uncleanable_partitions_count",
-      "Logs whose last compaction has failed.",
+      "Compacted logs whose last round has failed, or whose volume has no free space.",
       figures.total("uncleanableLogs"),
     ),
     gauge(
       "kafka_log_logcleanermanager_uncleanable_bytes",
-      "Dirty bytes of the logs whose last compaction has failed.",
+      "Dirty bytes of the uncleanable logs.",
       figures.total("uncleanableBytes"),
     ),
     gauge(

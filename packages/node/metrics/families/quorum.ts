@@ -31,7 +31,11 @@ export interface QuorumView {
 
 export function quorumFamilies(view: QuorumView): Family[] {
   const { gauges, isController } = view;
-  if (gauges.state === "none") return [];
+  if (gauges.state === "none") {
+    // Until the replica has started, it is only known not to be active.
+    const isKnown = ({ name }: Family) => name.endsWith("activecontrollercount");
+    return isController ? controllerFamilies(gauges).filter(isKnown) : [];
+  }
   const current = { labels: { current_state: gauges.state }, value: 1 };
   return [
     {

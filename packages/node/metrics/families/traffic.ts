@@ -70,6 +70,11 @@ export function trafficFamilies(hosted: readonly Hosted[], figures: Figures): Fa
     ...OF_BROKER.map(total),
     rejectedFamily(topics, figures),
     followerLagFamily(figures),
+    gauge(
+      "odradek_followers_without_fetch",
+      "Followers on this broker without a successful fetch from their current leader.",
+      figures.total("unknownFollowerLags"),
+    ),
     ...waitingFamilies(figures),
     ...changeFamilies(figures),
   ];
