@@ -1,13 +1,18 @@
 // The stores of all tasks that an instance runs or keeps as standbys, and their shared disk cache.
 
 import { join } from "node:path";
-import { keyOf, type TopicPartition } from "@odradek/base";
+import { keyOf, sleep, type TopicPartition } from "@odradek/base";
 import { LoopPacer } from "@odradek/client/internal";
 import type { Operator } from "../engine/state.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { StateDatabase } from "../storage/sqlite.ts";
 import { StorePartition } from "../storage/store_partition.ts";
 import type { InstanceContext } from "./options.ts";
+
+/** The verification steps before an instance joins: about 100,000 rows. */
+const INITIAL_STEPS = 400;
+/** Later steps take at most a tenth of the time. */
+const PAUSE_FACTOR = 9;
 
 /** A store partition, identified by its changelog partition. */
 export interface LocalStore extends TopicPartition {
@@ -39,13 +44,19 @@ export class LocalState {
     );
   }
 
-  /** Verifies the file, before any task is opened. */
+  /** Upgrades and verifies the file. For a large one, the verification continues afterwards. */
   async prepare(): Promise<void> {
-    const pacer = new LoopPacer(this.#context.cluster.clock);
-    for (const _ of this.#database?.prepare() ?? []) {
+    const { cluster, signal, failed } = this.#context;
+    if (this.#database === undefined) return;
+    const pacer = new LoopPacer(cluster.clock);
+    const pace = async (): Promise<void> => {
       if (pacer.mustYield()) await pacer.nextSlice();
-      this.#context.signal.throwIfAborted();
-    }
+      signal.throwIfAborted();
+    };
+    for (const _ of this.#database.prepare()) await pace();
+    const steps = this.#database.verify();
+    for (let i = 0; i < INITIAL_STEPS && !steps.next().done; i++) await pace();
+    this.#verifySlowly(steps).catch((error: unknown) => signal.aborted || failed(error));
   }
 
   open(task: TaskSpec): readonly LocalStore[] {
@@ -96,6 +107,16 @@ export class LocalState {
     } finally {
       this.byTask.clear();
       this.#database?.close();
+    }
+  }
+
+  async #verifySlowly(steps: Iterator<void>): Promise<void> {
+    const { cluster, signal } = this.#context;
+    const { clock } = cluster;
+    while (!signal.aborted) {
+      const beganMs = clock.monotonic();
+      if (steps.next().done) return;
+      await sleep(clock, 1 + PAUSE_FACTOR * (clock.monotonic() - beganMs), signal);
     }
   }
 

@@ -28,6 +28,8 @@ export interface StoreCheckpoint {
 
 /** Runs statements, and reports their errors to the instance. */
 export interface SqlAccess {
+  /** The ids of the partitions whose indexes have not been compared with their rows yet. */
+  readonly unverified: ReadonlySet<number>;
   use<T>(work: (sql: DatabaseSync) => T): T;
   transaction<T>(work: (sql: DatabaseSync) => T): T;
 }
@@ -35,6 +37,7 @@ export interface SqlAccess {
 type Columns = Record<string, unknown>;
 type Statements = Record<
   | "get"
+  | "damagedNeighbour"
   | "range"
   | "keys"
   | "due"
@@ -67,6 +70,12 @@ function prepare(sql: DatabaseSync, id: number): Statements {
     CAST(value || ifnull((SELECT tail FROM ${tails} WHERE owner = id), '') AS BLOB), value)`;
   const whole = `timestamp, due, fires, checksum, ${value} AS value`;
   const owner = `(SELECT id FROM ${table} WHERE ${byId})`;
+  const neighbour = (comparison: string, order: string): string => `
+    SELECT 1 FROM (
+      SELECT id, key, time, sequence FROM ${table}
+      WHERE (key, time, sequence) ${comparison} (ifnull(:key, x''), :time, :sequence)
+      ORDER BY key ${order}, time ${order}, sequence ${order} LIMIT 1
+    ) i WHERE (key, time, sequence) IS NOT (SELECT key, time, sequence FROM ${table} WHERE id = i.id)`;
   // WITHOUT ROWID would give each value above a quarter of a page its own overflow page.
   sql.exec(`
     CREATE TABLE IF NOT EXISTS ${table} (
@@ -77,6 +86,7 @@ function prepare(sql: DatabaseSync, id: number): Statements {
     CREATE INDEX IF NOT EXISTS ${table}_due ON ${table} (${dueOrder}) WHERE due IS NOT NULL`);
   return {
     get: sql.prepare(`SELECT ${whole} FROM ${table} WHERE ${byId}`),
+    damagedNeighbour: sql.prepare(`${neighbour("<", "DESC")} UNION ALL ${neighbour(">", "ASC")}`),
     // With a bare parameter as its limit, SQLite would compile the statement for every call.
     range: sql.prepare(`
       SELECT time, sequence, ${whole} FROM ${table}
@@ -106,18 +116,26 @@ export class DiskPartition {
   /** The checkpoint that was stored when the partition was opened. */
   readonly checkpoint: StoreCheckpoint;
   readonly #database: SqlAccess;
+  readonly #id: number;
   readonly #statements: Statements;
 
   constructor(database: SqlAccess, id: number, checkpoint: StoreCheckpoint) {
     this.#database = database;
+    this.#id = id;
     this.#statements = database.use((sql) => prepare(sql, id));
     this.checkpoint = checkpoint;
   }
 
   get(id: RowId): RowEntry | undefined {
     return this.#database.use(() => {
-      const found = this.#statements.get.get(toBytes(id.key), id.time, id.sequence);
-      return found && verified(id, found);
+      const { time, sequence } = id;
+      const key = toBytes(id.key);
+      const found = this.#statements.get.get(key, time, sequence);
+      if (found !== undefined) return verified(id, found);
+      if (!this.#database.unverified.has(this.#id)) return undefined;
+      // A binary search that a damaged entry has misled ends beside that entry.
+      if (!this.#statements.damagedNeighbour.get({ key, time, sequence })) return undefined;
+      throw new Fault("corrupt", "an index does not match its row");
     });
   }
 

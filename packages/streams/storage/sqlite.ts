@@ -27,6 +27,7 @@ const SETUP = `
 /** SQLITE_ERROR, as for a changed schema; SQLITE_CORRUPT, SQLITE_CONSTRAINT and SQLITE_NOTADB. */
 const DAMAGE_CODES = [1, 11, 19, 26];
 const MIGRATION_ROWS = 1000;
+const VERIFICATION_ROWS = 256;
 const SHRINK_PAGES_MAX = 8192;
 const WAL_PAGES = { min: 1000, max: 16384 };
 
@@ -34,6 +35,7 @@ const WAL_PAGES = { min: 1000, max: 16384 };
 export class DamagedDatabase extends Fault {}
 
 export class StateDatabase implements SqlAccess {
+  readonly unverified = new Set<number>();
   readonly #path: string;
   readonly #failed: (error: Fault) => void;
   readonly #sql: DatabaseSync;
@@ -57,6 +59,8 @@ export class StateDatabase implements SqlAccess {
         if (version > FORMAT_VERSIONS.sqlite)
           throw new Fault("corrupt", `it has format ${version}`);
         sql.exec(SETUP);
+        for (const { id } of this.#all("SELECT id FROM partitions"))
+          this.unverified.add(Number(id));
       });
     } catch (error) {
       this.close();
@@ -69,12 +73,11 @@ export class StateDatabase implements SqlAccess {
     return this.#all("SELECT name FROM partitions").map(({ name }) => name as string);
   }
 
-  /**
-   * Verifies and upgrades the file in steps. No checksum reveals a row that a damaged index hides,
-   * so this compares the indexes with their tables.
-   */
+  /** Checks the list of partitions, and upgrades the file in steps. */
   *prepare(): Generator<void> {
-    const tables = this.#all("SELECT name FROM sqlite_schema WHERE type = 'table'");
+    const tables = this.#all(
+      "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'state*'",
+    );
     for (const { name } of tables) {
       yield this.use(() => {
         const result = this.#value(`PRAGMA integrity_check(${name})`);
@@ -85,6 +88,34 @@ export class StateDatabase implements SqlAccess {
     for (const old of this.#all("SELECT * FROM checkpoints")) yield* this.#migrate(old);
     // This also enables auto_vacuum.
     this.use((sql) => sql.exec("DROP TABLE checkpoints; VACUUM"));
+  }
+
+  /**
+   * No checksum reveals a row that a damaged index hides, so this looks up each row in the indexes.
+   * The database may be used between its short steps.
+   */
+  *verify(): Generator<void> {
+    for (const id of this.unverified) {
+      const table = `state${id}`;
+      const last = Number(this.#value(`SELECT max(id) FROM ${table}`));
+      const same = "key = r.key AND time = r.time AND sequence = r.sequence";
+      const query = `
+        SELECT max(id) AS next, max(
+          id IS NOT (SELECT id FROM ${table} WHERE ${same}) OR due IS NOT NULL AND
+          id IS NOT (SELECT id FROM ${table} INDEXED BY ${table}_due WHERE due = r.due AND ${same})
+        ) AS isHidden FROM (
+          SELECT id, key, time, sequence, due FROM ${table} NOT INDEXED
+          WHERE id > ? ORDER BY id LIMIT ${VERIFICATION_ROWS}
+        ) r`;
+      for (let after = 0; after < last && this.unverified.has(id); yield) {
+        after = this.use((sql) => {
+          const { next, isHidden } = sql.prepare(query).get(after) ?? {};
+          if (isHidden) throw new Fault("corrupt", `an index of ${table} lacks a row`);
+          return Math.max(after + 1, Number(next ?? last));
+        });
+      }
+      this.unverified.delete(id);
+    }
   }
 
   open(name: string): DiskPartition {
@@ -100,7 +131,10 @@ export class StateDatabase implements SqlAccess {
   drop(name: string): void {
     this.transaction((sql) => {
       const deleted = sql.prepare("DELETE FROM partitions WHERE name = ? RETURNING id").all(name);
-      for (const { id } of deleted) sql.exec(`DROP TABLE state${id}; DROP TABLE state${id}_tails`);
+      for (const { id } of deleted) {
+        sql.exec(`DROP TABLE state${id}; DROP TABLE state${id}_tails`);
+        this.unverified.delete(Number(id));
+      }
     });
   }
 

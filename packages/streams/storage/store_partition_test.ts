@@ -1,6 +1,6 @@
 // A store partition, its database and its changelog format.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@odradek/base";
@@ -19,7 +19,7 @@ import {
   type StateRow,
   toBinary,
 } from "./row.ts";
-import { StateDatabase } from "./sqlite.ts";
+import { DamagedDatabase, StateDatabase } from "./sqlite.ts";
 import { StorePartition } from "./store_partition.ts";
 
 const test = suite("StorePartition");
@@ -149,6 +149,51 @@ test("a database keeps only committed rows, and reports a second user or damage"
     writeFileSync(join(folder, "a.sqlite"), "x".repeat(5000));
     assert.throws(open, /not a database/);
     open().close();
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test("a damaged index entry hides no row from a lookup, and the verification finds it", () => {
+  const folder = mkdtempSync(join(tmpdir(), "odradek-streams-"));
+  const path = join(folder, "a.sqlite");
+  const entry = { value: "", timestamp: 0, due: 5, fires: false };
+  const rows = Array.from({ length: 600 }, (_, i) => ({ ...onlyRowOf(`key${1000 + i}`), entry }));
+  const isIntact = (bytes: Buffer, read: (database: StateDatabase) => unknown): boolean => {
+    writeFileSync(path, bytes);
+    const database = new StateDatabase(path, ignore);
+    try {
+      read(database);
+      return true;
+    } catch (error) {
+      if (error instanceof DamagedDatabase) return false;
+      throw error;
+    } finally {
+      database.close();
+    }
+  };
+  const verify = (database: StateDatabase): unknown => [...database.verify()];
+  const lookUp = (database: StateDatabase): void => {
+    const disk = database.open("a");
+    for (const row of rows) assert.equal(disk.get(row), entry);
+    for (const key of ["", "key1300a", "z"]) assert.is(disk.get(onlyRowOf(key)), undefined);
+  };
+  try {
+    isIntact(Buffer.alloc(0), (database) => {
+      const disk = database.open("a");
+      disk.write(rows, disk.checkpoint);
+      // This removes the stale copies of keys.
+      database.use((sql) => sql.exec("PRAGMA secure_delete = ON; VACUUM"));
+    });
+    const intact = readFileSync(path);
+    assert.ok(isIntact(intact, verify) && isIntact(intact, lookUp));
+    const copies = [...intact.toString("latin1").matchAll(/key1590/g)];
+    assert.is(copies.length, 3);
+    for (const letter of "az") {
+      const damaged = copies.map(({ index }) => Buffer.from(intact).fill(letter, index, index + 1));
+      assert.ok(damaged.every((bytes) => !isIntact(bytes, verify)));
+      assert.is(damaged.filter((bytes) => !isIntact(bytes, lookUp)).length, 1);
+    }
   } finally {
     rmSync(folder, { recursive: true });
   }
