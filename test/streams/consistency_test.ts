@@ -6,7 +6,9 @@ import { join } from "node:path";
 import { type CommittedOffset, headerText, json, Rejected, topic } from "@odradek/client";
 import { letterOf } from "@odradek/operations/dead_letters/letter";
 import { writeGroupOffsets } from "@odradek/operations/groups/kinds";
+import { JoinGroup } from "@odradek/protocol/messages/join_group";
 import { aggregate, store, topology, tumbling } from "@odradek/streams";
+import { StateDatabase } from "@odradek/streams/storage/sqlite";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -30,18 +32,6 @@ function reset(f: StreamsFixture, offset: number): Promise<void> {
   return writeGroupOffsets(f.admin, { groupId: "app", type: "classic" }, [{ ...FIRST, offset }]);
 }
 
-/** Writes offsets as a restore or mirror from another cluster does. */
-async function copy(
-  f: StreamsFixture,
-  offsets: CommittedOffset[],
-  edit = (text: string) => text,
-): Promise<void> {
-  const copies = offsets.map((one) => {
-    return { ...one, metadata: edit(one.metadata.replace(/"origin":"\w+"/, '"origin":"other"')) };
-  });
-  await f.admin.alterGroupOffsets("app", copies);
-}
-
 for (const storage of ["memory", "disk"]) {
   test(`state in ${storage} that is newer than the offsets is rolled back, permanently`, () =>
     run(async (f) => {
@@ -50,7 +40,7 @@ for (const storage of ["memory", "disk"]) {
       const offsets = await f.admin.listGroupOffsets("app");
       await f.write([A, D, { key: "b", value: null }]);
       await f.prepare([], options);
-      await copy(f, offsets);
+      await f.copy(offsets);
       const next = await f.running(options);
       assert.equal(await countsOf(f, next), { a: 2, d: 1 });
       assert.match(`${next.warned("ODRADEK_STATE_MISMATCH")}`, "Rolling it back");
@@ -77,8 +67,8 @@ for (const obstacle of ["compaction", "a commit without checksums"]) {
         const set = { "max.compaction.lag.ms": "1000", "segment.ms": "1000" };
         await f.admin.alterConfigs([{ type: "topic", name: CHANGELOG, set }]);
         await f.scenario.until(async () => !(await f.output(1, CHANGELOG)).includes("0,,0:1"));
-        await copy(f, offsets);
-      } else await copy(f, offsets, (text) => text.replace(/("store",\d+),-?\d+/, "$1"));
+        await f.copy(offsets);
+      } else await f.copy(offsets, (text) => text.replace(/("store",\d+),-?\d+/, "$1"));
       const expired = f.start({ acceptStateUntil: "1970-01-01" });
       assert.match(`${await expired.ended}`, /changelog-0 is not that of.*acceptStateUntil.*reset/);
       await f.prepare([], ACCEPTING);
@@ -126,11 +116,11 @@ test("a copy of a repartition topic is used only if it has exactly the committed
     };
     const [earlier, later] = [await fill(1), await fill(2)];
     const options = { topology: rerouted() };
-    await copy(f, earlier);
+    await f.copy(earlier);
     assert.match(`${await f.start(options).ended}`, "repartition-0 is newer than the offsets");
-    await copy(f, later, (text) => text.replace('repartition":[3', 'repartition":[5'));
+    await f.copy(later, (text) => text.replace('{"0":3', '{"0":5'));
     assert.match(`${await f.start(options).ended}`, "repartition-0 lacks unprocessed records");
-    await copy(f, later);
+    await f.copy(later);
     assert.equal(await countsOf(f, await f.running(options)), { a: 2 });
   }));
 
@@ -218,5 +208,28 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
       assert.match(`${next.warned("ODRADEK_STATE_DISCARDED")}`, "app.sqlite");
     }));
 }
+
+test("a large file is verified beyond the start, and rebuilt if its last row is hidden", () =>
+  run(async (f) => {
+    const options = { stateDirectory: f.stateDirectory };
+    const path = join(f.stateDirectory, "app.sqlite");
+    await f.prepare([A], options);
+    const database = new StateDatabase(path, () => undefined);
+    database.open("unassigned");
+    database.use((sql) =>
+      sql.exec(`
+        WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 120000)
+        INSERT INTO state3 (key, time, sequence) SELECT iif(i < 120000, '', 'Karl'), i, 0 FROM n`),
+    );
+    database.close();
+    flip(path, (bytes) => bytes.lastIndexOf("Karl"));
+    const next = f.start(options);
+    const requests: number[] = [];
+    next.faultOf = (key) => (next.warnings.length === 0 && requests.push(key), 0);
+    await f.scenario.until(() => next.warned("ODRADEK_STATE_DISCARDED").length > 0);
+    assert.ok(requests.includes(JoinGroup.key));
+    await f.write([A]);
+    assert.equal(await f.output(2), ["a1", "a2"]);
+  }));
 
 test.run();

@@ -3,7 +3,14 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ConsumerRecord, json, type TypedRecord, text, topic } from "@odradek/client";
+import {
+  type CommittedOffset,
+  type ConsumerRecord,
+  json,
+  type TypedRecord,
+  text,
+  topic,
+} from "@odradek/client";
 import {
   repartition,
   type StreamHandler,
@@ -132,6 +139,15 @@ export class StreamsFixture {
       return values.length >= count;
     });
     return values.sort();
+  }
+
+  /** Writes offsets as a restore or mirror from another cluster does. */
+  async copy(offsets: CommittedOffset[], edit = (metadata: string) => metadata): Promise<void> {
+    const copies = offsets.map((one) => {
+      const metadata = one.metadata.replace(/("origin"|"sentTo"):"\w+"/g, '$1:"other"');
+      return { ...one, metadata: edit(metadata) };
+    });
+    await this.admin.alterGroupOffsets("app", copies);
   }
 
   /** Counts these keys with an instance that then shuts down. */

@@ -79,12 +79,21 @@ export class Chunk {
     return this.#batches.length === 0;
   }
 
+  /** Includes transaction markers and aborted batches. */
+  get batches(): readonly Batch[] {
+    return this.#batches;
+  }
+
+  visibleBatches(): Generator<Batch> {
+    return visibleBatches(this.#batches, this.#source.aborted);
+  }
+
   /** Some at a time: a few kilobytes may unpack to more than there is memory for. */
   records(unpack?: Unpack): AsyncGenerator<RawRecords> {
     const { topic, partition, nextOffset, leaderEpoch, lag } = this;
-    const { offset: firstOffset, aborted } = this.#source;
+    const { offset: firstOffset } = this.#source;
     const range = { topic, partition, firstOffset, nextOffset, leaderEpoch, lag };
-    return unpackedBatches(range, visibleBatches(this.#batches, aborted), unpack);
+    return unpackedBatches(range, this.visibleBatches(), unpack);
   }
 }
 

@@ -7,6 +7,11 @@ import type { Admin, CommittedOffset, GroupOffset } from "@odradek/client";
 /** Release 0.4.0 stores no position, so only the loss of its metadata reveals a reset. */
 const COMMIT = /^odradek-streams\/\d+ .*"position":/;
 
+/** A repartitioning task cannot know that an earlier commit has replaced its last one. */
+export function hasRepartitions({ metadata }: Pick<CommittedOffset, "metadata">): boolean {
+  return COMMIT.test(metadata) && metadata.includes('"sentTo":');
+}
+
 export async function withStreamsCommits(
   admin: Admin,
   groupId: string,
@@ -15,5 +20,8 @@ export async function withStreamsCommits(
   const current = resets.length === 0 ? [] : await admin.listGroupOffsets(groupId);
   const isCommit = ({ metadata }: CommittedOffset): boolean => COMMIT.test(metadata);
   const commits = new Map(current.filter(isCommit).map((one) => [keyOf(one), one.metadata]));
-  return resets.map((reset) => ({ ...reset, metadata: commits.get(keyOf(reset)) ?? "" }));
+  return resets.map((reset) => ({
+    ...reset,
+    metadata: commits.get(keyOf(reset)) ?? reset.metadata ?? "",
+  }));
 }

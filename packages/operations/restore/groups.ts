@@ -8,6 +8,7 @@ import { clampOffset, type LogExtent } from "@odradek/metadata/copies";
 import { clampRanges } from "../groups/copied_offsets.ts";
 import { commitGroupOffsets, readPositions } from "../groups/kinds.ts";
 import { listReachableGroups } from "../groups/listing.ts";
+import { hasRepartitions, withStreamsCommits } from "../groups/streams_commits.ts";
 import { type OperationContext, OperationFailed } from "../operation.ts";
 import { counted } from "../texts.ts";
 import { persist } from "./requests.ts";
@@ -72,7 +73,7 @@ export async function restoreGroups(
 ): Promise<void> {
   for (const group of groups) {
     try {
-      await persist(context, () => commitGroupOffsets(context.cluster.admin, group, group.offsets));
+      await persist(context, () => restoreOffsets(context.cluster, group));
       await restoreFinished(context, group, topicIds);
     } catch (error) {
       if (!(error instanceof BrokerRefused)) throw error;
@@ -81,6 +82,13 @@ export async function restoreGroups(
       throw new OperationFailed(`Cannot restore group ${group.groupId}: ${problem}`);
     }
   }
+}
+
+export async function restoreOffsets({ admin }: Cluster, group: BackedUpGroup): Promise<void> {
+  const offsets = group.offsets.some(hasRepartitions)
+    ? await withStreamsCommits(admin, group.groupId, group.offsets)
+    : group.offsets;
+  await commitGroupOffsets(admin, group, offsets);
 }
 
 async function restoreFinished(

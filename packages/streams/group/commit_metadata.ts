@@ -12,8 +12,8 @@ export type StoreCommit = readonly [name: string, kind: string, offset: number, 
 export interface CommitHistory {
   /** The last commits of stores that the task no longer has. */
   readonly dormant: readonly StoreCommit[];
-  /** The offset after the task's last record, by repartition topic and partition. */
-  readonly sent: Record<string, (number | null)[]>;
+  /** The offset after a transaction's last record, by repartition topic and partition. */
+  readonly sent: Record<string, Record<number, number>>;
 }
 
 /** Release 0.4.0 writes and reads only the required fields, and no checksums. */
@@ -27,7 +27,11 @@ export interface CommitMetadata extends Partial<CommitHistory> {
   readonly position?: number;
   /** Identifies the cluster and topic. It differs after a restore or failover. */
   readonly origin?: string;
-  /** The partition counts of the application's external inputs. */
+  /** The origin of a repartition topic, if the application also has state. */
+  readonly sentTo?: string | undefined;
+  /** The state that the topology abandons. If a rollback adds it again, that is no renaming. */
+  readonly removed?: readonly string[] | undefined;
+  /** The first known partition count of this input; for a repartition, of all external inputs. */
   readonly sources?: Readonly<Record<string, number>>;
   readonly time?: unknown;
 }
@@ -35,24 +39,26 @@ export interface CommitMetadata extends Partial<CommitHistory> {
 const PREFIX = `odradek-streams/${FORMAT_VERSIONS.commit} `;
 /** The default of `offset.metadata.max.bytes`. */
 export const METADATA_BYTES_MAX = 4096;
+const OMISSIONS = [{}, { sent: undefined }, { sent: undefined, sources: undefined }];
 
 /** Omits optional fields if the result would be too long. */
 export function encodeCommitMetadata(
-  plan: ExecutionPlan,
-  subtopology: PlannedSubtopology,
+  { plan, subtopology }: { readonly plan: ExecutionPlan; readonly subtopology: PlannedSubtopology },
   fields: Omit<CommitMetadata, "inputs" | "repartitions">,
-): string {
+  bytesMax = METADATA_BYTES_MAX,
+): { readonly metadata: string; readonly isComplete: boolean } {
   const inputs = subtopology.inputs.map(({ name }) => name);
   const repartitions = plan.repartitions.map(({ topic }) => topic.name);
   const encode = (some: object): string =>
     PREFIX + JSON.stringify({ ...some, inputs, repartitions });
-  for (const omitted of [{}, { sent: undefined }, { sent: undefined, sources: undefined }]) {
+  for (const [i, omitted] of OMISSIONS.entries()) {
     const metadata = encode({ ...fields, ...omitted });
-    if (metadata.length <= METADATA_BYTES_MAX) return metadata;
+    if (metadata.length <= bytesMax) return { metadata, isComplete: i === 0 };
   }
   // Without its time, a task would hold back those after a repartition forever.
   const time = plan.aligned.includes(subtopology) ? fields.time : undefined;
-  return encode({ stores: fields.stores.map((store) => store.slice(0, 3)), time });
+  const stores = fields.stores.map((store) => store.slice(0, 3));
+  return { metadata: encode({ stores, time }), isComplete: false };
 }
 
 /** Undefined if a tool or consumer has written the offset. Throws Fault for a newer format. */
@@ -91,10 +97,13 @@ export function historyOf(
   commits: readonly CommitMetadata[],
 ): CommitHistory {
   const known = new Set([...operators.map(({ name }) => name), ...(plan.options.removed ?? [])]);
-  const sent = commits.flatMap((commit) => Object.entries(commit.sent ?? {}));
+  const sent: CommitHistory["sent"] = {};
+  for (const [topic, ends] of commits.flatMap((commit) => Object.entries(commit.sent ?? {}))) {
+    if (plan.inputs.has(topic)) sent[topic] = { ...sent[topic], ...ends };
+  }
   return {
     dormant: [...latestOf(writtenStores(commits)).values()].filter(([name]) => !known.has(name)),
-    sent: Object.fromEntries(sent.filter(([topic]) => plan.inputs.has(topic))),
+    sent,
   };
 }
 
@@ -125,7 +134,9 @@ export function checkCommitMetadata(
     const added = plan
       .subtopologyOf(input.name)
       .operators.filter((operator) => !commit.stores.some(([name]) => name === operator.name));
-    checkNames(plan, commit, added.length > 0);
+    const former = [...(commit.removed ?? []), ...(commit.dormant ?? []).map(([name]) => name)];
+    const hasNewState = added.some(({ name }) => !former.includes(name));
+    checkNames(plan, commit, hasNewState);
     const hasNewTable = added.some(({ source }) => source && input.handlers.includes(source));
     if (!hasNewTable || committed.offset === 0) continue;
     throw resetRequired(

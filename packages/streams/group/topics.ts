@@ -16,7 +16,7 @@ import { decodeChange, toBytes } from "../storage/row.ts";
 import type { AssignableTask } from "./assignor.ts";
 import {
   checkCommitMetadata,
-  commitsOf,
+  commitOf,
   committedTopics,
   encodeCommitMetadata,
   METADATA_BYTES_MAX,
@@ -28,7 +28,7 @@ export interface TaskSpec extends AssignableTask {
   readonly partition: number;
   readonly inputs: readonly TopicPartition[];
   /** Its partition is newer than the application, so it is read completely despite `reset`. */
-  isAdded: boolean;
+  readonly isAdded: boolean;
 }
 
 export interface TopicFacts {
@@ -36,6 +36,8 @@ export interface TopicFacts {
   /** A short hash of the cluster id and topic id. */
   readonly origin: string;
   partitions: number;
+  /** The count when the application first read the topic. */
+  firstPartitions: number;
 }
 
 export interface TopicLayout {
@@ -108,13 +110,12 @@ export async function prepareTopics(
   if (invisible !== undefined) {
     throw new BrokerRefused("UNKNOWN_TOPIC_OR_PARTITION", `Waiting for topic "${invisible}"`);
   }
-  const tasks = plan.subtopologies.flatMap((one) => tasksOf(plan, one, topics));
-  const [commit] = commitsOf(offsets);
-  for (const task of tasks) {
-    task.isAdded = task.inputs.every(({ topic, partition }) => {
-      return partition >= (commit?.sources?.[topic] ?? Number.POSITIVE_INFINITY);
-    });
+  for (const offset of offsets) {
+    const facts = topics.get(offset.topic) as TopicFacts;
+    const count = commitOf(offset)?.sources?.[offset.topic] ?? facts.partitions;
+    facts.firstPartitions = Math.min(facts.firstPartitions, count);
   }
+  const tasks = plan.subtopologies.flatMap((one) => tasksOf(plan, one, topics));
   return { tasks, topics, tombstoneRetentionMs: await checkChangelogs(context) };
 }
 
@@ -165,8 +166,7 @@ export function adoptPartitions(
   const definition = plan.subtopologyOf(name);
   if (definition.operators.length > 0) throw partitionsChanged(plan, what, before);
   facts.partitions = count;
-  const added = tasksOf(plan, definition, topics).slice(before);
-  tasks.push(...added.map((task) => ({ ...task, isAdded: true })));
+  tasks.push(...tasksOf(plan, definition, topics).slice(before));
 }
 
 function partitionsChanged(plan: ExecutionPlan, what: string, count: number): Fault {
@@ -216,7 +216,12 @@ async function findTopics(
       if (!(outcome instanceof BrokerRefused)) {
         const { topicId, partitions } = outcome;
         const origin = hash("sha256", `${cluster.view.clusterId} ${topicId}`).slice(0, 8);
-        found.set(name, { topicId, origin, partitions: partitions.length });
+        found.set(name, {
+          topicId,
+          origin,
+          partitions: partitions.length,
+          firstPartitions: partitions.length,
+        });
       } else if (outcome.error !== "UNKNOWN_TOPIC_OR_PARTITION") {
         throw topicError("describe", name, outcome);
       }
@@ -286,7 +291,8 @@ function tasksOf(
     " ".repeat(120),
     ...Array.from(awaited, ({ name }) => name + Number.MAX_SAFE_INTEGER),
   ];
-  if (encodeCommitMetadata(plan, definition, { stores, time }).length > METADATA_BYTES_MAX) {
+  const { metadata } = encodeCommitMetadata({ plan, subtopology: definition }, { stores, time });
+  if (metadata.length > METADATA_BYTES_MAX) {
     const what = `The names of the state of "${first}" exceed ${METADATA_BYTES_MAX} bytes`;
     throw new Fault("configuration", `${what}. Use fewer stores or shorter names`);
   }
@@ -294,7 +300,7 @@ function tasksOf(
     id: `${first}-${partition}`,
     subtopology: plan.subtopologies.indexOf(definition),
     isStateful: definition.operators.length > 0,
-    isAdded: false,
+    isAdded: names.every((name) => partition >= (topics.get(name) as TopicFacts).firstPartitions),
     definition,
     partition,
     inputs: names.map((topic) => ({ topic, partition })),

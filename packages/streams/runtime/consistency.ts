@@ -3,10 +3,16 @@
 
 import { keyOf, type TopicPartition } from "@odradek/base";
 import { BrokerRefused, type CommittedOffset } from "@odradek/client";
-import { commitOf, commitsOf, resetRequired } from "../group/commit_metadata.ts";
+import {
+  type CommitMetadata,
+  commitOf,
+  commitsOf,
+  resetRequired,
+} from "../group/commit_metadata.ts";
 import type { TaskSpec } from "../group/topics.ts";
-import { highWatermarks, readRange } from "./log_reads.ts";
+import { highWatermarks } from "./log_reads.ts";
 import type { InstanceContext } from "./options.ts";
+import { compareEnds } from "./repartition_ends.ts";
 
 const SUGGESTED_ACCEPTANCE_MS = 3_600_000;
 
@@ -24,7 +30,13 @@ export function reportInconsistency(context: InstanceContext, what: string): voi
 
 export function reportMismatch(
   { plan, meter, events }: InstanceContext,
-  outcome: "accepted" | "rolled_back" | "skipped_input" | "foreign_record" | "other_version",
+  outcome:
+    | "accepted"
+    | "rolled_back"
+    | "skipped_input"
+    | "foreign_record"
+    | "other_version"
+    | "unverifiable",
   message: string,
 ): void {
   meter.count("state_mismatches_total", { group: plan.id, outcome });
@@ -45,11 +57,15 @@ export function checkPositions(
   const { spec } = context;
   const commits = commitsOf(offsets);
   if (!hasState && !hasDownstreamState(context)) return;
+  for (const { topic, partition } of offsets.filter((one) => isOlder(context, one, offsets))) {
+    const what = `The offset of ${topic}-${partition} is older than the rest of the application`;
+    const cause = "as after a restore of only that topic";
+    reportInconsistency(context, `${what}, ${cause}, so records may count twice`);
+  }
   for (const { topic, partition } of spec.inputs) {
     const own = offsets.find((offset) => offset.topic === topic);
     const commit = own && commitOf(own);
-    const isNew = commits.length > 0 && !commits.some(({ inputs }) => inputs.includes(topic));
-    if (commit === undefined && hasState && !isNew) {
+    if (commit === undefined && hasState && !isNewInput(topic, commits)) {
       reportInconsistency(context, `Task ${spec.id} has state, but ${lostText(topic, own)}`);
     }
     if (own === undefined || commit?.position === undefined) continue;
@@ -68,6 +84,28 @@ export function checkPositions(
   }
 }
 
+/** Whether an input has returned to an earlier commit without its repartitions or its task. */
+function isOlder(
+  { plan, layout }: InstanceContext,
+  offset: CommittedOffset,
+  ofTask: readonly CommittedOffset[],
+): boolean {
+  const own = commitOf(offset);
+  if (own === undefined) return false;
+  const originOf = (topic: string) => layout.topics.get(topic)?.origin;
+  const hasSameRepartitions = plan.repartitions.some(({ name }) => originOf(name) === own.sentTo);
+  if (hasSameRepartitions && own.origin !== originOf(offset.topic)) return true;
+  // A commit includes all inputs, so two that name each other are normally one.
+  return commitsOf(ofTask.filter(({ topic }) => own.inputs.includes(topic)))
+    .flatMap(({ inputs, stores }) => (inputs.includes(offset.topic) ? stores : []))
+    .some(([name, , end]) => own.stores.some((store) => store[0] === name && store[2] < end));
+}
+
+/** `commits` are those of the task that reads it. */
+function isNewInput(topic: string, commits: readonly CommitMetadata[]): boolean {
+  return commits.length > 0 && !commits.some(({ inputs }) => inputs.includes(topic));
+}
+
 function lostText(topic: string, offset: CommittedOffset | undefined): string {
   return offset === undefined
     ? `no offset of "${topic}": it has expired, or the topic or group was deleted`
@@ -78,7 +116,9 @@ function lostText(topic: string, offset: CommittedOffset | undefined): string {
 export async function checkRepartitions(context: InstanceContext): Promise<void> {
   const { cluster, plan } = context;
   if (!hasDownstreamState(context)) return;
-  const offsets = await cluster.admin.listGroupOffsets(plan.id);
+  const all = await cluster.admin.listGroupOffsets(plan.id);
+  // Those of a former input can be older than a reset.
+  const offsets = all.filter(({ topic }) => plan.inputs.has(topic));
   const problem = lostCommit(context, offsets) ?? (await tornCopy(context, offsets));
   if (problem === undefined) return;
   // Members have passed this check, and their progress has changed what it has read.
@@ -96,7 +136,14 @@ function lostCommit(
   const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
   const consumed = plan.repartitions.flatMap(({ name }) => byTopic.get(name) ?? []);
   const commits = commitsOf(consumed.filter(({ offset }) => offset > 0));
-  const known = plan.externalInputs.filter((name) => commits.some((one) => one.sources?.[name]));
+  const isNew = (topic: string): boolean => {
+    const joined = plan.subtopologyOf(topic).inputs.flatMap(({ name }) => byTopic.get(name) ?? []);
+    const byTask = Map.groupBy(joined, ({ partition }) => partition);
+    return byTask.values().some((some) => isNewInput(topic, commitsOf(some)));
+  };
+  const known = plan.externalInputs.filter(
+    (name) => commits.some((one) => one.sources?.[name]) && !isNew(name),
+  );
   const all = [...known.flatMap((name) => byTopic.get(name) ?? []), ...consumed];
   const replaced = all.find((offset) => commitOf(offset) === undefined);
   const topic = replaced?.topic ?? known.find((name) => !byTopic.has(name));
@@ -116,25 +163,25 @@ async function tornCopy(
     const origin = commitOf(offset)?.origin;
     return origin !== undefined && origin !== layout.topics.get(offset.topic)?.origin;
   });
-  if (!isCopied) return undefined;
   const commits = commitsOf(offsets);
+  // Release 0.4.0 records no ends.
+  if (!isCopied || commits.some(({ origin }) => origin === undefined)) return undefined;
   const partitions = layout.tasks.flatMap(({ inputs }) => inputs.filter(isInternal));
   for (const [input, end] of await highWatermarks(context, partitions)) {
     const what = `After a restore or failover, ${input.topic}-${input.partition}`;
-    if (commits.some(({ origin, sent }) => origin && !sent)) {
-      return `${what} cannot be verified: the repartition topics have too many partitions`;
+    if (commits.some(({ sent }) => sent === undefined)) {
+      return `${what} cannot be verified: the commits have exceeded their size limit`;
     }
     const own = consumed.get(keyOf(input));
     const start = (own && commitOf(own)?.position) ?? own?.offset ?? 0;
     const ends = commits.map(({ sent }) => sent?.[input.topic]?.[input.partition] ?? 0);
-    const unseen = new Set(ends.filter((offset) => offset > start));
-    const last = Math.max(start, ...unseen);
-    const first = Math.max(start, Math.min(last, ...unseen) - 1);
-    for await (const { offset } of readRange(context, input, [first, end])) {
-      if (offset >= last) return `${what} is newer than the offsets, so records would count twice`;
-      unseen.delete(offset + 1);
-    }
-    if (unseen.size > 0 || (own?.offset ?? 0) > start) return `${what} lacks unprocessed records`;
+    const isPurged = (own?.offset ?? 0) > start;
+    const result = isPurged
+      ? "incomplete"
+      : await compareEnds(context, { ...input, start, end }, ends);
+    if (result === "newer")
+      return `${what} is newer than the offsets, so records would count twice`;
+    if (result === "incomplete") return `${what} lacks unprocessed records`;
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 // Reads of internal topics outside the fetch loops.
 
 import { type ConsumerRecord, type TopicPartition, unwrap } from "@odradek/client";
-import { askOffsets, Fetcher, LoopPacer, OFFSET_TIMES } from "@odradek/client/internal";
+import { askOffsets, type Chunk, Fetcher, LoopPacer, OFFSET_TIMES } from "@odradek/client/internal";
 import type { InstanceContext } from "./options.ts";
 
 /** One attempt. Throws BrokerRefused and Fault "network". */
@@ -18,13 +18,27 @@ export async function highWatermarks<P extends TopicPartition>(
 
 /** The committed records in `[start, end)`. It waits for the transactions that are open there. */
 export async function* readRange(
-  { cluster, settings, signal }: InstanceContext,
+  context: InstanceContext,
   partition: TopicPartition,
   [start, end]: readonly [start: number, end: number],
 ): AsyncGenerator<ConsumerRecord> {
+  const pacer = new LoopPacer(context.cluster.clock);
+  for await (const chunk of readChunks(context, partition, [start, end])) {
+    for await (const records of chunk.records()) {
+      if (pacer.mustYield()) await pacer.nextSlice();
+      yield* [...records].filter(({ offset }) => offset >= start && offset < end);
+    }
+  }
+}
+
+/** Like `readRange`. The chunks may extend beyond the range. */
+export async function* readChunks(
+  { cluster, settings, signal }: InstanceContext,
+  partition: TopicPartition,
+  [start, end]: readonly [start: number, end: number],
+): AsyncGenerator<Chunk> {
   if (start >= end) return;
   const fetcher = new Fetcher(cluster, { ...settings.consumer, reset: "earliest" });
-  const pacer = new LoopPacer(cluster.clock);
   try {
     fetcher.assign(partition, start === 0 ? "earliest" : start);
     for (;;) {
@@ -32,10 +46,7 @@ export async function* readRange(
       const chunk = fetcher.take();
       if (chunk === undefined && (fetcher.positionOf(partition) ?? 0) >= end) return;
       if (chunk === undefined) await fetcher.wait(signal);
-      for await (const records of chunk?.records() ?? []) {
-        if (pacer.mustYield()) await pacer.nextSlice();
-        yield* [...records].filter(({ offset }) => offset >= start && offset < end);
-      }
+      else yield chunk;
       if (chunk !== undefined && chunk.nextOffset >= end) return;
     }
   } finally {

@@ -19,11 +19,17 @@ import {
   sendOutputs,
   topicOf,
 } from "@odradek/client/internal";
-import { encodeCommitMetadata, type StoreCommit } from "../group/commit_metadata.ts";
+import {
+  encodeCommitMetadata,
+  METADATA_BYTES_MAX,
+  type StoreCommit,
+} from "../group/commit_metadata.ts";
 import { adoptPartitions, requireTopics, type TopicFacts } from "../group/topics.ts";
 import { encodeChange } from "../storage/row.ts";
 import type { TaskCommit } from "./active_task.ts";
+import { hasDownstreamState, reportMismatch } from "./consistency.ts";
 import type { InstanceContext } from "./options.ts";
+import { type RepartitionEnd, RepartitionEnds } from "./repartition_ends.ts";
 
 /** How long a shutdown waits for the abort of a transaction, which otherwise times out. */
 const ABORT_MS_MAX = 5000;
@@ -35,6 +41,9 @@ export class TaskWriter {
   readonly #closing = new AbortController();
   /** The partition counts of the output topics, since the last failure. */
   readonly #partitionCounts = new Map<string, number>();
+  readonly #ends = new RepartitionEnds();
+  /** Reading the brokers' limit needs another ACL, so each rejection lowers `bytesMax`. */
+  readonly #metadata = { bytesMax: METADATA_BYTES_MAX, longest: 0, hasWarned: false };
   #producer: Producer;
 
   constructor(context: InstanceContext, membership: Membership) {
@@ -50,16 +59,20 @@ export class TaskWriter {
    * ends any transaction that the transactional id has left open.
    */
   async write(commits: readonly TaskCommit[]): Promise<void> {
-    const run = (): Promise<void> =>
-      this.#producer.transaction((transaction) => this.#fill(transaction, commits));
+    const run = async (): Promise<void> => {
+      const confirmEnds = await this.#producer.transaction((one) => this.#fill(one, commits));
+      confirmEnds();
+    };
+    this.#metadata.longest = 0;
     try {
-      if (commits.some(({ recordCount }) => recordCount > 0)) await this.#checkInputs();
       await this.#checkDestinations(commits);
       await (commits.some(({ letters }) => letters.length > 0)
         ? this.#deadLetters.use(run)
         : run());
     } catch (error) {
       this.#partitionCounts.clear();
+      if (isMetadataTooLarge(error))
+        this.#metadata.bytesMax = Math.floor(this.#metadata.longest * 0.8);
       // Only the group decides which instance may commit, so a fenced producer is replaced.
       const isUnusable = error instanceof TransactionError && error.kind !== "aborted";
       if (isUnusable && !this.#closing.signal.aborted) {
@@ -76,15 +89,22 @@ export class TaskWriter {
     return this.#producer.close({ timeoutMs: ABORT_MS_MAX });
   }
 
-  /** Producers move keys as soon as an input grows, and the results of those must not commit. */
-  async #checkInputs(): Promise<void> {
+  /**
+   * Producers move keys as soon as an input grows. Results without their state must not commit, and
+   * event time must wait for the new partitions.
+   */
+  async #checkInputs(commits: readonly TaskCommit[]): Promise<void> {
     const { plan, layout, settings } = this.#context;
-    if (plan.operators.length === 0) return;
+    const read = commits.filter((one) => one.recordCount > 0).map(({ task }) => task.spec);
+    const affected = read.filter((one) => one.isStateful || plan.aligned.includes(one.definition));
+    const topics = new Set(affected.flatMap(({ inputs }) => inputs.map(({ topic }) => topic)));
+    const names = plan.externalInputs.filter((name) => topics.has(name));
+    if (names.length === 0) return;
     const coordinator = this.#membership.aside;
-    const counts = await coordinator.persist(
-      () => partitionCounts(coordinator, plan.externalInputs),
-      { signal: this.#closing.signal, timeoutMs: settings.commits.transactionTimeoutMs },
-    );
+    const counts = await coordinator.persist(() => partitionCounts(coordinator, names), {
+      signal: this.#closing.signal,
+      timeoutMs: settings.commits.transactionTimeoutMs,
+    });
     try {
       for (const count of counts) adoptPartitions(plan, layout, count);
     } catch (error) {
@@ -110,7 +130,7 @@ export class TaskWriter {
     }
   }
 
-  async #fill(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
+  async #fill(transaction: Transaction, commits: readonly TaskCommit[]): Promise<() => void> {
     const { cluster, plan } = this.#context;
     const destination = { cluster, groupId: plan.id, topic: this.#deadLetters.name };
     const repartitioning = commits.flatMap((commit) => this.#sendOutputs(transaction, commit));
@@ -120,8 +140,9 @@ export class TaskWriter {
     const changed = commits
       .flatMap((one) => one.changelogs)
       .filter((one) => one.changes.length > 0);
-    await Promise.all([
-      ...repartitioning,
+    const [ends] = await Promise.all([
+      Promise.all(repartitioning),
+      this.#checkInputs(commits),
       ...changed.map(async (changelog) => {
         const { topic, partition } = changelog.local;
         // An iterator encodes each record when it is needed, so that it is short-lived garbage.
@@ -132,22 +153,45 @@ export class TaskWriter {
         }
       }),
     ]);
-    const offsets = commits.flatMap((commit) => offsetsOf(this.#context, commit));
+    const histories = commits.map(({ task }) => task.history);
+    const confirmEnds = this.#ends.record(ends.flat(), histories);
+    const offsets = commits.flatMap((commit) => this.#offsetsOf(commit));
     if (commits.length > 0) transaction.commit(this.#readerOf(commits), offsets);
+    return confirmEnds;
   }
 
-  /** Records the ends of the repartitioned records. A failed task reloads its history. */
-  #sendOutputs(transaction: Transaction, { task, outputs }: TaskCommit): Promise<void>[] {
+  /** Returns the ends of the repartitioned records, if state can depend on them. */
+  #sendOutputs(transaction: Transaction, { outputs }: TaskCommit): Promise<RepartitionEnd[]>[] {
     const { cluster, plan } = this.#context;
+    const recorded = hasDownstreamState(this.#context) ? plan.repartitions : [];
     return sendOutputs(cluster, transaction, outputs)
-      .filter(([topic]) => plan.repartitions.some(({ name }) => name === topic))
-      .map(async ([topic, sending]) => {
-        const ends = (task.history.sent[topic] ??= []);
-        for (const sent of [await sending].flat()) {
+      .filter(([topic]) => recorded.some(({ name }) => name === topic))
+      .map(async ([topic, sending]) =>
+        [await sending].flat().flatMap((sent) => {
           const end = sent.offset + ("count" in sent ? sent.count : 1);
-          if (sent.offset >= 0) ends[sent.partition] = end;
-        }
-      });
+          return sent.offset < 0 ? [] : { topic, partition: sent.partition, end };
+        }),
+      );
+  }
+
+  #offsetsOf(commit: TaskCommit): GroupOffset[] {
+    const { id, definition: subtopology } = commit.task.spec;
+    const scope = { plan: this.#context.plan, subtopology };
+    const sizes = this.#metadata;
+    return commit.offsets.map((offset, i) => {
+      const fields = fieldsOf(this.#context, commit, i);
+      const { metadata, isComplete } = encodeCommitMetadata(scope, fields, sizes.bytesMax);
+      sizes.longest = Math.max(sizes.longest, metadata.length);
+      if (!isComplete && !sizes.hasWarned) {
+        sizes.hasWarned = true;
+        const message =
+          `The commits of task ${id} exceed ${METADATA_BYTES_MAX} bytes or the brokers' ` +
+          "offset.metadata.max.bytes, so a restore or failover cannot be fully verified. " +
+          "Use fewer stores, shorter names or fewer repartition partitions";
+        reportMismatch(this.#context, "unverifiable", message);
+      }
+      return { ...offset, metadata };
+    });
   }
 
   /** The group member as one transaction sees it. */
@@ -196,27 +240,33 @@ function producerOf({ cluster, settings, plan }: InstanceContext): Producer {
   return new Producer(cluster, { ...settings.producer, partitioner });
 }
 
-function offsetsOf(
-  { plan, layout }: InstanceContext,
+function isMetadataTooLarge(error: unknown): boolean {
+  if (error instanceof BrokerRefused) return error.error === "OFFSET_METADATA_TOO_LARGE";
+  return error instanceof Error && isMetadataTooLarge(error.cause);
+}
+
+/** The metadata of the offset with this index. */
+function fieldsOf(
+  context: InstanceContext,
   { task, changelogs, offsets, times }: TaskCommit,
-): GroupOffset[] {
-  const stores = changelogs.map(({ local: { operator, store }, endOffset }): StoreCommit => {
-    return [operator.name, operator.kind, endOffset, store.nextChecksum];
-  });
-  const factsOf = (topic: string) => layout.topics.get(topic) as TopicFacts;
-  const sources = Object.fromEntries(
-    plan.externalInputs.map((name) => [name, factsOf(name).partitions]),
-  );
-  return offsets.map((offset, i) => {
-    const { origin } = factsOf(offset.topic);
-    const fields = {
-      stores,
-      position: offset.offset,
-      origin,
-      sources,
-      time: times[i],
-      ...task.history,
-    };
-    return { ...offset, metadata: encodeCommitMetadata(plan, task.spec.definition, fields) };
-  });
+  index: number,
+): Parameters<typeof encodeCommitMetadata>[1] {
+  const { plan, layout } = context;
+  const { topic, offset } = offsets[index] as GroupOffset;
+  const factsOf = (name: string) => layout.topics.get(name) as TopicFacts;
+  const sources = plan.externalInputs.includes(topic) ? [topic] : plan.externalInputs;
+  const [repartition] = hasDownstreamState(context) ? plan.repartitions : [];
+  return {
+    stores: changelogs.map(({ local: { operator, store }, endOffset }): StoreCommit => {
+      return [operator.name, operator.kind, endOffset, store.nextChecksum];
+    }),
+    position: offset,
+    origin: factsOf(topic).origin,
+    sentTo: repartition && factsOf(repartition.name).origin,
+    sources: Object.fromEntries(sources.map((name) => [name, factsOf(name).firstPartitions])),
+    time: times[index],
+    removed: plan.options.removed,
+    dormant: task.history.dormant,
+    sent: index === 0 ? task.history.sent : {},
+  };
 }

@@ -75,7 +75,8 @@ function prepare(sql: DatabaseSync, id: number): Statements {
       SELECT id, key, time, sequence FROM ${table}
       WHERE (key, time, sequence) ${comparison} (ifnull(:key, x''), :time, :sequence)
       ORDER BY key ${order}, time ${order}, sequence ${order} LIMIT 1
-    ) i WHERE (key, time, sequence) IS NOT (SELECT key, time, sequence FROM ${table} WHERE id = i.id)`;
+    ) i
+    WHERE (key, time, sequence) IS NOT (SELECT key, time, sequence FROM ${table} WHERE id = i.id)`;
   // WITHOUT ROWID would give each value above a quarter of a page its own overflow page.
   sql.exec(`
     CREATE TABLE IF NOT EXISTS ${table} (
