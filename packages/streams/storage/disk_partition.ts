@@ -41,6 +41,7 @@ type Statements = Record<
   | "range"
   | "keys"
   | "due"
+  | "dueUpTo"
   | "put"
   | "delete"
   | "clear"
@@ -98,6 +99,10 @@ function prepare(sql: DatabaseSync, id: number): Statements {
       SELECT key, time, sequence, ${whole} FROM ${table}
       WHERE due IS NOT NULL AND (${dueOrder}) > (?, ${blob}, ?, ?)
       ORDER BY ${dueOrder} LIMIT ?`),
+    dueUpTo: sql.prepare(`
+      SELECT key, time, sequence, ${whole} FROM ${table}
+      WHERE due IS NOT NULL AND (${dueOrder}) <= (?, ${blob}, ?, ?)
+      ORDER BY ${dueOrder.replace(/\w+/g, "$& DESC")} LIMIT 1`),
     put: sql.prepare(`
       INSERT INTO ${table} VALUES (${blob}, ?, ?, ?, ?, ?, ?, ${blob}, NULL)
       ON CONFLICT DO UPDATE SET (${entry}) = (${entry.replace(/\w+/g, "excluded.$&")})`),
@@ -129,22 +134,19 @@ export class DiskPartition {
 
   get(id: RowId): RowEntry | undefined {
     return this.#database.use(() => {
-      const { time, sequence } = id;
-      const key = toBytes(id.key);
-      const found = this.#statements.get.get(key, time, sequence);
-      if (found !== undefined) return verified(id, found);
-      if (!this.#database.unverified.has(this.#id)) return undefined;
-      // A binary search that a damaged entry has misled ends beside that entry.
-      if (!this.#statements.damagedNeighbour.get({ key, time, sequence })) return undefined;
-      throw new Fault("corrupt", "an index does not match its row");
+      const found = this.#statements.get.get(toBytes(id.key), id.time, id.sequence);
+      if (found === undefined) this.#checkNeighbours(id);
+      return found && verified(id, found);
     });
   }
 
   range({ key, time, sequence }: RowId, to: number, limit: number): StateRow[] {
     const values = [toBytes(key), time, sequence, to, limit === NEVER ? -1 : limit];
-    return this.#database.use(() =>
-      this.#statements.range.all(...values).map((columns) => rowOf(columns, key)),
-    );
+    return this.#database.use(() => {
+      const rows = this.#statements.range.all(...values).map((columns) => rowOf(columns, key));
+      for (const end of [{ key, time, sequence }, ...rows.slice(-1)]) this.#checkNeighbours(end);
+      return rows;
+    });
   }
 
   keysFrom(first: Binary, limit: number): Binary[] {
@@ -158,9 +160,11 @@ export class DiskPartition {
     const after = row
       ? [row.entry.due, toBytes(row.key), row.time, row.sequence]
       : [-1, null, 0, 0];
-    return this.#database.use(() =>
-      this.#statements.due.all(...after, limit).map((columns) => rowOf(columns)),
-    );
+    return this.#database.use(() => {
+      // As in `#checkNeighbours`: this verifies the entry before the first result.
+      for (const columns of this.#statements.dueUpTo.all(...after)) rowOf(columns);
+      return this.#statements.due.all(...after, limit).map((columns) => rowOf(columns));
+    });
   }
 
   write(changes: RowChange[], checkpoint: StoreCheckpoint): void {
@@ -195,6 +199,13 @@ export class DiskPartition {
       this.#statements.clearTails.run();
       this.#statements.checkpoint.run({ ...checkpoint });
     });
+  }
+
+  /** A binary search or a scan that a damaged index entry has misled ends beside that entry. */
+  #checkNeighbours({ key, time, sequence }: RowId): void {
+    if (!this.#database.unverified.has(this.#id)) return;
+    if (!this.#statements.damagedNeighbour.get({ key: toBytes(key), time, sequence })) return;
+    throw new Fault("corrupt", "an index does not match its row");
   }
 }
 

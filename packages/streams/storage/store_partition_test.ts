@@ -154,7 +154,7 @@ test("a database keeps only committed rows, and reports a second user or damage"
   }
 });
 
-test("a damaged index entry hides no row from a lookup, and the verification finds it", () => {
+test("a damaged index entry hides no row from a read, and the verification finds it", () => {
   const folder = mkdtempSync(join(tmpdir(), "odradek-streams-"));
   const path = join(folder, "a.sqlite");
   const entry = { value: "", timestamp: 0, due: 5, fires: false };
@@ -178,6 +178,16 @@ test("a damaged index entry hides no row from a lookup, and the verification fin
     for (const row of rows) assert.equal(disk.get(row), entry);
     for (const key of ["", "key1300a", "z"]) assert.is(disk.get(onlyRowOf(key)), undefined);
   };
+  const readRanges = (database: StateDatabase): void => {
+    const disk = database.open("a");
+    for (const row of rows) assert.is(disk.range(row, row.time + 1, NEVER).length, 1);
+  };
+  const readDue = (database: StateDatabase): void => {
+    const disk = database.open("a");
+    for (const [i, { key }] of rows.entries())
+      assert.is(disk.dueAfter(rows[i - 1], 1)[0]?.key, key);
+  };
+  const reads = [lookUp, readRanges, readDue];
   try {
     isIntact(Buffer.alloc(0), (database) => {
       const disk = database.open("a");
@@ -186,13 +196,15 @@ test("a damaged index entry hides no row from a lookup, and the verification fin
       database.use((sql) => sql.exec("PRAGMA secure_delete = ON; VACUUM"));
     });
     const intact = readFileSync(path);
-    assert.ok(isIntact(intact, verify) && isIntact(intact, lookUp));
+    assert.ok([verify, ...reads].every((read) => isIntact(intact, read)));
     const copies = [...intact.toString("latin1").matchAll(/key1590/g)];
     assert.is(copies.length, 3);
     for (const letter of "az") {
       const damaged = copies.map(({ index }) => Buffer.from(intact).fill(letter, index, index + 1));
       assert.ok(damaged.every((bytes) => !isIntact(bytes, verify)));
-      assert.is(damaged.filter((bytes) => !isIntact(bytes, lookUp)).length, 1);
+      const counts = reads.map((read) => damaged.filter((bytes) => !isIntact(bytes, read)).length);
+      // A range also compares its neighbours with their rows.
+      assert.equal(counts, [1, 2, 1]);
     }
   } finally {
     rmSync(folder, { recursive: true });
