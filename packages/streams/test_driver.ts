@@ -189,7 +189,6 @@ export class TestDriver {
 
   async #expire(task: StreamTask): Promise<void> {
     for (let due = task.nextDue(); due !== undefined; due = task.nextDue()) {
-      task.clock.expiring.add(due);
       await this.#step(task, task.dueStep(due, this.#attempt), -1);
     }
   }
@@ -200,8 +199,6 @@ export class TestDriver {
     } catch (error) {
       step.cancel();
       throw error;
-    } finally {
-      task.clock.expiring.clear();
     }
     task.keep(step, time);
     for (const store of this.#stores.values()) {

@@ -68,9 +68,9 @@ test("a stalled task holds back windows and the other tasks, and is named", () =
 
 test("with alignInputs: false, windows close without a stalled task", () =>
   run(async (f) => {
-    await f.write([...series(A, 11), at(D, 0)]);
+    await f.write([...series(A, 10), at(D, 0)]);
     f.start({
-      topology: shuffling(() => f.scenario.sleep(5000), { alignInputs: false }),
+      topology: shuffling(() => f.scenario.sleep(5000), { alignInputs: false, idleMs: 500 }),
       run: { concurrency: 2 },
     });
     assert.equal(await f.output(1), ["10"]);
@@ -155,6 +155,104 @@ test("results that a repartition does not declare are reported", () =>
     const process = f.start({ topology: chained });
     assert.equal(await f.output(2), ["1", "1"]);
     assert.match(`${process.warned("ODRADEK_STREAM_TIME")}`, 'Pass { from: ["first"] }');
+  }));
+
+test("the timestamp of a dead letter closes no window downstream", () =>
+  run(async (f) => {
+    let calls = 0;
+    const failing = shuffling(() =>
+      calls++ === 0 ? Promise.reject(new Rejected("no")) : f.scenario.sleep(100),
+    );
+    await f.write([...series(A, 31), at(D, 1000), ...series(D, 31)]);
+    f.start({ topology: failing, run: { concurrency: 2, deadLetters: "dead" } });
+    assert.equal(await f.output(3), ["20", "20", "20"]);
+  }));
+
+test("a repartitioned record does not overtake a table's row that waits for a third input", () =>
+  run(async (f) => {
+    const third = topic("third", { value: text });
+    const table = localTable(RIGHT);
+    const looking = topology("app")
+      .on(INPUT, {}, (record, { send }) => send(SHUFFLE, record))
+      .on(third, { table }, () => undefined)
+      .on(SHUFFLE, { table }, (_, { state, send }) =>
+        send(OUTPUT, { value: `${state.table.get()}` }),
+      );
+    for (const { name } of [RIGHT, third]) await f.scenario.create(name);
+    await f.running({ topology: looking });
+    await using producer = f.scenario.operator.producer({ transactionalId: "slow" });
+    await producer.transaction(async (transaction) => {
+      await transaction.sendAll(third, [at(A, 1)]);
+      await f.write([at(A, 10)], RIGHT.name);
+      await f.write([at(A, 15)]);
+      assert.equal(await f.output(1), ["10"]);
+    });
+  }));
+
+test("a result that a failing step has deleted for a while is still awaited", () =>
+  run(async (f) => {
+    const joined = repartition("joined", { value: text, from: ["join"] });
+    const options = { left: INPUT, right: RIGHT, beforeMs: 0, afterMs: 100, graceMs: 0 };
+    const joining = topology("app")
+      .join("join", { ...options, type: "left" }, async ({ right }, { send }) => {
+        if (right !== "50") return send(joined, { key: A, value: "" });
+        await f.scenario.sleep(3000);
+        throw new Rejected("no");
+      })
+      .on(joined, { counts }, (_, { state }) => state.counts.add());
+    await f.scenario.create(RIGHT.name);
+    await f.write([at(A, 0), at("b", 40), at(A, 500), at(D, 60), at(D, 500)]);
+    await f.write([at(A, 50), at(D, 60)], RIGHT.name);
+    f.start({ topology: joining, run: { concurrency: 2, deadLetters: "dead" } });
+    assert.equal(await f.output(2), ["1", "1"]);
+  }));
+
+test("an awaited window neither hides a stalled task nor stays open in a quiet partition", () =>
+  run(async (f) => {
+    const outage = Promise.withResolvers<void>();
+    const closed = repartition("closed", { value: text, from: ["first"] });
+    const first = aggregate("first", {
+      ...COUNTING,
+      onClose: (_, { send }) => send(closed, { key: A, value: "" }),
+    });
+    const chained = topology("app")
+      .on(INPUT, { first }, ({ key, offset }, { state }) =>
+        key === D && offset === 5 ? outage.promise : state.first.add(),
+      )
+      .on(closed, { counts }, (_, { state }) => state.counts.add());
+    await f.write([...series(A, 41), ...series(D, 7)]);
+    const process = f.start({ topology: chained, run: { concurrency: 2, timeoutMs: 1e6 } });
+    await f.scenario.sleep(70_000);
+    assert.is(process.instance.health, "waiting");
+    assert.match(`${process.warned("ODRADEK_STREAM_TIME")}`, "s for letters-1");
+    outage.resolve();
+    assert.equal(await f.output(3), ["1", "1", "2"]);
+  }));
+
+test("a serde that hangs for an extractor is reported", () =>
+  run(async (f) => {
+    const input = topic(INPUT.name, {
+      value: { ...text, decode: () => new Promise<string>(() => undefined) },
+    });
+    await f.write([A]);
+    const { instance } = f.start({
+      topology: topology("app")
+        .timestamps(input, () => 1)
+        .on(input, {}, String),
+    });
+    await f.scenario.sleep(15_000);
+    assert.is(instance.health, "stuck");
+  }));
+
+test("an event time that is passed to send() is reported", () =>
+  run(async (f) => {
+    const backdating = topology("app")
+      .on(INPUT, {}, (_, { send }) => send(SHUFFLE, at(A, 1)))
+      .on(SHUFFLE, { counts }, (_, { state }) => state.counts.add());
+    await f.write([A]);
+    const process = f.start({ topology: backdating });
+    await f.scenario.until(() => process.warnings.length > 0);
+    assert.match(`${process.warned("ODRADEK_STREAM_TIME")}`, "timestamps()");
   }));
 
 test("a stored time in the future is set back, without reopening windows", () =>

@@ -34,8 +34,6 @@ export class TaskClock {
   target = -1;
   /** The stream time: the target, as far as the limit has allowed. */
   time = -1;
-  /** The due rows whose steps have begun and are not kept yet. */
-  readonly expiring = new Set<DueRow>();
   readonly #stores: ReadonlyMap<Operator, StorePartition>;
   readonly #timed: readonly TimedStore[];
   #limit = -1;
@@ -139,11 +137,7 @@ export class TaskClock {
   }
 
   #firstDue(operator: Operator): number {
-    let due = this.#stores.get(operator)?.firstDue(NEVER)?.entry.due ?? NEVER;
-    for (const one of this.expiring) {
-      if (one.operator === operator) due = Math.min(due, one.row.entry.due);
-    }
-    return due;
+    return this.#stores.get(operator)?.earliestDue ?? NEVER;
   }
 }
 

@@ -136,7 +136,7 @@ export class ExecutionPlan {
     const last = this.subtopologies.findLastIndex(
       (one) => one.isDownstream && (one.isTimed || one.inputs.length > 1),
     );
-    this.aligned = this.subtopologies.slice(0, last + 1);
+    this.aligned = options.alignInputs === false ? [] : this.subtopologies.slice(0, last + 1);
     const inputs = this.subtopologies.flatMap((one) => one.inputs);
     this.inputs = new Map(inputs.map((input) => [input.name, input]));
     this.repartitions = inputs.filter(({ topic }) => isRepartition(topic));

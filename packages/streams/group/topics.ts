@@ -288,7 +288,7 @@ function tasksOf(
   // This is at least as long as any `CommittedTime`.
   const awaited = new Set(plan.aligned.flatMap((one) => one.awaited));
   const time = [
-    " ".repeat(120),
+    " ".repeat(150),
     ...Array.from(awaited, ({ name }) => name + Number.MAX_SAFE_INTEGER),
   ];
   const { metadata } = encodeCommitMetadata({ plan, subtopology: definition }, { stores, time });

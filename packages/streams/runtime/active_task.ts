@@ -167,7 +167,6 @@ export class ActiveTask {
       const due = engine.nextDue(time.firesWallTimers);
       // A running step of its key may still change the row.
       if (due !== undefined && queue.isBusy(due.row.key)) return undefined;
-      if (due?.operator.delay !== undefined) engine.clock.expiring.add(due);
       const work = due ? new QueuedStep(this, due, this.#recordOf(due)) : this.#nextRecord();
       if (work === undefined || queue.add(work)) return work;
     }
@@ -254,7 +253,6 @@ export class ActiveTask {
     const effects = this.#effects;
     const isRecord = source instanceof InputQueue;
     const time = isRecord && step && source.planned.advancesTime ? work.time : -1;
-    if (!isRecord) this.engine.clock.expiring.delete(source);
     let bytes = step ? this.engine.keep(step, time) : 0;
     work.step = undefined;
     if (step?.drops !== undefined)
@@ -265,10 +263,10 @@ export class ActiveTask {
       bytes += sizeOf(output);
       if (!this.#context.plan.inputs.has(output.topic)) continue;
       this.time.feedsRepartition = true;
-      this.#warnings.checkRoute(work, output.topic);
+      this.#warnings.checkRoute(work, output);
     }
     if (isRecord) {
-      source.processed(work.record, work.time);
+      source.processed(work.record, step ? work.time : -1);
       this.time.processed(source, time);
       effects.recordCount++;
       this.recordCount++;

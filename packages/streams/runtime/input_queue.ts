@@ -1,12 +1,17 @@
 // The fetched records of one input partition. It holds one chunk, while the fetcher gets the next.
 
-import type { ConsumerRecord, GroupOffset, TopicPartition } from "@odradek/client";
+import { withTimeout } from "@odradek/base/async/deadline";
+import type { Cluster, ConsumerRecord, GroupOffset, TopicPartition } from "@odradek/client";
 import { type Chunk, type Fetcher, isPromise, type RawRecords } from "@odradek/client/internal";
 import { decodeInput } from "../engine/input.ts";
 import { type ExecutionPlan, isRepartition, type PlannedInput } from "../engine/plan.ts";
 import type { WallClock } from "../engine/wall_clock.ts";
 
+/** After this time, the dispatcher takes over a slow serde, and reports or times it out. */
+const EXTRACT_MS_MAX = 5000;
+
 export interface InputQueueOptions {
+  readonly cluster: Cluster;
   readonly plan: ExecutionPlan;
   readonly wall: WallClock;
   readonly fetcher: Fetcher;
@@ -24,7 +29,7 @@ export class InputQueue implements TopicPartition {
   head: ConsumerRecord | undefined;
   /** The head's event time. It is -1 if that is invalid, so that the head delays no others. */
   headTime = -1;
-  /** The highest event time up to the record at `offset`. */
+  /** The highest event time of a record that has succeeded. */
   time = -1;
   /** The wall clock at which the head was fetched. */
   fetchedAtMs = 0;
@@ -50,6 +55,11 @@ export class InputQueue implements TopicPartition {
     this.#options = options;
     this.planned = options.plan.inputs.get(topic) as PlannedInput;
     this.isExternal = !isRepartition(this.planned.topic);
+  }
+
+  /** The event time of the record at `offset` while it waits, otherwise -1. */
+  get waitingTime(): number {
+    return this.head !== undefined && this.#takenCount === 0 ? this.headTime : -1;
   }
 
   get knownEnd(): number {
@@ -126,7 +136,6 @@ export class InputQueue implements TopicPartition {
     if (this.#takenCount > 0) return;
     this.offset = this.#readOffset;
     this.#leaderEpoch = this.#readEpoch;
-    this.time = Math.max(this.time, this.headTime);
   }
 
   /** Returns a promise if the extractor waits for a serde. The record's step reports any error. */
@@ -137,8 +146,9 @@ export class InputQueue implements TopicPartition {
     try {
       const stamped = this.planned.timestampOf ? decodeInput(this.planned, record) : record;
       if (!isPromise(stamped)) return this.#setHead(record, stamped.timestamp);
-      return stamped.then(
-        ({ timestamp }) => this.#setHead(record, timestamp),
+      const { clock } = this.#options.cluster;
+      return withTimeout(stamped, { clock, timeoutMs: EXTRACT_MS_MAX }).then(
+        (decoded) => this.#setHead(record, decoded?.timestamp ?? -1),
         () => this.#setHead(record, -1),
       );
     } catch {
@@ -149,7 +159,6 @@ export class InputQueue implements TopicPartition {
   #setHead(record: ConsumerRecord, timestamp: number): undefined {
     this.head = record;
     this.headTime = this.#options.wall.timeOf(timestamp);
-    this.#catchUp();
   }
 
   async #refill(extracting?: Promise<void>): Promise<void> {

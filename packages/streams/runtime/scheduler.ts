@@ -56,8 +56,13 @@ export class StepScheduler implements TaskSource<Attempt> {
     const process = tracedHandler(
       cluster,
       plan.id,
-      (record: ConsumerRecord<unknown, unknown>, attempt: Attempt) =>
-        runStep(attempt, attempt.work.task.engine.recordStep(attempt.record, record, attempt)),
+      (record: ConsumerRecord<unknown, unknown>, attempt: Attempt) => {
+        const { work } = attempt;
+        const { engine, inputs, wall } = work.task;
+        // The queue's extraction has failed. With other inputs, the record is then out of order.
+        if (work.time < 0 && inputs.length === 1) work.time = wall.timeOf(record.timestamp);
+        return runStep(attempt, engine.recordStep(attempt.record, record, attempt));
+      },
     );
     this.#context = context;
     this.#budget = budget;

@@ -2,7 +2,7 @@
 // this one, so that a committed offset covers exactly the committed state and output.
 
 import type { ConsumerRecord } from "@odradek/client";
-import type { DeadLetter, StagedOutput } from "@odradek/client/internal";
+import { type DeadLetter, sizeOf, type StagedOutput } from "@odradek/client/internal";
 import type { DueRow } from "../engine/clock.ts";
 import type { TaskStep } from "../engine/step.ts";
 import { type Binary, toBinary } from "../storage/row.ts";
@@ -16,6 +16,8 @@ export class QueuedStep<Task> {
   readonly record: ConsumerRecord;
   /** The record's `InputQueue.headTime`. */
   time = -1;
+  /** The size of its record, and once it has finished also of its output and writes. */
+  bytes = 0;
   /** The current attempt. */
   step: TaskStep | undefined;
   /** Set when it has finished. */
@@ -40,7 +42,7 @@ export class QueuedStep<Task> {
 /** Records that wait for their key or their turn must not starve the handlers. */
 const STEPS_PER_HANDLER = 16;
 const STEPS_MAX = 10_000;
-const RECORD_BYTES_MAX = 16 * 1024 * 1024;
+const BYTES_MAX = 8 * 1024 * 1024;
 
 export class StepQueue<Task> {
   size = 0;
@@ -51,14 +53,14 @@ export class StepQueue<Task> {
   readonly #lastOfKey = new Map<Binary, QueuedStep<Task>>();
   #first: QueuedStep<Task> | undefined;
   #last: QueuedStep<Task> | undefined;
-  #recordBytes = 0;
+  #bytes = 0;
 
   constructor(concurrency: number) {
     this.#sizeMax = concurrency === 1 ? 1 : Math.min(concurrency * STEPS_PER_HANDLER, STEPS_MAX);
   }
 
   get isFull(): boolean {
-    return this.size >= this.#sizeMax || this.#recordBytes >= RECORD_BYTES_MAX;
+    return this.size >= this.#sizeMax || this.#bytes >= BYTES_MAX;
   }
 
   isBusy(key: Binary): boolean {
@@ -71,7 +73,7 @@ export class StepQueue<Task> {
     else this.#last.next = work;
     this.#last = work;
     this.size++;
-    this.#recordBytes += work.record.value?.length ?? 0;
+    this.#count(work, work.record.value?.length);
     const key = this.#keyOf(work);
     if (key === undefined) return true;
     const previous = this.#lastOfKey.get(key);
@@ -83,6 +85,10 @@ export class StepQueue<Task> {
   finish(work: QueuedStep<Task>, outputs: readonly StagedOutput[]): void {
     const key = this.#keyOf(work);
     work.outputs = outputs;
+    if (work !== this.#first) {
+      for (const output of outputs) this.#count(work, sizeOf(output));
+      for (const { after } of work.step?.writes ?? []) this.#count(work, after?.value.length);
+    }
     if (work.nextOfKey !== undefined) this.ready.push(work.nextOfKey);
     else if (key !== undefined) this.#lastOfKey.delete(key);
   }
@@ -95,7 +101,7 @@ export class StepQueue<Task> {
     if (work.next === undefined) this.#last = undefined;
     work.next = work.nextOfKey = undefined;
     this.size--;
-    this.#recordBytes -= work.record.value?.length ?? 0;
+    this.#bytes -= work.bytes;
     return work;
   }
 
@@ -105,6 +111,11 @@ export class StepQueue<Task> {
     for (let work = this.#first; work !== undefined; work = work.next) all.push(work);
     for (const work of all.reverse()) work.discard();
     this.#first = this.#last = undefined;
+  }
+
+  #count(work: QueuedStep<Task>, bytes = 0): void {
+    work.bytes += bytes;
+    this.#bytes += bytes;
   }
 
   #keyOf({ record: { key } }: QueuedStep<Task>): Binary | undefined {

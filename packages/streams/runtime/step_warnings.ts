@@ -1,5 +1,6 @@
 // Counts and reports what the steps of a task drop, and routes along which time cannot follow.
 
+import type { StagedOutput } from "@odradek/client/internal";
 import { isRepartition } from "../engine/plan.ts";
 import type { DroppedRecord } from "../engine/step.ts";
 import type { TaskSpec } from "../group/topics.ts";
@@ -43,18 +44,20 @@ export class StepWarnings {
   }
 
   /** Warns once if a step sends to an input whose readers do not wait for that step. */
-  checkRoute(work: TaskWork, topic: string): void {
+  checkRoute(work: TaskWork, { topic, timestamp = work.time }: StagedOutput): void {
+    const isBackdated = timestamp < work.time;
+    const route = isBackdated ? `${topic} backdated` : topic;
     const origin = work.source instanceof InputQueue ? work.source : work.source.operator;
     const checked = this.#routes.get(origin) ?? new Set();
-    if (checked.has(topic)) return;
-    this.#routes.set(origin, checked.add(topic));
-    const remedy = this.#remedyFor(work, topic);
+    if (checked.has(route)) return;
+    this.#routes.set(origin, checked.add(route));
+    const remedy = this.#remedyFor(work, topic, isBackdated);
     if (remedy === undefined) return;
     const what = `Records that task ${work.task.spec.id} sends to "${topic}" can be late there`;
     this.#context.events.warn("ODRADEK_STREAM_TIME", `${what}. ${remedy}`);
   }
 
-  #remedyFor({ task, source }: TaskWork, topic: string): string | undefined {
+  #remedyFor({ task, source }: TaskWork, topic: string, isBackdated: boolean): string | undefined {
     const { subtopologies, inputs, options } = this.#context.plan;
     const input = inputs.get(topic);
     const reader = subtopologies.find((one) => input && one.inputs.includes(input));
@@ -66,8 +69,9 @@ export class StepWarnings {
     if (distance < 0 || (distance === 0 && !(isRecord && source.isExternal))) {
       return "Declare its readers after its writers, without shared state";
     }
-    if (isRecord || !source.operator.delay || reader.awaited.includes(source.operator))
-      return undefined;
-    return `Pass { from: ["${source.operator.delay.name}"] } to repartition()`;
+    if (isBackdated) return "Set their time with the topology's timestamps(), not in send()";
+    const delayed = [...(isRecord ? [] : [source.operator]), ...task.spec.definition.awaited];
+    const missing = delayed.find((one) => one.delay && !reader.awaited.includes(one));
+    return missing && `Pass { from: ["${missing.delay?.name}"] } to repartition()`;
   }
 }

@@ -44,6 +44,8 @@ export class StorePartition {
   #checksumChange = 0;
   #cells = new Cells();
   #streamTime: RowCell;
+  /** The writes that delete or postpone a callback, until they are kept or undone. */
+  readonly #postponing = new Set<StoreWrite>();
   #pending: RowCell[] = [];
   #inFlight: (RowChange & { readonly cell: RowCell })[] = [];
   readonly #unflushed = new Set<RowCell>();
@@ -127,6 +129,13 @@ export class StorePartition {
     }
   }
 
+  /** The lowest due time, whether the running steps are kept or undone. */
+  get earliestDue(): number {
+    let due = this.firstDue(NEVER)?.entry.due ?? NEVER;
+    for (const { before } of this.#postponing) due = Math.min(due, before?.due ?? NEVER);
+    return due;
+  }
+
   /** The first row in the order of due time and id, if it is due at `time`. */
   firstDue(time: number): StateRow | undefined {
     while (this.#uncached !== undefined && this.#dueCursor !== "end") {
@@ -145,11 +154,16 @@ export class StorePartition {
   /** Undefined deletes the row. */
   write(id: RowId, entry: RowEntry | undefined): void {
     if (entry === undefined && this.get(id) === undefined) return;
-    this.journal.push(this.#write(this.#load(id), entry));
+    const write = this.#write(this.#load(id), entry);
+    this.journal.push(write);
+    if (write.before?.fires && write.before.due < (entry?.due ?? NEVER))
+      this.#postponing.add(write);
   }
 
   /** Accepts a write. Returns by how many bytes the next transaction has grown. */
-  keep({ cell, after }: StoreWrite): number {
+  keep(write: StoreWrite): number {
+    const { cell, after } = write;
+    if (this.#postponing.size > 0) this.#postponing.delete(write);
     const bytes = (after?.value.length ?? 0) - (cell.pending?.value.length ?? 0);
     cell.pending = after;
     if (cell.isPending) {
@@ -161,7 +175,9 @@ export class StorePartition {
     return bytes + CELL_BYTES + cell.key.length;
   }
 
-  undo({ cell, before }: StoreWrite): void {
+  undo(write: StoreWrite): void {
+    const { cell, before } = write;
+    if (this.#postponing.size > 0) this.#postponing.delete(write);
     this.#cells.set(cell, before);
     this.#unpin(cell);
   }

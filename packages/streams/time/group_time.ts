@@ -15,6 +15,8 @@ import { NEVER } from "../storage/row.ts";
 export interface CommittedTime {
   /** `InputQueue.time`. */
   readonly input: number;
+  /** `InputQueue.waitingTime`. That record may still fail, so it must not close windows. */
+  readonly head: number;
   readonly seen: number;
   readonly target: number;
   readonly completed?: number | undefined;
@@ -37,7 +39,7 @@ export interface SubtopologyBounds {
   readonly upstream: TimeBound;
   /** The progress of the slowest task, upstream or downstream. */
   readonly slowest: TimeBound;
-  /** The highest timestamp in any partition, which tasks after a repartition share. */
+  /** The highest timestamp in any partition, if the tasks share it, otherwise -1. */
   readonly seen: number;
 }
 
@@ -49,7 +51,12 @@ interface WorkCursor {
   readonly goal: number;
   /** The remaining work is not older than this, apart from the disorder that a grace covers. */
   readonly time: number;
+  /** The time of the waiting record. Pacing must use it, or tasks would wait for each other. */
+  readonly head?: number;
 }
+
+/** Unfinished work that has not moved for this long is named instead of an open window. */
+const STALL_MS = 5000;
 
 /**
  * The lowest time of any unfinished work. A busy cursor never reaches its current goal, but once it
@@ -59,12 +66,20 @@ class TimeFrontier {
   readonly #samples = new Map<string, { passed: number; goal: number; bound: number }>();
 
   /** Each stage can create work for the later ones. */
-  advance(ceiling: TimeBound, stages: readonly (readonly WorkCursor[])[]): TimeBound {
+  advance(
+    ceiling: TimeBound,
+    stages: readonly (readonly WorkCursor[])[],
+    isPacing = false,
+  ): TimeBound {
     let lowest = ceiling;
     for (const stage of stages) {
       const bound = lowest.time;
       for (const cursor of stage) {
-        const time = Math.max(cursor.time, this.#passed(cursor, bound));
+        const time = Math.max(
+          cursor.time,
+          isPacing ? (cursor.head ?? -1) : -1,
+          this.#passed(cursor, bound),
+        );
         if (time < lowest.time) lowest = { time, heldBy: cursor.name };
       }
     }
@@ -90,6 +105,7 @@ interface TaskReport {
 export class GroupTime {
   readonly #plan: ExecutionPlan;
   readonly #frontiers = new Map<string, TimeFrontier>();
+  readonly #moves = new Map<string, { position: number; atMs: number }>();
 
   constructor(plan: ExecutionPlan) {
     this.#plan = plan;
@@ -111,22 +127,33 @@ export class GroupTime {
       all.map((one) => one.inputs),
     ];
     const bounds = new Map<PlannedSubtopology, SubtopologyBounds>();
+    const awaited = this.#plan.aligned.flatMap((one) => one.awaited);
     const earlier: WorkCursor[][] = [];
     for (const [i, { subtopology, reports, inputs }] of all.entries()) {
       const highest = (name: "seen" | "target"): number =>
         Math.max(-1, ...reports.map(({ time }) => time?.[name] ?? -1));
-      const slowest = this.#frontier(`slowest ${i}`).advance({ time: highest("seen") }, allInputs);
+      const slowest = this.#frontier(`slowest ${i}`).advance(
+        { time: highest("seen") },
+        allInputs,
+        true,
+      );
       let own = { ...unbounded(nowMs), slowest };
       if (subtopology.isDownstream) {
         const ceiling = beforeResults({ time: highest("target") }, subtopology, allReports);
         // Its external inputs may lead to its own repartitions.
         const stages = [...earlier, inputs.filter(({ isExternal }) => isExternal)];
+        const limit = this.#frontier(`limit ${i}`).advance(ceiling, stages);
+        const stalled = this.#stalled(earlier.flat(), nowMs);
         own = {
-          limit: this.#frontier(`limit ${i}`).advance(ceiling, stages),
-          upstream: this.#frontier(`upstream ${i}`).advance({ time: nowMs }, earlier),
+          limit: limit.isWindow && stalled ? { time: limit.time, heldBy: stalled.name } : limit,
+          upstream: this.#frontier(`upstream ${i}`).advance({ time: nowMs }, earlier, true),
           slowest,
           seen: Math.min(highest("seen"), nowMs),
         };
+      } else if (subtopology.operators.some((operator) => awaited.includes(operator))) {
+        // The open window of a quiet partition would hold back all downstream tasks.
+        const ceiling = { time: Math.min(highest("seen"), nowMs) };
+        own.seen = this.#frontier(`seen ${i}`).advance(ceiling, [inputs]).time;
       }
       bounds.set(subtopology, own);
       earlier.push(
@@ -135,6 +162,16 @@ export class GroupTime {
       );
     }
     return bounds;
+  }
+
+  #stalled(cursors: readonly WorkCursor[], nowMs: number): WorkCursor | undefined {
+    const stalled = cursors.filter(({ name, position, goal }) => {
+      const last = this.#moves.get(name);
+      if (position < goal && position === last?.position) return nowMs - last.atMs >= STALL_MS;
+      this.#moves.set(name, { position, atMs: nowMs });
+      return false;
+    });
+    return stalled.sort((a, b) => a.time - b.time)[0];
   }
 
   #frontier(name: string): TimeFrontier {
@@ -150,12 +187,15 @@ export class GroupTime {
       const own = offset && (timeOf(offset) as CommittedTime | undefined);
       const isExternal = this.#plan.externalInputs.includes(input.topic);
       time ??= own;
+      // A repartition has many writers, so its records say nothing about the next ones.
+      const { input: processed = -1, head = -1, seen = -1 } = (isExternal && own) || {};
       return {
         name: `${input.topic}-${input.partition}`,
         position: offset?.offset ?? 0,
         goal: ends.get(keyOf(input)) ?? NEVER,
-        // A repartition has many writers, so its records say nothing about the next ones.
-        time: isExternal ? (own?.input ?? -1) : -1,
+        // An input that waits for its turn in the merge is as far as its task.
+        time: Math.max(processed, Math.min(head, seen)),
+        head,
         isExternal,
       };
     });

@@ -68,7 +68,7 @@ export class TaskTime {
     this.#task = task;
     this.#clock = task.engine.clock;
     this.#startMs = cluster.clock.now();
-    this.#isAligned = alignInputs && plan.aligned.includes(definition);
+    this.#isAligned = plan.aligned.includes(definition);
     this.#confirmsEnds =
       alignInputs && task.inputs.length > 1 && (definition.isTimed || definition.isDownstream);
     this.feedsRepartition = definition.isDownstream;
@@ -104,13 +104,19 @@ export class TaskTime {
       const time = clock.earliestResult(operator);
       if (time < NEVER) results = { ...results, [operator.name]: time };
     }
-    return this.#task.inputs.map(({ time }) => ({ input: time, seen, target, completed, results }));
+    return this.#task.inputs.map(({ time: input, waitingTime: head }) => ({
+      input,
+      head,
+      seen,
+      target,
+      completed,
+      results,
+    }));
   }
 
   /** The input whose head is next: the earliest, unless that one has to wait. */
   select(): InputQueue | undefined {
     let first: InputQueue | undefined;
-    let repartition: InputQueue | undefined;
     let unread: InputQueue | undefined;
     for (const input of this.#task.inputs) {
       if (input.head === undefined) {
@@ -119,15 +125,13 @@ export class TaskTime {
         continue;
       }
       if (first === undefined || input.headTime < first.headTime) first = input;
-      if (!input.isExternal && input.headTime < (repartition?.headTime ?? NEVER))
-        repartition = input;
     }
     if (unread !== undefined) {
       this.#blocker = first && heldBy(unread);
       return undefined;
     }
     this.#blocker = this.isPolled && first?.isExternal ? this.#blockerOf(first) : undefined;
-    return this.#blocker === undefined ? first : repartition;
+    return this.#blocker === undefined ? first : this.#despiteBlocker();
   }
 
   /** Called after each record. `time` is what it has contributed to the clock. */
@@ -152,6 +156,7 @@ export class TaskTime {
       input.polledEnd = end;
       this.passBarriers(input);
     }
+    if (!this.#task.spec.definition.isDownstream) this.#clock.observe(barrier.seen);
     this.#addIdleTime(barrier);
   }
 
@@ -177,9 +182,25 @@ export class TaskTime {
     let cause = this.#blocker;
     if (isBehind || !this.firesWallTimers)
       cause = bound.heldBy ? bound : ((unread && heldBy(unread)) ?? UNKNOWN);
-    const progress = isBehind ? time : this.#task.recordCount;
-    const sinceMs = this.hold?.time === progress && !this.hold.isWindow ? this.hold.sinceMs : nowMs;
+    // Idle time and wall timers wait for the upstream tasks.
+    const mayIdle = isAwaited && this.#context.plan.options.idleMs !== undefined;
+    if (mayIdle && bound.heldBy) cause ??= bound;
+    const progress = isBehind ? time : this.#task.recordCount + (cause === bound ? bound.time : 0);
+    const { hold } = this;
+    const sinceMs =
+      hold?.time === progress && hold.isWindow === cause?.isWindow ? hold.sinceMs : nowMs;
     this.hold = cause && { ...cause, time: progress, sinceMs };
+  }
+
+  /** A repartition's record never waits, so the earlier records that it may look up cannot. */
+  #despiteBlocker(): InputQueue | undefined {
+    const { inputs } = this.#task;
+    const heads = inputs.filter(({ head }) => head).sort((a, b) => a.headTime - b.headTime);
+    if (heads.every(({ isExternal }) => isExternal)) return undefined;
+    const streamsWait =
+      this.#lead.length >= LEAD_PARTS ||
+      inputs.some((one) => !one.isExternal && one.planned.isTable);
+    return heads.find((one) => !(streamsWait && one.isExternal && one.planned.advancesTime));
   }
 
   #blockerOf(input: InputQueue): TimeBound | undefined {
@@ -190,6 +211,7 @@ export class TaskTime {
     }
     if (!this.#confirmsEnds) return undefined;
     for (const other of this.#task.inputs) {
+      if (!planned.advancesTime && !other.planned.advancesTime) continue;
       // The head of a repartitioned table may be followed by earlier rows of other writers.
       const isHeadLater = other.head !== undefined && (other.isExternal || !other.planned.isTable);
       if (isHeadLater || (other.isExternal && headTime < other.time)) continue;

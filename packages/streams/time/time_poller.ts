@@ -35,7 +35,9 @@ export class TimePoller {
 
   /** A task that has made no progress for long, because of an input or another task. */
   get waitingTask(): ActiveTask | undefined {
-    return this.#scheduler.tasks.find((task) => this.#heldMs(task) >= LONG_HOLD_MS);
+    return this.#scheduler.tasks.find(
+      (task) => !task.time.hold?.isWindow && this.#heldMs(task) >= LONG_HOLD_MS,
+    );
   }
 
   readonly samples = (): StreamsSample[] =>

@@ -227,12 +227,11 @@ export class ClickSource {
     );
   }
 
-  /** One tick per partition closes all windows. */
+  /** One tick closes all windows, also those of the other partitions. */
   async finish(producer: Producer): Promise<void> {
     const tick = { key: "tick", value: null, timestamp: this.#timeMs + 1e6 };
-    const ticks = Array.from({ length: PARTITIONS }, (_, partition) => ({ ...tick, partition }));
-    this.#written.push([CLICKS, ticks]);
-    await producer.sendAll(CLICKS, ticks);
+    this.#written.push([CLICKS, [tick]]);
+    await producer.sendAll(CLICKS, [tick]);
   }
 
   /** The results of the test driver, in the format of `readResults`. */

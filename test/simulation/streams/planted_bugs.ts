@@ -3,6 +3,8 @@
 import type { PlantedBug } from "../planted/planted_bug.ts";
 
 const caughtBy = ["streams_results"];
+/** Wrong state can also stop an instance, which finds that its checksum differs. */
+const caughtInState = [...caughtBy, "no_bugs"];
 
 export const STREAMS_BUGS: readonly PlantedBug[] = [
   {
@@ -10,23 +12,24 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
     file: "packages/streams/runtime/changelog_reader.ts",
     text: 'reset: "fail"',
     instead: 'reset: "fail", isolationLevel: "read_uncommitted"',
-    caughtBy,
+    caughtBy: caughtInState,
   },
   {
     name: "restore_ignores_pending_offsets",
-    seed: 20,
     file: "packages/streams/runtime/restore.ts",
     text: "requireStable: true",
     instead: "requireStable: false",
-    caughtBy,
+    more: [
+      { file: "packages/streams/runtime/restore.ts", text: "!isSuspect ||", instead: "true ||" },
+    ],
+    caughtBy: caughtInState,
   },
   {
     name: "failed_transaction_keeps_state",
-    seed: 2,
     file: "packages/streams/storage/store_partition.ts",
     text: "this.#cells.set(cell, cell.committed);",
     instead: "",
-    caughtBy,
+    caughtBy: caughtInState,
   },
   {
     name: "time_ignores_upstream_tasks",

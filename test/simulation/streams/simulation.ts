@@ -36,7 +36,7 @@ const SESSION_TIMEOUT_MS = 4000;
 const BATCHES = 16;
 const BATCH_RECORDS = 12;
 const CRITICAL_APIS = [EndTxn, EndTxn, TxnOffsetCommit, Produce, SyncGroup];
-const REQUEST_FAULTS: readonly RequestFault[] = ["request lost", "response lost", 1000, 6000];
+const REQUEST_FAULTS: readonly RequestFault[] = ["request lost", "response lost", 1000, 8000];
 
 export async function simulateStreams(seed: number, options: SeedOptions = {}): Promise<Outcome> {
   const world = new World(seed, options.print);
