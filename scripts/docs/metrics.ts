@@ -27,7 +27,7 @@ const SECTIONS = Object.entries({
   "Page cache": /log_cache/,
   "Disks, compaction and scrubbing":
     /disk|stall|fsync|logflush|logmanager|cleaner|compaction|scrub/,
-  "Brokers and partitions": /broker|partition|replica|kafka_log|metadata|leader|follower|truncation/,
+  "Brokers and partitions": /broker|partition|replica|kafka_log|metadata|leader|follower|truncat/,
   "Requests and connections": /./,
 });
 
