@@ -11,6 +11,8 @@ import { installPython } from "../install.ts";
 import type { Trial } from "../trial.ts";
 
 const QUIX_VERSION = "3.28.1";
+/** 2.12.2 hangs when its group coordinator dies: see docs/reference/applications.md. */
+const CONFLUENT_KAFKA_VERSION = "2.9.0";
 const FAUST_VERSION = "0.15.3";
 /** Faust cannot import 0.15.0, and with 0.12.0 it sends versions that Kafka 4 has removed. */
 const AIOKAFKA_VERSION = "0.14.0";
@@ -19,7 +21,7 @@ const QUIX_INTERNAL = ["Create", "Read", "Write", "DescribeConfigs"] as const;
 export const QUIX: Application = {
   name: "quix",
   product: "Quix Streams",
-  version: QUIX_VERSION,
+  version: `${QUIX_VERSION}, confluent-kafka ${CONFLUENT_KAFKA_VERSION}`,
   tested: "repartitioning; recovery of state from the changelog",
   delivery: "exactly once",
   grants: [
@@ -36,7 +38,10 @@ export const QUIX: Application = {
     ["transactionalId", "quix", ["Write"], "the `transactional.id` in `producer_extra_config`"],
   ],
   async install() {
-    const command = await installPython("quix_count.py", [`quixstreams==${QUIX_VERSION}`]);
+    const command = await installPython("quix_count.py", [
+      `quixstreams==${QUIX_VERSION}`,
+      `confluent-kafka==${CONFLUENT_KAFKA_VERSION}`,
+    ]);
     return (trial) => start(trial, command, QUIX);
   },
 };
