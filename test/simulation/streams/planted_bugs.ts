@@ -16,6 +16,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "restore_ignores_pending_offsets",
+    seed: 45,
     file: "packages/streams/runtime/restore.ts",
     text: "requireStable: true",
     instead: "requireStable: false",
@@ -26,6 +27,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "failed_transaction_keeps_state",
+    seed: 3,
     file: "packages/streams/storage/store_partition.ts",
     text: "this.#cells.set(cell, cell.committed);",
     instead: "",
