@@ -69,6 +69,12 @@ export interface Heard {
 const FIRST_HEARTBEAT_MS = 300;
 /** After which it is looked again for who was there but is not heard, ms. */
 const AGAIN_MS = 1000;
+/**
+ * The name of a killed container resolves until the engine has removed its network. For this long
+ * after a connection broke, probes follow each other sooner, because failover waits for them.
+ */
+const TEARDOWN_MS = 3000;
+const TEARDOWN_AGAIN_MS = 200;
 /** Connections that break within this time are counted together, ms. */
 const TOGETHER_MS = 1000;
 
@@ -199,7 +205,8 @@ export class BrokerSessions {
     const session = this.#sessions.get(id);
     if (session?.epoch !== epoch || !session.isProbed) return;
     session.isProbed = false;
-    session.probeAtMs = nowMs + AGAIN_MS;
+    const isRecent = session.brokeMs !== undefined && nowMs - session.brokeMs < TEARDOWN_MS;
+    session.probeAtMs = nowMs + (isRecent ? TEARDOWN_AGAIN_MS : AGAIN_MS);
   }
 
   /** Nobody was there each time. Whether the session ends by that. */

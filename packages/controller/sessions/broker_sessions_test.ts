@@ -61,12 +61,15 @@ test("BrokerSessions.isThere has it looked for again, until a heartbeat comes", 
   sessions.broke(1, 500);
   assert.equal(sessions.toProbe(500), [key(1)]);
   sessions.isThere(key(1), 520);
-  assert.equal(sessions.toProbe(1519), []);
-  assert.is(sessions.nextMs, 1520);
-  assert.equal(sessions.toProbe(1520), [key(1)]);
-  sessions.isThere(key(1), 1540);
-  sessions.heard(key(1), { connection: 4, nowMs: 2000 });
-  assert.equal(sessions.toProbe(2540), []);
+  assert.equal(sessions.toProbe(719), []);
+  assert.equal(sessions.toProbe(720), [key(1)], "soon, while its container may be torn down");
+  sessions.isThere(key(1), 3520);
+  assert.equal(sessions.toProbe(4519), []);
+  assert.is(sessions.nextMs, 4520);
+  assert.equal(sessions.toProbe(4520), [key(1)]);
+  sessions.isThere(key(1), 4540);
+  sessions.heard(key(1), { connection: 4, nowMs: 5000 });
+  assert.equal(sessions.toProbe(5540), []);
 });
 
 test("BrokerSessions.silentSinceMs is the last heartbeat, or the end of its connection", () => {
