@@ -181,6 +181,23 @@ test("startInContainer reads Bitnami's mounted files", () => {
   assert.match(env["KAFKA_OPTS"] ?? "", `login.config=${CONFIG}/kafka_jaas.conf`);
 });
 
+test("startInContainer implies nothing for a stray KAFKA_CFG_ variable", () => {
+  const env = {
+    ...NODE,
+    KAFKA_LISTENERS: "SSL://:9092",
+    KAFKA_CFG_LOG_RETENTION_HOURS: "1",
+    ODRADEK_ALLOW_MIXED_VARIABLES: "true",
+  };
+  assert.equal(plan(env).env, { ...env, KAFKA_LOG_DIRS: OWN, CLUSTER_ID });
+});
+
+test("startInContainer honours a replaced file of the single node", () => {
+  const file = SINGLE_NODE.join();
+  assert.equal(plan({}, { [file]: "log.dirs=/tmp/own-logs\ncluster.id=own" }).env, {});
+  const shipped = { [file]: `log.dirs=${OWN}`, ...formatted("/tmp/kafka-logs") };
+  assert.equal(plan({}, shipped).env, { KAFKA_LOG_DIRS: "/tmp/kafka-logs" });
+});
+
 const CFG = { KAFKA_CFG_NODE_ID: "1" };
 const UNSUPPORTED: readonly (readonly [RegExp, Texts, Texts?])[] = [
   [/no truststore.*KAFKA_TLS_CLIENT_AUTH=none/, bitnami("SSL")],
@@ -189,7 +206,11 @@ const UNSUPPORTED: readonly (readonly [RegExp, Texts, Texts?])[] = [
   [/_FILE=\/none: .* does not exist/, { ...CFG, KAFKA_CLIENT_PASSWORDS_FILE: "~/none" }],
   [/replace it with KAFKA_CFG_NODE_ID=/, { ...CFG, KAFKA_NODE_ID_COMMAND: "echo 1" }],
   [/FORMAT_QUORUM_ENABLE/, { ...CFG, KAFKA_LOG_DIRS: "~/a", KAFKA_INITIAL_CONTROLLERS: "1@a:1:b" }],
-  [/can delete records/, { KAFKA_LOG_RETENTION_MS: "1" }, formatted("/bitnami/kafka/data")],
+  [/set KAFKA_CFG_LOG_RETENTION_MS /, { ...CFG, KAFKA_LOG_RETENTION_MS: "1" }],
+  [/set KAFKA_LOG_RETENTION_HOURS /, { ...NODE, KAFKA_CFG_LOG_RETENTION_HOURS: "1" }],
+  [/set KAFKA_CFG_SSL_CLIENT_AUTH /, bitnami("SSL", { KAFKA_SSL_CLIENT_AUTH: "none" })],
+  [/ KAFKA_SUPER_USERS: remove/, { ...CFG, KAFKA_CFG_SUPER_USERS: "a", KAFKA_SUPER_USERS: "b" }],
+  [/to required or none/, bitnami("SSL", { KAFKA_CONTROLLER_LISTENER_NAMES: "CONTROLLER" })],
   [/KAFKA_CFG_NODE_ID differs/, CFG, { [`${CONFIG}/server.properties`]: "node.id=2" }],
   [/a\.sh is not run/, CFG, { "/docker-entrypoint-initdb.d/a.sh": "" }],
 ];

@@ -1,13 +1,17 @@
 // The container's command: starts a node with a configuration that was written for any image of
 // container/images.mjs. Without one, it is a single node that the host reaches as localhost:9092.
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
+import { followProperties, writeProperties } from "./container/confluent.mjs";
 import { checkDataDirs, defaultDataDir, isFormatted } from "./container/data_dirs.mjs";
 import { IMAGES, OWN_DATA_DIR } from "./container/images.mjs";
+import { isMounted } from "./container/mounted.mjs";
+import { replaceProcess } from "./execve.mjs";
 import { enterStartDirectory, logDirs } from "./log_dirs.mjs";
-import { propertiesFile, readSettings } from "./settings.mjs";
+import { readSettings } from "./settings.mjs";
 
 const SINGLE_NODE = "/etc/kafka/docker/server.properties";
 /** The default of apache/kafka. New nodes without a configured id must agree on one. */
@@ -30,10 +34,14 @@ export function startInContainer(given, environment, root = "/") {
   if (start.env["KAFKA_LOG_DIRS"] === "") delete start.env["KAFKA_LOG_DIRS"];
   for (const { translate } of IMAGES) start = translate?.(start, root) ?? start;
   const { args, env, notes } = start;
-  const { values, isConfigured, problem } = readSettings(args, env);
+  const own = readSettings(args, env);
+  const isConfigured = isMounted(join(root, MOUNTED_PROPERTIES)) || own.isConfigured;
+  if (!isConfigured) args.unshift(join(root, SINGLE_NODE));
+  const { values, problem } = readSettings(args, env);
   if (problem !== undefined) throw new Error(problem);
-  if (!isConfigured) args.unshift(SINGLE_NODE);
-  if (!values.has("log.dirs") && !values.has("log.dir")) {
+  // The user may have replaced the single node's file.
+  const chosen = values.get("log.dirs") === OWN_DATA_DIR ? own.values : values;
+  if (!chosen.has("log.dirs") && !chosen.has("log.dir")) {
     const dir = defaultDataDir({ root, env }, values.get("metadata.log.dir"));
     env["KAFKA_LOG_DIRS"] = dir;
     if (dir !== join(root, OWN_DATA_DIR)) notes.push(`log.dirs is not set; using ${dir}`);
@@ -46,22 +54,21 @@ export function startInContainer(given, environment, root = "/") {
   return start;
 }
 
-/**
- * Writes a file that configures `kafka-storage` like the node. Both also read the variables, so
- * their secrets stay out of it.
- * @param {string} path
- */
-function writeProperties(path) {
-  const { args, env } = startInContainer([], process.env);
-  const base = propertiesFile(args);
-  const isChosen = env["KAFKA_LOG_DIRS"] !== process.env["KAFKA_LOG_DIRS"];
-  const chosen = Buffer.from(isChosen ? `\nlog.dirs=${env["KAFKA_LOG_DIRS"]}\n` : "\n");
-  writeFileSync(path, Buffer.concat(base === undefined ? [chosen] : [readFileSync(base), chosen]));
+/** @param {string[]} given */
+async function main(given) {
+  const [mode, path = ""] = given;
+  const { env } = process;
+  if (mode === "--exec") {
+    return replaceProcess("/usr/bin/env", given.slice(1), startInContainer([], env).env);
+  }
+  enterStartDirectory();
+  if (mode === "--write-properties") return writeProperties(path, startInContainer([], env));
+  if (mode !== "--only-properties") return await startNode(startInContainer(given, env));
+  await startNode(startInContainer([path], followProperties(path, env)));
 }
 
-/** @param {string[]} given */
-async function startNode(given) {
-  const { args, env, notes, files } = startInContainer(given, process.env);
+/** @param {import("./container/images.mjs").Start} start */
+async function startNode({ args, env, notes, files }) {
   for (const note of notes) console.error(`odradek: ${note}`);
   for (const [path, text] of Object.entries(files)) writeFileSync(path, text, { mode: 0o600 });
   for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name];
@@ -73,11 +80,8 @@ async function startNode(given) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const given = process.argv.slice(2);
   try {
-    enterStartDirectory();
-    if (given[0] === "--write-properties") writeProperties(given[1] ?? "");
-    else await startNode(given);
+    await main(process.argv.slice(2));
   } catch (error) {
     console.error(`odradek: ${error instanceof Error ? error.message : String(error)}`);
     process.exit(1);

@@ -5,7 +5,13 @@ import { dirname } from "node:path";
 import * as assert from "uvu/assert";
 import { IMAGES } from "../../../packages/cli/launcher/container/images.mjs";
 import { pemFile } from "../../harness/security.ts";
-import { appendAndRead, type Security, singleNode, startContainer } from "./container.ts";
+import {
+  appendAndRead,
+  assertRejected,
+  type Security,
+  singleNode,
+  startContainer,
+} from "./container.ts";
 
 const AT = "--bootstrap-server localhost:9092";
 const HEALTH_CHECKS = [
@@ -27,6 +33,11 @@ export async function checkCommands(): Promise<void> {
     await using node = await startContainer({ flags, command: ["/etc/confluent/docker/run"] });
     for (const check of HEALTH_CHECKS) await node.shell(check);
   }
+  await checkEditedProperties();
+  for (const folder of ["/bitnami/kafka/config", "/mnt/shared/config"]) {
+    const line = `mkdir -p ${folder} && chmod 0 ${folder} && exec /etc/kafka/docker/run`;
+    await assertRejected({ command: ["sh", "-c", line] }, "EACCES");
+  }
   const byHand = (file: string, flag = ""): string =>
     `kafka-storage.sh format -t $(kafka-storage.sh random-uuid) ${flag} ` +
     `-c opt/kafka/config/${file} && exec kafka-server-start.sh opt/kafka/config/${file}`;
@@ -38,6 +49,18 @@ export async function checkCommands(): Promise<void> {
     await using node = await startContainer({ flags, command: ["sh", "-c", line] });
     await node.shell(`test -f ${dir}/meta.properties`);
   }
+}
+
+async function checkEditedProperties(): Promise<void> {
+  const steps = [
+    "/etc/confluent/docker/configure",
+    "sed -i s,CLIENT://:9092,CLIENT://:9095, /etc/kafka/kafka.properties",
+    "echo log.dirs=/tmp/edited >> /etc/kafka/kafka.properties",
+    "exec /etc/confluent/docker/launch",
+  ];
+  const env = { ...singleNode(), KAFKA_LOG_DIRS: "/tmp/variable" };
+  await using node = await startContainer({ env, command: ["sh", "-c", steps.join(" && ")] });
+  await node.shell("nc -z localhost 9095 && test -f /tmp/edited/meta.properties");
 }
 
 function bitnamiWith(protocol: string): Record<string, string> {
@@ -67,6 +90,8 @@ export async function checkBitnamiSecurity(): Promise<void> {
   await assertDenied(mutual.address, { tls: { ca } }, /certificate/i);
   const tls = { ca, cert: alice };
   assert.equal(await appendAndRead(mutual.address, "mTLS", { tls }), ["mTLS"]);
+  const report = "odradek report --as-node --out-dir=- >/tmp/r.zip && odradek report show /tmp/r.zip";
+  assert.match(await mutual.shell(`/etc/kafka/docker/run --exec ${report}`), "with 1 broker");
 
   await using node = await startContainer({
     env: {

@@ -41,6 +41,9 @@ export async function checkJava(): Promise<void> {
 }
 
 export async function checkNode(): Promise<void> {
+  // The module's container must not be healthy before its node has started.
+  const early = ": /tmp/testcontainers_start.sh; ! /etc/kafka/docker/health";
+  assert.match(await docker("run", "--rm", IMAGE, "sh", "-c", early), "not ready");
   const run = await prepare("round_trip.mjs");
   const packages = ["@testcontainers/kafka@12.2.0", "testcontainers@12.2.0", "kafkajs@2.2.4"];
   await run("npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", ...packages);

@@ -8,6 +8,8 @@ import { logDirs } from "../log_dirs.mjs";
 import { readReferencedFile } from "../referenced_file.mjs";
 import { propertiesFile, readSettings } from "../settings.mjs";
 import { impliedSecurity } from "./bitnami_security.mjs";
+import { isMounted } from "./mounted.mjs";
+import { checkPrefixes, dialectOf } from "./prefixes.mjs";
 
 /**
  * @typedef {import("./images.mjs").Environment} Environment
@@ -40,8 +42,6 @@ const ALIASES = new Map([
   ["KAFKA_BROKER_USER", "KAFKA_CLIENT_USERS"],
   ["KAFKA_BROKER_PASSWORD", "KAFKA_CLIENT_PASSWORDS"],
 ]);
-/** Bitnami ignores these without CFG_. Applying them to its data could delete records. */
-const DELETING_VARIABLE = /^KAFKA_(LOG_RETENTION_(MS|MINUTES)|LOG_CLEANUP_POLICY)$/;
 
 /**
  * Returns other configurations unchanged. An explicit key takes precedence over an implied one.
@@ -52,10 +52,10 @@ const DELETING_VARIABLE = /^KAFKA_(LOG_RETENTION_(MS|MINUTES)|LOG_CLEANUP_POLICY
 export function translateBitnami(start, root) {
   const folders = [start.env["KAFKA_MOUNTED_CONF_DIR"] || `${VOLUME}/config`, CONFIG];
   /** @param {string} name */
-  const find = (name) => folders.map((folder) => join(root, folder, name)).find(existsSync);
-  const hasData = existsSync(join(root, VOLUME, "data/meta.properties"));
-  const hasVariables = Object.keys(start.env).some((name) => name.startsWith("KAFKA_CFG_"));
-  if (!hasVariables && !hasData && find(".") === undefined) return start;
+  const find = (name) => folders.map((folder) => join(root, folder, name)).find(isMounted);
+  const dialect = find(".") === undefined ? dialectOf(start.env) : "bitnami";
+  checkPrefixes(start.env, dialect);
+  if (dialect === "kafka") return start;
 
   const all = normalized(start.env);
   const jaas = find("kafka_jaas.conf");
@@ -69,11 +69,12 @@ export function translateBitnami(start, root) {
   const { values } = readSettings(args, env);
   const { settings, scramUsers, problems } =
     file === undefined
-      ? impliedSecurity({ values, env: all, find })
+      ? impliedSecurity({ values, env: all, find, isAmbiguous: dialect === "ambiguous" })
       : { settings: new Map(), scramUsers: [], problems: conflictsWith(file, env) };
-  const dirs = [join(root, "/var/lib/kafka/data"), ...logDirs(args, env)];
-  const isNew = !hasData && !dirs.some((dir) => existsSync(`${dir}/meta.properties`));
-  problems.push(...unsupportedVariables(all, { hasData, isNew }), ...pendingScripts(root));
+  const dirs = [`${VOLUME}/data`, "/var/lib/kafka/data"].map((dir) => join(root, dir));
+  dirs.push(...logDirs(args, env));
+  const isNew = !dirs.some((dir) => existsSync(`${dir}/meta.properties`));
+  problems.push(...unsupportedVariables(all, isNew), ...pendingScripts(root));
   if (problems.length > 0) {
     const title = "Cannot start with this configuration of bitnami/kafka:";
     throw new Error([title, ...new Set(problems)].join("\n  "));
@@ -156,16 +157,12 @@ function conflictsWith(file, env) {
     );
 }
 
-/** @param {Environment} env @param {{ hasData: boolean, isNew: boolean }} volume */
-function unsupportedVariables(env, { hasData, isNew }) {
+/** @param {Environment} env @param {boolean} isNew */
+function unsupportedVariables(env, isNew) {
   return Object.keys(env).flatMap((name) => {
     if (!env[name]) return [];
     const computed = COMMAND_VARIABLE.exec(name)?.[1];
     if (computed) return `${name} is not run: replace it with KAFKA_CFG_${computed}=<its output>`;
-    const deleting = hasData && DELETING_VARIABLE.exec(name)?.[1];
-    if (deleting) {
-      return `${name} was ignored, and can delete records: remove it, or use KAFKA_CFG_${deleting}`;
-    }
     if (name !== "KAFKA_INITIAL_CONTROLLERS" || !isNew) return [];
     return (
       `${name} cannot create a quorum: replace it with KAFKA_ODRADEK_FORMAT_QUORUM_ENABLE=true ` +

@@ -8,6 +8,7 @@ import { readFileSync } from "node:fs";
  * @property {ReadonlyMap<string, string>} values the explicit keys
  * @property {import("./images.mjs").Environment} env
  * @property {(name: string) => string | undefined} find the path of a mounted configuration file
+ * @property {boolean} isAmbiguous whether the variables would also suit another image
  *
  * @typedef {{ settings: Map<string, string>, scramUsers: string[], problems: string[] }} Implied
  * @typedef {Given & Implied} Translation
@@ -92,7 +93,7 @@ function hasStore(values, store) {
 }
 
 /** @param {Translation} translation @param {Listener[]} listeners */
-function addClientAuth({ values, env, settings, problems }, listeners) {
+function addClientAuth({ values, env, settings, problems, isAmbiguous }, listeners) {
   const general = env["KAFKA_TLS_CLIENT_AUTH"] || values.get("ssl.client.auth");
   settings.set("ssl.client.auth", general || "required");
   for (const { name, protocol } of listeners) {
@@ -100,6 +101,12 @@ function addClientAuth({ values, env, settings, problems }, listeners) {
     const own = env[`KAFKA_TLS_${name.toUpperCase()}_CLIENT_AUTH`];
     if (own) settings.set(`${prefix}.client.auth`, own);
     if (protocol !== "ssl" || general || own || values.has(`${prefix}.client.auth`)) continue;
+    if (isAmbiguous) {
+      problems.push(
+        "The variables also suit images that require no client certificates by default: set " +
+          "KAFKA_TLS_CLIENT_AUTH to required or none",
+      );
+    }
     // Without a truststore, a certificate of any public CA would be accepted.
     const all = new Map([...settings, ...values]);
     if (hasStore(all, "ssl.truststore") || hasStore(all, `${prefix}.truststore`)) continue;

@@ -62,7 +62,7 @@ function labelOf({ Config }: InspectedContainer, name: string): string | undefin
 
 /** Matches the commands of Kafka's image, this project's and similar ones. */
 const NODE_COMMAND = /kafka\S*\/run(\.sh)?\b|kafka-server-start|odradek(\.mjs)? start\b/;
-const NODE_VARIABLE = /^KAFKA_(PROCESS_ROLES|LISTENERS|ADVERTISED_LISTENERS|NODE_ID)=/;
+const NODE_VARIABLE = /^KAFKA_(CFG_)?(PROCESS_ROLES|LISTENERS|ADVERTISED_LISTENERS|NODE_ID)=/;
 const SETTING = /^(KAFKA_|ODRADEK_|CLUSTER_ID=|NODE_OPTIONS=)/;
 /** Docker keeps the last outputs of health checks, which may be long. */
 const OUTPUT_LENGTH_MAX = 500;
