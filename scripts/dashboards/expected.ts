@@ -7,6 +7,7 @@ export const COMING: readonly string[] = [];
 const NO_QUOTA = "only clients with a quota have these series";
 const NO_BACKUP = "only clusters with backups have these series";
 const NO_MIRROR = "only clusters with a mirroring link have these series";
+const PROMETHEUS_2 = "only Prometheus 3 rewrites the quantile 0.50";
 const NO_TIERING = "only clusters with tiered topics have these series";
 
 /** Panels that may have no data although their metrics exist, and metrics without series. */
@@ -29,6 +30,8 @@ export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
   "odradek_tiered_store_requests_total": NO_TIERING,
   "odradek_tiered_store_errors_total": NO_TIERING,
   "odradek_tiered_corrupt_objects_total": NO_TIERING,
+  "odradek_tiered_thread_failures_total": NO_TIERING,
+  "kafka_server_brokertopicmetrics_remotefetcherrors_total": NO_TIERING,
   "odradek_mirror_lag_seconds": NO_MIRROR,
   "odradek_mirror_partitions": NO_MIRROR,
   "odradek_mirror_link_partitions": NO_MIRROR,
@@ -37,6 +40,14 @@ export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
   "odradek_backup_interval_seconds": NO_BACKUP,
   "odradek_backup_uploaded_bytes_total": NO_BACKUP,
   "odradek_backup_errors_total": NO_BACKUP,
+  "odradek_backup_damaged": NO_BACKUP,
+  "odradek_backup_incomplete_partitions": NO_BACKUP,
+  "record kafka_network_requestmetrics_totaltimems": PROMETHEUS_2,
+  "record kafka_network_requestmetrics_requestqueuetimems": PROMETHEUS_2,
+  "record kafka_network_requestmetrics_localtimems": PROMETHEUS_2,
+  "record kafka_network_requestmetrics_remotetimems": PROMETHEUS_2,
+  "record kafka_network_requestmetrics_requestbytes": PROMETHEUS_2,
+  "record kafka_log_logflushstats_logflushrateandtimems": PROMETHEUS_2,
   "kafka_server_raftmetrics_commit_latency_avg": "no metadata has changed in the last minute",
   "kafka_server_raftmetrics_commit_latency_max": "no metadata has changed in the last minute",
   "kafka_log_logflushstats_logflushrateandtimems": "nothing was synced in the last minute",
