@@ -90,7 +90,7 @@ export async function checkBitnamiSecurity(): Promise<void> {
   await assertDenied(mutual.address, { tls: { ca } }, /certificate/i);
   const tls = { ca, cert: alice };
   assert.equal(await appendAndRead(mutual.address, "mTLS", { tls }), ["mTLS"]);
-  const report = "odradek report --as-node --out-dir=- >/tmp/r.zip && odradek report show /tmp/r.zip";
+  const report = "odradek report --as-node --out-dir=- >/tmp/r && odradek report show /tmp/r";
   assert.match(await mutual.shell(`/etc/kafka/docker/run --exec ${report}`), "with 1 broker");
 
   await using node = await startContainer({
