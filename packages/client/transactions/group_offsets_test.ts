@@ -8,6 +8,7 @@ import { GroupConsumer } from "../groups/group_consumer.ts";
 import type { GroupConsumerOptions } from "../groups/options.ts";
 import { READING } from "../groups/group_reading.ts";
 import { Producer } from "../producer/producer.ts";
+import { BrokerRefused } from "../refused.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
 import { TransactionError } from "./transaction_error.ts";
 
@@ -114,6 +115,23 @@ for (const version of [0, 2]) {
     void copying();
     await pass(60_000);
     assert.equal(copied(fake), ALL);
+  });
+
+  test("a static member that has rejoined is not fenced by its own delayed commit", async () => {
+    const { fake, consumer, producer } = await bench(version);
+    const member = consumer({ instanceId: "one" });
+    const lost = new BrokerRefused("ILLEGAL_GENERATION", "The partitions were reassigned");
+    const reading = member[READING];
+    await fake.clock.runFor(member.consume({ topic: "in" })[Symbol.asyncIterator]().next());
+    const committer = reading.committer();
+    reading.committer = () => {
+      if (fake.asked.includes("TxnOffsetCommit")) throw lost;
+      return committer;
+    };
+    fake.plan("TxnOffsetCommit", "FENCED_INSTANCE_ID");
+    const committing = producer("id").transaction((tx) => tx.commit(member));
+    const error = await fake.clock.runFor(committing.catch((thrown) => thrown));
+    assert.equal([error.kind, error.cause === lost], ["aborted", true]);
   });
 
   test("Transaction.commit is refused for a member whose partitions others have", async () => {
