@@ -111,6 +111,8 @@ test("the chart, and the image tags and file names in the manual, have the versi
   const outdated = pages.flatMap(({ path, text }) =>
     [...text.matchAll(/odradek(?::|-|-testing-)(\d+\.\d+\.\d+(?:-dev)?)/g)]
       .filter(([, version]) => version !== VERSION)
+      // Testcontainers takes the tag for a version of cp-kafka.
+      .filter(([found]) => !(path.endsWith("/testcontainers.md") && found === "odradek:8.0.0"))
       .map(([found]) => `${path}: ${found}`)
   );
   assert.equal(outdated, []);
