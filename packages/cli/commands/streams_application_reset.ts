@@ -30,6 +30,7 @@ export const streamsApplicationReset: CliCommand = {
     addResetTargetFlags(program);
     program
       .option("--force", "remove members that have stopped but whose sessions have not expired")
+      .option("--allow-partial", "delete the state of @odradek/streams even if inputs are missing")
       .option("--dry-run", "only show what would be reset and deleted")
       .option("--json", "output as JSON");
     program.action((flags: ApplicationFlags) => run(flags, terminal));

@@ -7,6 +7,11 @@ import type { Admin, CommittedOffset, GroupOffset } from "@odradek/client";
 /** Release 0.4.0 stores no position, so only the loss of its metadata reveals a reset. */
 const COMMIT = /^odradek-streams\/\d+ .*"position":/;
 
+/** Whether any release of @odradek/streams has committed the offset. */
+export function isStreamsCommit({ metadata }: Pick<CommittedOffset, "metadata">): boolean {
+  return metadata.startsWith("odradek-streams/");
+}
+
 /** A repartitioning task cannot know that an earlier commit has replaced its last one. */
 export function hasRepartitions({ metadata }: Pick<CommittedOffset, "metadata">): boolean {
   return COMMIT.test(metadata) && metadata.includes('"sentTo":');

@@ -42,6 +42,28 @@ test("a stopped application is reset; a dry run or an error changes nothing", as
   assert.equal(await b.topics(), ["in", "out"]);
 });
 
+test("the state of @odradek/streams is deleted only with all inputs, or --allow-partial", async () => {
+  await using b = await ToolsBench.start();
+  await (await b.streamsApplication("app")).leave();
+  const commit = { partition: 0, offset: 0, metadata: "odradek-streams/1 {}" };
+  const commits = ["in", "out", "app-r-repartition"].map((topic) => ({ ...commit, topic }));
+  await b.admin.alterGroupOffsets("app", commits);
+  const before = [await b.offsets("app"), await b.topics()];
+  for (const [flags, problem] of [
+    ["", "input in is omitted, input out is omitted"],
+    [" --input-topics in", "input out is omitted"],
+    [" --input-topics in --dry-run", "input out is omitted"],
+    [" --input-topics in,out,typo --force", "topic typo does not exist"],
+  ]) {
+    const expected = new RegExp(`app: ${problem}\\. .*--input-topics in,out;.*exit 1`, "s");
+    assert.match(await b.run(RESET + flags), expected);
+  }
+  assert.match(await b.run(`${RESET} --input-topics in,out --dry-run`), /Done\.\n$/);
+  assert.equal([await b.offsets("app"), await b.topics()], before);
+  await b.run(`${RESET} --input-topics in --allow-partial`);
+  assert.equal(await b.topics(), ["in", "out"]);
+});
+
 test("--force removes members of classic and consumer groups, but not in a dry run", async () => {
   await using b = await ToolsBench.start();
   await new ConsumerMember(b.cluster, "app", "a").join("in");

@@ -17,6 +17,7 @@ export interface ApplicationFlags extends Pick<GroupsFlags, ResetForm | "dryRun"
   /** The deprecated name of --command-config. */
   readonly configFile?: string;
   readonly force?: boolean;
+  readonly allowPartial?: boolean;
 }
 
 export interface ApplicationContext extends GroupsContext {

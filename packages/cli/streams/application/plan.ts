@@ -3,6 +3,7 @@
 
 import { BrokerRefused, type DescribedMember, type Outcome, unwrap } from "@odradek/client";
 import type { TypedGroup } from "@odradek/operations/groups/kinds";
+import { isStreamsCommit } from "@odradek/operations/groups/streams_commits";
 import { Failure } from "../../failure.ts";
 import { planReset, resetTargetOf } from "../../groups/reset.ts";
 import { type Planned, readOffsets } from "../../groups/reset_file.ts";
@@ -29,7 +30,7 @@ export async function planApplicationReset(context: ApplicationContext): Promise
   const toEnd = { to: "latest", topics: scopesOf(intermediateTopics.filter(exists)) } as const;
   // The tool resets any named topic, whatever the protocol and the topology of the group.
   const group = { groupId: applicationId, type: "consumer" };
-  return {
+  const plan = {
     group,
     members,
     inputOffsets: await planInput(context, group, inputTopics.filter(exists)),
@@ -37,6 +38,36 @@ export async function planApplicationReset(context: ApplicationContext): Promise
     missingTopics: [...inputTopics, ...intermediateTopics].filter((topic) => !exists(topic)),
     internalTopics: await topicsToDelete(context, [...names]),
   };
+  if (plan.internalTopics.length > 0 && flags.allowPartial !== true) {
+    await requireAllInputs(context, plan, names);
+  }
+  return plan;
+}
+
+/** Throws Failure if an application of @odradek/streams could not rebuild the deleted state. */
+async function requireAllInputs(
+  { admin, flags }: ApplicationContext,
+  { missingTopics }: ApplicationReset,
+  existing: ReadonlySet<string>,
+): Promise<void> {
+  const { applicationId: id, inputTopics = [], intermediateTopics = [] } = flags;
+  const offsets = await admin.listGroupOffsets(id);
+  if (!offsets.some(isStreamsCommit)) return;
+  const read = offsets.filter((one) => one.offset > 0 || isStreamsCommit(one));
+  const inputs = [...new Set(read.map(({ topic }) => topic))]
+    .filter((topic) => existing.has(topic) && !hasInternalName(topic, id))
+    .filter((topic) => !intermediateTopics.includes(topic))
+    .sort();
+  const problems = [
+    ...missingTopics.map((topic) => `topic ${topic} does not exist`),
+    ...inputs.flatMap((topic) => (inputTopics.includes(topic) ? [] : `input ${topic} is omitted`)),
+  ];
+  if (problems.length === 0) return;
+  const remedy = inputs.length > 0 ? `Use --input-topics ${inputs.join(",")}` : "Correct the names";
+  throw new Failure(
+    `Cannot reset application ${id}: ${problems.join(", ")}. Nothing was changed. ` +
+      `${remedy}; --allow-partial deletes the state anyway`,
+  );
 }
 
 /** Throws Failure if the group has members that must not or cannot be removed. */
