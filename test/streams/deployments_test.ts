@@ -63,6 +63,56 @@ test("a canary that adds a store is rolled back, and deployed again", () =>
     assert.equal(await countsOf(f, again), { a: 3, d: 3 });
   }));
 
+/** Leaves three records in the repartition of a canary. */
+async function failCanary(f: StreamsFixture): Promise<void> {
+  await f.prepare([A, D]);
+  await f.write([A, A, D]);
+  const topology = rerouted({}, async () => {
+    await f.scenario.sleep(1000);
+    throw new Error("bug");
+  });
+  const { ended, instance } = f.start({
+    topology,
+    run: { concurrency: 4, retry: { maxAttempts: 2 } },
+  });
+  assert.match(`${await ended}`, "bug");
+  assert.equal([instance.health, instance.tasks], ["ended", []]);
+}
+
+test("a repartition can be removed only after it is drained", () =>
+  run(async (f) => {
+    await failCanary(f);
+    const removing = counting({ removed: ["again"] });
+    const otherInput = topology("app").on(OUTPUT, {}, ignore);
+    for (const topology of [counting(), removing, otherInput]) {
+      assert.match(`${await f.start({ topology }).ended}`, /3 unprocessed records.*drain it/);
+    }
+    const drain = async (counts: Record<string, number>): Promise<void> => {
+      const fixed = await f.running({ topology: rerouted() });
+      assert.equal(await countsOf(f, fixed), counts);
+      await fixed.kafka.close();
+      await f.write([A]);
+    };
+    await drain({ a: 3, d: 2 });
+    const older = await f.running();
+    assert.equal(await countsOf(f, older), { a: 4, d: 2 });
+    assert.match(`${older.warned("ODRADEK_STATE_MISMATCH")}`, /has no unprocessed records$/);
+    await older.kafka.close();
+    await drain({ a: 4, d: 2 });
+    const last = await f.running({ topology: removing });
+    assert.equal([await countsOf(f, last), last.warnings], [{ a: 5, d: 2 }, []]);
+  }));
+
+test("acceptStateUntil abandons the records of a repartition, and is needed only once", () =>
+  run(async (f) => {
+    await failCanary(f);
+    const accepting = await f.running({ acceptStateUntil: "9999-01-01T00:00Z" });
+    assert.match(`${accepting.warned("ODRADEK_STATE_MISMATCH")}`, "3 unprocessed records");
+    await accepting.kafka.close();
+    const next = await f.running();
+    assert.equal([await countsOf(f, next), next.warnings], [{ a: 1, d: 1 }, []]);
+  }));
+
 test("new partitions of a stateless input are read completely, without a restore", () =>
   run(async (f) => {
     const options = { topology: rerouted(), reset: "latest" } as const;

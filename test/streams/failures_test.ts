@@ -122,6 +122,27 @@ test("a record whose handler, output or state fails leaves no trace", () =>
     assert.equal(await f.output(4, "dead"), ["handler", "output", "route", "state"]);
   }));
 
+for (const order of ["partition", "key"] as const) {
+  test(`one hung handler is reported at timeoutMs, in ${order} order`, () =>
+    run(async (f) => {
+      const lookup = Promise.withResolvers<void>();
+      const { instance } = await f.running({
+        topology: topology("app").on(INPUT, {}, async ({ key }) => {
+          if (key === A) await lookup.promise;
+        }),
+        run: { order, concurrency: 100, timeoutMs: 10_000 },
+      });
+      await f.write([A, D, { key: "other", value: "", partition: 0 }]);
+      await f.scenario.sleep(9000);
+      assert.is(instance.health, "reading");
+      await f.write([D]);
+      await f.scenario.sleep(2000);
+      assert.is(instance.health, "stuck");
+      lookup.resolve();
+      await f.scenario.until(async () => instance.health === "reading");
+    }));
+}
+
 test("a rejected output is found while another task stays busy", () =>
   run(async (f) => {
     const busy = topology("app").on(INPUT, {}, async ({ key, offset }, { send }) => {

@@ -27,7 +27,7 @@ export interface TopologyOptions {
    * but windows and joins then lose records of a backlog. Default: true.
    */
   readonly alignInputs?: boolean;
-  /** The state and repartitions of other versions that this one abandons, by name. */
+  /** The state and drained repartitions of other versions that this one abandons, by name. */
   readonly removed?: readonly string[];
   /**
    * How producers place the keys of an input, by its name. Queries use it, and so do the
@@ -161,7 +161,11 @@ export class ExecutionPlan {
   }
 
   nameOf(topic: AnyTopic): string {
-    return isRepartition(topic) ? `${this.id}-${topic.name}-repartition` : topic.name;
+    return isRepartition(topic) ? this.repartitionTopicOf(topic.name) : topic.name;
+  }
+
+  repartitionTopicOf(name: string): string {
+    return `${this.id}-${name}-repartition`;
   }
 
   changelogOf({ name }: Pick<Operator, "name">): string {

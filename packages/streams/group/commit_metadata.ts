@@ -148,13 +148,13 @@ export function checkCommitMetadata(
 
 /** State that is only missing is that of a canary. Beside new state, it was probably renamed. */
 function checkNames(plan: ExecutionPlan, commit: CommitMetadata, hasNewState: boolean): void {
-  const { stores, repartitions } = commit;
   const kinds = new Map(plan.operators.map(({ name, kind }) => [name, kind]));
-  const missing = new Set([
-    ...stores.flatMap(([name, , end]) => (hasNewState && end > 0 && !kinds.has(name) ? name : [])),
-    ...repartitions.filter((name) => !plan.repartitions.some(({ topic }) => topic.name === name)),
-  ]).difference(new Set(plan.options.removed));
-  if (missing.size > 0) throw new Fault("configuration", missingStateText(plan, [...missing]));
+  const missing = new Set(
+    commit.stores.flatMap(([name, , end]) => (end > 0 && !kinds.has(name) ? name : [])),
+  ).difference(new Set(plan.options.removed));
+  if (hasNewState && missing.size > 0) {
+    throw new Fault("configuration", missingStateText(plan, [...missing]));
+  }
   for (const [name, kind] of writtenStores([commit])) {
     if ((kinds.get(name) ?? kind) === kind) continue;
     const what = `State "${name}" was a ${kind}, and is now a ${kinds.get(name)}`;

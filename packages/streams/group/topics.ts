@@ -205,7 +205,7 @@ async function checkPlacement(
 }
 
 /** Never creates a topic. Retries briefly while one of `expected` is missing. */
-async function findTopics(
+export async function findTopics(
   { cluster, signal }: TopicContext,
   names: readonly string[],
   expected = names,

@@ -16,6 +16,7 @@ import type { InputQueue } from "./input_queue.ts";
 import { KeySampler } from "./keys.ts";
 import { LocalState } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
+import { checkRemovedRepartitions } from "./removed_repartitions.ts";
 import { restoreTask } from "./restore.ts";
 import { StepScheduler } from "./scheduler.ts";
 import { type StreamTaskStatus, totalLag } from "./status.ts";
@@ -35,6 +36,8 @@ export class AssignedTasks {
   readonly #serializer: OutputSerializer;
   readonly #restoring = new Map<TaskSpec, AbortController>();
   readonly #inputs = new Map<string, InputQueue>();
+  /** Tasks that start together share this check. */
+  #removalCheck: Promise<void> | undefined;
 
   constructor(
     context: InstanceContext & { readonly coordinator: Coordinator },
@@ -175,6 +178,11 @@ export class AssignedTasks {
   async #activate(spec: TaskSpec, signal: AbortSignal): Promise<void> {
     const { reader, fetcher, scheduler } = this;
     const context = { ...this.#context, spec, stores: this.state.open(spec) };
+    this.#removalCheck ??= checkRemovedRepartitions(this.#context)
+      .catch((error: unknown) => (context.signal.aborted ? undefined : context.failed(error)))
+      .finally(() => (this.#removalCheck = undefined));
+    await this.#removalCheck;
+    if (signal.aborted || context.signal.aborted) return;
     const { offsets, history, repairs, mustCommit } = await restoreTask({
       ...context,
       reader,

@@ -72,7 +72,7 @@ export async function restoreTask(context: RestoreContext): Promise<RestoredTask
     signal.throwIfAborted();
     if (isCurrent && (unrepaired.length === 0 || isReread)) {
       checkPositions(context, offsets, hasState);
-      return conclude(context, offsets, repairs);
+      return await conclude(context, offsets, repairs);
     }
     for (const local of stores) reader.follow(local);
     if (!isCurrent) continue;
@@ -143,11 +143,11 @@ async function needsOffsets(
   return false;
 }
 
-function conclude(
+async function conclude(
   context: RestoreContext,
   offsets: readonly CommittedOffset[],
   repairs: RestoredTask["repairs"],
-): RestoredTask {
+): Promise<RestoredTask> {
   const { plan, layout, spec, stores } = context;
   const cause = "as after a restore or failover";
   const isRepaired = repairs.values().every((writes) => writes !== undefined);
@@ -167,8 +167,9 @@ function conclude(
   if (missing.length > 0) reportMismatch(context, "other_version", missingStateText(plan, missing));
   const committed = latestOf(commits.flatMap((commit) => commit.stores));
   const added = stores.filter(({ operator }) => !committed.has(operator.name));
-  for (const { store, topic, partition } of commits.length > 0 ? added : []) {
-    if (store.checkpoint.checksum === 0) continue;
+  for (const local of commits.length > 0 ? added : []) {
+    const { store, topic, partition } = local;
+    if (store.checkpoint.checksum === 0 || (await isInherited(context, local))) continue;
     const what = `${topic}-${partition} lacks the records that a version without it has processed`;
     reportMismatch(context, "other_version", `${what}. To start empty, give the state a new name`);
   }
@@ -176,14 +177,19 @@ function conclude(
     const { position, origin } = commitOf(offset) ?? {};
     return position !== offset.offset || origin !== layout.topics.get(offset.topic)?.origin;
   });
-  const hasOtherStores = added.length > 0 || committed.size !== stores.length;
+  const hasInherited = stores.some(({ operator, store: { checkpoint } }) => {
+    return (committed.get(operator.name)?.[3] ?? checkpoint.checksum) !== checkpoint.checksum;
+  });
+  const hasOtherStores = added.length > 0 || committed.size !== stores.length || hasInherited;
+  const repartitions = plan.repartitions.map(({ topic }) => topic.name);
+  const hasOtherRoutes = commits.some((one) => !isDeepStrictEqual(one.repartitions, repartitions));
   const start = { offset: 0, leaderEpoch: -1, metadata: "" };
   const isNew = spec.isAdded && offsets.length === 0;
   return {
     offsets: isNew ? spec.inputs.map((input) => ({ ...input, ...start })) : offsets,
     history,
     repairs,
-    mustCommit: isNew || isOutdated || hasOtherStores || repairs.size > 0,
+    mustCommit: isNew || isOutdated || hasOtherStores || hasOtherRoutes || repairs.size > 0,
   };
 }
 
