@@ -42,7 +42,7 @@ test("a stopped application is reset; a dry run or an error changes nothing", as
   assert.equal(await b.topics(), ["in", "out"]);
 });
 
-test("the state of @odradek/streams is deleted only with all inputs, or --allow-partial", async () => {
+test("a reset of @odradek/streams needs all inputs, or --allow-partial", async () => {
   await using b = await ToolsBench.start();
   await (await b.streamsApplication("app")).leave();
   const commit = { partition: 0, offset: 0, metadata: "odradek-streams/1 {}" };
