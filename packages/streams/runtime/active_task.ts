@@ -116,7 +116,7 @@ export class ActiveTask {
   }
 
   get timeStatus(): Pick<StreamTaskStatus, "streamTime" | "heldBy"> {
-    const streamTime = this.spec.definition.isTimed ? this.engine.clock.time : -1;
+    const { streamTime } = this.time;
     const heldBy = this.time.hold?.heldBy;
     return { ...(streamTime >= 0 && { streamTime }), ...(heldBy !== undefined && { heldBy }) };
   }
@@ -270,7 +270,7 @@ export class ActiveTask {
       this.time.processed(source, time);
       effects.recordCount++;
       this.recordCount++;
-    }
+    } else if (source.operator.clock !== "wall") this.time.expiredCount++;
     effects.stepCount++;
     effects.last = work;
     return bytes;

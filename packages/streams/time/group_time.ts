@@ -11,6 +11,9 @@ import { timeOf } from "../group/commit_metadata.ts";
 import type { TaskSpec } from "../group/topics.ts";
 import { NEVER } from "../storage/row.ts";
 
+/** The lead over the slowest task is measured in this many parts. */
+export const LEAD_PARTS = 8;
+
 /** What a task commits with the offset of each input. `TaskClock` describes the times. */
 export interface CommittedTime {
   /** `InputQueue.time`. */
@@ -20,6 +23,13 @@ export interface CommittedTime {
   readonly seen: number;
   readonly target: number;
   readonly completed?: number | undefined;
+  /** `TaskTime.streamTime`. */
+  readonly stream?: number | undefined;
+  /** `TaskTime.expiredCount`, which shows progress while the offsets do not move. */
+  readonly expired?: number | undefined;
+  /** A timestamp for each part of the lead, and the number of records since the last one. */
+  readonly lead?: readonly number[] | undefined;
+  readonly unsampled?: number | undefined;
   /** The earliest results of the operators that a repartition names in `from`. */
   readonly results?: Readonly<Record<string, number>> | undefined;
 }
@@ -96,13 +106,24 @@ class TimeFrontier {
   }
 }
 
+interface InputCursor extends WorkCursor {
+  readonly isExternal: boolean;
+  /** Whether a fetched record waits for its turn. */
+  readonly hasHead: boolean;
+}
+
 interface TaskReport {
   readonly id: string;
   readonly time: CommittedTime | undefined;
-  readonly inputs: readonly (WorkCursor & { readonly isExternal: boolean })[];
+  /** Whether its external inputs may be waiting for other tasks. */
+  readonly mayWait: boolean;
+  readonly inputs: readonly InputCursor[];
 }
 
 export class GroupTime {
+  /** The values of `heldBy` that have made progress between the last two updates. */
+  progressing: ReadonlySet<string> = new Set();
+  #counts = new Map<string, number>();
   readonly #plan: ExecutionPlan;
   readonly #frontiers = new Map<string, TimeFrontier>();
   readonly #moves = new Map<string, { position: number; atMs: number }>();
@@ -161,7 +182,33 @@ export class GroupTime {
         reports.map((report) => callbacksOf(report, own)),
       );
     }
+    this.progressing = this.#findProgress(allReports);
     return bounds;
+  }
+
+  /**
+   * Work also progresses if the work before it does. For a task that waits for others, any
+   * progress in the group counts, because that task itself reports a stall of its exact cause.
+   */
+  #findProgress(reports: readonly TaskReport[]): Set<string> {
+    const before = this.#counts;
+    const counts = (this.#counts = new Map<string, number>());
+    for (const { id, time, inputs } of reports) {
+      counts.set(callbacksName(id), time?.expired ?? 0);
+      for (const { name, position } of inputs) counts.set(name, position);
+    }
+    const moved = (name: string): boolean => (counts.get(name) ?? 0) > (before.get(name) ?? NEVER);
+    const groupMoved = counts.keys().some(moved);
+    const names = new Set<string>();
+    for (const { id, mayWait, inputs } of reports) {
+      const taskMoved = moved(callbacksName(id)) || inputs.some(({ name }) => moved(name));
+      if (taskMoved) names.add(callbacksName(id));
+      for (const { name, goal, hasHead, isExternal } of inputs) {
+        const queueMoved = hasHead && (mayWait && isExternal ? groupMoved : taskMoved);
+        if (goal < NEVER && (moved(name) || queueMoved)) names.add(name);
+      }
+    }
+    return names;
   }
 
   #stalled(cursors: readonly WorkCursor[], nowMs: number): WorkCursor | undefined {
@@ -197,9 +244,11 @@ export class GroupTime {
         time: Math.max(processed, Math.min(head, seen)),
         head,
         isExternal,
+        hasHead: (own?.head ?? -1) >= 0,
       };
     });
-    return { id: spec.id, time, inputs };
+    const mayWait = spec.definition.isDownstream || (time?.lead?.length ?? 0) >= LEAD_PARTS;
+    return { id: spec.id, time, mayWait, inputs };
   }
 }
 
@@ -227,5 +276,9 @@ function beforeResults(
 function callbacksOf({ id, time }: TaskReport, { limit, seen }: SubtopologyBounds): WorkCursor {
   const goal = Math.min(Math.max(time?.target ?? -1, seen), limit.time);
   const position = time?.completed ?? goal;
-  return { name: `callbacks of ${id}`, position, goal, time: position };
+  return { name: callbacksName(id), position, goal, time: position };
+}
+
+function callbacksName(taskId: string): string {
+  return `callbacks of ${taskId}`;
 }

@@ -13,7 +13,12 @@ import type { TaskSpec } from "../group/topics.ts";
 import type { InputQueue } from "../runtime/input_queue.ts";
 import type { InstanceContext } from "../runtime/options.ts";
 import { NEVER } from "../storage/row.ts";
-import type { CommittedTime, SubtopologyBounds, TimeBound } from "./group_time.ts";
+import {
+  type CommittedTime,
+  LEAD_PARTS,
+  type SubtopologyBounds,
+  type TimeBound,
+} from "./group_time.ts";
 
 /** The result of one poll. */
 export interface TimeBarrier extends SubtopologyBounds {
@@ -31,13 +36,13 @@ interface TimedTask {
 }
 
 const BARRIERS_MAX = 64;
-/** The lead over the slowest task is measured in this many parts. */
-const LEAD_PARTS = 8;
 const UNKNOWN: TimeBound = { time: -1, heldBy: "the group's offsets" };
 
 export class TaskTime {
   /** What keeps the task from reading or from closing windows, as of the last `review`. */
-  hold: (TimeBound & { readonly sinceMs: number }) | undefined;
+  hold: (TimeBound & { sinceMs: number }) | undefined;
+  /** The rows that stream time has expired. Wall timers do not count: they fire during a stall. */
+  expiredCount = 0;
   /** False until it has read the records that waited at its start, which may cancel timers. */
   firesWallTimers: boolean;
   /** Whether its external inputs can open windows after a repartition. */
@@ -56,6 +61,7 @@ export class TaskTime {
   /** The timestamps of sampled records that the slowest task has not reached. */
   #lead: number[] = [];
   #unsampledCount = 0;
+  #committedTime = -1;
   #latest: TimeBarrier | undefined;
   #blocker: TimeBound | undefined;
   #quiet = { mark: "", sinceMs: 0, advancedToMs: 0 };
@@ -77,6 +83,12 @@ export class TaskTime {
       this.#isAligned || this.#confirmsEnds || (definition.isTimed && idleMs !== undefined);
   }
 
+  /** For reports, or -1. After a restart, the clock itself has no time until a barrier passes. */
+  get streamTime(): number {
+    const { isTimed } = this.#task.spec.definition;
+    return isTimed ? Math.max(this.#clock.time, this.#committedTime) : -1;
+  }
+
   resume(offsets: readonly CommittedOffset[]): void {
     const { wall, inputs, spec } = this.#task;
     for (const { name } of this.#clock.rewind(wall.horizon, wall.now())) {
@@ -92,6 +104,12 @@ export class TaskTime {
       last = committed;
     }
     this.#clock.resume(last);
+    // Without a commit, the target is the time of the stores.
+    this.#committedTime = last === undefined ? this.#clock.target : (last.stream ?? -1);
+    if (this.#isAligned) {
+      this.#lead = [...(last?.lead ?? [])];
+      this.#unsampledCount = last?.unsampled ?? 0;
+    }
     this.#limitClock();
   }
 
@@ -111,6 +129,10 @@ export class TaskTime {
       target,
       completed,
       results,
+      stream: this.streamTime >= 0 ? this.streamTime : undefined,
+      expired: this.expiredCount || undefined,
+      lead: this.#lead.length > 0 ? this.#lead.slice(-LEAD_PARTS) : undefined,
+      unsampled: this.#unsampledCount || undefined,
     }));
   }
 
@@ -177,19 +199,32 @@ export class TaskTime {
   review(nowMs: number): void {
     const { time, target, isAwaited } = this.#clock;
     const isBehind = time < target && isAwaited;
-    const unread = this.#task.inputs.find((one) => this.#passed.get(one) !== this.#latest);
     const bound = (isBehind ? this.#latest?.limit : this.#latest?.upstream) ?? UNKNOWN;
     let cause = this.#blocker;
     if (isBehind || !this.firesWallTimers)
-      cause = bound.heldBy ? bound : ((unread && heldBy(unread)) ?? UNKNOWN);
+      cause = this.#unreadInput(isBehind) ?? (bound.heldBy ? bound : UNKNOWN);
     // Idle time and wall timers wait for the upstream tasks.
     const mayIdle = isAwaited && this.#context.plan.options.idleMs !== undefined;
     if (mayIdle && bound.heldBy) cause ??= bound;
-    const progress = isBehind ? time : this.#task.recordCount + (cause === bound ? bound.time : 0);
+    // Records of other writers do not show that the cause of a late clock makes progress.
+    const position = isBehind ? time : this.#task.recordCount + (cause === bound ? bound.time : 0);
+    const progress = position + this.expiredCount;
     const { hold } = this;
     const sinceMs =
       hold?.time === progress && hold.isWindow === cause?.isWindow ? hold.sinceMs : nowMs;
     this.hold = cause && { ...cause, time: progress, sinceMs };
+  }
+
+  /** The input that keeps the latest barrier from advancing the clock, or starting wall timers. */
+  #unreadInput(isBehind: boolean): TimeBound | undefined {
+    const releases = (barrier: TimeBarrier | undefined): boolean =>
+      barrier !== undefined &&
+      (isBehind ? barrier.limit.time > this.#clock.time : barrier.upstream.time >= this.#startMs);
+    if (!releases(this.#latest)) return undefined;
+    const unread = this.#task.inputs.find(
+      (one) => !(isBehind && one.isExternal) && !releases(this.#passed.get(one)),
+    );
+    return unread && heldBy(unread);
   }
 
   /** A repartition's record never waits, so the earlier records that it may look up cannot. */

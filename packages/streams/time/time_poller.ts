@@ -33,7 +33,7 @@ export class TimePoller {
     this.#group = new GroupTime(context.plan);
   }
 
-  /** A task that has made no progress for long, because of an input or another task. */
+  /** A task that is held by an input or another task that has made no progress for long. */
   get waitingTask(): ActiveTask | undefined {
     return this.#scheduler.tasks.find(
       (task) => !task.time.hold?.isWindow && this.#heldMs(task) >= LONG_HOLD_MS,
@@ -92,9 +92,11 @@ export class TimePoller {
       Array.from(positions.committed.values(), ({ offset }) => offset),
     );
     const bounds = this.#group.update(aligned, positions, nowMs);
+    const { progressing } = this.#group;
     for (const { time, spec, phase } of tasks) {
       const own = bounds.get(spec.definition) ?? unbounded(nowMs);
       if (phase === "running") time.accept({ ...own, earlierEnds }, positions.ends);
+      if (time.hold?.heldBy && progressing.has(time.hold.heldBy)) time.hold.sinceMs = tickMs;
     }
     this.#scheduler.wake();
   }
