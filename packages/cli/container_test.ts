@@ -128,6 +128,31 @@ test("startInContainer creates a cluster in the volume that the user mounted", (
   }
 });
 
+function mounted(path: string): Texts {
+  return { "/proc/self/mountinfo": `2 1 0:1 /volumes/kafka/_data ${path} rw - ext4\n` };
+}
+
+test("startInContainer finds the node's data in a volume with a mistyped path", () => {
+  for (const [path, dir] of [
+    ["/bitnam", "/bitnam/kafka/data"],
+    ["/bitnami/kafka", "/bitnami/kafka/kafka/data"],
+    ["/var/lib/kafka", "/var/lib/kafka"],
+  ] as const) {
+    const files = { ...mounted(path), [`${dir}/meta.properties`]: "node.id=1\n" };
+    assert.throws(() => plan(NODE, files), new RegExp(`while ${dir} has a cluster`));
+    plan({ ...NODE, KAFKA_NODE_ID: "2" }, files);
+    plan({ ...NODE, ODRADEK_IGNORE_DATA_DIRS: `~${dir}` }, files);
+    plan({ ...NODE, KAFKA_LOG_DIRS: `~${dir}` }, files);
+  }
+});
+
+test("startInContainer warns of a data volume that does not get the records", () => {
+  const notes = (path: string, more = {}) => plan({ ...NODE, ...more }, mounted(path)).notes.join();
+  assert.match(notes(OWN, { KAFKA_LOG_DIRS: "~/tmp/logs" }), "mount the volume at /tmp/logs");
+  assert.match(notes("/var/lib/kafka"), `mount the volume at ${OWN}`);
+  for (const path of [OWN, "/bitnami", "/etc/secrets"]) assert.not.match(notes(path), "Warning");
+});
+
 test("startInContainer requires client certificates where Bitnami does", () => {
   const truststore = `${CONFIG}/certs/kafka.truststore.jks`;
   const values = (more?: Texts) => plan(bitnami("SSL", more), { [truststore]: "" }).values;

@@ -4,6 +4,7 @@
 import { accessSync, constants, existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { DATA_DIRS, OWN_DATA_DIR } from "./images.mjs";
+import { logDirsIn } from "./misplaced.mjs";
 
 const IGNORED = "ODRADEK_IGNORE_DATA_DIRS";
 const META_FILE = "meta.properties";
@@ -29,7 +30,7 @@ export function defaultDataDir(container, metadataDir) {
     );
   }
   const volumes = volumesOf(container.root);
-  const mounted = known.filter((dir) => volumes.some((path) => `${dir}/`.startsWith(`${path}/`)));
+  const mounted = known.filter((dir) => volumes.some((path) => isWithin(dir, path)));
   return used[0] ?? (mounted.includes(own) ? own : (mounted[0] ?? own));
 }
 
@@ -38,10 +39,13 @@ export function defaultDataDir(container, metadataDir) {
  * permission for none of them. The node itself handles the failure of only some.
  * @param {string[]} dirs
  * @param {Container} container
+ * @param {string} nodeId
  */
-export function checkDataDirs(dirs, container) {
+export function checkDataDirs(dirs, container, nodeId) {
   const fresh = dirs.find((dir) => !mayHaveCluster(dir));
-  const unused = knownDirs(container).find(
+  const volumes = dirs.some(mayHaveCluster) ? [] : volumesOf(container.root);
+  const misplaced = volumes.flatMap((volume) => logDirsIn(volume, nodeId));
+  const unused = knownDirs(container, misplaced).find(
     (known) => mayHaveCluster(known) && !dirs.some((dir) => isSame(dir, known)),
   );
   if (fresh !== undefined && unused !== undefined) {
@@ -60,15 +64,41 @@ export function checkDataDirs(dirs, container) {
   );
 }
 
+/**
+ * Warnings for a volume that is meant for the data, but does not get it.
+ * @param {string[]} dirs @param {string} root
+ */
+export function unusedVolumeNotes(dirs, root) {
+  const volumes = volumesOf(root);
+  const own = join(root, OWN_DATA_DIR);
+  // The image's anonymous volume covers this part of a volume that is mounted above it.
+  const holdsData = (/** @type {string} */ path) =>
+    dirs.some((dir) => isWithin(dir, path) && (!isWithin(dir, own) || isWithin(path, own)));
+  if (volumes.some(holdsData)) return [];
+  return volumes
+    .filter((path) => DATA_DIRS.some((dir) => isWithin(join(root, dir), path)))
+    .map(
+      (path) =>
+        `Warning: the records are not stored in the volume at ${path}, so a new container ` +
+        `starts empty; mount the volume at ${dirs[0]}`,
+    );
+}
+
+/** @param {string} path @param {string} folder */
+function isWithin(path, folder) {
+  return `${path}/`.startsWith(`${folder}/`);
+}
+
 /** @param {string} dir */
 export function isFormatted(dir) {
   return existsSync(join(dir, META_FILE));
 }
 
-/** @param {Container} container */
-function knownDirs({ root, env }) {
+/** @param {Container} container @param {string[]} others */
+function knownDirs({ root, env }, others = []) {
   const ignored = (env[IGNORED] ?? "").split(",").map((dir) => resolve(dir.trim()));
-  return DATA_DIRS.map((dir) => join(root, dir)).filter((dir) => !ignored.includes(dir));
+  const all = [...DATA_DIRS.map((dir) => join(root, dir)), ...others];
+  return all.filter((dir) => !ignored.includes(dir));
 }
 
 /**
@@ -125,7 +155,8 @@ function volumesOf(root) {
   return lines.flatMap((line) => {
     const [, , , source = "", path = "/", options = ""] = line.split(" ");
     const isAnonymous = path === OWN_DATA_DIR && /\/[0-9a-f]{64}(\/_data)?$/.test(source);
-    const isChosen = options.startsWith("rw") && !isAnonymous && path !== "/" && path !== "/tmp";
+    const isSystem = /^\/(|tmp|(proc|sys|dev)(\/.*)?)$/.test(path);
+    const isChosen = options.startsWith("rw") && !isAnonymous && !isSystem;
     return isChosen ? [join(root, path)] : [];
   });
 }
