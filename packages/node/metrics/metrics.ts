@@ -52,7 +52,8 @@ export class MetricsText {
       const { name, rows, series } = family;
       const samples = sampleLines(family);
       const hasSeries = series !== undefined && series().next().done !== true;
-      if (!hasSeries && samples.length + (rows?.labels.length ?? 0) === 0) continue;
+      // A family whose values are unknown is still declared, for tools that list metric names.
+      if (!hasSeries && family.samples.length + (rows?.labels.length ?? 0) === 0) continue;
       const header = this.#headers.get(name) ?? (await headerOf(family));
       this.#headers.set(name, header);
       parts.push(Buffer.from(`${parts.length > 0 ? "\n" : ""}${header}\n${samples}`));

@@ -26,6 +26,11 @@ test("MetricsText.of separates families, and leaves out those without series", a
   );
 });
 
+test("MetricsText.of declares a family whose value is unknown, without a series", async () => {
+  const parts = await new MetricsText().of([gauge("a", "One.", Number.NaN)]);
+  assert.is(textOf(parts), "# HELP a One.\n# TYPE a gauge\n");
+});
+
 test("MetricsText.of makes anew what has changed, and only that", async () => {
   const making = new MetricsText();
   const values = Array.from({ length: PARTITIONS }, (_, i) => i);
