@@ -37,7 +37,7 @@ const LATE = [
   /http_responses/,
   /schema_registry/,
   /gc_duration/,
-  /append_records_rate/,
+  /append_records_rate \d/,
   /log_size/,
 ];
 

@@ -54,8 +54,7 @@ export const DIFFERENCES: readonly Difference[] = [
     subject: "`kafka_consumergroup_lag_sum`",
     series: /lag_sum.*topic=lonely/,
     holds: (ours, kafka) => ours === undefined && kafka === 0,
-    reason:
-      "It omits partitions whose lag is unknown, and is absent if all are. kafka_exporter then reports 0.",
+    reason: "It sums the known lags. If there are none, it is absent; kafka_exporter reports 0.",
   },
   {
     subject: "`totalfetchrequests`",
