@@ -1,6 +1,6 @@
 // ListOffsets: offsets by time, and the ends of logs.
 
-import { safeInteger } from "@odradek/base";
+import { int64Of, safeInteger } from "@odradek/base";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -38,14 +38,21 @@ async function handleListOffsets(
 ): Promise<ListOffsetsResponse> {
   const { partitions, hooks } = services;
   const byName = distinctPartitions(request);
-  const items = [...byName.values()].flat();
+  const items: RequestedPartition[] = [];
+  for (const own of byName.values()) for (const item of own) items.push(item);
   const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   // A follower that may fetch all records may also ask where they begin and end.
   const isFollower = request.replicaId >= 0 && hooks.allows(context, "ClusterAction", CLUSTER);
   const operation = isFollower ? PREAUTHORIZED : "Describe";
+  // The partitions of a topic are adjacent, so it is resolved and authorized once.
+  let lastName: string | undefined;
+  let resolved: ReturnType<typeof resolveTopic>;
   const outcomes = await callPartitions(services.clock, items, {
+    isDistinct: true,
     resolve: (item) => {
-      const resolved = resolveTopic(services, context, { operation, name: item.name });
+      const { name } = item;
+      if (name !== lastName) resolved = resolveTopic(services, context, { operation, name });
+      lastName = name;
       if (resolved === "TOPIC_AUTHORIZATION_FAILED") return resolved;
       if (item.isRepeated) return "INVALID_REQUEST";
       const topic = withPartition(resolved, item.partitionIndex);
@@ -112,9 +119,9 @@ function partitionAnswer(
   return {
     partitionIndex,
     errorCode: errors.NONE.code,
-    timestamp: BigInt(timestamp),
-    offset: BigInt(offset),
-    ...(version >= EPOCH_SINCE ? { leaderEpoch } : {}),
+    timestamp: timestamp === -1 ? undefined : BigInt(timestamp),
+    offset: int64Of(offset),
+    leaderEpoch: version >= EPOCH_SINCE ? leaderEpoch : undefined,
   };
 }
 

@@ -3,7 +3,7 @@
 
 import type { Clock, PartitionRef } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
-import { attempt, type CallOutcome, isRefused, type Refused } from "../calls/refused.ts";
+import { type CallOutcome, type Refused, refusedBy } from "../calls/refused.ts";
 import type { MaybePromise, Outcomes } from "../partitions/service.ts";
 import { nextTurn, RepeatLimit, SLICE_ENTRIES } from "../calls/long_lists.ts";
 
@@ -11,6 +11,8 @@ export interface PartitionCalls<Item, Call, Result extends object> {
   /** Returns the call for an item, or its error. It may also throw Refusal. */
   readonly resolve: (item: Item) => Call | ErrorName;
   readonly perform: (calls: readonly Call[]) => MaybePromise<Outcomes<Result>>;
+  /** Whether the caller has already removed repeated partitions. */
+  readonly isDistinct?: boolean;
 }
 
 /**
@@ -20,21 +22,24 @@ export interface PartitionCalls<Item, Call, Result extends object> {
 export async function callPartitions<Item, Call extends PartitionRef, Result extends object>(
   clock: Clock,
   items: readonly Item[],
-  { resolve, perform }: PartitionCalls<Item, Call, Result>,
+  { resolve, perform, isDistinct = false }: PartitionCalls<Item, Call, Result>,
 ): Promise<CallOutcome<Result>[]> {
   const repeats = new RepeatLimit();
   const calls: Call[] = [];
   const failures: (Refused | undefined)[] = [];
   for (const item of items) {
-    const call: CallOutcome<Call> = attempt((): CallOutcome<Call> => {
+    let call: Call | undefined;
+    try {
       const resolved = resolve(item);
-      return typeof resolved === "string" ? { refused: resolved } : resolved;
-    });
-    if (!isRefused(call)) {
-      repeats.add(call.topicId, call.partition);
+      if (typeof resolved !== "string") call = resolved;
+      failures.push(typeof resolved === "string" ? { refused: resolved } : undefined);
+    } catch (error) {
+      failures.push(refusedBy(error));
+    }
+    if (call !== undefined) {
+      if (!isDistinct) repeats.add(call.topicId, call.partition);
       calls.push(call);
     }
-    failures.push(isRefused(call) ? call : undefined);
     if (failures.length % SLICE_ENTRIES === 0) await nextTurn(clock);
   }
   // A slice does not wait for the one before it, so that all share the request's timeout.
@@ -46,7 +51,9 @@ export async function callPartitions<Item, Call extends PartitionRef, Result ext
     slice.catch(() => undefined);
     slices.push(slice);
   }
-  const results = (await Promise.all(slices)).flat();
+  // `flat` would copy the elements one by one, in V8's runtime.
+  const results = ([] as CallOutcome<Result>[]).concat(...(await Promise.all(slices)));
+  if (calls.length === items.length) return results;
   let next = 0;
   return failures.map((failure) => failure ?? (results[next++] as CallOutcome<Result>));
 }

@@ -161,15 +161,19 @@ export class OwnPartitions implements PartitionService {
   }
 
   async offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>> {
-    return await Promise.all(calls.map((call) => this.#offset(call)));
+    const outcomes = calls.map((call) => this.#offset(call));
+    const hasSearches = outcomes.some((outcome) => outcome instanceof Promise);
+    return hasSearches ? await Promise.all(outcomes) : (outcomes as Outcomes<OffsetAtTime>);
   }
 
   /** `PartitionAccess.answer` would keep the partition here while a search waits for the store. */
-  async #offset(call: OffsetCall): Promise<CallOutcome<OffsetAtTime>> {
+  #offset(call: OffsetCall): MaybePromise<CallOutcome<OffsetAtTime>> {
     let partition: Replica | undefined;
     try {
       partition = this.#access.find(call);
-      return await offsetFor(partition, call, this.#partitions.reader.search);
+      const found = offsetFor(partition, call, this.#partitions.reader.search);
+      if (!(found instanceof Promise)) return found;
+      return found.catch((error: unknown) => this.#access.refused(partition as Replica, error));
     } catch (error) {
       return partition === undefined ? refusedBy(error) : this.#access.refused(partition, error);
     }

@@ -112,7 +112,7 @@ test("Partition.isHighWatermarkKnown only when all of the epochs before is commi
   assert.not.ok(partition.isHighWatermarkKnown);
   const asked = async (version: number): Promise<unknown> =>
     await world.settle(
-      offsetFor(partition, { ...question, version }).catch((error) => error.error),
+      (async () => offsetFor(partition, { ...question, version }))().catch((error) => error.error),
     );
   assert.is(await asked(5), "OFFSET_NOT_AVAILABLE");
   const fetchNow = (id: number): void =>

@@ -62,12 +62,15 @@ export interface OffsetAtTime {
 
 const NONE: OffsetAtTime = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
-/** Refuses with UNSUPPORTED_VERSION and the errors of leadership. */
-export async function offsetFor(
+/**
+ * Returns a promise only if it has to search the log. Throws Refusal with UNSUPPORTED_VERSION or an
+ * error of leadership.
+ */
+export function offsetFor(
   partition: Replica,
   question: OffsetQuestion,
   search = searchLocally,
-): Promise<OffsetAtTime> {
+): OffsetAtTime | Promise<OffsetAtTime> {
   const { timestamp, version, replicaId, timeoutMs } = question;
   const since = timestamp < 0 ? SINCE.get(timestamp) : 0;
   if (since === undefined || since > version) throw new Refusal("UNSUPPORTED_VERSION");
@@ -84,15 +87,18 @@ export async function offsetFor(
   const isKnown = replicaId !== CONSUMER || !partition.isLeader || partition.isHighWatermarkKnown;
   if (timestamp !== SPECIAL.latest) {
     const wanted = timestamp === SPECIAL.maxTimestamp ? "largest" : timestamp;
-    const found = await search(partition, { timestamp: wanted, timeoutMs });
-    if (found !== undefined && found.offset < bound) return found;
+    return search(partition, { timestamp: wanted, timeoutMs }).then((found) => {
+      if (found !== undefined && found.offset < bound) return found;
+      if (!isKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
+      return NONE;
+    });
   }
   if (!isKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
-  if (timestamp === SPECIAL.latest && partition.origin === "mirror") {
+  if (partition.origin === "mirror") {
     // A mirror's log lacks the leader's epoch, so OffsetForLeaderEpoch would not know it.
     return { timestamp: -1, offset: bound, leaderEpoch: log.epochs.epochAt(bound - 1) };
   }
-  return timestamp === SPECIAL.latest ? { timestamp: -1, offset: bound, leaderEpoch } : NONE;
+  return { timestamp: -1, offset: bound, leaderEpoch };
 }
 
 function operationOf(replicaId: number): ReplicaOperation {

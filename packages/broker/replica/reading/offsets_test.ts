@@ -57,6 +57,9 @@ const found = (timestamp: number, offset: number, leaderEpoch: number): OffsetAt
   offset,
   leaderEpoch,
 });
+const lookUp = async (...args: Parameters<typeof offsetFor>): Promise<OffsetAtTime> =>
+  await offsetFor(...args);
+
 const NONE = found(-1, -1, -1);
 
 const QUESTIONS: readonly [name: string, question: OffsetQuestion, expected: OffsetAtTime][] = [
@@ -80,24 +83,24 @@ const QUESTIONS: readonly [name: string, question: OffsetQuestion, expected: Off
 for (const [name, asked, expected] of QUESTIONS) {
   test(`offsetFor ${asked.timestamp}: ${name}`, async () => {
     const { world, partition } = await bench();
-    assert.equal(await world.settle(offsetFor(partition, asked)), expected);
+    assert.equal(await world.settle(lookUp(partition, asked)), expected);
   });
 }
 
 test("offsetFor the largest timestamp is the first record that has it", async () => {
   const { world, partition } = await bench();
-  assert.equal(await world.settle(offsetFor(partition, question(-3))), NONE, "not committed yet");
+  assert.equal(await world.settle(lookUp(partition, question(-3))), NONE, "not committed yet");
   partition.follow(partitionImage({ leaderEpoch: 5 }));
-  assert.equal(await world.settle(offsetFor(partition, question(-3))), found(900, 5, 5));
+  assert.equal(await world.settle(lookUp(partition, question(-3))), found(900, 5, 5));
   await world.settle(appendTo(partition, batchOf([{ timestamp: 900 }, { timestamp: 900 }]), 1));
-  assert.equal(await world.settle(offsetFor(partition, question(-3))), found(900, 5, 5));
+  assert.equal(await world.settle(lookUp(partition, question(-3))), found(900, 5, 5));
 });
 
 test("offsetFor a new leader that does not know yet what is committed", async () => {
   const { world, partition } = await bench();
   partition.follow(partitionImage({ replicas: [1, 2], leaderEpoch: 6 }));
   const ask = async (timestamp: number, more: Partial<OffsetQuestion> = {}) => {
-    const asking = offsetFor(partition, question(timestamp, more)).then(({ offset }) => offset);
+    const asking = lookUp(partition, question(timestamp, more)).then(({ offset }) => offset);
     return await world.settle(asking.catch((error: Refusal) => error.error));
   };
   assert.is(await ask(-2), 0);
@@ -112,7 +115,7 @@ test("offsetFor a new leader that does not know yet what is committed", async ()
 test("offsetFor an empty log", async () => {
   const world = simulatedWorld();
   const partition = await openPartition(world, { image: { leaderEpoch: 3 } });
-  const ask = (timestamp: number) => world.settle(offsetFor(partition, question(timestamp)));
+  const ask = (timestamp: number) => world.settle(lookUp(partition, question(timestamp)));
   assert.equal(await ask(-1), found(-1, 0, 3));
   assert.equal(await ask(-3), NONE);
   assert.equal(await ask(0), NONE);
@@ -121,7 +124,7 @@ test("offsetFor an empty log", async () => {
 test("offsetFor looks behind what was deleted only", async () => {
   const { world, partition } = await bench();
   deleteRecordsBefore(partition, 4);
-  const ask = (timestamp: number) => world.settle(offsetFor(partition, question(timestamp)));
+  const ask = (timestamp: number) => world.settle(lookUp(partition, question(timestamp)));
   assert.equal(await ask(-2), found(-1, 4, 5));
   assert.equal(await ask(0), found(400, 4, 5));
 });
@@ -133,7 +136,7 @@ test("offsetFor those who read committed records ends before an open transaction
   await appendTo(partition, batchOf([{ timestamp: 100 }]), 1);
   await appendTo(partition, batchOf([{ timestamp: 200, value: text("in it") }], header), 1);
   const ask = (timestamp: number, isReadCommitted: boolean) =>
-    world.settle(offsetFor(partition, question(timestamp, { isReadCommitted })));
+    world.settle(lookUp(partition, question(timestamp, { isReadCommitted })));
   assert.is((await ask(-1, false)).offset, 2);
   assert.is((await ask(-1, true)).offset, 1);
   assert.is((await ask(200, false)).offset, 1);
@@ -154,7 +157,7 @@ for (const [timestamp, version] of SINCE) {
     const { world, partition } = await bench();
     const ask = (asked: number) =>
       world.settle(
-        refusalOfAsync(() => offsetFor(partition, question(timestamp, { version: asked }))),
+        refusalOfAsync(() => lookUp(partition, question(timestamp, { version: asked }))),
       );
     assert.is(await ask(version), undefined);
     assert.is(await ask(version - 1), "UNSUPPORTED_VERSION");
@@ -163,7 +166,7 @@ for (const [timestamp, version] of SINCE) {
 
 test("offsetFor a special timestamp that nobody knows", async () => {
   const { partition } = await bench();
-  const refused = await refusalOfAsync(() => offsetFor(partition, question(-7)));
+  const refused = await refusalOfAsync(() => lookUp(partition, question(-7)));
   assert.is(refused, "UNSUPPORTED_VERSION");
 });
 
@@ -186,7 +189,7 @@ for (const [leader, asked, expected] of LEADERSHIP) {
   test(`offsetFor asked of the ${name}: ${expected ?? "answered"}`, async () => {
     const { world, partition } = await bench();
     partition.follow(partitionImage({ replicas: [1, 2], leader, leaderEpoch: 5 }));
-    const ask = () => offsetFor(partition, question(-2, asked));
+    const ask = () => lookUp(partition, question(-2, asked));
     assert.is(await world.settle(refusalOfAsync(ask)), expected);
   });
 }
