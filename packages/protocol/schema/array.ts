@@ -30,7 +30,7 @@ export class EncodedArray {
   readonly length: number;
   /** The elements back to back, without their count. The bytes must not change. */
   readonly parts: readonly Uint8Array[];
-  /** How often each error code occurs in the elements, if a handler has encoded them itself. */
+  /** How often each error code occurs in the elements. */
   readonly errors: ReadonlyMap<number, number> | undefined;
 
   constructor(length: number, parts: readonly Uint8Array[], errors?: ReadonlyMap<number, number>) {

@@ -10,6 +10,13 @@ export interface ErrorSink {
   countError(row: number, code: number, count: number): void;
 }
 
+/** How often each code occurs. */
+export class ErrorCounts extends Map<number, number> implements ErrorSink {
+  countError(_row: number, code: number, count: number): void {
+    this.set(code, (this.get(code) ?? 0) + count);
+  }
+}
+
 /** As in Kafka, secondary codes such as `acknowledgeErrorCode` do not count. */
 const CODE_FIELDS = ["errorCode", "partitionErrorCode"];
 
@@ -19,7 +26,7 @@ export class ErrorCodes {
   /** The arrays of structs that contain codes. */
   readonly #lists: { readonly name: string; readonly element: ErrorCodes }[] = [];
 
-  private constructor({ shape }: StructType<Shape>, version: number) {
+  constructor({ shape }: StructType<Shape>, version: number) {
     this.#field = CODE_FIELDS.find((name) => shape[name]?.has(version));
     for (const [name, field] of Object.entries(shape)) {
       const { kind, element: type } = field.type as unknown as ArrayType<unknown, unknown>;

@@ -1,5 +1,6 @@
 // The error codes that are found in responses.
 
+import { runSteps } from "@odradek/base/steps";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Fetch } from "../messages/fetch.ts";
@@ -8,6 +9,7 @@ import { Metadata } from "../messages/metadata.ts";
 import { Produce } from "../messages/produce.ts";
 import { EncodedArray } from "./array.ts";
 import { ErrorCodes } from "./error_codes.ts";
+import { StepwiseEncoder } from "./stepwise.ts";
 
 const test = suite("schema/error_codes");
 
@@ -31,5 +33,17 @@ for (const [api, version, draft, expected] of [
     assert.equal(counts, expected);
   });
 }
+
+test("ErrorCodes counts a response that was encoded in steps with one call per code", () => {
+  const topics = [10, 3000].map((length) => ({
+    name: "t",
+    partitions: Array.from({ length }, (_, i) => ({ partitionIndex: i, errorCode: 5 * (i % 2) })),
+  }));
+  const response = runSteps(StepwiseEncoder.of(Metadata.response, 12).encodeArrays({ topics }));
+  const calls: string[] = [];
+  const countError = (_: number, code: number, count: number) => calls.push(`${code}: ${count}`);
+  ErrorCodes.of(Metadata.response, 12).count(response, { countError }, 0);
+  assert.equal(calls, ["0: 1507", "5: 1505"]);
+});
 
 test.run();

@@ -1,11 +1,12 @@
 // Encodes large messages in steps. Their long arrays of structs are replaced by `EncodedArray`s,
-// which the message's codec then only refers to.
+// which the message's codec then only refers to. The same steps count their error codes.
 
 import type { Steps } from "@odradek/base/steps";
 import { Slab, Writer } from "../wire/writer.ts";
 import type { AnySchema } from "./api.ts";
 import { type ArrayType, EncodedArray } from "./array.ts";
 import type { Codec, Form } from "./codec.ts";
+import { ErrorCodes, ErrorCounts } from "./error_codes.ts";
 import type { Values } from "./generated.ts";
 import type { Shape, StructType } from "./struct.ts";
 
@@ -21,6 +22,7 @@ export class StepwiseEncoder {
   readonly #form: Form;
   /** The untagged fields that are arrays of structs. */
   readonly #lists: { readonly name: string; readonly element: StepwiseEncoder }[] = [];
+  #codes: ErrorCodes | undefined;
   #generated: Codec<unknown, never> | undefined;
 
   private constructor(type: StructType<Shape>, form: Form) {
@@ -67,24 +69,29 @@ export class StepwiseEncoder {
   /** Encodes the elements of an array. They can be produced on demand. */
   *encodeAll(drafts: Iterable<object>): Steps<EncodedArray> {
     const writer = new Writer(new Slab());
+    const errors = new ErrorCounts();
+    const codes = (this.#codes ??= new ErrorCodes(this.#type, this.#form.version));
     let length = 0;
     for (const draft of drafts) {
-      yield* this.write(writer, draft);
+      codes.count(yield* this.write(writer, draft), errors, 0);
       length++;
     }
-    return new EncodedArray(length, writer.finish());
+    return new EncodedArray(length, writer.finish(), errors);
   }
 
-  *write(writer: Writer, draft: object): Steps {
+  /** Returns the value as written: if it is large, its arrays are encoded. */
+  *write(writer: Writer, draft: object): Steps<object> {
     const count = this.#count(draft as Values);
     if (count > STEP_STRUCTS_MAX) {
+      const encoded = yield* this.encodeArrays(draft);
       // Generated codecs do not accept encoded arrays.
-      this.#type.compile(this.#form).write(writer, (yield* this.encodeArrays(draft)) as never);
-      return;
+      this.#type.compile(this.#form).write(writer, encoded as never);
+      return encoded;
     }
     this.#generated ??= this.#type.compile({ ...this.#form, isGenerated: true });
     this.#generated.write(writer, draft as never);
     for (let i = 0; i < count; i += STRUCTS_PER_YIELD) yield;
+    return draft;
   }
 
   /** Counts the structs of a value, until there are too many for one step. */
