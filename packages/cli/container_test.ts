@@ -1,12 +1,13 @@
 // What the container starts, by its variables and mounted files.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startInContainer } from "./launcher/container.mjs";
+import { checkOwnCommand } from "./launcher/container/own_command.mjs";
 import { readSettings } from "./launcher/settings.mjs";
 
 const test = suite("container");
@@ -21,7 +22,7 @@ const NODE = { KAFKA_NODE_ID: "1", KAFKA_PROCESS_ROLES: "broker,controller" };
 
 /** Plans a start in a root directory with these files. `~` in an input stands for that root. */
 function plan(variables: Texts, files: Texts = {}, given: readonly string[] = []) {
-  const root = mkdtempSync(join(tmpdir(), "odradek-container-"));
+  const root = mkdtempSync(join(realpathSync(tmpdir()), "odradek-container-"));
   const replace = <T>(value: T, from: string, to: string): T =>
     JSON.parse(JSON.stringify(value).replaceAll(from, to));
   try {
@@ -146,11 +147,39 @@ test("startInContainer finds the node's data in a volume with a mistyped path", 
   }
 });
 
-test("startInContainer warns of a data volume that does not get the records", () => {
-  const notes = (path: string, more = {}) => plan({ ...NODE, ...more }, mounted(path)).notes.join();
-  assert.match(notes(OWN, { KAFKA_LOG_DIRS: "~/tmp/logs" }), "mount the volume at /tmp/logs");
-  assert.match(notes("/var/lib/kafka"), `mount the volume at ${OWN}`);
-  for (const path of [OWN, "/bitnami", "/etc/secrets"]) assert.not.match(notes(path), "Warning");
+test("startInContainer formats nothing outside the volume that is meant for the data", () => {
+  for (const name of ["KAFKA_LOG_DIRS", "KAFKA_METADATA_LOG_DIR"]) {
+    const env = { ...NODE, [name]: "~/tmp/logs" };
+    assert.throws(() => plan(env, mounted(OWN)), /mount a volume at exactly \/tmp\/logs/);
+    plan({ ...env, ODRADEK_ALLOW_EPHEMERAL_DATA: "true" }, mounted(OWN));
+    const { notes } = plan(env, { ...mounted(OWN), ...formatted("/tmp/logs") });
+    assert.match(notes.join(), "Warning: /tmp/logs is not stored in the volume");
+  }
+  const covered = `2 1 0:1 /v /var/lib/kafka rw\n3 2 0:1 /${"a".repeat(64)}/_data ${OWN} rw\n`;
+  assert.throws(() => plan(NODE, { "/proc/self/mountinfo": covered }), /at exactly \S+data,/);
+  for (const path of [OWN, "/var/lib/kafka", "/bitnami", "/etc/secrets"]) {
+    assert.not.match(plan(NODE, mounted(path)).notes.join(), "Warning");
+  }
+});
+
+test("checkOwnCommand stops a format or a start beside a cluster", () => {
+  const root = mkdtempSync(join(tmpdir(), "odradek-container-"));
+  try {
+    const file = join(root, "server.properties");
+    writeFileSync(file, `log.dirs=${root}/new`);
+    mkdirSync(join(root, OWN, "__cluster_metadata-0"), { recursive: true });
+    for (const command of [
+      { program: "/usr/bin/kafka-server-start", args: [file], ofNode: [file] },
+      { program: "/usr/bin/kafka-storage.sh", args: ["format", "-c", file, "-t", "-cX"] },
+      { program: "odradek", args: ["storage", "format", `--config=${file}`] },
+    ]) {
+      assert.throws(() => checkOwnCommand(command, { root, env: {} }), /data has a cluster/);
+      checkOwnCommand(command, { root, env: { KAFKA_LOG_DIRS: join(root, OWN) } });
+      checkOwnCommand({ ...command, args: [...command.args, "-h"] }, { root, env: {} });
+    }
+  } finally {
+    rmSync(root, { recursive: true });
+  }
 });
 
 test("startInContainer requires client certificates where Bitnami does", () => {
@@ -226,6 +255,20 @@ test("startInContainer honours a replaced file of the single node", () => {
 const CFG = { KAFKA_CFG_NODE_ID: "1" };
 const UNSUPPORTED: readonly (readonly [RegExp, Texts, Texts?])[] = [
   [/no truststore.*KAFKA_TLS_CLIENT_AUTH=none/, bitnami("SSL")],
+  [/required, but there is no truststore/, bitnami("SSL", { KAFKA_TLS_CLIENT_AUTH: "required" })],
+  [
+    /requested, but there is no/,
+    bitnami("SASL_SSL", { KAFKA_TLS_SASL_SSL_CLIENT_AUTH: "requested" }),
+  ],
+  [/TRUSTSTORE_LOCATION: remove/, { ...CFG, KAFKA_SSL_TRUSTSTORE_LOCATION: "/old" }],
+  [/ELECTION_ENABLE: remove/, { ...CFG, KAFKA_UNCLEAN_LEADER_ELECTION_ENABLE: "true" }],
+  [/RETENTION_MINUTES: remove/, { ...CFG, KAFKA_OFFSETS_RETENTION_MINUTES: "1" }],
+  [/KAFKA_NODE_ID: remove/, { ...CFG, KAFKA_NODE_ID: "2" }],
+  [
+    /while \/old has a cluster/,
+    NODE,
+    { ...mounted("/old"), "/old/meta.properties": "broker.id=1" },
+  ],
   [/KAFKA_CLIENT_PASSWORDS is not set/, bitnami("SASL_PLAINTEXT")],
   [/one password for each name/, bitnami("SASL_PLAINTEXT", { KAFKA_CLIENT_PASSWORDS: "a,b" })],
   [/_FILE=\/none: .* does not exist/, { ...CFG, KAFKA_CLIENT_PASSWORDS_FILE: "~/none" }],

@@ -70,8 +70,7 @@ export function keysIn(environment) {
   /** @type {Map<string, Variable>} */
   const found = new Map();
   const names = Object.keys(environment).filter(isKey);
-  // KAFKA_CFG_X comes first, so that KAFKA_X overrides it.
-  const sorted = names.sort((a, b) => Number(isOfBitnami(b)) - Number(isOfBitnami(a)));
+  const sorted = names.sort((a, b) => precedence(a, environment) - precedence(b, environment));
   for (const variable of [...sorted, ...CLUSTER_IDS]) {
     const text = environment[variable];
     // A compose file passes on an unset variable as an empty text.
@@ -147,9 +146,18 @@ function isKey(variable) {
     !OF_OTHERS.has(variable) && !OF_KUBERNETES.test(variable) && !CLUSTER_IDS.includes(variable);
 }
 
-/** @param {string} variable */
-function isOfBitnami(variable) {
-  return variable.startsWith("KAFKA_CFG_");
+/**
+ * The highest applies among the variables of one key. The script of apache/kafka derives keys from
+ * file names only for a listener named *SSL, and those of the truststore only with client auth.
+ * @param {string} variable
+ * @param {Environment} environment
+ */
+function precedence(variable, environment) {
+  if (variable.startsWith("KAFKA_CFG_")) return 0;
+  if (!/^KAFKA_SSL_\w+_(FILENAME|CREDENTIALS)$/.test(variable)) return 2;
+  const hasSsl = environment["KAFKA_ADVERTISED_LISTENERS"]?.includes("SSL://");
+  const hasClientAuth = /required|requested/.test(environment["KAFKA_SSL_CLIENT_AUTH"] ?? "");
+  return hasSsl && (hasClientAuth || !variable.includes("TRUSTSTORE")) ? 3 : 1;
 }
 
 /**

@@ -90,4 +90,19 @@ test("isConfiguration wants to be told who the node is", () => {
   assert.not.ok(isConfiguration(keysIn(rest)));
 });
 
+test("keysIn chooses between a store's file name and location as apache/kafka does", () => {
+  const name = { KAFKA_SSL_TRUSTSTORE_FILENAME: "a" };
+  const location = { KAFKA_SSL_TRUSTSTORE_LOCATION: "/b" };
+  for (const [listener, auth, expected] of [
+    ["SSL://a:1", "required", "/etc/kafka/secrets/a"],
+    ["SSL://a:1", "none", "/b"],
+    ["CLIENT://a:1", "required", "/b"],
+  ] as const) {
+    const others = { KAFKA_ADVERTISED_LISTENERS: listener, KAFKA_SSL_CLIENT_AUTH: auth };
+    for (const both of [{ ...name, ...location }, { ...location, ...name }]) {
+      assert.is(textsIn({ ...others, ...both })["ssl.truststore.location"], expected);
+    }
+  }
+});
+
 test.run();

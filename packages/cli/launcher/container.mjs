@@ -6,12 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
 import { followProperties, writeProperties } from "./container/confluent.mjs";
-import {
-  checkDataDirs,
-  defaultDataDir,
-  isFormatted,
-  unusedVolumeNotes,
-} from "./container/data_dirs.mjs";
+import { checkDataDirs, defaultDataDir, isFormatted } from "./container/data_dirs.mjs";
 import { IMAGES, OWN_DATA_DIR } from "./container/images.mjs";
 import { isMounted } from "./container/mounted.mjs";
 import { replaceProcess } from "./execve.mjs";
@@ -52,8 +47,7 @@ export function startInContainer(given, environment, root = "/") {
     if (dir !== join(root, OWN_DATA_DIR)) notes.push(`log.dirs is not set; using ${dir}`);
   }
   const dirs = logDirs(args, env);
-  checkDataDirs(dirs, { root, env }, values.get("node.id") ?? values.get("broker.id") ?? "1");
-  notes.push(...unusedVolumeNotes(dirs, root));
+  notes.push(...checkDataDirs(dirs, { root, env }, values));
   if (!values.has("cluster.id") && !dirs.some(isFormatted)) {
     env["CLUSTER_ID"] = env["ODRADEK_NEW_CLUSTER_ID"] || CLUSTER_ID;
   }

@@ -48,7 +48,7 @@ const DEFAULT_REACTORS_MAX = 32;
 const FEW_REACTORS = 8;
 const STORE_ROOTS = ["rsm.config.storage.root", "odradek.backup.storage.root"];
 
-function main() {
+async function main() {
   const args = process.argv.slice(2);
   checkArguments(args);
   if (args[0] === "start") enterStartDirectory();
@@ -58,6 +58,13 @@ function main() {
   const ofStart = argumentsOfStart(args);
   const isStart = ofStart?.every((arg) => arg !== "--help" && arg !== "-h") ?? false;
   if (isStart && process.platform === "win32") throw new Error(NO_NODE_ON_WINDOWS);
+  // Only the image sets this variable.
+  if (process.env["ODRADEK_START_DIR"] && (isStart || args.includes("format"))) {
+    const { checkOwnCommand } = await import("./container/own_command.mjs");
+    const ofNode = isCluster(args) ? undefined : ofStart;
+    const command = { program: process.argv[1] ?? "", args, ofNode };
+    checkOwnCommand(command, { root: "/", env: process.env });
+  }
   const isNode = ofStart !== undefined && isFileAndOverrides(ofStart);
   if (isSource || !isNode) flags.push(`--import=${IMPORTS}`);
   if (ofStart !== undefined && !isCluster(ofStart)) {
@@ -223,7 +230,7 @@ async function answered() {
 }
 
 try {
-  if (!await answered()) main();
+  if (!await answered()) await main();
 } catch (error) {
   console.error(`odradek: ${error instanceof Error ? error.message : String(error)}`);
   process.exit(1);

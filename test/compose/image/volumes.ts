@@ -25,6 +25,12 @@ const SWAPS = [
   },
 ];
 
+const FILE = "/opt/kafka/config/server.properties";
+const OWN_COMMANDS = [
+  ["kafka-server-start", FILE],
+  ["kafka-storage.sh", "format", "-t", "5L6g3nShT-eMCtK--X86sw", "--standalone", "-c", FILE],
+];
+
 function newVolume(): { readonly name: string } & AsyncDisposable {
   const name = `odradek-swap-${randomUUID()}`;
   return { name, [Symbol.asyncDispose]: async () => void (await docker("volume", "rm", name)) };
@@ -45,7 +51,12 @@ export async function checkKafkaVolumes(): Promise<void> {
       flags.push(`--user=${owner}`);
     }
     const elsewhere = { ...env, KAFKA_LOG_DIRS: "/tmp/new" };
-    await assertRejected({ env: elsewhere, flags, command }, `KAFKA_LOG_DIRS=${mount}${below}`);
+    for (const one of [command, ...OWN_COMMANDS]) {
+      await assertRejected(
+        { env: elsewhere, flags, command: one },
+        `KAFKA_LOG_DIRS=${mount}${below}`,
+      );
+    }
     await using node = await startContainer({ env, flags, command });
     assert.equal(await appendAndRead(node.address, "by Odradek"), ["by Kafka", "by Odradek"]);
   }
@@ -53,6 +64,11 @@ export async function checkKafkaVolumes(): Promise<void> {
 
 /** The records must be in the mounted volume, which outlives the container. */
 export async function checkEmptyVolumes(): Promise<void> {
+  await using unused = newVolume();
+  for (const command of [[], ...OWN_COMMANDS]) {
+    const flags = [`--volume=${unused.name}:/var/lib/kafka`];
+    await assertRejected({ flags, command }, "mount a volume at exactly");
+  }
   for (const { mount, env } of SWAPS) {
     await using volume = newVolume();
     for (const expected of [["new"], ["new", "new"]]) {

@@ -100,18 +100,20 @@ function addClientAuth({ values, env, settings, problems, isAmbiguous }, listene
     const prefix = `listener.name.${name}.ssl`;
     const own = env[`KAFKA_TLS_${name.toUpperCase()}_CLIENT_AUTH`];
     if (own) settings.set(`${prefix}.client.auth`, own);
-    if (protocol !== "ssl" || general || own || values.has(`${prefix}.client.auth`)) continue;
-    if (isAmbiguous) {
+    const all = new Map([...settings, ...values]);
+    const ofListener = all.get(`${prefix}.client.auth`);
+    const effective = ofListener ?? (protocol === "ssl" ? all.get("ssl.client.auth") : "none");
+    if (!/^(required|requested)$/i.test(effective ?? "")) continue;
+    if (isAmbiguous && !general && !ofListener) {
       problems.push(
         "The variables also suit images that require no client certificates by default: set " +
           "KAFKA_TLS_CLIENT_AUTH to required or none",
       );
     }
     // Without a truststore, a certificate of any public CA would be accepted.
-    const all = new Map([...settings, ...values]);
     if (hasStore(all, "ssl.truststore") || hasStore(all, `${prefix}.truststore`)) continue;
     problems.push(
-      "Client certificates are required by default, but there is no truststore: set " +
+      `Client certificates are ${effective}, but there is no truststore: set ` +
         "KAFKA_TLS_TRUSTSTORE_FILE, or KAFKA_TLS_CLIENT_AUTH=none",
     );
   }

@@ -1,12 +1,13 @@
 // Finds the data that another image left in a volume, so that a node does not serve an empty
 // cluster beside it. `root` is the container's root directory.
 
-import { accessSync, constants, existsSync, readFileSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
 import { DATA_DIRS, OWN_DATA_DIR } from "./images.mjs";
 import { logDirsIn } from "./misplaced.mjs";
 
 const IGNORED = "ODRADEK_IGNORE_DATA_DIRS";
+const ALLOW_EPHEMERAL = "ODRADEK_ALLOW_EPHEMERAL_DATA";
 const META_FILE = "meta.properties";
 const METADATA_LOG = "__cluster_metadata-0";
 
@@ -35,13 +36,14 @@ export function defaultDataDir(container, metadataDir) {
 }
 
 /**
- * Throws if the node would format one of `dirs` while it leaves a cluster unused, or if it has
- * permission for none of them. The node itself handles the failure of only some.
+ * Throws if the node would format one of `dirs` while it leaves a cluster or a volume unused, or
+ * if it cannot write to them. Returns warnings.
  * @param {string[]} dirs
  * @param {Container} container
- * @param {string} nodeId
+ * @param {ReadonlyMap<string, string>} settings
  */
-export function checkDataDirs(dirs, container, nodeId) {
+export function checkDataDirs(dirs, container, settings) {
+  const nodeId = settings.get("node.id") ?? settings.get("broker.id") ?? "1";
   const fresh = dirs.find((dir) => !mayHaveCluster(dir));
   const volumes = dirs.some(mayHaveCluster) ? [] : volumesOf(container.root);
   const misplaced = volumes.flatMap((volume) => logDirsIn(volume, nodeId));
@@ -54,6 +56,15 @@ export function checkDataDirs(dirs, container, nodeId) {
         `serve it, or ${IGNORED}=${unused} to start without it`,
     );
   }
+  checkPermissions(dirs);
+  return checkPersistence(dirs, container);
+}
+
+/**
+ * The node itself handles the failure of only some directories.
+ * @param {string[]} dirs
+ */
+function checkPermissions(dirs) {
   const [first] = dirs;
   if (first === undefined || !dirs.every(isDenied)) return;
   const { uid, gid } = statSync(nearestExisting(join(first, META_FILE)));
@@ -65,23 +76,32 @@ export function checkDataDirs(dirs, container, nodeId) {
 }
 
 /**
- * Warnings for a volume that is meant for the data, but does not get it.
- * @param {string[]} dirs @param {string} root
+ * Throws if a new directory would not outlive the container, although a volume is meant for the
+ * data. For one that has data already it returns a warning, since a stop would hide that data.
+ * @param {string[]} dirs @param {Container} container
  */
-export function unusedVolumeNotes(dirs, root) {
-  const volumes = volumesOf(root);
-  const own = join(root, OWN_DATA_DIR);
-  // The image's anonymous volume covers this part of a volume that is mounted above it.
-  const holdsData = (/** @type {string} */ path) =>
-    dirs.some((dir) => isWithin(dir, path) && (!isWithin(dir, own) || isWithin(path, own)));
-  if (volumes.some(holdsData)) return [];
-  return volumes
-    .filter((path) => DATA_DIRS.some((dir) => isWithin(join(root, dir), path)))
-    .map(
-      (path) =>
-        `Warning: the records are not stored in the volume at ${path}, so a new container ` +
-        `starts empty; mount the volume at ${dirs[0]}`,
+function checkPersistence(dirs, container) {
+  const { root, env } = container;
+  const mounts = mountsOf(root);
+  const volume = volumesOf(root).find((path) =>
+    knownDirs(container).some((dir) => isWithin(dir, path)),
+  );
+  if (volume === undefined || env[ALLOW_EPHEMERAL] === "true") return [];
+  // The image's anonymous volume covers a part of a volume that is mounted above it.
+  const innermostFirst = mounts.toReversed().sort((a, b) => b.path.length - a.path.length);
+  return dirs.flatMap((dir) => {
+    const existing = nearestExisting(dir);
+    const real = join(realpathSync(existing), relative(existing, dir));
+    if (innermostFirst.find(({ path }) => isWithin(real, path))?.isChosen) return [];
+    const cause = `is not stored in the volume at ${volume}, so a new container starts empty`;
+    if (mayHaveCluster(dir)) {
+      return [`Warning: ${dir} ${cause}; stop the node, and copy the directory into a volume`];
+    }
+    throw new Error(
+      `Cannot format ${dir}: it ${cause}; mount a volume at exactly ${dir}, or set ` +
+        `${ALLOW_EPHEMERAL}=true`,
     );
+  });
 }
 
 /** @param {string} path @param {string} folder */
@@ -144,19 +164,24 @@ function isSame(path, other) {
   return a === b;
 }
 
+/** @param {string} root */
+function volumesOf(root) {
+  return mountsOf(root).flatMap(({ path, isChosen }) => (isChosen ? path : []));
+}
+
 /**
- * The writable mount points that the user chose. /tmp is scratch space, and a source named by 64
+ * `isChosen`: a writable mount of the user. /tmp is scratch space, and a source named by 64
  * hexadecimal digits is the anonymous volume that the engine creates for the image.
  * @param {string} root
  */
-function volumesOf(root) {
+function mountsOf(root) {
   const table = join(root, "/proc/self/mountinfo");
   const lines = existsSync(table) ? readFileSync(table, "utf8").split("\n") : [];
-  return lines.flatMap((line) => {
+  return lines.map((line) => {
     const [, , , source = "", path = "/", options = ""] = line.split(" ");
     const isAnonymous = path === OWN_DATA_DIR && /\/[0-9a-f]{64}(\/_data)?$/.test(source);
     const isSystem = /^\/(|tmp|(proc|sys|dev)(\/.*)?)$/.test(path);
     const isChosen = options.startsWith("rw") && !isAnonymous && !isSystem;
-    return isChosen ? [join(root, path)] : [];
+    return { path: join(root, path.replaceAll("\\040", " ")), isChosen };
   });
 }

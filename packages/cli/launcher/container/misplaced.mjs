@@ -19,7 +19,7 @@ export function logDirsIn(volume, nodeId) {
       const entries = readdirSync(dir, { withFileTypes: true });
       if (entries.some((entry) => entry.isFile() && entry.name === "meta.properties")) {
         const text = readFileSync(join(dir, "meta.properties"), "utf8");
-        if (/^node\.id=(\d+)/m.exec(text)?.[1] === nodeId) found.push(dir);
+        if (/^(?:node|broker)\.id=(\d+)/m.exec(text)?.[1] === nodeId) found.push(dir);
       } else if (depth < DEPTH_MAX) {
         const folders = entries.filter((entry) => entry.isDirectory());
         for (const { name } of folders.slice(0, DIRECTORIES_MAX - queue.length)) {

@@ -11,9 +11,8 @@ import { keyOf } from "@odradek/base/texts/environment.mjs";
 const CFG = "KAFKA_CFG_";
 const ALLOW = "ODRADEK_ALLOW_MIXED_VARIABLES";
 const IDENTITY = /^KAFKA_CFG_(NODE_ID|PROCESS_ROLES|LISTENERS|CONTROLLER_LISTENER_NAMES)$/;
-const DELETING = /^log\.(retention\.(ms|minutes|hours|bytes)|cleanup\.policy)$/;
-const GUARDING =
-  /^(allow\.everyone|super\.users|authorizer\.)|client\.auth$|\.mechanisms$|jaas\.config$/;
+const DELETING = /retention\.(ms|minutes|hours|bytes)$|cleanup\.policy$|^unclean\.|^min\.insync\./;
+const GUARDING = /^(allow\.everyone|super\.users|authorizer\.)|(^|\.)(ssl|sasl|principal)\./;
 /** Bitnami reads these with either prefix. */
 const ALIASED = ["KAFKA_LOG_RETENTION_HOURS", "KAFKA_LOG_RETENTION_BYTES"];
 
@@ -34,14 +33,18 @@ export function dialectOf(env) {
  * @param {Dialect} dialect
  */
 export function checkPrefixes(env, dialect) {
-  const names = Object.keys(env).filter((name) => /^KAFKA_(?!TLS_|ODRADEK_)/.test(name));
+  const names = Object.keys(env).filter((name) =>
+    /^KAFKA_(?!TLS_|ODRADEK_|CLIENT_SASL_MECHANISM)/.test(name),
+  );
   if (env[ALLOW] === "true" || !names.some((name) => name.startsWith(CFG))) return;
   const lines = names.flatMap((name) => {
     const hasCfg = name.startsWith(CFG);
     const twin = hasCfg ? name.replace(CFG, "KAFKA_") : name.replace("KAFKA_", CFG);
     const wasRead = dialect === (hasCfg ? "bitnami" : "kafka") || ALIASED.includes(name);
     const hasEffect = hasCfg ? env[twin] === undefined : env[twin] !== env[name];
-    const isRisky = DELETING.test(keyOf(name)) || GUARDING.test(keyOf(name));
+    // The checks of the volumes recommend KAFKA_LOG_DIRS, and guard its effect.
+    const overrides = dialect === "bitnami" && twin in env && name !== "KAFKA_LOG_DIRS";
+    const isRisky = overrides || DELETING.test(keyOf(name)) || GUARDING.test(keyOf(name));
     return !wasRead && hasEffect && isRisky
       ? `${name}: remove it, or set ${twin} to its value`
       : [];
@@ -49,6 +52,6 @@ export function checkPrefixes(env, dialect) {
   if (lines.length === 0) return;
   const title =
     "Cannot start with variables that the former image may have ignored, and that can delete " +
-    `records or change access (${ALLOW}=true applies them):`;
+    `records, change access or override others (${ALLOW}=true applies them):`;
   throw new Error([title, ...lines].join("\n  "));
 }
