@@ -14,6 +14,12 @@ const KAFKA_LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAg";
  */
 export const LOST_DIRECTORY = "odradek-offline-dir-AA" as Uuid;
 
+/**
+ * `<prefix><topic id>.<partition>` is an empty file in a log directory. It records that the
+ * partition went on from an incomplete replica. Health checks report it until it is deleted.
+ */
+export const LOSS_MARK_PREFIX = ".odradek_lost.";
+
 /** Whether the metadata does not say yet which directory has a replica. */
 export function isUnassigned(directory: Uuid | undefined): boolean {
   return directory === undefined || directory === ZERO_UUID || directory === UNASSIGNED_DIRECTORY;

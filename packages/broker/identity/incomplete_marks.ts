@@ -4,6 +4,7 @@
 
 import { type Files, isUuid, type PartitionRef, type Uuid } from "@odradek/base";
 import { readText } from "@odradek/log";
+import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 
 const PREFIX = ".odradek_incomplete";
 
@@ -28,13 +29,18 @@ export interface MarkChange extends PartitionRef {
   /** The path of the log directory. */
   readonly path: string;
   readonly isMarked: boolean;
+  /** The mark is that of a loss, which withholds nothing: see `LOSS_MARK_PREFIX`. */
+  readonly isLoss?: boolean;
   readonly missingDirectory?: Uuid | undefined;
 }
 
 /** Resolves when the changes survive a power loss. Fault if a disk fails. */
 export async function changeMarks(files: Files, changes: readonly MarkChange[]): Promise<void> {
-  for (const { path, topicId, partition, isMarked, missingDirectory = "" } of changes) {
-    const file = `${path}/${markName({ topicId, partition })}`;
+  for (const { path, topicId, partition, isMarked, isLoss, missingDirectory = "" } of changes) {
+    const name = isLoss
+      ? `${LOSS_MARK_PREFIX}${topicId}.${partition}`
+      : markName({ topicId, partition });
+    const file = `${path}/${name}`;
     const content = new TextEncoder().encode(missingDirectory);
     if (isMarked) await files.writeWhole(file, content, { isSynced: false });
     else await files.remove(file);

@@ -59,6 +59,8 @@ export class IncompleteReplicas {
   readonly #options: IncompleteReplicasOptions;
   readonly #all = new Map<string, Incomplete>();
   readonly #added = new Set<string>();
+  /** Replicas that a power loss has shortened, until the next `follow`. */
+  readonly #shortened: PartitionRef[] = [];
   #image = EMPTY_IMAGE;
   #marking: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -95,16 +97,26 @@ export class IncompleteReplicas {
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
   }
 
+  /** Such a replica is never withheld, but its records are lost if it is the only one. */
+  addShortened(replica: PartitionRef): void {
+    this.#shortened.push(replica);
+  }
+
   /** Called for each fetch response whose leader agrees with the replica's log. */
   fetched(replica: PartitionRef, leaderHighWatermark: number): void {
     const known = this.#all.size > 0 ? this.#all.get(idKeyOf(replica)) : undefined;
     if (known !== undefined) known.leaderHighWatermark = leaderHighWatermark;
   }
 
-  /** Resolves when the marks of withheld replicas are on disk. */
+  /** Resolves when the marks are on disk. */
   follow(image: ClusterImage): Promise<void> {
     this.#image = image;
-    const changes = [...this.#all.values()].flatMap((one) => this.#decide(one));
+    const all = [...this.#all.values()];
+    const behind = [...this.#shortened.splice(0), ...all.filter((one) => !this.#hasCaughtUp(one))];
+    const changes = [
+      ...behind.flatMap((one) => this.#lossMarks(one)),
+      ...all.flatMap((one) => this.#decide(one)),
+    ];
     if (changes.length > 0) this.#marking = this.#marking.then(() => this.#mark(changes));
     if (this.#timer === undefined && !this.#isStopped && this.withheldCount > 0) {
       this.#timer = this.#options.clock.schedule(CHECK_MS, () => {
@@ -119,6 +131,19 @@ export class IncompleteReplicas {
     this.#isStopped = true;
     this.#timer?.cancel();
     return this.#marking;
+  }
+
+  #hasCaughtUp(replica: Incomplete): boolean {
+    return (this.#options.partition(replica)?.log.endOffset ?? -1) >= replica.leaderHighWatermark;
+  }
+
+  /** A leader, or the only replica, cannot fetch the records that it lacks. */
+  #lossMarks({ topicId, partition }: PartitionRef): MarkChange[] {
+    const { nodeId, directories } = this.#options;
+    const image = this.#image.topics.get(topicId)?.partitions[partition];
+    const isLoss = image?.leader === nodeId || image?.replicas.every((id) => id === nodeId);
+    const path = directories.find((one) => !isOffline(one))?.path;
+    return isLoss && path ? [{ topicId, partition, path, isMarked: true, isLoss }] : [];
   }
 
   #decide(replica: Incomplete): MarkChange[] {
@@ -143,7 +168,7 @@ export class IncompleteReplicas {
   }
 
   #verdictOf(replica: Incomplete): Withholding {
-    const { nodeId, config, partition, clock } = this.#options;
+    const { nodeId, config, clock } = this.#options;
     const { topics, brokers, configs } = this.#image;
     const image = topics.get(replica.topicId)?.partitions[replica.partition];
     if (!image?.replicas.includes(nodeId) || !hasDirectories(this.#image)) return "complete";
@@ -156,7 +181,7 @@ export class IncompleteReplicas {
       nodeId,
       image,
       brokers,
-      hasCaughtUp: (partition(replica)?.log.endOffset ?? -1) >= replica.leaderHighWatermark,
+      hasCaughtUp: this.#hasCaughtUp(replica),
       mayReturn: replica.missingDirectory !== undefined,
       allowsUnclean: topicSetting("unclean.leader.election.enable", overrides, config()),
     });
@@ -168,7 +193,7 @@ export class IncompleteReplicas {
       await changeMarks(files, changes);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      logger.error({ err: error }, `Cannot record which replicas are withheld: ${error.message}`);
+      logger.error({ err: error }, `Cannot record the incomplete replicas: ${error.message}`);
     }
   }
 }

@@ -97,6 +97,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     await applyToPartitions();
     if (isFirst) await this.#audit.afterOpening();
     const marked = this.#incomplete.follow(image);
+    if (isFirst && this.#audit.losses > 0) await marked;
     if (!isFirst || this.#incomplete.withheldCount === 0) return;
     await marked;
     await this.#options.assigned();

@@ -168,6 +168,27 @@ test("the only replica starts empty on a new disk, which is logged and counted",
   assert.equal([guard.totals().replicasStartedIncomplete, assigned], [1, []]);
 });
 
+test("a loss is recorded on disk only if no other replica can supply the records", async () => {
+  const only = { ...LAST_LEADER, replicas: [1], directories: [HERE] };
+  const table: [() => Promise<World>, Partial<FoundDirectory>, PartitionSketch[], boolean][] = [
+    [emptyWorld, {}, [{ ...only, directories: [THERE] }], true],
+    [emptyWorld, {}, [only], false],
+    [writtenWorld, checkpointed(9), [only], true],
+    [writtenWorld, checkpointed(1), [only], false],
+    [writtenWorld, { ...checkpointed(1), copy: { brokerEpoch: 7 } }, [only], true],
+    [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...PAIR, leader: 1, isr: [1] }], true],
+    [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...PAIR, leader: 2, isr: [2] }], false],
+  ];
+  for (const [i, [create, found, changes, isLoss]] of table.entries()) {
+    const world = await create();
+    const { apply, guard } = started(world, found);
+    for (const [leaderEpoch, change] of changes.entries()) await apply({ ...change, leaderEpoch });
+    await world.settle(guard.stop());
+    const names = (await world.settle(world.context.files.list("/data")))?.map(({ name }) => name);
+    assert.is(names?.includes(`.odradek_lost.${TOPIC}.0`), isLoss, `row ${i}`);
+  }
+});
+
 test("an empty eligible replica is withheld across restarts until it has caught up", async () => {
   const world = await emptyWorld();
   const eligible = { ...PAIR, leader: 2, isr: [2], eligibleLeaderReplicas: [1] };

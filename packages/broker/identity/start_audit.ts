@@ -97,6 +97,7 @@ export class StartAudit {
       logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
       // After a power loss the registration is unclean, and the other replicas may have lost more.
       if (endOffset < durableOffset) this.#incomplete.add(replica, cause);
+      else this.#incomplete.addShortened(replica);
     }
   }
 

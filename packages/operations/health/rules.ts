@@ -26,7 +26,12 @@ import {
 import { hangingTransactions, overdueTransactions, stuckGroups } from "./rules/groups.ts";
 import { refusedLogins, unavailableAuthentication } from "./rules/logins.ts";
 import { damagedLogs, lastReplicas, strayLogs } from "./rules/logs.ts";
-import { incompleteReplicas, truncatedReplicas, withheldReplicas } from "./rules/lost_records.ts";
+import {
+  incompleteReplicas,
+  lostRecords,
+  truncatedReplicas,
+  withheldReplicas,
+} from "./rules/lost_records.ts";
 import { clocks, diskSpace, limits, offlineLogDirs, otherVolumes } from "./rules/machines.ts";
 import { offline, underMinIsr, underReplicated, unreachableLeaders } from "./rules/partitions.ts";
 import { containers } from "./rules/platforms/containers.ts";
@@ -148,6 +153,12 @@ export const HEALTH_RULES: readonly HealthRule[] = [
     scope: "report",
     summary: "The files of a replica are damaged",
     check: damagedLogs,
+  },
+  {
+    code: "lost-records",
+    scope: "state",
+    summary: "A partition continued from an incomplete replica. Kafka's brokers do not report it",
+    check: lostRecords,
   },
   {
     code: "truncated-replica",

@@ -213,6 +213,24 @@ const CASES: readonly RuleCase[] = [
     /node 3.*committed records were truncated from 1 replica \(t-0\)/,
   ],
   [
+    "lost-records",
+    {
+      partitions: HEALTHY.partitions.map((one) => ({ ...one, topicId: "id" })),
+      nodes: new Map([
+        [
+          "2",
+          node(2, {
+            lossMarks: ["id", "deleted"].map((id) => ({
+              path: "/data",
+              name: `.odradek_lost.${id}.0`,
+            })),
+          }),
+        ],
+      ]),
+    },
+    /^node 2: 1 partition \(t-0\) continued from .* delete \/data\/\.odradek_lost\.\* on/,
+  ],
+  [
     "incomplete-replica",
     { logged: ["t-0 starts empty: ", "t-1 starts shortened: "].map(ofReplica) },
     /2 replicas \(t-0, t-1\) started empty or truncated/,

@@ -1,11 +1,12 @@
-// Lists the log directories of each broker, which shows stray directories. A report gets the same
-// file from the node's storage section.
+// Lists the log directories of each broker, which shows stray directories and lost records.
+// A report gets the same file from the node's storage section.
 
 import { BrokerRefused } from "@odradek/client";
 import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
 import { readReport, type ReportSection } from "@odradek/client/admin/report";
 import type { Link } from "@odradek/client/cluster/link";
 import { throwIfRefused } from "@odradek/client/refused";
+import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { isOdradekConfig, ODRADEK_KEY } from "../../snapshot/software.ts";
 import { type LiveCluster, nodeName, nodeSource, onLink } from "./live_cluster.ts";
@@ -22,7 +23,10 @@ export function directorySteps(live: LiveCluster): ReportStep[] {
     folder: `nodes/${node.id}/storage/`,
     source: nodeSource(node),
     limitMs: LIMIT_MS,
-    state: { subjects: ["stray directories"], needs: ["Describe", "DescribeConfigs"] },
+    state: {
+      subjects: ["stray directories", "lost records"],
+      needs: ["Describe", "DescribeConfigs"],
+    },
     collect: (save) =>
       onLink(live, node, async (link) => {
         // Kafka would log an error for the unknown request.
@@ -33,8 +37,23 @@ export function directorySteps(live: LiveCluster): ReportStep[] {
           return readListing(link, "storage");
         });
         await save(`nodes/${node.id}/storage/${FILE}`, bytes);
+        const marked = await markedPartitions(live, bytes);
+        if (marked !== "") await save(`topics/marked-${node.id}.jsonl`, Buffer.from(marked));
       }),
   }));
+}
+
+/** A loss mark has only the topic's id, and a health check lists no topic that looks healthy. */
+async function markedPartitions(live: LiveCluster, listing: Uint8Array): Promise<string> {
+  const [, ...marks] = new TextDecoder().decode(listing).split(`"${LOSS_MARK_PREFIX}`);
+  if (marks.length === 0) return "";
+  const ids = new Set<string | undefined>(marks.map((mark) => mark.split(".", 1)[0]));
+  return (await live.topics())
+    .filter(({ topicId }) => ids.has(topicId))
+    .flatMap(({ name: topic, topicId, partitions }) =>
+      partitions.map((one) => `${JSON.stringify({ topic, topicId, ...one })}\n`),
+    )
+    .join("");
 }
 
 async function runsOdradek(link: Link, id: number): Promise<boolean> {

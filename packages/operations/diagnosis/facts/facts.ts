@@ -94,6 +94,8 @@ export interface ReportFacts extends FeatureFacts {
   readonly way?: Way | undefined;
   readonly quorum?: ToldQuorum | undefined;
   readonly partitions: readonly ToldPartition[];
+  /** Those of the topics with a loss mark, which `partitions` may omit or repeat. */
+  readonly markedPartitions?: readonly ToldPartition[];
   /** The topics and configs that the user may not read. */
   readonly unknown?: readonly Unknown[] | undefined;
   readonly moving: readonly (TopicPartition & { readonly adding: readonly number[] })[];
@@ -156,6 +158,7 @@ export async function readFacts(content: ReportContent): Promise<ReportFacts> {
     manifest,
     way: (await document<{ way?: Way }>("cluster/nodes.json"))?.way,
     quorum: await document("cluster/quorum.json"),
+    markedPartitions: await lines(/^topics\/marked-.*\.jsonl$/),
     partitions: await lines(/^topics\/partitions\.jsonl$/),
     unknown: await document("topics/unknown.json"),
     moving: (await document("topics/reassignments.json")) ?? [],

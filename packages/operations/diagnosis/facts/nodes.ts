@@ -1,5 +1,6 @@
 // What a report holds of each node: the runs that its log tells of, its machine, its clock.
 
+import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { matchingLines, type ReportContent } from "./content.ts";
 import { MANIFEST, type Manifest } from "./manifest.ts";
 import { parsed } from "./parsed.ts";
@@ -32,6 +33,8 @@ export interface NodeFacts {
   readonly damaged: readonly DamagedLog[];
   /** Directories of replicas that the cluster did not know when the node started. */
   readonly strays: readonly string[];
+  /** The files that record a loss, with the path of their log directory. */
+  readonly lossMarks: readonly { readonly path: string; readonly name: string }[];
   /** Since it started. */
   readonly refusedLogins?: number | undefined;
   /** How many voters the quorum has, as this node knows it. */
@@ -68,7 +71,7 @@ export async function nodeFacts(content: ReportContent): Promise<ReadonlyMap<str
       runs: await runsIn(content, { names, isLive }),
       volumes: system?.disks ?? [],
       damaged: await damagedIn(content, names),
-      strays: await straysIn(content, names),
+      ...(await listedIn(content, names)),
       openFilesMax: openFiles === undefined ? undefined : Number(openFiles),
       refusedLogins: refusedLogins === undefined ? undefined : Number(refusedLogins),
       voters: voters === undefined ? undefined : Number(voters),
@@ -117,11 +120,25 @@ async function damagedIn(content: ReportContent, names: readonly string[]): Prom
   return damaged;
 }
 
-async function straysIn(content: ReportContent, names: readonly string[]): Promise<string[]> {
+interface Listing {
+  readonly path: string;
+  readonly files?: readonly { readonly name: string }[];
+  readonly others?: readonly string[];
+}
+
+async function listedIn(
+  content: ReportContent,
+  names: readonly string[],
+): Promise<Pick<NodeFacts, "strays" | "lossMarks">> {
   const file = names.find((name) => name.endsWith("/directories.json"));
   const text = file === undefined ? undefined : await content.text(file);
-  const told = parsed<readonly { readonly others?: readonly string[] }[]>(text) ?? [];
-  return told.flatMap(({ others = [] }) => others.filter((name) => name.endsWith("-stray")));
+  const told = parsed<readonly Listing[]>(text) ?? [];
+  return {
+    strays: told.flatMap(({ others = [] }) => others.filter((name) => name.endsWith("-stray"))),
+    lossMarks: told.flatMap(({ path, files = [] }) =>
+      files.flatMap(({ name }) => (name.startsWith(LOSS_MARK_PREFIX) ? { path, name } : [])),
+    ),
+  };
 }
 
 /** When a node was asked for the time, and when the answer was there. */

@@ -31,6 +31,7 @@ export const node = (id: number, some: Partial<NodeFacts> = {}): NodeFacts => ({
   certificates: [{ listener: "SSL", notAfterMs: NOW_MS + 1e11 }],
   damaged: [],
   strays: [],
+  lossMarks: [],
   ...some,
 });
 

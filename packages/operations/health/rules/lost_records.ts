@@ -1,10 +1,38 @@
-// Rules about replicas that have lost committed records, as their brokers have logged it.
+// Rules about replicas that have lost committed records, as their brokers have recorded it.
 
+import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import { STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "../../diagnosis/facts/logged.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
-import { counted } from "../../texts.ts";
+import { counted, placeName } from "../../texts.ts";
+
+/** The marks of deleted topics do not count. */
+export const lostRecords: Rule = ({ nodes, partitions, markedPartitions = [] }) =>
+  [...nodes.values()].flatMap(({ id, lossMarks }): FindingFields[] => {
+    if (lossMarks.length === 0) return [];
+    const marked = new Set(lossMarks.map(({ name }) => name.slice(LOSS_MARK_PREFIX.length)));
+    // Each mark matches once.
+    const lost = [...partitions, ...markedPartitions].filter((one) =>
+      marked.delete(`${one.topicId}.${one.partition}`),
+    );
+    if (lost.length === 0) return [];
+    const patterns = new Set(lossMarks.map(({ path }) => `${path}/${LOSS_MARK_PREFIX}*`));
+    return [
+      {
+        severity: "error",
+        subject: `node ${id}`,
+        message:
+          `${counted("partition", lost.map(placeName))} continued from an empty, truncated or ` +
+          "outdated replica, so records may be lost",
+        sinceMs: null,
+        remedy:
+          "bring back the original volume, restore a backup, or resend the records " +
+          `(docs/recover/disks.md); to clear this, delete ${[...patterns].join(" ")} on that node`,
+        files: [`nodes/${id}/storage/directories.json`],
+      },
+    ];
+  });
 
 export const truncatedReplicas: Rule = (facts) =>
   findings(facts, TRUNCATED, (replicas) => ({
