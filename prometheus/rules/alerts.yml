@@ -24,21 +24,22 @@ groups:
         annotations:
           summary: "{{ $value }} partitions led by {{ $labels.broker }} are under-replicated"
           description: Check for a broker that is down, slow or out of disk space. Do not stop another broker until the ISR has recovered.
+      # increase() misses what a process counts before its first scrape, so several rules check its start time.
       - alert: UncleanLeaderElection
-        expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[5m]) > 0
+        expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[5m]) > 0 or (kafka_controller_controllerstats_uncleanleaderelections_total > 0 and on (cluster, broker) time() - process_start_time_seconds < 900)
         labels: { severity: critical }
         annotations:
           summary: An out-of-sync replica was elected leader in {{ $labels.cluster }}
           description: Acknowledged records may be lost. Find the partition in the controller's log, and have its producers resend them.
       # The second part covers a counter that is already above zero at its first scrape.
       - alert: CommittedRecordsTruncated
-        expr: increase(odradek_committed_truncations_total[15m]) > 0 or (odradek_committed_truncations_total > 0 unless odradek_committed_truncations_total offset 15m)
+        expr: increase(odradek_committed_truncations_total[15m]) > 0 or (odradek_committed_truncations_total > 0 unless odradek_committed_truncations_total offset 15m) or (odradek_committed_truncations_total > 0 and on (cluster, broker) time() - process_start_time_seconds < 900)
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} truncated committed records
           description: Acknowledged records are lost. The broker's log names the partition and the offsets; have its producers send them again.
       - alert: ReplicaStartedIncomplete
-        expr: increase(odradek_replicas_started_incomplete_total[15m]) > 0 or (odradek_replicas_started_incomplete_total > 0 unless odradek_replicas_started_incomplete_total offset 15m)
+        expr: increase(odradek_replicas_started_incomplete_total[15m]) > 0 or (odradek_replicas_started_incomplete_total > 0 unless odradek_replicas_started_incomplete_total offset 15m) or (odradek_replicas_started_incomplete_total > 0 and on (cluster, broker) time() - process_start_time_seconds < 900)
         labels: { severity: warning }
         annotations:
           summary: Replicas of {{ $labels.broker }} started empty or shortened
@@ -63,7 +64,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} followers on {{ $labels.broker }} have not fetched from their leader"
+          summary: "{{ $value }} followers on {{ $labels.broker }} cannot fetch from their leader"
           description: Check this broker's log, its connection to the inter-broker listeners, and the replication throttle.
       - alert: IsrFlapping
         expr: rate(kafka_server_replicamanager_isrshrinks_total[5m]) > 0
@@ -85,12 +86,12 @@ groups:
       # Tune: the number of brokers in the cluster.
       # This alert and the next keep firing for an hour after the last series has disappeared.
       - alert: BrokerCount
-        expr: count by (cluster) (kafka_server_replicamanager_leadercount) < 3 or (0 * count by (cluster) (last_over_time(kafka_server_replicamanager_leadercount[1h])) unless on (cluster) kafka_server_replicamanager_leadercount)
+        expr: count by (cluster) (kafka_server_replicamanager_partitioncount) < 3 or max by (cluster) (kafka_controller_kafkacontroller_activebrokercount) < 3 or (0 * count by (cluster) (last_over_time(kafka_server_replicamanager_partitioncount[1h])) unless on (cluster) kafka_server_replicamanager_partitioncount)
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Only {{ $value }} brokers of {{ $labels.cluster }} are online
-          description: Start the missing broker. If the cluster is meant to be smaller, change the threshold of this rule.
+          description: Start the missing broker, or check the log of a fenced one. If the cluster is meant to be smaller, change the threshold of this rule.
       - alert: AbnormalControllerState
         expr: (sum by (cluster) (kafka_controller_kafkacontroller_activecontrollercount) or 0 * count by (cluster) (last_over_time(kafka_controller_kafkacontroller_activecontrollercount[1h]))) != 1
         for: 10s
@@ -98,6 +99,13 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} has {{ $value }} active controllers instead of one"
           description: If there is none, start a majority of the controllers. If there are several, check for a network partition.
+      - alert: NodeWithoutQuorum
+        expr: odradek_metadata_stale == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Node {{ $labels.broker }} has no current metadata, so the state of its partitions is unknown
+          description: Start a majority of the controllers, and check this node's connection to them. Until then, its alerts on partitions and consumer lag cannot fire.
       - alert: RaftLeaderFlapping
         expr: increase(odradek_raft_elections_total[15m]) > 3
         labels: { severity: warning }
@@ -168,7 +176,7 @@ groups:
           summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot load its new keystore, truststore or CRL, or has an expired CRL
           description: It keeps the old one, or rejects connections if it has none. The node's log has the cause. Fix it before a restart, or the node may not start.
       - alert: ReactorsCannotStart
-        expr: increase(odradek_reactor_start_failures_total[10m]) > 0
+        expr: increase(odradek_reactor_start_failures_total[10m]) > 0 or (odradek_reactor_start_failures_total > 0 and on (cluster, broker) time() - process_start_time_seconds < 900)
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -440,7 +448,7 @@ groups:
           summary: The tiered storage thread of {{ $labels.broker }} keeps restarting
           description: Uploads and remote reads start again each time. The broker's log has the cause.
       - alert: CorruptRemoteObject
-        expr: increase(odradek_tiered_corrupt_objects_total[15m]) > 0
+        expr: increase(odradek_tiered_corrupt_objects_total[15m]) > 0 or (odradek_tiered_corrupt_objects_total > 0 and on (cluster, broker) time() - process_start_time_seconds < 900)
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} has read a corrupt object from the store

@@ -84,14 +84,57 @@ tests:
         exp_samples:
           - { labels: '{alertname="FollowerCannotFetch",broker="2"}', value: 1 }
 
+  - name: a controller election, and a node that is cut off from the quorum
+    interval: 1m
+    input_series:
+      - { series: 'odradek_metadata_stale{cluster="c",broker="1"}', values: "0 1 0x8" }
+      - { series: 'odradek_metadata_stale{cluster="c",broker="2"}', values: "0 1x9" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="NodeWithoutQuorum",broker="2"}', value: 1 }
+
+  - name: a restart that counts the same losses again
+    interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{cluster="c",broker="1"}', values: "0x40" }
+      - { series: 'odradek_replicas_started_incomplete_total{cluster="c",broker="1"}', values: "3x40" }
+      - { series: 'odradek_committed_truncations_total{cluster="c",broker="1"}', values: "3x40" }
+      - { series: 'kafka_controller_controllerstats_uncleanleaderelections_total{cluster="c",broker="1"}', values: "1x40" }
+      - { series: 'process_start_time_seconds{cluster="c",broker="2"}', values: "0x30 1830x9" }
+      - { series: 'odradek_replicas_started_incomplete_total{cluster="c",broker="2"}', values: "3x40" }
+      - { series: 'odradek_committed_truncations_total{cluster="c",broker="2"}', values: "3x40" }
+      - { series: 'kafka_controller_controllerstats_uncleanleaderelections_total{cluster="c",broker="2"}', values: "1x40" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples:
+          - { labels: '{alertname="ReplicaStartedIncomplete",broker="2"}', value: 1 }
+          - { labels: '{alertname="CommittedRecordsTruncated",broker="2"}', value: 1 }
+          - { labels: '{alertname="UncleanLeaderElection",broker="2"}', value: 1 }
+
+  - name: a fenced broker that is still scraped
+    interval: 1m
+    input_series:
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="1"}', values: "1x5" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="2"}', values: "1x5" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="3"}', values: "1x5" }
+      - { series: 'kafka_controller_kafkacontroller_activebrokercount{cluster="c",broker="1"}', values: "3 2x4" }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="BrokerCount"}', value: 1 }
+
   - name: all nodes disappear
     interval: 1m
     input_series:
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="1"}', values: "1x2 stale" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="1"}', values: "1x2 stale" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="1"}', values: "1x2 stale" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="2"}', values: "1x2 stale" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="2"}', values: "1x2 stale" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="2"}', values: "0x2 stale" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="3"}', values: "1x2 stale" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="3"}', values: "1x2 stale" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="3"}', values: "0x2 stale" }
     promql_expr_test:
       - expr: count by (alertname, broker) (max_over_time(ALERTS{alertstate="firing"}[10m]))

@@ -7,9 +7,9 @@ tests:
     input_series:
       - { series: 'up{cluster="c",broker="1"}', values: "1x60" }
       - { series: 'up{cluster="c",broker="3"}', values: "1x5 0x55" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="1"}', values: "4x60" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="2"}', values: "4x60" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="3"}', values: "4x5 stale" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="1"}', values: "4x60" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="2"}', values: "4x60" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="3"}', values: "4x5 stale" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="1"}', values: "0x60" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="3"}', values: "1x5 stale" }
       # Another cluster has two, which is no better.

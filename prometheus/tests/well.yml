@@ -8,9 +8,9 @@ tests:
     input_series:
       - { series: 'up{cluster="c",broker="1"}', values: "1x200" }
       - { series: 'up{cluster="c",broker="2"}', values: "1x50 0x10 1x140" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="1"}', values: "4x200" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="2"}', values: "4x200" }
-      - { series: 'kafka_server_replicamanager_leadercount{cluster="c",broker="3"}', values: "4x200" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="1"}', values: "4x200" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="2"}', values: "4x200" }
+      - { series: 'kafka_server_replicamanager_partitioncount{cluster="c",broker="3"}', values: "4x200" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="1"}', values: "1x50 0x150" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="2"}', values: "0x51 1x149" }
       - { series: 'kafka_controller_kafkacontroller_activecontrollercount{cluster="c",broker="3"}', values: "0x200" }

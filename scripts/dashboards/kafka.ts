@@ -21,7 +21,7 @@ export const kafka: Dashboard = {
   sections: {
     "Health": [
       [
-        stat("Brokers Online", `count(${of(`${MANAGER}_leadercount`)})`, { good: "some" }),
+        stat("Brokers Online", `count(${of(`${MANAGER}_partitioncount`)})`, { good: "some" }),
         stat("Active Controllers", `sum(${of(`${CONTROLLER}_activecontrollercount`)})`, {
           good: "one",
         }),

@@ -1,6 +1,8 @@
 // The kinds of panels that our dashboards have, as Grafana (11 and newer) wants them. A dashboard
 // is lines of panels; `dashboard.ts` gives them their places.
 
+import { needsCurrentMetadata } from "@odradek/node/metrics/families/staleness";
+
 export interface Query {
   readonly expr: string;
   /** What a series is called: text, and labels as `{{broker}}`. */
@@ -35,9 +37,10 @@ export const SOURCE = { type: "prometheus", uid: "${datasource}" };
 /** What is appended to a query whose series may be missing: one 0 if there is none at all. */
 export const ELSE_ZERO = " or on() vector(0)";
 
-/** A missing rate or count is 0. A missing lag, duration or health check is unknown. */
-function withoutData(title: string, { unit, good }: StatLooks) {
-  const isUnknown = good === "none" || unit === "s" || unit === "ms" || /\bLag\b/.test(title);
+/** A missing rate or count is 0. A missing lag, duration or cluster state is unknown. */
+function withoutData(title: string, expr: string, { unit, good }: StatLooks) {
+  const isState = good === "none" || expr.split(/\W+/).some(needsCurrentMetadata);
+  const isUnknown = isState || unit === "s" || unit === "ms" || /\bLag\b/.test(title);
   return isUnknown ? { fallback: "", noValue: "n/a" } : { fallback: ELSE_ZERO, noValue: "0" };
 }
 
@@ -70,7 +73,7 @@ const STEPS: Record<NonNullable<StatLooks["good"]>, readonly object[]> = {
 /** One number. */
 export function stat(title: string, expr: string, looks: StatLooks = {}): Panel {
   const steps = looks.good === undefined ? [{ color: "text", value: null }] : STEPS[looks.good];
-  const { fallback, noValue } = withoutData(title, looks);
+  const { fallback, noValue } = withoutData(title, expr, looks);
   return {
     ...head(title, "stat", looks),
     height: 4,
@@ -104,7 +107,7 @@ export function stat(title: string, expr: string, looks: StatLooks = {}): Panel 
 
 /** Lines over time. */
 export function graph(title: string, queries: readonly Query[], looks: Looks = {}): Panel {
-  const { fallback, noValue } = withoutData(title, looks);
+  const { fallback, noValue } = withoutData(title, queries[0]?.expr ?? "", looks);
   return {
     ...head(title, "timeseries", looks),
     height: 8,

@@ -1,7 +1,7 @@
 // Failed nodes, disks and connections to the quorum.
 
 import { once } from "node:events";
-import { cp, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { cp, glob, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { createConnection, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
@@ -42,6 +42,14 @@ async function expectProbe({ nodes }: Site, id: number, expected: RegExp): Promi
     const { status, output } = await odradek("health", nodes.fileOf(id));
     assert.match(output.trim(), expected);
     assert.is(status, 0);
+  }, 60_000);
+}
+
+async function expectStaleness(address: string, value: 0 | 1): Promise<void> {
+  await eventually(async () => {
+    const text = await (await fetch(`http://${address}/metrics`)).text();
+    assert.ok(text.includes(`\nodradek_metadata_stale ${value}\n`));
+    assert.is(/^\w+_underreplicatedpartitions /m.test(text), value === 0);
   }, 60_000);
 }
 
@@ -103,10 +111,13 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
     cluster: { nodes: [{}, BROKER], config: NEVER_FENCED },
     async plant(site) {
       const cut = await proxyQuorum(site, 2);
-      site.nodes.addConfig(2, [`odradek.metrics.listener=${LOOPBACK}:${await freePort()}`]);
+      const metrics = `${LOOPBACK}:${await freePort()}`;
+      site.nodes.addConfig(2, [`odradek.metrics.listener=${metrics}`]);
       await site.nodes.startAll();
       await expectProbe(site, 2, /^ready: [^;]*$/);
+      await expectStaleness(metrics, 0);
       cut();
+      await expectStaleness(metrics, 1);
     },
     expected: { "broker-without-quorum": /node 2 at .* cannot reach an active controller/ },
     verify: (site) => expectProbe(site, 2, /^ready: .*; warning: no active controller responds/),
@@ -179,6 +190,29 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
       "file-limit": /only 2000/,
       "clock-skew": /node 1: its clock is \d+ s ahead/,
       certificate: /listener SSL expires on/,
+    },
+  },
+  {
+    name: "a broker that returned with an empty disk, and restarted again",
+    cluster: { nodes: [{}, BROKER], config: ["min.insync.replicas=1"] },
+    async plant(site) {
+      const { nodes } = site;
+      await nodes.startAll();
+      await site.succeed(`${CREATE} solo --replica-assignment 2`);
+      await site.succeed(`${CREATE} pair --replica-assignment 2:1`);
+      const producer = site.connect().producer();
+      for (const topic of ["solo", "pair"]) await producer.send({ topic, value: "x" });
+      await nodes.stop(2);
+      await rm(nodes.folderOf(2), { recursive: true });
+      await nodes.start(2);
+      await nodes.stop(2);
+      await nodes.start(2);
+    },
+    expected: { "lost-records": /node 2: 1 partition \(solo-0\) continued from an empty/ },
+    async verify(site) {
+      assert.is((await site.command("health --cluster")).status, 1);
+      for await (const mark of glob(`${site.nodes.folderOf(2)}/.odradek_lost.*`)) await rm(mark);
+      await site.succeed("health --cluster");
     },
   },
   {

@@ -39,8 +39,18 @@ metadata:
 spec:
   groups:
     {{- range $path, $_ := .Files.Glob "files/rules/*.yml" }}
-    {{- $rules := $.Files.Get $path | replace "_leadercount) < 3" (printf "_leadercount) < %d" $brokers) }}
-    {{- ($rules | fromYaml).groups | toYaml | nindent 4 }}
+    {{- $groups := ($.Files.Get $path | replace "count) < 3" (printf "count) < %d" $brokers) | fromYaml).groups }}
+    {{- /* One Prometheus can serve several releases, also of one name. Only the ServiceMonitor's labels are known. */}}
+    {{- if $.Values.monitoring.serviceMonitor }}
+    {{- $own := printf `label_replace(label_replace(vector(1), "namespace", %q, "", ""), "cluster", %q, "", "")` $.Release.Namespace $name }}
+    {{- range $groups }}
+    {{- range .rules }}
+    {{- $expr := regexReplaceAll `\b(by|on) \(cluster\b` .expr "${1} (namespace, cluster" }}
+    {{- $_ := set . "expr" (printf "(%s) and on (namespace, cluster) %s" $expr $own) }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
+    {{- $groups | toYaml | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- if .Values.monitoring.dashboards }}

@@ -6,7 +6,7 @@ import type { Replica } from "../replica/replica.ts";
 export class Backlogs {
   /** In records. */
   followerLagMax = 0;
-  /** Followers whose leader has not responded yet. */
+  /** Followers whose leader has not responded yet, or whose last fetch has failed. */
   unknownFollowerLags = 0;
   dirtyRatioMax = 0;
   /** The dirty bytes of logs above their `min.cleanable.dirty.ratio`. */

@@ -420,6 +420,11 @@ export class Replica {
     return Math.max(0, this.#leaderHighWatermark - this.log.endOffset);
   }
 
+  /** A fetch has failed, so the leader may have any number of new records. */
+  forgetLag(): void {
+    this.#leaderHighWatermark = -1;
+  }
+
   /** Consumers with `read_committed` may read the records below it. */
   get lastStableOffset(): number {
     const { highWatermark, log } = this;

@@ -164,6 +164,7 @@ export class ReplicaFetcher {
         if (signal.aborted) return;
         if (this.#isStale) continue;
         this.#connection?.destroy();
+        this.#partitions.forgetLags();
         if (failures++ === 0) {
           this.#options.tell(`Cannot fetch from broker ${this.leader}: ${reason(error)}`);
         }
@@ -275,6 +276,7 @@ export class ReplicaFetcher {
       error instanceof Refusal || error instanceof Fault || error instanceof Malformed;
     if (!isExpected) throw error;
     const { clock, failed, warn } = this.#options;
+    if (this.#partitions.get(partition) === followed) partition.forgetLag();
     const isPassing = error instanceof Refusal && PASSING.has(error.error);
     if (followed.failures++ === 0 && !isPassing) {
       const what = `Cannot replicate ${partition.topic}-${partition.partition}`;

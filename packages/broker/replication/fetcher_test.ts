@@ -8,7 +8,8 @@ import { socketPair } from "@odradek/network/testing/memory_sockets";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { Replica } from "../replica/replica.ts";
-import { testUuid } from "../testing/images.ts";
+import { testTopic, testUuid } from "../testing/images.ts";
+import { ownedPartitions } from "../testing/owned.ts";
 import { FetchSession } from "./fetch_session.ts";
 import { ReplicaFetcher } from "./fetcher.ts";
 import { type LeaderFetchResponse, LeaderLink } from "./leader.ts";
@@ -24,6 +25,7 @@ const PARTITION = {
   isFollowerIn: () => true,
   isSourceEpoch: () => false,
   flushed: () => undefined,
+  forgetLag: () => undefined,
 } as unknown as Replica;
 
 /** A fetcher whose leader closes every connection at once. */
@@ -77,6 +79,19 @@ test("ReplicaFetcher waits longer each time its connection ends at once", async 
   assert.equal(pauses, [40, 80, 160, 320, 640, 1000, 1000, 1000]);
   assert.is(told.length, 1);
   await fetcher.stop();
+});
+
+test("a follower's lag becomes unknown when it cannot reach its leader", async () => {
+  const owned = ownedPartitions();
+  await owned.apply({ topics: [testTopic({ replicas: [2, 1], leader: 2 })] });
+  const replica = owned.find(testUuid(1));
+  replica.followLeader(replica.leaderEpoch, { highWatermark: 0, logStartOffset: 0 });
+  const { clock, fetcher } = bench();
+  fetcher.follow(replica);
+  assert.is(replica.followerLag, 0);
+  await clock.runUntil(100);
+  await fetcher.stop();
+  assert.equal([replica.followerLag, replica.isHighWatermarkCurrent], [undefined, false]);
 });
 
 const { reach } = LeaderLink;

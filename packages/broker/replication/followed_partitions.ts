@@ -84,6 +84,12 @@ export class FollowedPartitions {
     this.#news.add(followed);
   }
 
+  /** Also ends the session, since only a full fetch returns the offsets of idle partitions. */
+  forgetLags(): void {
+    this.#session.failed();
+    for (const { partition } of this.#all.values()) partition.forgetLag();
+  }
+
   /** Leaves a partition out until `dueMs`. */
   postpone(followed: Followed): void {
     // Meanwhile it may be followed in another epoch, or not at all.

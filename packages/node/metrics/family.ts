@@ -49,6 +49,11 @@ export function withoutDetails(families: readonly Family[]): Family[] {
     .map(({ rows: _rows, series: _series, ...family }) => family);
 }
 
+/** The family stays declared, but has no series. */
+export function asUnknown({ rows: _rows, series: _series, ...family }: Family): Family {
+  return { ...family, samples: [{ value: Number.NaN }] };
+}
+
 /** The text of a label, with its value escaped. */
 export function labelText(name: string, value: string | number): string {
   if (typeof value === "number" || !/[\\\n"]/.test(value)) return `${name}="${value}"`;

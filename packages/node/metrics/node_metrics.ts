@@ -51,6 +51,7 @@ import { processFamilies, threadFamilies, Utilizations } from "./families/proces
 import { quorumFamilies } from "./families/quorum.ts";
 import { quotaFamilies } from "./families/quotas.ts";
 import { requestCounts, requestFamilies } from "./families/requests.ts";
+import { isMetadataStale, withStaleness } from "./families/staleness.ts";
 import { stallFamilies } from "./families/stalls.ts";
 import { diskFamilies, syncFamilies } from "./families/syncs.ts";
 import { lossFamilies } from "./families/losses.ts";
@@ -239,6 +240,11 @@ export class NodeMetrics {
 
   /** The current metrics, without those that a busy thread does not answer for in time. */
   async families(scope: ScrapeScope = { hasDetails: true }): Promise<Family[]> {
+    const isStale = isMetadataStale(this.#options.gauges);
+    return withStaleness(await this.#allFamilies(scope), isStale);
+  }
+
+  async #allFamilies(scope: ScrapeScope): Promise<Family[]> {
     const { counters, bounds, gauges, node, worker } = this.#options;
     const nowMs = systemClock.monotonic();
     for (const one of counters.values()) one.watch();
@@ -314,9 +320,7 @@ export class NodeMetrics {
       hasLags ? parts.groupLags?.read() : undefined,
     ]);
     const hosted = await this.#hosted(image, figures);
-    const { gauges, node } = this.#options;
-    // A broker that is cut off from the quorum does not learn that it has been fenced.
-    const isReporter = gauges.value("isLeaderSilent") === 0 && reportsCluster(image, node.nodeId);
+    const isReporter = reportsCluster(image, this.#options.node.nodeId);
     const leaderless =
       isReporter && hasDetails ? await inSlices(systemClock, leaderlessPartitions(image)) : [];
     const isServing = this.#state === "running" && figures.isComplete;

@@ -195,6 +195,16 @@ helmTest("pods have no more rights than they need", () => {
   }
 });
 
+helmTest("each rule covers only its own release and namespace", () => {
+  const rendered = render({ monitoring: { serviceMonitor: true, rules: true } });
+  for (const { rules } of parse(textOf(rendered, "PrometheusRule/kafka")).spec.groups) {
+    for (const { expr } of rules) {
+      assert.match(expr, /\) and on \(namespace, cluster\) label_replace.*"cluster", "kafka"/);
+      assert.not.match(expr, /\b(by|on) \((?!namespace, cluster)/);
+    }
+  }
+});
+
 helmTest("dashboards and alerts are those of the repository", () => {
   const monitoring = { serviceMonitor: true, rules: true, dashboards: true, clientMetrics: true };
   const rendered = render({ monitoring, replicas: 5 });

@@ -5,6 +5,7 @@ import { CompactionShare } from "@odradek/log";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { publishSpace } from "../../directories/free_space.ts";
 import { Backlogs } from "../../metrics/backlogs.ts";
 import { testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
@@ -17,7 +18,11 @@ const TOPIC: Uuid = testUuid(1);
 const PARTITIONS = 4;
 
 /** Dirty logs, and how many jobs were under way at a time until all were compacted. */
-async function compacted(keys: Readonly<Record<string, string>>, failures = 0) {
+async function compacted(
+  keys: Readonly<Record<string, string>>,
+  failures = 0,
+  exhaustedByPass = [false],
+) {
   const owned = ownedPartitions();
   const { world } = owned;
   const configs = {
@@ -57,7 +62,11 @@ async function compacted(keys: Readonly<Record<string, string>>, failures = 0) {
   const sizeBytes = sizeOf(owned.partitions.all());
   const beganMs = world.clock.monotonic();
   const { signal } = new AbortController();
-  await world.clock.runFor(compactor.compactAll(() => owned.partitions.all(), signal), 1e7);
+  for (const isExhausted of exhaustedByPass) {
+    const budgetBytes = isExhausted ? 0 : Infinity;
+    publishSpace(owned.find(TOPIC).directory, { budgetBytes, reserveBytes: 0, isExhausted });
+    await world.clock.runFor(compactor.compactAll(() => owned.partitions.all(), signal), 1e7);
+  }
   assert.equal(owned.warnings, Array(failures).fill("No space left"));
   const backlogs = new Backlogs();
   for (const one of owned.partitions.all()) backlogs.add(one);
@@ -99,6 +108,14 @@ test("the backlog has the logs that a disabled or failing cleaner has left", asy
       [failures, failures * logBytes, failures * logBytes],
     );
   }
+});
+
+test("the logs of a full volume are uncleanable until it has free space", async () => {
+  const { metrics, isSmaller } = await compacted({}, 0, [true]);
+  assert.equal([metrics.uncleanableLogs, isSmaller], [PARTITIONS, false]);
+  assert.is(metrics.uncleanableBytes, metrics.compactionBacklogBytes);
+  const freed = await compacted({}, 0, [true, false]);
+  assert.equal([freed.metrics.uncleanableLogs, freed.isSmaller], [0, true]);
 });
 
 test.run();

@@ -72,7 +72,7 @@ export function trafficFamilies(hosted: readonly Hosted[], figures: Figures): Fa
     followerLagFamily(figures),
     gauge(
       "odradek_followers_without_fetch",
-      "Followers on this broker without a successful fetch from their current leader.",
+      "Local followers that have not fetched from their leader, or whose last fetch failed.",
       figures.total("unknownFollowerLags"),
     ),
     ...waitingFamilies(figures),
