@@ -1,6 +1,7 @@
 // The metadata of committed input offsets says which state and topics belong to them. That reveals
 // a renamed store, a deleted topic, a moved offset, and a changelog from another point in time.
 
+import type { TopicPartition } from "@odradek/base";
 import { type CommittedOffset, Fault } from "@odradek/client";
 import type { ExecutionPlan, PlannedSubtopology } from "../engine/plan.ts";
 import { checkVersion, FORMAT_VERSIONS, VERSION_TAG } from "../storage/formats.ts";
@@ -8,16 +9,25 @@ import { checkVersion, FORMAT_VERSIONS, VERSION_TAG } from "../storage/formats.t
 /** The changelog's records before `offset` result in rows with this checksum. */
 export type StoreCommit = readonly [name: string, kind: string, offset: number, checksum?: number];
 
+/** A commit of the task that reads this partition. */
+export interface CommitId extends TopicPartition {
+  readonly serial: number;
+}
+
 /** What a task carries from each commit to the next. */
 export interface CommitHistory {
   /** The last commits of stores that the task no longer has. */
   readonly dormant: readonly StoreCommit[];
   /** The offset after a transaction's last record, by repartition topic and partition. */
   readonly sent: Record<string, Record<number, number>>;
+  /** Increases with each commit, if the application has both repartitions and state. */
+  serial: number;
+  /** The serial numbers of the commits that it depends on, in sparse arrays by partition. */
+  readonly seen: Map<string, number[]>;
 }
 
 /** Release 0.4.0 writes and reads only the required fields, and no checksums. */
-export interface CommitMetadata extends Partial<CommitHistory> {
+export interface CommitMetadata extends Partial<Omit<CommitHistory, "seen">> {
   readonly stores: readonly StoreCommit[];
   /** The task's input topics. */
   readonly inputs: readonly string[];
@@ -33,13 +43,16 @@ export interface CommitMetadata extends Partial<CommitHistory> {
   readonly removed?: readonly string[] | undefined;
   /** The first known partition count of this input; for a repartition, of all external inputs. */
   readonly sources?: Readonly<Record<string, number>>;
+  /** See `encodeSeen`. */
+  readonly seen?: Readonly<Record<string, string>>;
   readonly time?: unknown;
 }
 
 const PREFIX = `odradek-streams/${FORMAT_VERSIONS.commit} `;
 /** The default of `offset.metadata.max.bytes`. */
 export const METADATA_BYTES_MAX = 4096;
-const OMISSIONS = [{}, { sent: undefined }, { sent: undefined, sources: undefined }];
+const UNVERIFIABLE = { sent: undefined, seen: undefined };
+const OMISSIONS = [{}, UNVERIFIABLE, { ...UNVERIFIABLE, sources: undefined }];
 
 /** Omits optional fields if the result would be too long. */
 export function encodeCommitMetadata(
@@ -91,6 +104,28 @@ export function writtenStores(commits: readonly CommitMetadata[]): StoreCommit[]
     .filter(([, , offset]) => offset > 0);
 }
 
+/** For each topic, a list by partition of the differences from `serial`, in base 36. */
+export function encodeSeen({ seen, serial }: CommitHistory): Record<string, string> {
+  const encode = (serials: number[]) => serials.map((one) => (serial - one).toString(36)).join();
+  return Object.fromEntries(Array.from(seen, ([topic, serials]) => [topic, encode(serials)]));
+}
+
+export function dependenciesOf({ seen = {}, serial = 0 }: CommitMetadata): CommitId[] {
+  return Object.entries(seen).flatMap(([topic, list]) =>
+    list.split(",").flatMap((digits, partition) => {
+      return digits === ""
+        ? []
+        : { topic, partition, serial: serial - Number.parseInt(digits, 36) };
+    }),
+  );
+}
+
+export function dependOn({ seen }: CommitHistory, { topic, partition, serial }: CommitId): void {
+  const serials = seen.get(topic) ?? [];
+  serials[partition] = serial;
+  seen.set(topic, serials);
+}
+
 export function historyOf(
   plan: ExecutionPlan,
   { operators }: PlannedSubtopology,
@@ -101,10 +136,16 @@ export function historyOf(
   for (const [topic, ends] of commits.flatMap((commit) => Object.entries(commit.sent ?? {}))) {
     if (plan.inputs.has(topic)) sent[topic] = { ...sent[topic], ...ends };
   }
-  return {
+  const history: CommitHistory = {
     dormant: [...latestOf(writtenStores(commits)).values()].filter(([name]) => !known.has(name)),
     sent,
+    serial: Math.max(0, ...commits.map(({ serial = 0 }) => serial)),
+    seen: new Map(),
   };
+  for (const id of commits.flatMap(dependenciesOf)) {
+    if (plan.inputs.has(id.topic)) dependOn(history, id);
+  }
+  return history;
 }
 
 /** The internal topics that must exist already. */

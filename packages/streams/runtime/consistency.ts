@@ -1,26 +1,40 @@
 // Detects offsets that no longer belong to the state. Tools move or delete them, and a backup or
 // mirror copies offsets and each partition at different times. restore.ts checks the changelogs.
 
+import { isDeepStrictEqual } from "node:util";
 import { keyOf, type TopicPartition } from "@odradek/base";
 import { BrokerRefused, type CommittedOffset } from "@odradek/client";
 import {
+  type CommitId,
   type CommitMetadata,
   commitOf,
   commitsOf,
+  dependenciesOf,
   resetRequired,
 } from "../group/commit_metadata.ts";
 import type { TaskSpec } from "../group/topics.ts";
-import { highWatermarks } from "./log_reads.ts";
+import { highWatermarks, listOffsets } from "./log_reads.ts";
 import type { InstanceContext } from "./options.ts";
-import { compareEnds } from "./repartition_ends.ts";
+import { readUnprocessed } from "./repartition_ends.ts";
 
 const SUGGESTED_ACCEPTANCE_MS = 3_600_000;
+const AFTER_COPY = "After a restore or failover";
+
+export function acceptsState({ cluster, settings }: InstanceContext): boolean {
+  return cluster.clock.now() < Date.parse(settings.acceptStateUntil ?? "");
+}
+
+/** Whether the offset was committed in another cluster, or before its topic was restored. */
+export function isCopied({ layout }: InstanceContext, offset: CommittedOffset): boolean {
+  const origin = commitOf(offset)?.origin;
+  return origin !== undefined && origin !== layout.topics.get(offset.topic)?.origin;
+}
 
 /** Throws Fault "configuration", or only warns if the options accept inconsistent state. */
 export function reportInconsistency(context: InstanceContext, what: string): void {
-  const { cluster, plan, settings } = context;
+  const { cluster, plan } = context;
   const nowMs = cluster.clock.now();
-  if (nowMs < Date.parse(settings.acceptStateUntil ?? "")) {
+  if (acceptsState(context)) {
     return reportMismatch(context, "accepted", `${what}. Continuing, as acceptStateUntil allows`);
   }
   const until = `${new Date(nowMs + SUGGESTED_ACCEPTANCE_MS).toISOString().slice(0, 16)}Z`;
@@ -59,7 +73,7 @@ export function checkPositions(
   if (!hasState && !hasDownstreamState(context)) return;
   for (const { topic, partition } of offsets.filter((one) => isOlder(context, one, offsets))) {
     const what = `The offset of ${topic}-${partition} is older than the rest of the application`;
-    const cause = "as after a restore of only that topic";
+    const cause = "as after a failover, or a restore of only that topic";
     reportInconsistency(context, `${what}, ${cause}, so records may count twice`);
   }
   for (const { topic, partition } of spec.inputs) {
@@ -96,8 +110,12 @@ function isOlder(
   const hasSameRepartitions = plan.repartitions.some(({ name }) => originOf(name) === own.sentTo);
   if (hasSameRepartitions && own.origin !== originOf(offset.topic)) return true;
   // A commit includes all inputs, so two that name each other are normally one.
-  return commitsOf(ofTask.filter(({ topic }) => own.inputs.includes(topic)))
-    .flatMap(({ inputs, stores }) => (inputs.includes(offset.topic) ? stores : []))
+  const others = commitsOf(ofTask.filter(({ topic }) => own.inputs.includes(topic))).filter(
+    ({ inputs }) => inputs.includes(offset.topic),
+  );
+  if (others.some(({ serial = 0 }) => serial > (own.serial ?? serial))) return true;
+  return others
+    .flatMap(({ stores }) => stores)
     .some(([name, , end]) => own.stores.some((store) => store[0] === name && store[2] < end));
 }
 
@@ -123,9 +141,11 @@ export async function checkRepartitions(context: InstanceContext): Promise<void>
   if (problem === undefined) return;
   // Members have passed this check, and their progress has changed what it has read.
   const [group] = (await cluster.admin.describeGroups([plan.id])).values();
-  if (group instanceof BrokerRefused || !group?.members.length) {
+  if (!(group instanceof BrokerRefused) && group?.members.length) return;
+  // So has a former member whose last transaction has completed meanwhile.
+  if (isDeepStrictEqual(all, await cluster.admin.listGroupOffsets(plan.id))) {
     reportInconsistency(context, problem);
-  }
+  } else await checkRepartitions(context);
 }
 
 /** A stateless task cannot know that it has lost its commit, but the tasks after it can. */
@@ -150,38 +170,61 @@ function lostCommit(
   return topic && `"${plan.id}" has repartitioned records, but ${lostText(topic, replaced)}`;
 }
 
-/** After a restore or failover, compares the repartition topics with their writers' commits. */
+/** After a restore or failover, compares the commits with each other and the repartition topics. */
 async function tornCopy(
   context: InstanceContext,
   offsets: readonly CommittedOffset[],
 ): Promise<string | undefined> {
   const { plan, layout } = context;
-  const isInternal = ({ topic }: TopicPartition): boolean =>
-    plan.repartitions.some(({ name }) => name === topic);
-  const consumed = new Map(offsets.filter(isInternal).map((offset) => [keyOf(offset), offset]));
-  const isCopied = consumed.values().some((offset) => {
-    const origin = commitOf(offset)?.origin;
-    return origin !== undefined && origin !== layout.topics.get(offset.topic)?.origin;
+  const origins = new Map(
+    plan.repartitions.map(({ name }) => [name, layout.topics.get(name)?.origin]),
+  );
+  // A mirror may have copied no offset of the repartition topics, or none at all.
+  const hasCopiedRepartitions = offsets.some((offset) => {
+    const sentTo = commitOf(offset)?.sentTo;
+    const isSentElsewhere = sentTo !== undefined && ![...origins.values()].includes(sentTo);
+    return isCopied(context, offset) && (origins.has(offset.topic) || isSentElsewhere);
   });
+  if (!hasCopiedRepartitions && offsets.length > 0) return undefined;
   const commits = commitsOf(offsets);
   // Release 0.4.0 records no ends.
-  if (!isCopied || commits.some(({ origin }) => origin === undefined)) return undefined;
-  const partitions = layout.tasks.flatMap(({ inputs }) => inputs.filter(isInternal));
+  if (commits.some(({ origin }) => origin === undefined)) return undefined;
+  if (commits.some(({ sent }) => sent === undefined)) {
+    return `${AFTER_COPY}, "${plan.id}" cannot be verified: the commits have exceeded their size limit`;
+  }
+  const byKey = new Map(offsets.map((one) => [keyOf(one), { ...one, commit: commitOf(one) }]));
+  const isMissing = (id: CommitId): boolean => {
+    const found = byKey.get(keyOf(id));
+    return found ? (found.commit?.serial ?? id.serial) < id.serial : plan.inputs.has(id.topic);
+  };
+  const partitions = layout.tasks.flatMap(({ inputs }) =>
+    inputs.filter(({ topic }) => origins.has(topic)),
+  );
+  const logStarts = await listOffsets(context, partitions, "earliest");
   for (const [input, end] of await highWatermarks(context, partitions)) {
-    const what = `After a restore or failover, ${input.topic}-${input.partition}`;
-    if (commits.some(({ sent }) => sent === undefined)) {
-      return `${what} cannot be verified: the commits have exceeded their size limit`;
-    }
-    const own = consumed.get(keyOf(input));
-    const start = (own && commitOf(own)?.position) ?? own?.offset ?? 0;
+    const own = byKey.get(keyOf(input));
+    const start = own?.commit?.position ?? own?.offset ?? 0;
     const ends = commits.map(({ sent }) => sent?.[input.topic]?.[input.partition] ?? 0);
-    const isPurged = (own?.offset ?? 0) > start;
-    const result = isPurged
-      ? "incomplete"
-      : await compareEnds(context, { ...input, start, end }, ends);
-    if (result === "newer")
-      return `${what} is newer than the offsets, so records would count twice`;
-    if (result === "incomplete") return `${what} lacks unprocessed records`;
+    const isPurged = Math.max(own?.offset ?? 0, logStarts.get(input) ?? 0) > start;
+    const found = isPurged
+      ? undefined
+      : await readUnprocessed(context, { ...input, start, end }, ends);
+    const writer = found?.writers.find(isMissing);
+    if (found?.isComplete && writer === undefined) continue;
+    if (offsets.length === 0) {
+      return `"${plan.id}" has repartitioned records, but ${lostText((writer ?? input).topic, undefined)}`;
+    }
+    if (writer !== undefined) return newerText(input, writer);
+    return `${AFTER_COPY}, ${input.topic}-${input.partition} lacks unprocessed records`;
+  }
+  for (const own of byKey.values()) {
+    const missing = own.commit && dependenciesOf(own.commit).find(isMissing);
+    if (missing !== undefined) return newerText(own, missing);
   }
   return undefined;
+}
+
+function newerText(newer: TopicPartition, { topic, partition }: TopicPartition): string {
+  const what = `${newer.topic}-${newer.partition} is newer than the offsets of ${topic}-${partition}`;
+  return `${AFTER_COPY}, ${what}, so records would count twice or not at all`;
 }

@@ -6,6 +6,8 @@ import { type Chunk, type Fetcher, isPromise, type RawRecords } from "@odradek/c
 import { decodeInput } from "../engine/input.ts";
 import { type ExecutionPlan, isRepartition, type PlannedInput } from "../engine/plan.ts";
 import type { WallClock } from "../engine/wall_clock.ts";
+import type { CommitHistory } from "../group/commit_metadata.ts";
+import { takeCommitHeader } from "./commit_order.ts";
 
 /** After this time, the dispatcher takes over a slow serde, and reports or times it out. */
 const EXTRACT_MS_MAX = 5000;
@@ -15,6 +17,7 @@ export interface InputQueueOptions {
   readonly plan: ExecutionPlan;
   readonly wall: WallClock;
   readonly fetcher: Fetcher;
+  readonly history: CommitHistory;
   /** Called when records have become available, or the position has moved without any. */
   readonly changed: (queue: InputQueue) => void;
   readonly failed: (error: unknown) => void;
@@ -140,9 +143,10 @@ export class InputQueue implements TopicPartition {
 
   /** Returns a promise if the extractor waits for a serde. The record's step reports any error. */
   #loadHead(): Promise<void> | undefined {
-    const record = this.#records?.next().value;
+    const raw = this.#records?.next().value;
     this.head = undefined;
-    if (record === undefined) return undefined;
+    if (raw === undefined) return undefined;
+    const record = this.isExternal ? raw : takeCommitHeader(raw, this.#options.history);
     try {
       const stamped = this.planned.timestampOf ? decodeInput(this.planned, record) : record;
       if (!isPromise(stamped)) return this.#setHead(record, stamped.timestamp);

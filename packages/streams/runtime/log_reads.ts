@@ -5,12 +5,21 @@ import { askOffsets, type Chunk, Fetcher, LoopPacer, OFFSET_TIMES } from "@odrad
 import type { InstanceContext } from "./options.ts";
 
 /** One attempt. Throws BrokerRefused and Fault "network". */
-export async function highWatermarks<P extends TopicPartition>(
-  { cluster }: InstanceContext,
+export function highWatermarks<P extends TopicPartition>(
+  context: InstanceContext,
   partitions: readonly P[],
 ): Promise<Map<P, number>> {
+  return listOffsets(context, partitions, "latest");
+}
+
+/** Like `highWatermarks`, for either end of the logs. */
+export async function listOffsets<P extends TopicPartition>(
+  { cluster }: InstanceContext,
+  partitions: readonly P[],
+  time: "earliest" | "latest",
+): Promise<Map<P, number>> {
   const queries = partitions.map((of) => {
-    return { topic: of.topic, partition: of.partition, timestamp: OFFSET_TIMES.latest, of };
+    return { topic: of.topic, partition: of.partition, timestamp: OFFSET_TIMES[time], of };
   });
   const found = await askOffsets(cluster, queries);
   return new Map(queries.map((query) => [query.of, unwrap(found.get(query)).offset]));

@@ -24,8 +24,10 @@ import type { TaskSpec } from "../group/topics.ts";
 import { decodeChange, type RowChange } from "../storage/row.ts";
 import type { ChangelogReader } from "./changelog_reader.ts";
 import {
+  acceptsState,
   checkPositions,
   hasDownstreamState,
+  isCopied,
   reportInconsistency,
   reportMismatch,
 } from "./consistency.ts";
@@ -161,6 +163,10 @@ async function conclude(
   }
   const commits = commitsOf(offsets);
   const history = historyOf(plan, spec.definition, commits);
+  if (acceptsState(context) && offsets.some((offset) => isCopied(context, offset))) {
+    // These may refer to what the copy lacks, and would make every later copy look inconsistent.
+    Object.assign(history, { sent: {}, seen: new Map() });
+  }
   const missing = history.dormant
     .map(([name]) => name)
     .filter((name) => !plan.operators.some((operator) => operator.name === name));

@@ -21,12 +21,14 @@ import {
 } from "@odradek/client/internal";
 import {
   encodeCommitMetadata,
+  encodeSeen,
   METADATA_BYTES_MAX,
   type StoreCommit,
 } from "../group/commit_metadata.ts";
 import { adoptPartitions, requireTopics, type TopicFacts } from "../group/topics.ts";
 import { encodeChange } from "../storage/row.ts";
 import type { TaskCommit } from "./active_task.ts";
+import { numberCommits } from "./commit_order.ts";
 import { hasDownstreamState, reportMismatch } from "./consistency.ts";
 import type { InstanceContext } from "./options.ts";
 import { type RepartitionEnd, RepartitionEnds } from "./repartition_ends.ts";
@@ -66,6 +68,7 @@ export class TaskWriter {
     this.#metadata.longest = 0;
     try {
       await this.#checkDestinations(commits);
+      if (hasDownstreamState(this.#context)) numberCommits(this.#context, commits);
       await (commits.some(({ letters }) => letters.length > 0)
         ? this.#deadLetters.use(run)
         : run());
@@ -153,8 +156,8 @@ export class TaskWriter {
         }
       }),
     ]);
-    const histories = commits.map(({ task }) => task.history);
-    const confirmEnds = this.#ends.record(ends.flat(), histories);
+    const tasks = commits.map(({ task }) => task);
+    const confirmEnds = this.#ends.record(ends.flat(), tasks);
     const offsets = commits.flatMap((commit) => this.#offsetsOf(commit));
     if (commits.length > 0) transaction.commit(this.#readerOf(commits), offsets);
     return confirmEnds;
@@ -268,5 +271,9 @@ function fieldsOf(
     removed: plan.options.removed,
     dormant: task.history.dormant,
     sent: index === 0 ? task.history.sent : {},
+    ...(repartition && {
+      serial: task.history.serial,
+      seen: index === 0 ? encodeSeen(task.history) : {},
+    }),
   };
 }

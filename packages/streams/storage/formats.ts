@@ -4,6 +4,7 @@
 //   changelog records            nothing; later ones by VERSION_TAG      stops the instance
 //   commit metadata              VERSION_TAG                             stops the instance
 //   subscriptions, assignments   the field `version`; 1 if missing       stops the instance
+//   headers in repartitions      their name                              is not checked
 //   SQLite                       `user_version`; 1 if it is 0            is rebuilt
 //
 // The changelog's version covers the layout of each operator's rows and values. That of the commit
