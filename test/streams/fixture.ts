@@ -23,6 +23,7 @@ import {
 } from "@odradek/streams";
 import { LETTERS, Scenario } from "../simulation/client/consumer_protocol/scenario.ts";
 import { InstanceProcess } from "../simulation/streams/instance_process.ts";
+import { asCopied } from "../simulation/streams/pipeline.ts";
 
 export const INPUT = LETTERS;
 export const OUTPUT = topic("output", { value: text });
@@ -143,10 +144,7 @@ export class StreamsFixture {
 
   /** Writes offsets as a restore or mirror from another cluster does. */
   async copy(offsets: CommittedOffset[], edit = (metadata: string) => metadata): Promise<void> {
-    const copies = offsets.map((one) => {
-      const metadata = one.metadata.replace(/("origin"|"sentTo"):"\w+"/g, '$1:"other"');
-      return { ...one, metadata: edit(metadata) };
-    });
+    const copies = offsets.map((one) => ({ ...one, metadata: edit(asCopied(one).metadata) }));
     await this.admin.alterGroupOffsets("app", copies);
   }
 

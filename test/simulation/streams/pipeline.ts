@@ -270,6 +270,12 @@ export async function isDrained({ admin }: Cluster, id: string, isEnd = true): P
   );
 }
 
+/** The offset as a restore or mirror from another cluster writes it. */
+export function asCopied(offset: CommittedOffset): CommittedOffset {
+  const metadata = offset.metadata.replace(/("origin"|"sentTo"):"\w+"/g, '$1:"other"');
+  return { ...offset, metadata };
+}
+
 function hasOpenWindows(offset: CommittedOffset): boolean {
   return (timeOf(offset) as CommittedTime).completed !== undefined;
 }

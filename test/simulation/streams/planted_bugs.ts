@@ -16,18 +16,22 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "restore_ignores_pending_offsets",
-    seed: 45,
     file: "packages/streams/runtime/restore.ts",
     text: "requireStable: true",
     instead: "requireStable: false",
+    // After a mismatch, a restore fetches the offsets again in two places, which would hide the bug.
     more: [
+      {
+        file: "packages/streams/runtime/restore.ts",
+        text: "isReread = false",
+        instead: "isReread = true",
+      },
       { file: "packages/streams/runtime/restore.ts", text: "!isSuspect ||", instead: "true ||" },
     ],
     caughtBy: caughtInState,
   },
   {
     name: "failed_transaction_keeps_state",
-    seed: 3,
     file: "packages/streams/storage/store_partition.ts",
     text: "this.#cells.set(cell, cell.committed);",
     instead: "",

@@ -21,6 +21,7 @@ import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
 import { InstanceProcess } from "./instance_process.ts";
 import {
+  asCopied,
   ClickSource,
   differenceOf,
   generateShape,
@@ -37,6 +38,10 @@ const BATCHES = 16;
 const BATCH_RECORDS = 12;
 const CRITICAL_APIS = [EndTxn, EndTxn, TxnOffsetCommit, Produce, SyncGroup];
 const REQUEST_FAULTS: readonly RequestFault[] = ["request lost", "response lost", 1000, 8000];
+/** Longer than a session and the rebalance after it, but shorter than the transaction timeout. */
+const LATE_COMMIT_MS = 8000;
+/** Longer than the transaction timeout. */
+const OUTAGE_MS = 11_000;
 
 export async function simulateStreams(seed: number, options: SeedOptions = {}): Promise<Outcome> {
   const world = new World(seed, options.print);
@@ -123,6 +128,21 @@ class StreamsSimulation {
     await running;
     await this.#check("disturbed", await supervising, source);
     if (isLive) await this.#check("undisturbed", [this.#start("undisturbed", {})], source);
+    await this.#startOnCopy("disturbed");
+  }
+
+  /** No history of faults may make a complete copy look inconsistent, which stops the instance. */
+  async #startOnCopy(id: string): Promise<void> {
+    const { admin } = this.#kafka;
+    await this.#until("the offsets are copied", async () => {
+      await admin.alterGroupOffsets(id, (await admin.listGroupOffsets(id)).map(asCopied));
+      return true;
+    });
+    const { instance, kafka } = this.#start(id, {});
+    await this.#until("the copy runs", async () => {
+      return instance.tasks.length > 0 && instance.tasks.every(({ state }) => state === "running");
+    });
+    await kafka.close();
   }
 
   async #produce(source: ClickSource, restMsMax: number): Promise<void> {
@@ -153,12 +173,16 @@ class StreamsSimulation {
         "paused",
         "stopped",
         "spared",
+        "overtaken",
+        "aborted",
       ]);
-      await this.#strikeRequest(process);
+      if (fault === "overtaken") await this.#commitLate(process);
+      else if (fault === "aborted") await this.#failTransaction(process);
+      else await this.#strikeRequest(process);
       this.#count(`instances ${fault} at a faulty request`);
       this.#world.transcript.note(name, fault);
       if (fault === "paused") process.pause(below(3 * SESSION_TIMEOUT_MS));
-      if (fault === "paused" || fault === "spared") continue;
+      if (fault !== "killed" && fault !== "stopped") continue;
       if (fault === "stopped") await process.kafka.close();
       stateDirectory = process.kill();
       await this.#rest(4000);
@@ -170,11 +194,41 @@ class StreamsSimulation {
   /** Resolves when a request of a transaction or rebalance is delayed or lost, or after a while. */
   async #strikeRequest(process: InstanceProcess): Promise<void> {
     const { key } = oneOf(this.#random, CRITICAL_APIS);
+    await this.#untilRequest(process, (sent) =>
+      sent === key ? oneOf(this.#random, REQUEST_FAULTS) : 0,
+    );
+  }
+
+  /** A transaction with records commits while the next owner of its tasks is restoring them. */
+  async #commitLate(process: InstanceProcess): Promise<void> {
+    let hasRecords = false;
+    await this.#untilRequest(process, (key) => {
+      hasRecords ||= key === Produce.key;
+      if (!hasRecords || key !== EndTxn.key) return 0;
+      process.pause(LATE_COMMIT_MS);
+      return LATE_COMMIT_MS;
+    });
+  }
+
+  /** The instance keeps its tasks, so no other owner's changelog records replace its writes. */
+  async #failTransaction(process: InstanceProcess): Promise<void> {
+    const faultOf = (key: number): RequestFault => (key === Produce.key ? "request lost" : 0);
+    await this.#untilRequest(process, faultOf);
+    process.faultOf = faultOf;
+    await sleep(this.#world.clock, OUTAGE_MS);
+    process.faultOf = () => 0;
+  }
+
+  /** Injects faults until one has hit a request, or for a while. */
+  async #untilRequest(
+    process: InstanceProcess,
+    faultOf: InstanceProcess["faultOf"],
+  ): Promise<void> {
     const struck = Promise.withResolvers<void>();
-    process.faultOf = (sent) => {
-      if (sent !== key) return 0;
-      struck.resolve();
-      return oneOf(this.#random, REQUEST_FAULTS);
+    process.faultOf = (key) => {
+      const fault = faultOf(key);
+      if (fault !== 0) struck.resolve();
+      return fault;
     };
     await Promise.race([struck.promise, this.#rest(6000)]);
     process.faultOf = () => 0;
