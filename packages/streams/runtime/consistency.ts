@@ -190,7 +190,8 @@ async function tornCopy(
   // Release 0.4.0 records no ends.
   if (commits.some(({ origin }) => origin === undefined)) return undefined;
   if (commits.some(({ sent }) => sent === undefined)) {
-    return `${AFTER_COPY}, "${plan.id}" cannot be verified: the commits have exceeded their size limit`;
+    const why = "the commits have exceeded their size limit";
+    return `${AFTER_COPY}, "${plan.id}" cannot be verified: ${why}`;
   }
   const byKey = new Map(offsets.map((one) => [keyOf(one), { ...one, commit: commitOf(one) }]));
   const isMissing = (id: CommitId): boolean => {
@@ -212,7 +213,8 @@ async function tornCopy(
     const writer = found?.writers.find(isMissing);
     if (found?.isComplete && writer === undefined) continue;
     if (offsets.length === 0) {
-      return `"${plan.id}" has repartitioned records, but ${lostText((writer ?? input).topic, undefined)}`;
+      const lost = lostText((writer ?? input).topic, undefined);
+      return `"${plan.id}" has repartitioned records, but ${lost}`;
     }
     if (writer !== undefined) return newerText(input, writer);
     return `${AFTER_COPY}, ${input.topic}-${input.partition} lacks unprocessed records`;
@@ -224,7 +226,7 @@ async function tornCopy(
   return undefined;
 }
 
-function newerText(newer: TopicPartition, { topic, partition }: TopicPartition): string {
-  const what = `${newer.topic}-${newer.partition} is newer than the offsets of ${topic}-${partition}`;
+function newerText({ topic, partition }: TopicPartition, old: TopicPartition): string {
+  const what = `${topic}-${partition} is newer than the offsets of ${old.topic}-${old.partition}`;
   return `${AFTER_COPY}, ${what}, so records would count twice or not at all`;
 }

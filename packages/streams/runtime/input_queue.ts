@@ -7,7 +7,7 @@ import { decodeInput } from "../engine/input.ts";
 import { type ExecutionPlan, isRepartition, type PlannedInput } from "../engine/plan.ts";
 import type { WallClock } from "../engine/wall_clock.ts";
 import type { CommitHistory } from "../group/commit_metadata.ts";
-import { takeCommitHeader } from "./commit_order.ts";
+import { takeCommitHeader } from "../group/commit_order.ts";
 
 /** After this time, the dispatcher takes over a slow serde, and reports or times it out. */
 const EXTRACT_MS_MAX = 5000;

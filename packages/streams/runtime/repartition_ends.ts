@@ -6,8 +6,7 @@
 
 import { keyOf, type TopicPartition } from "@odradek/base";
 import { type CommitHistory, type CommitId, dependOn } from "../group/commit_metadata.ts";
-import type { ActiveTask } from "./active_task.ts";
-import { commitHeaderOf, commitIdOf } from "./commit_order.ts";
+import { type CommittingTask, commitHeaderOf, commitIdOf } from "../group/commit_order.ts";
 import { readChunks } from "./log_reads.ts";
 import type { InstanceContext } from "./options.ts";
 
@@ -24,10 +23,10 @@ export class RepartitionEnds {
    * Spreads the ends over the tasks of a transaction. Returns a function to call once it has
    * committed. If it fails, its tasks reload their histories.
    */
-  record(ends: readonly RepartitionEnd[], tasks: readonly ActiveTask[]): () => void {
+  record(ends: readonly RepartitionEnd[], tasks: readonly CommittingTask[]): () => void {
     const ordered = ends.toSorted((a, b) => a.end - b.end);
     const latest = [...new Map(ordered.map((one) => [keyOf(one), one]))];
-    const taskAt = (i: number) => tasks[i % tasks.length] as ActiveTask;
+    const taskAt = (i: number) => tasks[i % tasks.length] as CommittingTask;
     for (const [i, [, { topic, partition, end }]] of latest.entries()) {
       for (const { history } of tasks) delete history.sent[topic]?.[partition];
       (taskAt(i).history.sent[topic] ??= {})[partition] = end;

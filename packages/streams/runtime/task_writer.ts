@@ -28,7 +28,7 @@ import {
 import { adoptPartitions, requireTopics, type TopicFacts } from "../group/topics.ts";
 import { encodeChange } from "../storage/row.ts";
 import type { TaskCommit } from "./active_task.ts";
-import { numberCommits } from "./commit_order.ts";
+import { numberCommits } from "../group/commit_order.ts";
 import { hasDownstreamState, reportMismatch } from "./consistency.ts";
 import type { InstanceContext } from "./options.ts";
 import { type RepartitionEnd, RepartitionEnds } from "./repartition_ends.ts";

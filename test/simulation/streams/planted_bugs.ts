@@ -16,10 +16,11 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "restore_ignores_pending_offsets",
+    seed: 1,
     file: "packages/streams/runtime/restore.ts",
     text: "requireStable: true",
     instead: "requireStable: false",
-    // After a mismatch, a restore fetches the offsets again in two places, which would hide the bug.
+    // After a mismatch, a restore fetches the offsets again in two places, which hides the bug.
     more: [
       {
         file: "packages/streams/runtime/restore.ts",
@@ -32,6 +33,7 @@ export const STREAMS_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "failed_transaction_keeps_state",
+    seed: 2,
     file: "packages/streams/storage/store_partition.ts",
     text: "this.#cells.set(cell, cell.committed);",
     instead: "",

@@ -7,9 +7,15 @@
 import type { TopicPartition } from "@odradek/base";
 import { type ConsumerRecord, headerText } from "@odradek/client";
 import type { StagedOutput } from "@odradek/client/internal";
-import { type CommitHistory, type CommitId, dependOn } from "../group/commit_metadata.ts";
-import type { ActiveTask, TaskCommit } from "./active_task.ts";
-import type { InstanceContext } from "./options.ts";
+import { type CommitHistory, type CommitId, dependOn } from "./commit_metadata.ts";
+import type { TaskSpec, TopicContext, TopicLayout } from "./topics.ts";
+
+type LayoutContext = TopicContext & { readonly layout: TopicLayout };
+
+export interface CommittingTask {
+  readonly spec: TaskSpec;
+  readonly history: CommitHistory;
+}
 
 const HEADER = "__streams.commit";
 /** `TOPIC PARTITION SERIAL END,END…` */
@@ -20,13 +26,16 @@ export interface CommitHeader extends CommitId {
   readonly replacedEnds: readonly number[];
 }
 
-export function commitIdOf({ spec, history }: ActiveTask): CommitId {
+export function commitIdOf({ spec, history }: CommittingTask): CommitId {
   const { topic, partition } = spec.inputs[0] as TopicPartition;
   return { topic, partition, serial: history.serial };
 }
 
 /** Numbers the commits of a transaction, and adds the headers to their outputs. */
-export function numberCommits(context: InstanceContext, commits: readonly TaskCommit[]): void {
+export function numberCommits(
+  context: LayoutContext,
+  commits: readonly { readonly task: CommittingTask; readonly outputs: StagedOutput[] }[],
+): void {
   const nowMs = Math.floor(context.cluster.clock.now());
   for (const { task, outputs } of commits) {
     // The wall clock keeps the numbers increasing if a task has lost its commit.
@@ -45,7 +54,7 @@ export function numberCommits(context: InstanceContext, commits: readonly TaskCo
 
 /** Includes every record without a key, with partition -1: the producer places those. */
 function* firstRecords(
-  { plan, layout }: InstanceContext,
+  { plan, layout }: LayoutContext,
   topic: string,
   outputs: readonly StagedOutput[],
 ): Generator<[index: number, partition: number]> {
