@@ -24,6 +24,7 @@ const { values: flags } = parseArgs({
     records: { type: "string", default: "200000" },
     rounds: { type: "string", default: "4" },
     of: { type: "string", default: "ours" },
+    folder: { type: "string" },
   },
 });
 const [records, rounds] = [Number(flags.records), Number(flags.rounds)];
@@ -38,7 +39,11 @@ const config = [
   "offsets.topic.num.partitions=3",
   "transaction.state.log.num.partitions=3",
 ];
-await using nodes = await startCluster({ software: softwareOf(flags.of), config });
+await using nodes = await startCluster({
+  software: softwareOf(flags.of),
+  config,
+  ...(flags.folder && { folder: flags.folder }),
+});
 await using kafka = connect(nodes.addresses, { onWarning: () => undefined });
 await using cleanup = new AsyncDisposableStack();
 const producer = kafka.producer({ deliveryTimeoutMs: WAIT_MS_MAX });
@@ -116,6 +121,7 @@ start("undisturbed", {});
 await untilSettled("undisturbed");
 
 const verdicts = new Verdicts();
+verdicts.none("the inputs have each record once", await source.inputProblems(kafka));
 const expected = await source.expected();
 for (const id of ["disturbed", "undisturbed"]) {
   const difference = differenceOf(await readResults(kafka, id), expected);

@@ -234,6 +234,24 @@ export class ClickSource {
     await producer.sendAll(CLICKS, [tick]);
   }
 
+  /** The records that the inputs lack or repeat, which is no fault of the application. */
+  async inputProblems(kafka: Cluster): Promise<string[]> {
+    const problems: string[] = [];
+    for (const input of inputsOf(this.#shape)) {
+      const idOf = ({ key, value }: TypedRecord<string, Reading>) => JSON.stringify([key, value]);
+      const sent = this.#written.flatMap(([{ name }, all]) => (name === input.name ? all : []));
+      const unread = Map.groupBy(sent, idOf);
+      for await (const batch of kafka.read(input, { until: "end" })) {
+        for (const record of batch) {
+          if (unread.get(idOf(record))?.pop()) continue;
+          problems.push(`${input.name}-${record.partition} has a duplicate at ${record.offset}`);
+        }
+      }
+      for (const [id, left] of unread) if (left[0]) problems.push(`${input.name} lacks ${id}`);
+    }
+    return problems;
+  }
+
   /** The results of the test driver, in the format of `readResults`. */
   async expected(): Promise<string[]> {
     const driver = testDriver(pipeline("driver", this.#shape));
