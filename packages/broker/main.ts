@@ -8,6 +8,7 @@ import { VERSION } from "@odradek/base/version";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
 import { windowShare } from "@odradek/log/disk/windows";
+import { TailRing } from "@odradek/log/reading/tail";
 import { nativeDecoders } from "@odradek/native/codecs/decoders";
 import { NativeZstdEncoder } from "@odradek/native/codecs/zstd_encoder";
 import { acceptPending } from "@odradek/native/sockets/accept";
@@ -47,7 +48,6 @@ import type { FeedMessage } from "./cluster/metadata_feed.ts";
 import type { LogDirectory } from "./directories/log_directories.ts";
 import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
 import { jobClient } from "./reactors/jobs/client.ts";
-import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
 import type { StorageLink } from "./reactors/link/storage_link.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
@@ -94,8 +94,6 @@ export interface ReactorThreadOptions {
   readonly counters: SharedArrayBuffer;
   /** Those of all threads. */
   readonly nodeCounters?: readonly SharedArrayBuffer[];
-  /** `endsMemory`: what this reactor says of its partitions. */
-  readonly ends: SharedArrayBuffer;
   /** To the other reactors, by number; its own place is null. */
   readonly links: readonly (ReactorWay | null)[];
   readonly controller: MessagePort;
@@ -115,8 +113,6 @@ export interface ReactorWay {
   /** `ringBuffer` for the hot calls, one in each direction. */
   readonly outgoing: SharedArrayBuffer;
   readonly incoming: SharedArrayBuffer;
-  /** What the other reactor says of its partitions. */
-  readonly ends: SharedArrayBuffer;
 }
 
 /** `warn` reports each codec that falls back to slower code on this thread. */
@@ -229,11 +225,11 @@ function serveRegistry({ log, validation }: RegistryLink, port: MessagePort): vo
 function linkAll(ways: ReactorThreadOptions["links"]): (ReactorLink | undefined)[] {
   const windows = new ForeignWindows(windowShare(ways.length));
   const polling = new RingPolling(systemClock);
+  const tails = { clock: systemClock, memory: new TailRing() };
   return ways.map((way) => {
     if (way === null) return undefined;
-    const { port, ringPort, ends, ...rings } = way;
-    const known = { board: EndsReader.over(ends), clock: systemClock };
-    const hot = portLink({ port: ringPort, ...rings, polling, windows, ends: known });
+    const { port, ringPort, ...rings } = way;
+    const hot = portLink({ port: ringPort, ...rings, polling, windows, tails });
     return new ReactorLink(port, windows, hot);
   });
 }
@@ -293,7 +289,6 @@ function sharedWithAll(
     },
     brokerEpoch: () => epoch.value,
     sessionEndMs: () => epoch.sessionEndMs,
-    board: data.links.length > 1 ? EndsWriter.over(data.ends) : undefined,
     bounds: new NodeBounds(data.bounds),
     compactionShare: new CompactionShare(data.compactionShare),
   };

@@ -31,7 +31,6 @@ import type { Segment } from "./segments/segment.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
 import { handOver, type LogHandover } from "./opening/handover.ts";
 import type { Survey } from "./opening/survey.ts";
-import { type Stretch, type StretchRequest, stretchOf } from "./stretches.ts";
 import { abandonLog, closeLog } from "./tasks/closing.ts";
 import type { LogTasks } from "./tasks/log_tasks.ts";
 import { truncateFully, truncateTo } from "./truncation.ts";
@@ -266,10 +265,10 @@ export class PartitionLog {
     return this.segments.some((segment) => segment.uses(file));
   }
 
-  /** The whole batches from the one that contains an offset; undefined if they are cold. */
-  stretch(request: StretchRequest): Stretch | undefined {
-    const segment = this.segmentOf(request.offset);
-    return segment?.isGone === false ? unlessCold(() => stretchOf(segment, request)) : undefined;
+  /** The batches from `offset` to `upTo`, if they are among the latest appends in memory. */
+  readRecent(offset: number, upTo: number): LogSlice["lease"] {
+    const request = { offset, upTo, bytesMax: 2 ** 30, minOneBatch: true, isOnlySent: true };
+    return readTail(this.#core, request)?.lease;
   }
 
   /** The bytes between two offsets of the same segment; undefined if they are cold. */

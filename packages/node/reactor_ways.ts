@@ -21,20 +21,13 @@ export function reactorRings(count: number): ReactorRings {
   );
 }
 
-/**
- * Connects any two reactors, whose `endsMemory` are given. Returns the links of each, by the index
- * of the other.
- */
-export function connectReactors(
-  ends: readonly SharedArrayBuffer[],
-  rings = reactorRings(ends.length),
-): (ReactorWay | null)[][] {
-  const count = ends.length;
+/** Connects any two reactors. Returns the links of each, by the index of the other. */
+export function connectReactors(rings: ReactorRings): (ReactorWay | null)[][] {
+  const count = rings.length;
   const ways = Array.from({ length: count }, () => new Array<ReactorWay | null>(count).fill(null));
   const memoryOf = (own: number, other: number) => ({
     outgoing: rings[own]?.[other] as SharedArrayBuffer,
     incoming: rings[other]?.[own] as SharedArrayBuffer,
-    ends: ends[other] as SharedArrayBuffer,
   });
   ways.forEach((own, i) => {
     for (let j = i + 1; j < count; j++) {

@@ -7,7 +7,6 @@ import type { CheckpointEntry, ReactorHandle, ToldReactor } from "@odradek/broke
 import type { FeedMessage } from "@odradek/broker/cluster/metadata_feed";
 import type { ReactorThreadOptions } from "@odradek/broker/main";
 import type { PooledJobs } from "@odradek/broker/reactors/jobs";
-import { endsMemory } from "@odradek/broker/reactors/lending/ends_board";
 import { loadMemory } from "@odradek/broker/reactors/moves/load_board";
 import type { ReceiveMetrics } from "@odradek/broker/features/telemetry/receiver";
 import type { QuorumThreadOptions } from "@odradek/controller/main";
@@ -188,13 +187,12 @@ function reactorStarter(
   options: ThreadsOptions,
   { workers, ways, feeds, fed }: QuorumChannels,
 ): (index: number, metadata?: MetadataSnapshot) => ReactorThread {
-  const ends = Array.from({ length: options.reactors }, () => endsMemory());
-  const allLinks = connectReactors(ends, options.rings);
+  const allLinks = connectReactors(options.rings);
   const loads = loadMemory(options.reactors);
   return (index, metadata) => {
     const links = allLinks[index] ?? [];
     const [controller, feed] = [ways[index]?.port1, feeds[index]?.port1] as MessagePort[];
-    const own = { index, links, ends: ends[index], controller, feed, metadata };
+    const own = { index, links, controller, feed, metadata };
     const data = { ...options.reactor, ...options.shared, ...own, fed, loads };
     const linkPorts = links.flatMap((way) => (way === null ? [] : [way.port, way.ringPort]));
     const ports = [...linkPorts, controller, feed] as MessagePort[];

@@ -9,9 +9,9 @@ import type { CallOutcome, Refused } from "../calls/refused.ts";
 import type { TieringStatus } from "../replica/tiering.ts";
 import type { FetchTerms, FetchWish, RemoteRange } from "../replica/reading/fetch.ts";
 import type { OffsetAtTime, OffsetQuestion } from "../replica/reading/offsets.ts";
-import type { Rest, RestWish } from "../replica/reading/rest.ts";
+import type { Resting, RestWish } from "../replica/reading/rest.ts";
 import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
-import type { LentPartition } from "./serving/lent.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Waitable } from "../calls/waiters.ts";
 
 export interface AppendCall extends PartitionRef {
@@ -232,15 +232,17 @@ export interface PartitionService {
   waitForData(calls: readonly FetchCall[], terms: WaitTerms): Promise<void>;
   /**
    * Watches a partition that had nothing for a call, so that it need not be read again. Returns
-   * undefined if it must be read. Absent if other reactors own partitions too.
+   * undefined if it must be read.
    */
-  rest?(call: FetchCall, wish: RestWish): Rest | undefined;
+  rest?(call: FetchCall, wish: RestWish): Resting | undefined;
   /**
-   * Completes the answer to a fetch of another reactor, so that it can answer some of the next
-   * ones. Returns undefined if it has to ask. Absent if other reactors own partitions too.
+   * Applies the pending updates of other reactors' partitions (`reactors/tails/`), so that the next
+   * read sees every acknowledged write. Returns undefined if there is nothing to wait for.
    */
-  lend?(call: FetchCall, terms: FetchTerms, answer: FetchAnswer): LentPartition | undefined;
-  /** Counts what was answered by such means. */
+  catchUp?(): Promise<unknown> | undefined;
+  /** The replica, if this reactor owns and leads it. */
+  leader?(partition: PartitionRef): Replica | undefined;
+  /** Counts the reads that another reactor has served. */
   count?(read: ReadElsewhere): void;
   /** As `count`, for the partitions of any reactor. */
   countReads(reads: readonly ReadElsewhere[]): MaybePromise<Outcomes<object>>;

@@ -80,7 +80,7 @@ export class DataPlane {
       controller,
     } = options;
     const { clock } = ports;
-    const { brokerEpoch, board } = shared;
+    const { brokerEpoch } = shared;
     const warn: Warn = (message, error) => diagnostics.logger.error({ err: error }, message);
     const { nodeId } = broker.node;
     this.#guard = this.#makeGuard();
@@ -101,7 +101,7 @@ export class DataPlane {
     });
     const producerLimit = this.#limitProducers();
     const eviction = this.#eviction;
-    const more = { throttle, gathering, transactions, board, eviction, producerLimit };
+    const more = { throttle, gathering, transactions, eviction, producerLimit };
     this.service = new OwnPartitions(partitions, { clock, appendCopy: appendCopyLazily, ...more });
     this.shares = new SharePartitions(partitions, {
       clock,

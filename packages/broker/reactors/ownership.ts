@@ -23,10 +23,20 @@ const SHORT_RUN = 4;
 /** In [0, count). The runs of a topic go to the reactors in turn. */
 export function homeOf(topicId: Uuid, partition: number, count: number): number {
   if (count === 1) return 0;
+  const run = count > LONG_RUNS_MAX ? SHORT_RUN : RUN;
+  return (hashOf(topicId) + Math.floor(partition / run)) % count;
+}
+
+/** A request usually names many partitions of one topic. */
+const last = { topicId: "", hash: 0 };
+
+function hashOf(topicId: Uuid): number {
+  if (topicId === last.topicId) return last.hash;
   let hash = 0;
   for (let i = 0; i < topicId.length; i++) hash = (Math.imul(hash, 31) + topicId.charCodeAt(i)) | 0;
-  const run = count > LONG_RUNS_MAX ? SHORT_RUN : RUN;
-  return ((hash >>> 0) + Math.floor(partition / run)) % count;
+  last.topicId = topicId;
+  last.hash = hash >>> 0;
+  return last.hash;
 }
 
 /** Partitions that have a new owner. */

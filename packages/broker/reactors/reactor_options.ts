@@ -17,7 +17,6 @@ import type {
 import type { TieredStorage } from "@odradek/tiered/contract";
 import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
 import type { Drops, LogDirectory } from "../directories/log_directories.ts";
-import type { EndsBoard } from "../partitions/serving/lent.ts";
 import type { GatheringTerms } from "../replica/writing/write_turn.ts";
 import type { ReceiveMetrics } from "../features/telemetry/receiver.ts";
 import type { ReactorServices } from "./link/calls.ts";
@@ -112,8 +111,6 @@ export interface SharedByReactors {
   readonly brokerEpoch: () => number;
   /** As `BrokerEpoch.sessionEndMs`. Absent: the session does not end. */
   readonly sessionEndMs?: () => number;
-  /** Where the others look how far they may read this one's partitions. Absent: there are none. */
-  readonly board?: EndsBoard | undefined;
   /** As `LoadBoard.read`. Absent: partitions stay on their home reactors. */
   readonly loads?: (() => readonly ReactorLoad[] | undefined) | undefined;
   /** What all reactors of the node use together. Absent: there is no bound on that. */

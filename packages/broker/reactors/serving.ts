@@ -410,6 +410,7 @@ export class Serving {
       index,
       ownership,
       own: data.service,
+      others: neighbours.map((neighbour) => neighbour?.partitions),
       all,
     });
     const routes = { index, ownership, moves: router, own: data.shares, all: services.shares };

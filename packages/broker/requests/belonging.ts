@@ -40,7 +40,7 @@ export function countFetch(
 }
 
 /**
- * An incremental fetch reads only `parts` of its session. The other partitions are idle on this
+ * A follower's fetch reads only `parts` of its session. The other partitions are idle on this
  * reactor. If they did not count, the connection would always be drawn to some other reactor.
  */
 export function countSessionFetch(

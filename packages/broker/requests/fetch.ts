@@ -13,7 +13,7 @@ import {
   NO_SESSION_EPOCH,
   type SessionRequest,
 } from "../sessions/session_request.ts";
-import { countFetch, countSessionFetch, movesFor } from "./belonging.ts";
+import { countFetch, countOwner, countSessionFetch, movesFor } from "./belonging.ts";
 import { fetchAnswer } from "./fetch_answer.ts";
 import { withheld } from "./fetch_quota.ts";
 import { type FetchPart, FetchReading } from "./fetch_reading.ts";
@@ -82,7 +82,9 @@ function incrementalFetch(fetch: IncomingFetch, session: Session): MaybePromise<
   if (session.size === 0) return fetchAnswer(fetch, [], NO_SESSION);
   const reading = new FetchReading(fetch, session);
   return andThen(reading.read(), (parts) => {
-    countSessionFetch(fetch.services, fetch.context, { parts, size: session.size });
+    const { services, context } = fetch;
+    if (session.isFollower) countSessionFetch(services, context, { parts, size: session.size });
+    else countOwner(services, context, parts);
     const throttled = withheld(fetch, parts, session.id);
     const response = throttled ?? fetchAnswer(fetch, newsOf(parts, session, reading), session.id);
     // The client's next fetch gets FETCH_SESSION_ID_NOT_FOUND, and it continues with full fetches.

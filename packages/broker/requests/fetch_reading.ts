@@ -55,6 +55,11 @@ export class FetchReading {
 
   /** Returns no promise if the first read finds enough without the disk or another reactor. */
   read(): MaybePromise<Parts> {
+    const { services, limits } = this.#fetch;
+    const catchingUp = limits.replicaId < 0 ? services.partitions.catchUp?.() : undefined;
+    if (catchingUp !== undefined) {
+      return this.#readUntilDone(catchingUp.then(() => this.#readOnce(this.#resolveAll())));
+    }
     const parts = this.#readOnce(this.#resolveAll());
     const isEnough = !(parts instanceof Promise) && this.#isEnough(parts, FIRST_READ);
     return isEnough && !this.#hasRemote ? parts : this.#readUntilDone(parts);

@@ -9,10 +9,10 @@
 //
 // A waiting fetch ends when a partition becomes awake, but not when it becomes pending. An entry
 // that is not awake watches its partition (`replica/reading/rest.ts`), and wakes on new records,
-// a new leader epoch, and when the partition is deleted or leaves this reactor.
+// a new leader epoch, and when the partition is deleted or moves to another reactor.
 
 import { type CallOutcome, isReadRefused } from "../calls/refused.ts";
-import type { Rest, Sleeper } from "../replica/reading/rest.ts";
+import type { Resting, Sleeper } from "../replica/reading/rest.ts";
 import type { FetchAnswer, Waking } from "../partitions/service.ts";
 import { Waiters } from "../calls/waiters.ts";
 import {
@@ -133,7 +133,7 @@ export class Session {
   rest(
     entry: SessionEntry,
     asked: SessionPartition,
-    watch: (sleeper: Sleeper) => Rest | undefined,
+    watch: (sleeper: Sleeper) => Resting | undefined,
   ): boolean {
     // Another connection may have named or forgotten it meanwhile.
     const isCurrent = entry.asked === asked && entry.state !== "forgotten";
@@ -252,7 +252,7 @@ export class SessionEntry implements Sleeper {
   state: "awake" | "pending" | "resting" | "forgotten" = "awake";
   isListed = false;
   /** The watcher of a pending or resting entry. */
-  rest: Rest | undefined;
+  rest: Resting | undefined;
   readonly #session: Session;
   /** The offsets in the last response. */
   #highWatermark = NOT_REPORTED;
@@ -293,8 +293,8 @@ export class SessionEntry implements Sleeper {
     return ofFollower !== undefined && ofFollower < Math.min(highWatermark, fetchOffset);
   }
 
-  moved({ partition: { highWatermark, log }, mayGoOn }: Rest): void {
-    const isPending = !mayGoOn || !this.#isReported(highWatermark, log.logStartOffset);
+  moved({ highWatermark, logStartOffset, mayGoOn }: Resting): void {
+    const isPending = !mayGoOn || !this.#isReported(highWatermark, logStartOffset);
     this.state = isPending ? "pending" : "resting";
     if (isPending) this.#session.list(this);
   }

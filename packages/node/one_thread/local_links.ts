@@ -11,8 +11,6 @@ export interface LocalLinksOptions {
   readonly rings?: ((options: LocalRingsOptions) => LinkByRings) | undefined;
   readonly crossing: () => Crossing;
   readonly ports: { readonly clock: Clock };
-  /** `endsMemory` of each reactor, by number. */
-  readonly ends: readonly SharedArrayBuffer[];
 }
 
 /** Simulated files have no windows. */
@@ -26,8 +24,8 @@ const NO_VIEWS: ForeignViews = {
 
 /** Returns the links of each reactor to the others, by number. */
 export function linkAll(options: LocalLinksOptions): (ReactorLink | undefined)[][] {
-  const { reactors, rings, crossing, ports, ends } = options;
-  const linkByRings = rings?.({ crossing, clock: ports.clock, ends, windows: NO_VIEWS });
+  const { reactors, rings, crossing, ports } = options;
+  const linkByRings = rings?.({ crossing, clock: ports.clock, reactors, windows: NO_VIEWS });
   const links = Array.from({ length: reactors }, () =>
     Array.from({ length: reactors }, (): ReactorLink | undefined => undefined),
   );

@@ -5,7 +5,6 @@ import { MetadataProgress } from "@odradek/broker";
 import { type HostedReactor, reactorDiskWatch } from "@odradek/broker/reactors/handle";
 import { Reactor } from "@odradek/broker/reactors/reactor";
 import type { ReactorOptions, SharedByReactors } from "@odradek/broker/reactors/reactor_options";
-import { endsMemory, EndsWriter } from "@odradek/broker/reactors/lending/ends_board";
 import type { DiskWatch } from "@odradek/log/watch/disk_watch";
 import { LogLevels, NodeBounds } from "@odradek/network";
 import { linkAll } from "./local_links.ts";
@@ -18,9 +17,6 @@ export interface LocalReactorsOptions extends OneThreadOptions {
   readonly fedEndOffset: () => number;
 }
 
-/** Few, so that partitions have to be asked because there is none left. */
-const SIMULATED_ROWS = 16;
-
 export interface LocalReactor {
   readonly reactor: HostedReactor;
   readonly disks: DiskWatch;
@@ -31,9 +27,8 @@ export interface LocalReactor {
 /** Links all reactors, and returns a function for each that creates it. */
 export function localReactors(options: LocalReactorsOptions): (() => LocalReactor)[] {
   const { reactors, makeReactor = (own) => new Reactor(own) } = options;
-  const ends = Array.from({ length: reactors }, () => endsMemory(SIMULATED_ROWS));
-  const links = linkAll({ ...options, ends });
-  const shared = sharedBy(options, ends);
+  const links = linkAll(options);
+  const shared = sharedBy(options);
   const initialCount = options.progress.reactorsInUse;
   return Array.from({ length: reactors }, (_, index) => () => {
     const neighbours = links[index] ?? [];
@@ -52,10 +47,7 @@ export function localReactors(options: LocalReactorsOptions): (() => LocalReacto
 }
 
 /** Returns the shared state as the reactor of a number sees it. */
-function sharedBy(
-  options: LocalReactorsOptions,
-  ends: readonly SharedArrayBuffer[],
-): (index: number) => SharedByReactors {
+function sharedBy(options: LocalReactorsOptions): (index: number) => SharedByReactors {
   const { reactors, brokerEpoch, crossing, fedEndOffset } = options;
   const base = {
     fedEndOffset,
@@ -82,7 +74,6 @@ function sharedBy(
       applied,
       stepped,
       loads: options.loads,
-      board: EndsWriter.over(ends[index] as SharedArrayBuffer),
       appliedByAll: (endOffset) => progress.until(endOffset),
       drops: {
         dropped: (endOffset) => progress.dropped(index, endOffset),

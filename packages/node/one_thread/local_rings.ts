@@ -2,20 +2,19 @@
 // ways of a call. Programs that embed a node with one reactor need none.
 
 import type { Clock } from "@odradek/base";
-import { EndsReader } from "@odradek/broker/reactors/lending/ends_board";
 import type { ForeignViews, HotLink } from "@odradek/broker/reactors/link/link";
-import type { OtherEnds } from "@odradek/broker/reactors/ring/asked_calls";
 import { RingPolling } from "@odradek/broker/reactors/ring/polling";
 import { portLink } from "@odradek/broker/reactors/ring/port_link";
 import { ringBuffer } from "@odradek/broker/reactors/ring/ring";
 import type { RingMessage } from "@odradek/broker/reactors/ring/sender";
+import type { RemoteTailsOptions } from "@odradek/broker/reactors/tails/remote_tails";
+import { TailRing } from "@odradek/log/reading/tail";
 import { type Crossing, localPorts } from "./local_port.ts";
 
 export interface LocalRingsOptions {
   readonly crossing: () => Crossing;
   readonly clock: Clock;
-  /** `endsMemory` of each reactor, by number. */
-  readonly ends: readonly SharedArrayBuffer[];
+  readonly reactors: number;
   readonly windows: ForeignViews;
 }
 
@@ -30,22 +29,21 @@ const TURN_MS = 0.01;
 /** What a reactor has for all of its links. */
 interface Side {
   readonly polling: RingPolling;
-  /** What it says of its partitions, for the others. */
-  readonly ends: OtherEnds;
+  readonly tails: RemoteTailsOptions;
 }
 
-export function localRings({ crossing, clock, ends, windows }: LocalRingsOptions): LinkByRings {
+export function localRings({ crossing, clock, reactors, windows }: LocalRingsOptions): LinkByRings {
   // In a turn that takes no time, a reactor would look for a message that can never arrive.
   const turns = { soon: (task: () => void) => void clock.schedule(TURN_MS, task) };
-  const sides = ends.map((memory): Side => {
-    return { polling: new RingPolling(turns), ends: { board: EndsReader.over(memory), clock } };
+  const sides = Array.from({ length: reactors }, (): Side => {
+    return { polling: new RingPolling(turns), tails: { clock, memory: new TailRing() } };
   });
   return (first, second) => {
     const [side, far] = [sides[first], sides[second]] as [Side, Side];
     const [port, farPort] = localPorts<RingMessage>(crossing);
     const [there, back] = [ringBuffer(RING_BYTES), ringBuffer(RING_BYTES)];
-    const near = { ...side, port, outgoing: there, incoming: back, ends: far.ends, windows };
-    const away = { ...far, port: farPort, outgoing: back, incoming: there, ends: side.ends };
+    const near = { ...side, port, outgoing: there, incoming: back, windows };
+    const away = { ...far, port: farPort, outgoing: back, incoming: there };
     return [portLink(near), portLink({ ...away, windows })];
   };
 }

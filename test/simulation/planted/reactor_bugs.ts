@@ -8,8 +8,8 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
     name: "answers_in_order_of_reactors",
     seed: 31003,
     file: "packages/broker/reactors/link/routes.ts",
-    text: "          all[place] = (answers[i] as",
-    instead: "          all[all.length] = (answers[i] as",
+    text: "all[place] = own[next++] as",
+    instead: "all[all.filter(Boolean).length] = own[next++] as",
     caughtBy: ["acknowledged_and_synced", "history", "replicas"],
   },
   {

@@ -2,7 +2,8 @@
 // own code, as in a node.
 
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { seededRandom } from "@odradek/base";
+import { seededRandom, systemClock } from "@odradek/base";
+import { TailRing } from "@odradek/log/reading/tail";
 import { RingPolling } from "@odradek/broker/reactors/ring/polling";
 import { RingLink } from "@odradek/broker/reactors/ring/ring_link";
 import type { RingMessage } from "@odradek/broker/reactors/ring/sender";
@@ -69,6 +70,7 @@ export class Side {
       post: (message) => port.postMessage(message, message === 0 ? [] : [message]),
       polling: new RingPolling({ soon }, random.below(3)),
       windows: { view: ({ start }) => this.#borrowed(start), end: () => undefined },
+      tails: { clock: systemClock, memory: new TailRing() },
       take: (value) => {
         const { number, content } = value as SentValue;
         this.#owner.cameIn(number);

@@ -2,11 +2,10 @@
 // `PartitionService`, also from other reactors. Appends, fetches, waits and deletions have files of
 // their own beside this one.
 
-import { type Clock, Fault, type PartitionRef } from "@odradek/base";
+import { type Clock, type PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
-import type { FetchTerms } from "../../replica/reading/fetch.ts";
 import { endOfEpoch, type OffsetAtTime, offsetFor } from "../../replica/reading/offsets.ts";
 import type { Partitions } from "../partitions.ts";
 import { attempt, type CallOutcome, refusedBy } from "../../calls/refused.ts";
@@ -50,8 +49,6 @@ import { ConditionalAppends } from "./conditional_appends.ts";
 import type { CopyAppender } from "./copy_appender.ts";
 import { DataWaits } from "./data_waits.ts";
 import { Fetches } from "./fetches.ts";
-import { Lending } from "./lending.ts";
-import type { EndsBoard, LentPartition } from "./lent.ts";
 import { PartitionAccess } from "./partition_access.ts";
 import type { ProducerLimit } from "./producer_limit.ts";
 import { RecordDeletions } from "./record_deletions.ts";
@@ -67,8 +64,6 @@ export interface OwnPartitionsOptions {
   readonly gathering?: GatheringTerms | undefined;
   /** Confirms transactions before they begin in a partition. Absent: none has to be. */
   readonly transactions?: TransactionEntryOptions | undefined;
-  /** Where other reactors look how far they may read. Undefined: there are no others. */
-  readonly board?: EndsBoard | undefined;
   /** Is told what producers write. Absent: consumed records stay in the page cache. */
   readonly eviction?: CacheEviction | undefined;
   /** Absent: every new producer id is accepted. */
@@ -86,10 +81,9 @@ export class OwnPartitions implements PartitionService {
   readonly #ends: TransactionEnds;
   readonly #conditional: ConditionalAppends;
   readonly #appendCopy: CopyAppender;
-  readonly #lending: Lending | undefined;
 
   constructor(partitions: Partitions, options: OwnPartitionsOptions) {
-    const { clock, throttle, board } = options;
+    const { clock, throttle } = options;
     this.#partitions = partitions;
     this.#clock = clock;
     this.#access = new PartitionAccess(partitions);
@@ -100,7 +94,6 @@ export class OwnPartitions implements PartitionService {
     this.#ends = new TransactionEnds(this.#access, clock);
     this.#conditional = new ConditionalAppends(this.#access, clock);
     this.#appendCopy = options.appendCopy;
-    this.#lending = board && new Lending(board);
   }
 
   /** How many requests wait for partitions. */
@@ -133,18 +126,9 @@ export class OwnPartitions implements PartitionService {
     return partition === undefined ? undefined : Rest.of(partition, call, wish);
   }
 
-  lend(call: FetchCall, terms: FetchTerms, answer: FetchAnswer): LentPartition | undefined {
-    if (this.#lending === undefined) return undefined;
-    const partition = this.#partitions.get(call.topicId, call.partition);
-    if (partition === undefined) return undefined;
-    try {
-      return this.#lending.lend(partition, { call, terms, answer });
-    } catch (error) {
-      // A stretch reads beyond the response, which is still valid.
-      if (!(error instanceof Fault)) throw error;
-      this.#partitions.failed(partition, error);
-      return undefined;
-    }
+  leader({ topicId, partition }: PartitionRef): Replica | undefined {
+    const replica = this.#partitions.get(topicId, partition);
+    return replica?.isLeader === true ? replica : undefined;
   }
 
   count({ topicId, partition, requests, bytes }: ReadElsewhere): void {

@@ -101,5 +101,7 @@ function hotCalls({ partitions }: HotLink): HotCalls {
     append: (calls, terms) => partitions.append(calls, terms),
     fetch: (calls, limits) => partitions.fetch(calls, limits),
     waitForData: (calls, terms) => partitions.waitForData(calls, terms),
+    rest: (call, wish) => partitions.rest?.(call, wish),
+    catchUp: () => partitions.catchUp?.(),
   };
 }

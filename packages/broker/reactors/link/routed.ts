@@ -10,7 +10,7 @@ export interface RoutingOptions {
   readonly ownerOf: (topicId: Uuid, partition: number) => number;
   /** The number of reactors that calls may go to. Default: all. */
   readonly inUse?: () => number;
-  /** Called for each call to another reactor. */
+  /** Called for each call that waits for another reactor. */
   readonly crossed?: () => void;
 }
 
@@ -30,8 +30,9 @@ export function routedOver(
     call.route(
       circle,
       (reactor, part) => {
-        if (reactor !== own) crossed?.();
-        return callOn(all[reactor] as ReactorServices, call, part);
+        const result = callOn(all[reactor] as ReactorServices, call, part);
+        if (reactor !== own && result instanceof Promise) crossed?.();
+        return result;
       },
       args,
     ),

@@ -27,6 +27,7 @@ type ListCall = (calls: readonly never[], ...terms: never[]) => MaybePromise<rea
 type AnswerIn<Call extends ListCall> = Awaited<ReturnType<Call>>[number];
 
 interface Part {
+  readonly owner: number;
   readonly calls: PartitionRef[];
   /** Where the calls stand in the whole list. */
   readonly places: number[];
@@ -40,20 +41,22 @@ export function eachPartition<Call extends ListCall>(
   gather?: (answers: AnswerIn<Call>[], args: Parameters<Call>) => AnswerIn<Call>[],
 ): Route<Call> {
   return (circle, ask, args) => {
-    const [calls, ...terms] = args as unknown as [readonly PartitionRef[], ...unknown[]];
-    const only = soleOwner(circle, calls);
-    if (only !== undefined) return ask(only, args);
+    const calls: readonly PartitionRef[] = args[0];
     const parts = split(circle, calls);
-    const asked: unknown[] = Array.from(parts, ([owner, part]) =>
-      ask(owner, [part.calls, ...terms] as unknown as Parameters<Call>),
-    );
+    if (parts.length <= 1) return ask(parts[0]?.owner ?? circle.own, args);
+    const asked: unknown[] = [];
+    for (const part of parts) {
+      const partArgs: unknown[] = args.slice();
+      partArgs[0] = part.calls;
+      asked.push(ask(part.owner, partArgs as Parameters<Call>));
+    }
     const join = (answers: readonly unknown[]): AnswerIn<Call>[] => {
-      const all: AnswerIn<Call>[] = [];
-      [...parts.values()].forEach(({ places }, i) => {
-        places.forEach((place, j) => {
-          all[place] = (answers[i] as readonly AnswerIn<Call>[])[j] as AnswerIn<Call>;
-        });
-      });
+      const all = new Array<AnswerIn<Call>>(calls.length);
+      for (let i = 0; i < parts.length; i++) {
+        const own = answers[i] as readonly AnswerIn<Call>[];
+        let next = 0;
+        for (const place of (parts[i] as Part).places) all[place] = own[next++] as AnswerIn<Call>;
+      }
       return gather === undefined ? all : gather(all, args);
     };
     const mustWait = asked.some((answers) => answers instanceof Promise);
@@ -115,16 +118,13 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
   ask: (reactor: number, args: [readonly Call[], Terms]) => Promise<void>,
   [calls, terms]: [readonly Call[], Terms],
 ): Promise<void> {
-  const only = soleOwner(circle, calls);
-  const { resting, ...remote } = terms;
-  if (only === circle.own || (only !== undefined && resting === undefined)) {
-    return await ask(only, [calls, terms]);
-  }
+  const { own } = circle;
   const parts = split(circle, calls);
-  // Only this reactor's partitions can be idle in a session, and only it can wait for them.
-  if (resting !== undefined && !parts.has(circle.own)) {
-    parts.set(circle.own, { calls: [], places: [] });
+  // The idle partitions of a session are watched on this reactor.
+  if (terms.resting !== undefined && !parts.some(({ owner }) => owner === own)) {
+    parts.push({ owner: own, calls: [], places: [] });
   }
+  if (parts.length <= 1) return await ask(parts[0]?.owner ?? own, [calls, terms]);
   const others = new AbortController();
   const { signal } = others;
   // Not `AbortSignal.any`, which retains memory: see `withLinkedSignal`.
@@ -132,38 +132,30 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
   if (terms.signal.aborted) others.abort();
   try {
     await Promise.race(
-      Array.from(parts, ([owner, { calls: part, places }]) => {
+      parts.map(({ owner, calls: part, places }) => {
         const bytesFound = places.map((place) => terms.bytesFound[place] ?? 0);
         const bytesMin = bytesFound.reduce((sum, bytes) => sum + bytes, 1);
-        const shared = owner === circle.own ? terms : (remote as Terms);
-        return ask(owner, [part as Call[], { ...shared, bytesMin, bytesFound, signal }]);
+        const resting = owner === own ? terms.resting : undefined;
+        return ask(owner, [part as Call[], { ...terms, bytesMin, bytesFound, signal, resting }]);
       }),
     );
   } finally {
     unlink();
-    others.abort();
+    // Without a reason, this would create an exception with a stack trace.
+    others.abort(null);
   }
 }
 
-/** Returns undefined if there are several. Empty calls stay with this reactor. */
-function soleOwner({ ownerOf, own }: ReactorCircle, calls: readonly PartitionRef[]) {
-  const [first] = calls;
-  if (first === undefined) return own;
-  const owner = ownerOf(first.topicId, first.partition);
-  for (const { topicId, partition } of calls) {
-    if (ownerOf(topicId, partition) !== owner) return undefined;
-  }
-  return owner;
-}
-
-function split({ ownerOf }: ReactorCircle, calls: readonly PartitionRef[]): Map<number, Part> {
-  const parts = new Map<number, Part>();
-  calls.forEach((call, place) => {
+function split({ ownerOf }: ReactorCircle, calls: readonly PartitionRef[]): Part[] {
+  const parts: Part[] = [];
+  let place = 0;
+  for (const call of calls) {
     const owner = ownerOf(call.topicId, call.partition);
-    const part = parts.get(owner) ?? { calls: [], places: [] };
-    part.calls.push(call);
-    part.places.push(place);
-    parts.set(owner, part);
-  });
+    const part = parts.find((one) => one.owner === owner);
+    if (part === undefined) parts.push({ owner, calls: [call], places: [place] });
+    part?.calls.push(call);
+    part?.places.push(place);
+    place++;
+  }
   return parts;
 }

@@ -11,6 +11,7 @@ import type {
 } from "../../partitions/service.ts";
 import { eachPartition } from "../link/routes.ts";
 import type { Ownership } from "../ownership.ts";
+import { waitLocally } from "../tails/local_wait.ts";
 
 export interface PartitionRouterOptions {
   /** The number of this reactor. */
@@ -18,6 +19,8 @@ export interface PartitionRouterOptions {
   readonly ownership: Ownership;
   /** The partitions of this reactor. */
   readonly own: PartitionService;
+  /** The partitions of each other reactor, by its number. */
+  readonly others: readonly (PartitionService | undefined)[];
   /** The partitions of all reactors, routed by `ownership`. */
   readonly all: PartitionService;
 }
@@ -41,13 +44,15 @@ export class PartitionRouter implements PartitionService {
   readonly #index: number;
   readonly #ownership: Ownership;
   readonly #own: PartitionService;
+  readonly #others: PartitionRouterOptions["others"];
   readonly #all: PartitionService;
   #hold: Hold | undefined;
 
-  constructor({ index, ownership, own, all }: PartitionRouterOptions) {
+  constructor({ index, ownership, own, others, all }: PartitionRouterOptions) {
     this.#index = index;
     this.#ownership = ownership;
     this.#own = own;
+    this.#others = others;
     this.#all = all;
   }
 
@@ -101,7 +106,12 @@ export class PartitionRouter implements PartitionService {
 
   readonly waitForData: PartitionService["waitForData"] = (calls, terms) => {
     const hold = this.#holdOf(calls);
-    if (hold === undefined) return this.#serviceFor(calls).waitForData(calls, terms);
+    if (hold === undefined) {
+      const own = this.#own;
+      if (this.#serviceFor(calls) === own) return own.waitForData(calls, terms);
+      const waiting = waitLocally(calls, terms, { own, serviceOf: this.#serviceOf });
+      return waiting ?? this.#all.waitForData(calls, terms);
+    }
     // The wait may reach a reactor that no longer has the partition, and would never be woken.
     return withLinkedSignal([terms.signal, hold.over.signal], (signal) =>
       this.#all.waitForData(calls, { ...terms, signal }),
@@ -109,7 +119,16 @@ export class PartitionRouter implements PartitionService {
   };
 
   readonly rest: NonNullable<PartitionService["rest"]> = (call, options) =>
-    this.#own.rest?.(call, options);
+    this.#serviceOf(call)?.rest?.(call, options);
+
+  catchUp(): Promise<unknown> | undefined {
+    let all: Promise<unknown> | undefined;
+    for (const other of this.#others) {
+      const one = other?.catchUp?.();
+      if (one !== undefined) all = all === undefined ? one : Promise.all([all, one]);
+    }
+    return all;
+  }
 
   readonly countReads: PartitionService["countReads"] = (reads) => this.#all.countReads(reads);
 
@@ -140,6 +159,11 @@ export class PartitionRouter implements PartitionService {
     const hold = this.#holdOf(calls);
     return hold === undefined ? call() : afterMove(hold, call);
   }
+
+  readonly #serviceOf = ({ topicId, partition }: PartitionRef): PartitionService | undefined => {
+    const owner = this.#ownership.ownerOf(topicId, partition);
+    return owner === this.#index ? this.#own : this.#others[owner];
+  };
 
   #serviceFor(calls: readonly PartitionRef[]): PartitionService {
     for (const { topicId, partition } of calls) {

@@ -42,7 +42,7 @@ function bench() {
   const services = owners.map((partitions) => ({ partitions }) as unknown as ReactorServices);
   const all = routedOver(services, { own: 0, ownerOf: ownership.ownerOf }).partitions;
   const own = (services[0] as ReactorServices).partitions;
-  const router = new PartitionRouter({ index: 0, ownership, own, all });
+  const router = new PartitionRouter({ others: [], index: 0, ownership, own, all });
   const finish = (): void => {
     state.holder = 2;
     ownership.assign({ partitions: [MOVING], owner: 2, metadataEnd: 0 });

@@ -47,7 +47,7 @@ function bench() {
   const services = [0, 1, 2].map((i) => ({ shares: sharesOf(i) }) as ReactorServices);
   const all = routedOver(services, { own: 0, ownerOf: ownership.ownerOf }).shares;
   const unused = {} as PartitionService;
-  const moves = new PartitionRouter({ index: 0, ownership, own: unused, all: unused });
+  const moves = new PartitionRouter({ others: [], index: 0, ownership, own: unused, all: unused });
   const own = (services[0] as ReactorServices).shares;
   return {
     events,

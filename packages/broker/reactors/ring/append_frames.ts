@@ -76,8 +76,11 @@ export function readAppend(from: FlatReader): AppendAsk {
       continue;
     }
     const adds = (kind & ADDS) !== 0;
-    const joins = kind === FLOODING ? {} : { transaction: { transactionalId: from.text(), adds } };
-    const call = { topicId, partition, acks, batch: from.bytes(), ...joins };
+    const transaction = kind === FLOODING ? undefined : { transactionalId: from.text(), adds };
+    const batch = from.bytes();
+    const call = transaction
+      ? { topicId, partition, acks, batch, transaction }
+      : { topicId, partition, acks, batch };
     calls.push(kind & FLOODING ? { ...call, isFlooding: true } : call);
   }
   return { id, metadataEnd, timeoutMs, calls };

@@ -1,15 +1,7 @@
 // The hot calls on another reactor's partitions: what was asked and is not answered, and what was
 // borrowed and is not given back.
 
-import {
-  assert,
-  Bug,
-  type Clock,
-  Fault,
-  type Lease,
-  type MappedPlace,
-  revokeLease,
-} from "@odradek/base";
+import { assert, Bug, Fault, type Lease, type MappedPlace, revokeLease } from "@odradek/base";
 import { isMapped } from "@odradek/base/mapped_memory";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
 import type {
@@ -25,17 +17,21 @@ import type {
   WaitTerms,
 } from "../../partitions/service.ts";
 import { trimmed } from "../../partitions/serving/fetch_limit.ts";
-import type { EndsReader } from "../lending/ends_board.ts";
-import { KnownPartitions } from "../lending/known_partitions.ts";
+import type { Resting, RestWish } from "../../replica/reading/rest.ts";
+import { type RemoteTails, usesTails } from "../tails/remote_tails.ts";
 import { writeAppend } from "./append_frames.ts";
-import { writeFetch, writeRead, writeWait } from "./fetch_frames.ts";
-import type { FetchedPart, FetchedParts, LentPlace, SentPartition } from "./fetched_frames.ts";
+import { writeFetch, writeWait } from "./fetch_frames.ts";
+import type { FetchedPart, FetchedParts, LentPlace } from "./fetched_frames.ts";
 import { FRAME, type FailedAnswer, writeNumber } from "./frames.ts";
+import type { FrameReceiver } from "./receiver.ts";
 import type { FrameSender } from "./sender.ts";
 import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 
 /** Those that go over the ring with flat fields. */
-export type HotCalls = Pick<PartitionService, "append" | "fetch" | "waitForData">;
+export type HotCalls = Pick<
+  PartitionService,
+  "append" | "fetch" | "waitForData" | "rest" | "catchUp"
+>;
 
 /** As `ForeignWindows`. */
 export interface PlaceViews {
@@ -43,24 +39,16 @@ export interface PlaceViews {
   end(window: number): void;
 }
 
-/** Where the owner of partitions says how far they may be read. */
-export interface OtherEnds {
-  readonly board: EndsReader;
-  readonly clock: Pick<Clock, "monotonic" | "schedule">;
-}
-
 export interface AskingOptions {
   readonly output: FrameSender;
-  /** Undefined: every fetch has to ask. */
-  readonly ends: OtherEnds | undefined;
+  readonly input: FrameReceiver;
+  readonly tails: RemoteTails;
   readonly windows: PlaceViews;
   /** How far this reactor has followed the metadata. */
   readonly metadataEnd: () => number;
 }
 
 interface Pending {
-  /** The calls that a fetch consists of. */
-  readonly calls: readonly FetchCall[];
   resolve(value: unknown): void;
   reject(cause: Error): void;
 }
@@ -69,15 +57,13 @@ export class AskedCalls implements HotCalls {
   readonly #options: AskingOptions;
   readonly #pending = new Map<number, Pending>();
   readonly #borrowed = new Map<number, Lease>();
-  readonly #known: KnownPartitions | undefined;
+  /** Whether updates were delayed at the last `catchUp`, so that the owner has to be asked. */
+  #areTailsStale = false;
   #isEnded = false;
   #lastId = 0;
 
   constructor(options: AskingOptions) {
     this.#options = options;
-    const { ends, output } = options;
-    this.#known =
-      ends && new KnownPartitions({ ...ends, count: (read) => writeRead(output, read) });
   }
 
   append(calls: readonly AppendCall[], { timeoutMs }: AppendTerms) {
@@ -91,12 +77,12 @@ export class AskedCalls implements HotCalls {
 
   /** Asks only for what this reactor cannot answer by itself. */
   fetch(calls: readonly FetchCall[], limits: FetchLimits): MaybePromise<Outcomes<FetchAnswer>> {
-    const known = this.#known?.answer(calls, limits);
-    const missing = known && calls.filter((_, i) => known[i] === undefined);
-    if (missing?.length === 0) return known as readonly FetchAnswer[];
-    if (known === undefined || missing === undefined || missing.length === calls.length) {
-      return this.#fetch(calls, limits);
-    }
+    const { tails } = this.#options;
+    if (calls.length === 0 || this.#areTailsStale || !usesTails(limits)) return this.#fetch(calls, limits);
+    const known = tails.read(calls, limits);
+    if (!known.includes(undefined)) return known as readonly FetchAnswer[];
+    const missing = calls.filter((_, i) => known[i] === undefined);
+    if (missing.length === calls.length) return this.#fetch(calls, limits);
     return this.#fetch(missing, limits).then(
       (asked) => {
         let next = 0;
@@ -112,10 +98,32 @@ export class AskedCalls implements HotCalls {
 
   #fetch(calls: readonly FetchCall[], limits: FetchLimits): Promise<Outcomes<FetchAnswer>> {
     const { output, metadataEnd } = this.#options;
-    const answered = this.#next<Outcomes<FetchAnswer>>(calls);
+    const answered = this.#next<Outcomes<FetchAnswer>>();
     if (this.#isEnded) return answered;
     writeFetch(output, { id: this.#lastId, metadataEnd: metadataEnd(), limits, calls });
     return answered;
+  }
+
+  rest(call: FetchCall, wish: RestWish): Resting | undefined {
+    return this.#options.tails.rest(call, wish);
+  }
+
+  /**
+   * The owner sends an update before it acknowledges a write, so reading its frames is enough. This
+   * never waits for the owner: the fetch may not concern it.
+   */
+  catchUp(): Promise<unknown> | undefined {
+    const { input, tails } = this.#options;
+    const unread = tails.isEmpty ? "none" : input.unread();
+    this.#areTailsStale = unread !== "none";
+    if (unread !== "in the ring") return undefined;
+    // The frames include calls, which must not run inside the caller's request.
+    return Promise.resolve().then(() => {
+      if (this.#isEnded) return;
+      const wasDelayed = input.unread() === "delayed";
+      input.read();
+      this.#areTailsStale = wasDelayed || input.unread() === "delayed";
+    });
   }
 
   async waitForData(calls: readonly FetchCall[], terms: WaitTerms): Promise<void> {
@@ -145,10 +153,9 @@ export class AskedCalls implements HotCalls {
 
   /** Those of an append are answers as they are. */
   fetched(id: number, parts: FetchedParts): void {
-    const calls = this.#pending.get(id)?.calls ?? NO_CALLS;
     this.answered(
       id,
-      parts.map((part, i) => this.#borrowPart(part, calls[i])),
+      parts.map((part) => this.#borrowPart(part)),
     );
   }
 
@@ -166,50 +173,29 @@ export class AskedCalls implements HotCalls {
   /** No further responses will arrive. */
   end(): void {
     this.#isEnded = true;
-    this.#known?.end();
     const pending = [...this.#pending.values()];
     this.#pending.clear();
     for (const { reject } of pending) reject(new ReactorStopped());
   }
 
   /** The answer to what is asked next, which has `#lastId`. */
-  #next<T>(calls: readonly FetchCall[] = NO_CALLS): Promise<T> {
+  #next<T>(): Promise<T> {
     if (this.#isEnded) return Promise.reject(new ReactorStopped());
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
-      this.#pending.set(id, { resolve: resolve as Pending["resolve"], reject, calls });
+      this.#pending.set(id, { resolve: resolve as Pending["resolve"], reject });
     });
   }
 
-  #borrowPart(part: FetchedPart | Refused, call: FetchCall | undefined): CallOutcome<FetchAnswer> {
-    if (isRefused(part)) return part;
-    const { lease, lent, ...answer } = part;
+  #borrowPart(part: FetchedPart | Refused): CallOutcome<FetchAnswer> {
+    if (isRefused(part) || part.lease === undefined) return part as CallOutcome<FetchAnswer>;
+    const { lease } = part;
     try {
-      const borrowed = lease && this.#borrow(lease);
-      if (lent === undefined || call === undefined) return { ...answer, lease: borrowed };
-      return { ...answer, lease: this.#learn(call, { answer, lent, lease: borrowed }) };
+      return { ...part, lease: this.#borrow(lease) };
     } catch (error) {
-      if (lease !== undefined) writeNumber(this.#options.output, FRAME.release, lease.lent);
+      writeNumber(this.#options.output, FRAME.release, lease.lent);
       return refusedBy(error);
     }
-  }
-
-  /** Returns what the fetch itself has got, which may be a part of what was lent. */
-  #learn(
-    call: FetchCall,
-    {
-      answer,
-      lent: { stretch, ...state },
-      lease,
-    }: {
-      readonly answer: Omit<FetchAnswer, "lease">;
-      readonly lent: SentPartition;
-      readonly lease: Lease | undefined;
-    },
-  ): Lease | undefined {
-    const lent = { ...state, stretch: stretch && lease && { ...stretch, lease } };
-    const borrowed = this.#known?.learn(call, { answer, lent });
-    return borrowed === undefined ? lease : borrowed.first(answer.sizeBytes);
   }
 
   #borrow({ lent, place, bytes }: LentPlace): Lease {
@@ -229,8 +215,6 @@ export class AskedCalls implements HotCalls {
     return lease;
   }
 }
-
-const NO_CALLS: readonly FetchCall[] = [];
 
 /** So much waits for the other reactor: the client tries again later. */
 const BEHIND: Refused = {

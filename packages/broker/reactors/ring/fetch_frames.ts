@@ -42,7 +42,7 @@ export function readFetch(from: FlatReader): FetchAsk {
   const id = from.number();
   const metadataEnd = from.number();
   const bytesMax = from.number();
-  const limits = { ...readTerms(from), bytesMax };
+  const limits = readTerms(from, { bytesMax });
   return { id, metadataEnd, limits, calls: readCalls(from) };
 }
 
@@ -69,11 +69,11 @@ export function readWait(from: FlatReader): WaitAsk {
   const timeoutMs = from.number();
   const bytesFound: number[] = [];
   for (let left = from.int(); left > 0; left--) bytesFound.push(from.number());
-  const terms = { ...readTerms(from), bytesMin, timeoutMs, bytesFound };
+  const terms = readTerms(from, { bytesMin, timeoutMs, bytesFound });
   return { id, metadataEnd, terms, calls: readCalls(from) };
 }
 
-/** How much of its partitions the other reactor need not be asked for any more. */
+/** Reads that this reactor has served from its copy of a partition, for the metrics of the owner. */
 export function writeRead(output: FrameOutput, read: ReadElsewhere): void {
   const to = output.begin(1 + TOPIC_BYTES + 4 + 2 * 8);
   to.byte(FRAME.read);
@@ -119,21 +119,21 @@ function writeTerms(to: FlatWriter, terms: FetchTerms): void {
   if (listener !== undefined) to.known(listener);
 }
 
-function readTerms(from: FlatReader): FetchTerms {
+type Writable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+/** Adds the fields to `target`, because object spreads cost more than the rest of a frame. */
+function readTerms<T extends object>(from: FlatReader, target: T): T & FetchTerms {
+  const terms = target as T & Writable<FetchTerms>;
   const flags = from.byte();
-  const replicaId = from.int();
-  const isReadCommitted = (flags & READ_COMMITTED) !== 0;
-  // What consumers and most followers send.
-  if (flags <= READ_COMMITTED) return { replicaId, isReadCommitted };
-  const told = flags & (MAY_READ_FOLLOWER | MAY_NOT_READ_FOLLOWER);
-  return {
-    replicaId,
-    isReadCommitted,
-    ...(told === 0 ? undefined : { mayReadFollower: told === MAY_READ_FOLLOWER }),
-    ...(flags & BROKER_EPOCH ? { brokerEpoch: from.number() } : undefined),
-    ...(flags & RACK ? { rack: from.known() } : undefined),
-    ...(flags & LISTENER ? { listener: from.known() } : undefined),
-  };
+  terms.replicaId = from.int();
+  terms.isReadCommitted = (flags & READ_COMMITTED) !== 0;
+  if (flags & (MAY_READ_FOLLOWER | MAY_NOT_READ_FOLLOWER)) {
+    terms.mayReadFollower = (flags & MAY_READ_FOLLOWER) !== 0;
+  }
+  if (flags & BROKER_EPOCH) terms.brokerEpoch = from.number();
+  if (flags & RACK) terms.rack = from.known();
+  if (flags & LISTENER) terms.listener = from.known();
+  return terms;
 }
 
 // Flags for the fields of a call, encoded in the same way.
@@ -163,7 +163,7 @@ function readCalls(from: FlatReader): FetchCall[] {
   const calls: FetchCall[] = [];
   for (let left = from.int(); left > 0; left--) {
     const flags = from.byte();
-    const call: FetchCall = {
+    const call: Writable<FetchCall> = {
       topicId: from.topicId(),
       partition: from.int(),
       fetchOffset: from.number(),
@@ -171,15 +171,9 @@ function readCalls(from: FlatReader): FetchCall[] {
       lastFetchedEpoch: from.int(),
       bytesMax: from.number(),
     };
-    if (flags === 0) {
-      calls.push(call);
-      continue;
-    }
-    calls.push({
-      ...call,
-      ...(flags & HIGH_WATERMARK ? { highWatermark: from.number() } : undefined),
-      ...(flags & LOG_START ? { logStartOffset: from.number() } : undefined),
-    });
+    if (flags & HIGH_WATERMARK) call.highWatermark = from.number();
+    if (flags & LOG_START) call.logStartOffset = from.number();
+    calls.push(call);
   }
   return calls;
 }

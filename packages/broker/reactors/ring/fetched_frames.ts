@@ -5,7 +5,6 @@
 import { assert, type MappedPlace, nodeId } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd } from "@odradek/log";
 import { isRefused, type Refused } from "../../calls/refused.ts";
-import type { LentPartition, LentStretch } from "../../partitions/serving/lent.ts";
 import type { FetchAnswer } from "../../partitions/service.ts";
 import type { FlatReader, FlatWriter } from "./flat_fields.ts";
 import {
@@ -28,14 +27,6 @@ export interface LentPlace {
 /** An answer as it goes over. */
 export interface FetchedPart extends Omit<FetchAnswer, "lease"> {
   readonly lease: LentPlace | undefined;
-  /**
-   * What else this reactor learns of the partition. `lease` is that of the stretch if there is one.
-   */
-  readonly lent?: SentPartition | undefined;
-}
-
-export interface SentPartition extends Omit<LentPartition, "stretch"> {
-  readonly stretch: Omit<LentStretch, "lease"> | undefined;
 }
 
 export type FetchedParts = readonly (FetchedPart | Refused)[];
@@ -45,12 +36,9 @@ const BYTES = 4;
 const ABORTED = 8;
 const DIVERGING = 16;
 const NEARER = 32;
-const LENT = 64;
-const STRETCH = 128;
 
 const ANSWER_BYTES = 1 + 4 * 8 + 5 * 8 + 4 + 4 + 12 + 4;
 const ABORTED_BYTES = 4 * 8;
-const LENT_BYTES = 3 * 4 + 8 + 1 + 4;
 
 /** False: something in it has no flat fields, and nothing was written. */
 export function writeFetched(output: FrameOutput, id: number, parts: FetchedParts): boolean {
@@ -71,19 +59,16 @@ export function writeFetched(output: FrameOutput, id: number, parts: FetchedPart
   return true;
 }
 
-function partBytes({ lease, aborted, lent }: FetchedPart): number {
-  const bytes = ANSWER_BYTES + (lease?.bytes?.length ?? 0) + (aborted?.length ?? 0) * ABORTED_BYTES;
-  return lent === undefined ? bytes : bytes + LENT_BYTES + 4 * (lent.stretch?.batches.length ?? 0);
+function partBytes({ lease, aborted }: FetchedPart): number {
+  return ANSWER_BYTES + (lease?.bytes?.length ?? 0) + (aborted?.length ?? 0) * ABORTED_BYTES;
 }
 
 function writePart(to: FlatWriter, part: FetchedPart): void {
-  const { lease, aborted, diverging, nearer, lent } = part;
+  const { lease, aborted, diverging, nearer } = part;
   let flags = lease === undefined ? 0 : lease.place === undefined ? BYTES : PLACE;
   if (aborted !== undefined) flags |= ABORTED;
   if (diverging !== undefined) flags |= DIVERGING;
   if (nearer !== undefined) flags |= NEARER;
-  assert(nearer === undefined || lent === undefined, "A redirected consumer gets no records");
-  if (lent !== undefined) flags |= lent.stretch === undefined ? LENT : LENT | STRETCH;
   to.byte(flags);
   to.number(part.highWatermark);
   to.number(part.lastStableOffset);
@@ -96,19 +81,6 @@ function writePart(to: FlatWriter, part: FetchedPart): void {
     to.number(diverging.endOffset);
   }
   if (nearer !== undefined) to.int(nearer);
-  if (lent !== undefined) writeLent(to, lent);
-}
-
-function writeLent(to: FlatWriter, lent: SentPartition): void {
-  to.int(lent.row);
-  to.int(lent.mark);
-  to.int(lent.leaderEpoch);
-  to.number(lent.logStartOffset);
-  if (lent.stretch === undefined) return;
-  const { isCommitted, batches } = lent.stretch;
-  to.byte(isCommitted ? 1 : 0);
-  to.int(batches.length);
-  for (let i = 0; i < batches.length; i++) to.int(batches[i] as number);
 }
 
 function writeLease(to: FlatWriter, { lent, place, bytes }: LentPlace): void {
@@ -152,27 +124,17 @@ function readPart(from: FlatReader, flags: number): FetchedPart {
   const aborted = flags & ABORTED ? readAborted(from) : undefined;
   const diverging: EpochEnd | undefined =
     flags & DIVERGING ? { epoch: from.int(), endOffset: from.number() } : undefined;
-  const state = { highWatermark, lastStableOffset, logStartOffset };
-  const part = { ...state, lease, sizeBytes, aborted, diverging };
-  if ((flags & (NEARER | LENT)) === 0) return part;
-  if (flags & NEARER) return { ...part, nearer: nodeId(from.int()) };
-  return { ...part, lent: readLent(from, flags) };
-}
-
-function readLent(from: FlatReader, flags: number): SentPartition {
-  const row = from.int();
-  const mark = from.int();
-  const leaderEpoch = from.int();
-  const logStartOffset = from.number();
-  const stretch = flags & STRETCH ? readStretch(from) : undefined;
-  return { row, mark, leaderEpoch, logStartOffset, stretch };
-}
-
-function readStretch(from: FlatReader): SentPartition["stretch"] {
-  const isCommitted = from.byte() === 1;
-  const batches = new Int32Array(from.int());
-  for (let i = 0; i < batches.length; i++) batches[i] = from.int();
-  return { isCommitted, batches };
+  const nearer = flags & NEARER ? nodeId(from.int()) : undefined;
+  return {
+    highWatermark,
+    lastStableOffset,
+    logStartOffset,
+    lease,
+    sizeBytes,
+    aborted,
+    diverging,
+    nearer,
+  };
 }
 
 function readLease(from: FlatReader, flags: number): LentPlace {

@@ -19,6 +19,10 @@ export const FRAME = {
   packedAnswer: 11,
   packed: 12,
   read: 13,
+  subscribed: 14,
+  tailUpdate: 15,
+  tailEnded: 16,
+  unsubscribe: 17,
 } as const;
 
 /** Where frames are written: room of so many bytes at most, which is filled before the next one. */
@@ -37,7 +41,7 @@ export interface FailedAnswer {
 
 const NUMBER_BYTES = 8;
 
-/** `waited`, `cancel` or `release`: about a call or a lease. */
+/** A frame with only the id of a call, a lease or a subscription. */
 export function writeNumber(output: FrameOutput, kind: number, value: number): void {
   const to = output.begin(1 + NUMBER_BYTES);
   to.byte(kind);

@@ -166,12 +166,8 @@ test("what was fetched comes over by place or by its bytes", () => {
     aborted: fc.option(fc.array(record(transaction), { maxLength: 3 }), { nil: undefined }),
     diverging: fc.option(record({ epoch: int, endOffset: offset }), { nil: undefined }),
   });
-  const nearer = some({ nearer: int.map(nodeId) });
-  const batches = fc.int32Array({ maxLength: 6 });
-  const state = { row: int, mark: int, leaderEpoch: int, logStartOffset: offset };
-  const stretch = fc.option(record({ isCommitted: fc.boolean(), batches }), { nil: undefined });
-  const lent = some({ lent: record({ ...state, stretch }) });
-  const known = fc.oneof(joined(part, nearer), joined(part, lent), refused);
+  const nearer = record({ nearer: fc.option(int.map(nodeId), { nil: undefined }) });
+  const known = fc.oneof(joined(part, nearer), refused);
   const parts = fc.array(known, { maxLength: 4 });
   fc.assert(
     fc.property(offset, parts, (id, fetched) => {

@@ -3,6 +3,7 @@
 
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { systemClock } from "@odradek/base";
+import { TailRing } from "@odradek/log/reading/tail";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ownedPartitions } from "../../testing/owned.ts";
@@ -33,7 +34,14 @@ function linkPair(): readonly [HotLink, HotLink] {
   const [there, back] = [ringBuffer(RING_BYTES), ringBuffer(RING_BYTES)];
   const windows = { view: () => new Uint8Array(), end: () => undefined };
   const end = (port: MessagePort, outgoing: SharedArrayBuffer, incoming: SharedArrayBuffer) =>
-    portLink({ port, outgoing, incoming, polling: new RingPolling(systemClock), windows });
+    portLink({
+      port,
+      outgoing,
+      incoming,
+      polling: new RingPolling(systemClock),
+      windows,
+      tails: { clock: systemClock, memory: new TailRing() },
+    });
   return [end(port1, there, back), end(port2, back, there)];
 }
 

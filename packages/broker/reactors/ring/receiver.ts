@@ -34,6 +34,13 @@ export class FrameReceiver {
     this.#beside.push(content);
   }
 
+  /** Where the sent frames are that were not taken yet. `read` takes all that are in the ring. */
+  unread(): "none" | "in the ring" | "delayed" {
+    // The backlog comes first, because its frames move into the ring.
+    if (this.#isHeldUp || this.#ring.hasBacklog) return "delayed";
+    return this.#ring.look() ? "in the ring" : "none";
+  }
+
   /** Takes the frames that are there, and not those that come meanwhile; false: there was none. */
   read(): boolean {
     if (this.#isHeldUp) {

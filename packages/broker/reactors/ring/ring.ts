@@ -10,7 +10,7 @@
 //   FREED    reader   below it is room again, and the reader touches it no more
 //   ASLEEP   reader   1: it looks no more until it gets a message. Who swaps it for 0 sends that
 //   STUCK    writer   1: it waits for room. Who swaps it for 0 sends a message
-//   BACKLOG  writer   1: it has frames that are not in the ring yet. Only the watchdog reads it
+//   BACKLOG  writer   1: it has frames that are not in the ring yet
 //   room     writer   of a frame; negated by the reader, who has given the frame back
 //   length   writer   of a frame's content; or GAP, or BESIDE: the content comes by a message
 //
@@ -146,7 +146,7 @@ export class RingWriter {
   }
 
   setBacklog(hasBacklog: boolean): void {
-    this.#words.set(BACKLOG, hasBacklog ? 1 : 0);
+    this.#words.store(BACKLOG, hasBacklog ? 1 : 0);
   }
 
   /** From now on the reader sends a message once it has given something back. Look again then. */
@@ -201,6 +201,11 @@ export class RingReader {
     this.#words = words;
     this.#size = buffer.byteLength - RING_HEAD_BYTES;
     this.#next = this.#written = this.#freed = startOf(buffer);
+  }
+
+  /** Whether the writer has frames that are not in the ring yet. */
+  get hasBacklog(): boolean {
+    return this.#words.load(BACKLOG) === 1;
   }
 
   /** Whether `take` will find something. */

@@ -1,6 +1,9 @@
 // Both ends of the way between two reactors over two rings, one for each direction.
 
-import { AskedCalls, type HotCalls, type OtherEnds, type PlaceViews } from "./asked_calls.ts";
+import { RemoteTails, type RemoteTailsOptions } from "../tails/remote_tails.ts";
+import { TailSubscriptions } from "../tails/subscriptions.ts";
+import { readSubscribed, readTailUpdate } from "../tails/tail_frames.ts";
+import { AskedCalls, type HotCalls, type PlaceViews } from "./asked_calls.ts";
 import { readAppended } from "./append_frames.ts";
 import { readRead } from "./fetch_frames.ts";
 import { type FetchedParts, readFetched } from "./fetched_frames.ts";
@@ -22,8 +25,7 @@ export interface RingLinkOptions {
   readonly post: PostMessage;
   readonly polling: RingPolling;
   readonly windows: PlaceViews;
-  /** Where the other reactor says how far its partitions may be read. Absent: it is asked. */
-  readonly ends?: OtherEnds | undefined;
+  readonly tails: RemoteTailsOptions;
   /** Takes what the other side has sent by `send`. */
   readonly take: (value: unknown) => void;
 }
@@ -36,6 +38,8 @@ export class RingLink {
   readonly #input: FrameReceiver;
   readonly #asked: AskedCalls;
   readonly #served: ServedCalls;
+  readonly #tails: RemoteTails;
+  readonly #subscriptions: TailSubscriptions;
   readonly #packer = new ValuePacker();
   readonly #unpacker = new ValueUnpacker();
   #service: HotService | undefined;
@@ -46,16 +50,20 @@ export class RingLink {
     this.#options = options;
     this.#output = new FrameSender(outgoing, post);
     this.#input = new FrameReceiver(incoming, { post, take: (fields) => this.#take(fields) });
+    this.#tails = new RemoteTails(this.#output, options.tails);
+    this.#subscriptions = new TailSubscriptions(this.#output);
     this.#asked = new AskedCalls({
       output: this.#output,
       windows,
-      ends: options.ends,
+      input: this.#input,
+      tails: this.#tails,
       metadataEnd: () => this.#service?.metadata.endOffset ?? 0,
     });
     this.partitions = this.#asked;
     this.#served = new ServedCalls({
       input: this.#input,
       output: this.#output,
+      subscriptions: this.#subscriptions,
       answerPacked: (id, value) => this.#sendPacked(FRAME.packedAnswer, id, value),
     });
   }
@@ -85,6 +93,8 @@ export class RingLink {
     this.#options.polling.remove(this.#input);
     this.#asked.end();
     this.#served.end();
+    this.#tails.end();
+    this.#subscriptions.end();
     this.#output.clear();
   }
 
@@ -113,6 +123,8 @@ export class RingLink {
         return this.#served.release(fields.number());
       case FRAME.read:
         return this.#served.count(readRead(fields));
+      case FRAME.unsubscribe:
+        return this.#subscriptions.remove(fields.number());
       default:
         this.#takeAnswer(kind, fields);
     }
@@ -126,6 +138,12 @@ export class RingLink {
         return this.#asked.answered(number, readAppended(fields));
       case FRAME.fetched:
         return this.#asked.fetched(number, readFetched(fields));
+      case FRAME.subscribed:
+        return this.#tails.add(number, readSubscribed(fields));
+      case FRAME.tailUpdate:
+        return this.#tails.update(number, readTailUpdate(fields));
+      case FRAME.tailEnded:
+        return this.#tails.remove(number);
       case FRAME.waited:
         return this.#asked.answered(number, undefined);
       case FRAME.revoke:

@@ -2,12 +2,12 @@
 
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { Bug, Fault, type Lease, type MappedPlace, systemClock } from "@odradek/base";
+import { TailRing } from "@odradek/log/reading/tail";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type FakeAnswers, fakePartitions, fetchedBytes } from "../../testing/fake_partitions.ts";
 import { testUuid } from "../../testing/images.ts";
 import type { AppendCall, FetchAnswer, FetchCall } from "../../partitions/service.ts";
-import { EndsReader, EndsWriter, endsMemory } from "../lending/ends_board.ts";
 import { RingPolling } from "./polling.ts";
 import { ringBuffer } from "./ring.ts";
 import { RingLink } from "./ring_link.ts";
@@ -56,9 +56,6 @@ interface Terms {
   readonly written?: () => Promise<void>;
   readonly bytes?: number;
   readonly nearMetadata?: HotService["metadata"];
-  readonly lend?: HotService["partitions"]["lend"];
-  /** What `far` says of its partitions. */
-  readonly ends?: SharedArrayBuffer;
 }
 
 async function between(terms: Terms, use: (pair: Pair) => Promise<void>): Promise<void> {
@@ -76,7 +73,7 @@ async function between(terms: Terms, use: (pair: Pair) => Promise<void>): Promis
       post: (message) => port.postMessage(message, message === 0 ? [] : [message]),
       polling: new RingPolling(systemClock),
       windows: { view: ({ length }) => new Uint8Array(length), end: () => undefined },
-      ends: terms.ends && { board: EndsReader.over(terms.ends), clock: systemClock },
+      tails: { clock: systemClock, memory: new TailRing() },
       take: (value) => taken.push(value),
     });
     port.on("message", (message: RingMessage) => {
@@ -88,8 +85,8 @@ async function between(terms: Terms, use: (pair: Pair) => Promise<void>): Promis
   const near = end(port1, rings);
   const far = end(port2, [...rings].reverse());
   near.serve({ metadata: terms.nearMetadata ?? METADATA, partitions: fakePartitions() });
-  const { metadata = METADATA, written = () => undefined, lend } = terms;
-  const partitions = { ...fakePartitions(terms.partitions), written, ...(lend && { lend }) };
+  const { metadata = METADATA, written = () => undefined } = terms;
+  const partitions = { ...fakePartitions(terms.partitions), written };
   far.serve({ metadata, partitions });
   try {
     await use({ near, far, taken, messages });
@@ -217,53 +214,6 @@ test("RingLink lends by place, and a lease comes back once", async () => {
     for (const lease of [...leases, ...leases]) lease.release();
     await near.partitions.fetch([], LIMITS);
     assert.is(released, 2);
-  });
-});
-
-test("RingLink asks only for what it was not lent, and gives that back at the end", async () => {
-  const ends = endsMemory(1);
-  const mark = EndsWriter.over(ends).change(0, { highWatermark: 9, lastStableOffset: 9 });
-  const asked: number[][] = [];
-  let released = 0;
-  const partitions: FakeAnswers = {
-    fetch: ({ partition, fetchOffset }) => {
-      asked.push([partition, fetchOffset]);
-      return fetchedBytes(new Uint8Array(10), () => released++);
-    },
-  };
-  // Offsets 5 to 8 of partition 0, in two batches.
-  const batches = Int32Array.of(1, 10, 3, 30);
-  const lend = ({ partition }: FetchCall) => {
-    const lease: Lease = {
-      bytes: Uint8Array.from({ length: 30 }, (_, i) => i),
-      release: () => released++,
-    };
-    const state = { row: 0, mark, leaderEpoch: 0, logStartOffset: 0 };
-    return partition > 0 ? undefined : { ...state, stretch: { lease, batches, isCommitted: true } };
-  };
-  await between({ partitions, lend, ends }, async ({ near, far }) => {
-    const ask = async (...calls: FetchCall[]) => {
-      const answers = (await near.partitions.fetch(calls, LIMITS)) as FetchAnswer[];
-      return answers.map(({ lease }) => {
-        const bytes = lease?.bytes ?? new Uint8Array();
-        lease?.release();
-        return [bytes.length, bytes[0]];
-      });
-    };
-    assert.equal(await ask(fetch(0)), [[10, 0]]);
-    assert.equal(await ask({ ...fetch(0), fetchOffset: 8 }), [[20, 10]]);
-    assert.equal(await ask({ ...fetch(0), fetchOffset: 9 }, fetch(1)), [
-      [0, undefined],
-      [10, 0],
-    ]);
-    assert.equal(asked, [
-      [0, 5],
-      [1, 5],
-    ]);
-    const before = released;
-    near.end();
-    far.end();
-    assert.equal([before, released], [1, 3]);
   });
 });
 

@@ -78,6 +78,11 @@ export class FrameSender implements FrameOutput {
     if (this.#waiting.length === 1) this.sendWaiting();
   }
 
+  /** The number of frames that wait for space in the ring. */
+  get backlog(): number {
+    return this.#waiting.length;
+  }
+
   /** So much waits for room that nothing more should be asked for. Answers always go. */
   get isBehind(): boolean {
     return this.#waitingBytes > WAITING_BYTES_MAX;

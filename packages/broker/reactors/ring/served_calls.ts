@@ -2,6 +2,7 @@
 // answered when they are done. What it fetches is lent to it.
 
 import { assert, Bug, type Lease, reason } from "@odradek/base";
+import { TAIL_BYTES_MAX } from "@odradek/log/reading/tail";
 import { isRefused, type Refused, unlessRevoked } from "../../calls/refused.ts";
 import type { FetchTerms } from "../../replica/reading/fetch.ts";
 import type {
@@ -12,6 +13,8 @@ import type {
   PartitionService,
   ReadElsewhere,
 } from "../../partitions/service.ts";
+import { usesTails } from "../tails/remote_tails.ts";
+import type { TailSubscriptions } from "../tails/subscriptions.ts";
 import { type AppendAsk, readAppend, writeAppended } from "./append_frames.ts";
 import type { HotCalls } from "./asked_calls.ts";
 import { type FetchAsk, readFetch, readWait, type WaitAsk } from "./fetch_frames.ts";
@@ -29,12 +32,13 @@ export interface HotService {
     until(endOffset: number): Promise<void> | undefined;
   };
   /** Without `written`, `append` is done with its batches when it returns. */
-  readonly partitions: HotCalls & Pick<PartitionService, "written" | "lend" | "count">;
+  readonly partitions: HotCalls & Pick<PartitionService, "written" | "leader" | "count">;
 }
 
 export interface AnsweringOptions {
   readonly input: FrameReceiver;
   readonly output: FrameSender;
+  readonly subscriptions: TailSubscriptions;
   /** Answers what has no flat fields. */
   readonly answerPacked: (id: number, value: unknown) => void;
 }
@@ -102,7 +106,8 @@ export class ServedCalls {
   }
 
   cancel(id: number): void {
-    this.#waits.get(id)?.abort();
+    // Without a reason, this would create an exception with a stack trace.
+    this.#waits.get(id)?.abort(null);
   }
 
   release(lent: number): void {
@@ -178,7 +183,7 @@ export class ServedCalls {
     if (!writeFetched(output, id, parts)) answerPacked(id, parts);
   }
 
-  /** Adds what lets the other reactor answer the next fetches by itself. */
+  /** Subscribes the other reactor to a partition whose end one of its consumers has reached. */
   #complete(
     read: Outcomes<FetchAnswer>[number],
     call: FetchCall,
@@ -186,13 +191,10 @@ export class ServedCalls {
   ): FetchedPart | Refused {
     const outcome = unlessRevoked(read);
     if (isRefused(outcome)) return outcome;
-    const lent = this.#service?.partitions.lend?.(call, terms, outcome);
-    if (lent === undefined) return this.#lend(outcome);
-    const { stretch, ...state } = lent;
-    if (stretch === undefined) return { ...this.#lend(outcome), lent: { ...state, stretch } };
-    outcome.lease?.release();
-    const { lease, ...more } = stretch;
-    return { ...this.#lend({ ...outcome, lease }), lent: { ...state, stretch: more } };
+    const isWanted = usesTails(terms) && isAtEnd(call, outcome);
+    const replica = isWanted && this.#service?.partitions.leader?.(call);
+    if (replica) this.#options.subscriptions.add(replica);
+    return this.#lend(outcome);
   }
 
   #lend(outcome: FetchAnswer): FetchedPart {
@@ -212,4 +214,10 @@ export class ServedCalls {
       lease: { lent, place, bytes: place === undefined ? lease.bytes : undefined },
     };
   }
+}
+
+/** A result is also empty if other partitions have used up the size limit of the fetch. */
+function isAtEnd(call: FetchCall, { sizeBytes, lastStableOffset }: FetchAnswer): boolean {
+  if (sizeBytes === 0) return call.fetchOffset >= lastStableOffset;
+  return sizeBytes < Math.min(call.bytesMax, TAIL_BYTES_MAX);
 }

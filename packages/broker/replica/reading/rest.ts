@@ -13,12 +13,21 @@ import type { Replica } from "../replica.ts";
 import { type FetchTerms, type FetchWish, isQuiet } from "./fetch.ts";
 import type { Watcher } from "../../calls/waiters.ts";
 
+/** Watches a partition that has nothing to fetch, on this reactor or another. */
+export interface Resting {
+  readonly highWatermark: number;
+  readonly logStartOffset: number;
+  /** Whether the next fetch may skip the partition too. */
+  readonly mayGoOn: boolean;
+  end(): void;
+}
+
 /** The entry of a session for which a partition rests. */
 export interface Sleeper {
   /** When the client last fetched any partition, in monotonic ms. */
   readonly fetchedMs: number;
   /** Called when the partition has changed, but has nothing to fetch. */
-  moved(rest: Rest): void;
+  moved(rest: Resting): void;
   /** Called when the rest has ended, because there may be something to fetch. */
   wake(): void;
 }
@@ -28,7 +37,7 @@ export interface RestWish {
   readonly sleeper: Sleeper;
 }
 
-export class Rest implements Watcher {
+export class Rest implements Resting, Watcher {
   readonly partition: Replica;
   readonly #wish: FetchWish;
   readonly #terms: FetchTerms;
@@ -61,7 +70,14 @@ export class Rest implements Watcher {
     this.#sleeper.wake();
   }
 
-  /** Whether the next fetch may skip the partition too. */
+  get highWatermark(): number {
+    return this.partition.highWatermark;
+  }
+
+  get logStartOffset(): number {
+    return this.partition.log.logStartOffset;
+  }
+
   get mayGoOn(): boolean {
     return mayRest(this.partition, this.#wish, this.#terms);
   }
