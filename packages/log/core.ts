@@ -8,6 +8,7 @@ import { formatEpochs, LEADER_EPOCH_FILE, replaceFile } from "./directories/chec
 import { Durability } from "./durability.ts";
 import type { LeaderEpochs } from "./epochs.ts";
 import { ProducerStates } from "./producers/producers.ts";
+import { RecentWriters } from "./producers/recent_writers.ts";
 import type { RetentionLimits } from "./retention.ts";
 import type { RollConfig } from "./segments/roll.ts";
 import type { Segment } from "./segments/segment.ts";
@@ -118,6 +119,7 @@ export class LogCore {
    */
   startOffsetMin: number;
   #localStartOffset: number;
+  #recentWriters: RecentWriters | undefined;
   #endOffset: number;
 
   constructor(state: LogState, files: Files, clock: Clock) {
@@ -217,7 +219,11 @@ export class LogCore {
 
   /** Forgets producers that have been idle for `idleMsMax`. */
   expireProducers(idleMsMax: number): void {
-    this.#producers?.expire(this.clock.now(), idleMsMax);
+    if (this.#producers === undefined) return;
+    const { clock, endOffset } = this;
+    this.#recentWriters ??= new RecentWriters();
+    const keptOffset = this.#recentWriters.firstOffset(endOffset, clock.monotonic(), idleMsMax);
+    this.#producers.expire(clock.now(), idleMsMax, keptOffset);
   }
 
   get segments(): readonly Segment[] {
@@ -231,6 +237,8 @@ export class LogCore {
 
   /** Moves the ends of the log, between which records can be read. */
   publish({ localStartOffset = this.#localStartOffset, endOffset = this.#endOffset }): void {
+    // A truncated log uses its offsets again.
+    if (endOffset < this.#endOffset) this.#recentWriters = undefined;
     this.#localStartOffset = localStartOffset;
     if (localStartOffset < this.startOffsetMin) this.startOffsetMin = localStartOffset;
     this.#endOffset = endOffset;

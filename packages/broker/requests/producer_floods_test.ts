@@ -69,7 +69,8 @@ test("appends that bypass the limit are counted, and expiration lifts it", async
   await recount();
   assert.equal([node.producerStates, await send("app", 1000)], [500, "POLICY_VIOLATION"]);
   assert.match(lines[0] ?? "", 'came from User:ANONYMOUS with client id "leak-*"');
-  replica.log.expireProducers(Number.NEGATIVE_INFINITY);
+  // The first check exempts the latest appends.
+  for (let check = 0; check < 2; check++) replica.log.expireProducers(Number.NEGATIVE_INFINITY);
   await recount();
   assert.equal([node.producerStates, await send("leak-1", 1001)], [0, 500]);
 });

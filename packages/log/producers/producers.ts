@@ -277,12 +277,17 @@ export class ProducerStates {
     return resumed;
   }
 
-  /** Removes producer ids that have been idle for `idleMsMax` and have no open transaction. */
-  expire(now: number, idleMsMax: number): void {
+  /**
+   * Removes producer ids that have been idle for `idleMsMax`, unless they have an open transaction
+   * or a record from `keptOffset` on.
+   */
+  expire(now: number, idleMsMax: number, keptOffset = Number.POSITIVE_INFINITY): void {
     this.#guards?.expire(now, idleMsMax);
     for (const state of this.#states.values()) {
-      const isOpen = state.transactionFirstOffset >= 0;
-      if (!isOpen && now - state.lastTimestamp >= idleMsMax) {
+      // A marker has the broker's time, so a transactional producer needs no exemption.
+      const isRecent = state.coordinatorEpoch < 0 && lastDataOffset(state) >= keptOffset;
+      const isKept = isRecent || state.transactionFirstOffset >= 0;
+      if (!isKept && now - state.lastTimestamp >= idleMsMax) {
         this.#states.delete(state.producerId);
       }
     }

@@ -1,0 +1,52 @@
+// A producer of records with old timestamps keeps its state while it may still retry.
+
+import { sleep } from "@odradek/base";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import type { PartitionLog } from "../log.ts";
+import { textBatch } from "../testing/batches.ts";
+import { SimulatedLog } from "../testing/simulated_log.ts";
+
+const test = suite("producers/recent_writers");
+
+const IDLE_MS = 40_000;
+
+async function backfill() {
+  const world = new SimulatedLog();
+  await world.format();
+  const log = await world.open();
+  const write = async (producerId: number): Promise<void> => {
+    const producer = { producerId, producerEpoch: 0, baseSequence: 0 };
+    await world.append(log, [textBatch(["old"], { baseOffset: log.endOffset, ...producer })]);
+    assert.ok(world.clock.now() - (log.producers.get(producerId)?.lastTimestamp ?? 0) > IDLE_MS);
+  };
+  return { world, log, write };
+}
+
+const idsOf = (log: PartitionLog) => log.producers.all().map(({ producerId }) => producerId);
+
+test("a state expires only some time after its last append", async () => {
+  const { world, log, write } = await backfill();
+  const checkAfter = async (ms: number): Promise<number[]> => {
+    await world.settle(sleep(world.clock, ms));
+    log.expireProducers(IDLE_MS);
+    return idsOf(log);
+  };
+  await write(1);
+  assert.equal(await checkAfter(0), [1]);
+  await write(2);
+  assert.equal(await checkAfter(9000), [1, 2]);
+  assert.equal(await checkAfter(2000), [2]);
+  assert.equal(await checkAfter(11_000), []);
+});
+
+test("the last hundred producers survive a crash", async () => {
+  const { world, log, write } = await backfill();
+  for (let id = 1; id <= 130; id++) await write(id);
+  const last = idsOf(log).slice(30);
+  world.crash({ losesPower: false });
+  const config = { ...log.config, producerIdleMsMax: IDLE_MS };
+  assert.equal(idsOf(await world.open({ wasClean: false, config })), last);
+});
+
+test.run();
