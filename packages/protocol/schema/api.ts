@@ -48,9 +48,6 @@ export interface SchemaDefinition<S extends Shape> {
   readonly fields: S;
 }
 
-/** Generating a codec pays off within one message of this size. */
-const LARGE_MESSAGE_BYTES = 64 * 1024;
-
 /** Declares a message that is no API's, such as a stored record. */
 export function schema<S extends Shape>(
   definition: SchemaDefinition<S>,
@@ -72,16 +69,10 @@ export function schema<S extends Shape>(
     return (codecs[version] = type.compile({
       version,
       flexible: version >= flexibleSince,
-      isGenerated: definition.isFrequent === true,
+      isGenerated: definition.isFrequent || undefined,
     }));
   };
-  const generated: typeof codecs = [];
-  const read = (reader: Reader, version: number): Decoded<S> => {
-    const usual = codec(version);
-    if (definition.isFrequent || reader.remaining < LARGE_MESSAGE_BYTES) return usual.read(reader);
-    const form = { version, flexible: version >= flexibleSince, isGenerated: true };
-    return (generated[version] ??= type.compile(form)).read(reader);
-  };
+  const read = (reader: Reader, version: number): Decoded<S> => codec(version).read(reader);
   return {
     name,
     versions,

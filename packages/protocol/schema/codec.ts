@@ -7,8 +7,11 @@ import type { Writer } from "../wire/writer.ts";
 export interface Form {
   readonly version: number;
   readonly flexible: boolean;
-  /** Whether structs and arrays get generated code (`generated.ts`). Default: false. */
-  readonly isGenerated?: boolean;
+  /**
+   * Whether structs and arrays get generated code (`generated.ts`). Undefined: a struct gets it
+   * once it has been used often.
+   */
+  readonly isGenerated?: boolean | undefined;
   /** The field that is compiled, under whose name a `ReadBudget` counts an array. */
   readonly field?: string;
 }

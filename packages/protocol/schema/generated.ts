@@ -114,6 +114,7 @@ const ARRAY_READER = `const count = readCount(reader);
 
 const ARRAY_WRITER = `if (draft === null) return lengths.write(writer, -1);
   lengths.write(writer, draft.length);
+  if (draft.parts !== undefined) return draft.parts.forEach((part) => writer.refer(part));
   for (let i = 0; i < draft.length; i++) {
     if (draft[i] === null) throw new Unsupported("An element may not be null");
     element.write(writer, draft[i]);

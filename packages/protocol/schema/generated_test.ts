@@ -6,7 +6,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Reader } from "../wire/reader.ts";
 import { Writer } from "../wire/writer.ts";
-import { array } from "./array.ts";
+import { array, EncodedArray } from "./array.ts";
 import type { AnyCodec } from "./generated.ts";
 import { int8, int16, int64, string } from "./primitives.ts";
 import { struct, structType } from "./struct.ts";
@@ -84,6 +84,17 @@ test("generated codecs read and reject the same bytes as interpreted ones", () =
     assert.equal(actual, expected);
   });
   fc.assert(property, { seed: 1, numRuns: 1000 });
+});
+
+test("a struct reads and writes the same after many uses, also with encoded arrays", () => {
+  const type = structType({ rows: array({ ids: array(int8) }) });
+  const codec = type.compile({ version: 0, flexible: true }) as AnyCodec;
+  const rows = [{ ids: [7] }, { ids: new EncodedArray(2, [Uint8Array.of(8), Uint8Array.of(9)]) }];
+  for (let i = 0; i < 1100; i++) {
+    const bytes = encoded(codec, { rows });
+    assert.equal([...bytes], [3, 2, 7, 0, 3, 8, 9, 0, 0]);
+    assert.equal(codec.read(new Reader(bytes)), { rows: [{ ids: [7] }, { ids: [8, 9] }] });
+  }
 });
 
 test("frequent messages are interpreted where the runtime forbids code generation", () => {

@@ -66,7 +66,7 @@ export function structType<S extends Shape>(shape: S): StructType<S> {
     equals: (value, other) =>
       sameFields(entries, value as Values, other as Values),
     compile(form) {
-      const key = `${form.version} ${form.flexible} ${form.isGenerated === true}`;
+      const key = `${form.version} ${form.flexible} ${form.isGenerated}`;
       let codec = compiled.get(key);
       if (codec === undefined) {
         codec = structCodec(entries, form) as unknown as Codec<
@@ -105,9 +105,25 @@ function isValue(field: AnyField, value: unknown, other: unknown): boolean {
   return (field.type as unknown as Type<unknown, unknown>).equals(value, other);
 }
 
+/** After this many values, generating a codec costs less than interpreting further ones. */
+const INTERPRETED_VALUES_MAX = 2000;
+
 function structCodec(entries: [string, AnyField][], form: Form): AnyCodec {
   const plan = planOf(entries, form);
-  return (form.isGenerated === true ? generatedStruct(plan) : undefined) ?? interpreted(plan);
+  let codec = (form.isGenerated === true ? generatedStruct(plan) : undefined) ?? interpreted(plan);
+  if (form.isGenerated !== undefined) return codec;
+  let valuesLeft = INTERPRETED_VALUES_MAX;
+  const current = (): AnyCodec => {
+    if (valuesLeft > 0 && --valuesLeft === 0) {
+      codec = structCodec(entries, { ...form, isGenerated: true });
+    }
+    return codec;
+  };
+  return {
+    bytesMin: plan.bytesMin,
+    read: (reader) => current().read(reader),
+    write: (writer, draft) => current().write(writer, draft),
+  };
 }
 
 function planOf(entries: [string, AnyField][], form: Form): StructPlan {
