@@ -75,9 +75,22 @@ export function perTopic<Topic, Answer>(
 /** Up to this many items, comparing all pairs is cheaper than a set. */
 const COMPARED_MAX = 16;
 
+/** The keys must be all strings or all numbers. */
+function isAscending<T>(items: readonly T[], keyOf: (item: T) => string | number): boolean {
+  let previous = keyOf(items[0] as T);
+  for (let i = 1; i < items.length; i++) {
+    const key = keyOf(items[i] as T);
+    if (!(previous < key)) return false;
+    previous = key;
+  }
+  return true;
+}
+
 /** Whether two items have the same key. Valid requests rarely name anything twice. */
 export function hasRepeats<T>(items: readonly T[], keyOf: (item: T) => string | number): boolean {
-  if (items.length > COMPARED_MAX) return new Set(items.map(keyOf)).size < items.length;
+  if (items.length > COMPARED_MAX) {
+    return !isAscending(items, keyOf) && new Set(items.map(keyOf)).size < items.length;
+  }
   for (let i = 1; i < items.length; i++) {
     const key = keyOf(items[i] as T);
     for (let j = 0; j < i; j++) if (keyOf(items[j] as T) === key) return true;
