@@ -246,11 +246,12 @@ export class Durability {
     for (const segment of unsynced) {
       if (!segment.isGone && await segment.writeTransactions()) this.hasNewNames();
     }
-    await this.syncNames().catch(throwLostWrite);
+    const areNamesSynced = this.#isTopicIdSynced && this.#unsyncedDirectories === NONE;
+    if (!areNamesSynced) await this.syncNames().catch(throwLostWrite);
     // What was removed meanwhile needs no sync any more.
     for (const segment of unsynced) {
       if (!segment.isGone) await segment.sync().catch(throwLostWrite);
-      if (!segment.isGone) await segment.syncIndexes();
+      if (!segment.isGone && segment.hasUnsyncedIndexes) await segment.syncIndexes();
     }
     this.#recoveryPoint = Math.max(this.#recoveryPoint, offset);
   }

@@ -1,7 +1,7 @@
 // Functions of the C library that run on the process's pool of threads. All such calls come by
 // here, for koffi takes 256 of a thread at a time, and throws at the next one.
 
-import koffi from "koffi";
+import { koffi } from "./ffi.ts";
 import { Fault, reason } from "@odradek/base";
 import { atMost } from "@odradek/base/async/at_most";
 

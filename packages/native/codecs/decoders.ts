@@ -3,7 +3,7 @@
 import { endianness } from "node:os";
 import { reason } from "@odradek/base";
 import type { Decoder, DecoderFactories } from "@odradek/protocol/records/decoding/decompressor";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { gzipDecoder } from "./gzip.ts";
 import { zstdDecoder } from "./zstd.ts";
 

@@ -2,7 +2,7 @@
 
 import { NOT_DECODED, type Workspace } from "@odradek/protocol/plain/workspace";
 import type { Decoder } from "@odradek/protocol/records/decoding/decompressor";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 /** The layout of `z_stream` on 64-bit systems. zlib rejects a stream of another size. */
 const STREAM_BYTES = 112;

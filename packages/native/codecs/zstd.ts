@@ -7,7 +7,7 @@
 import { NOT_DECODED, type Workspace } from "@odradek/protocol/plain/workspace";
 import type { Decoder } from "@odradek/protocol/records/decoding/decompressor";
 import { zstdWindowBytes } from "@odradek/protocol/records/decoding/zstd_frames";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const MAGIC = 0xfd2f_b528 | 0;
 const SINGLE_SEGMENT = 0b10_0000;

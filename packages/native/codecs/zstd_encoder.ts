@@ -4,7 +4,7 @@
 import { type Clock, reason } from "@odradek/base";
 import type { ZstdEncoder } from "@odradek/protocol/records/compression";
 import { RELEASE_MS } from "@odradek/protocol/records/decoding/decompressor";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const NOTHING = new Uint8Array(0);
 

@@ -4,7 +4,7 @@
 import { constants, readSync, writeSync } from "node:fs";
 import { Fault, reason } from "@odradek/base";
 import type { MappedCopy } from "@odradek/base/mapped_memory";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const libc = koffi.load(null);
 const pipe = libc.func("int pipe(void *fds)");

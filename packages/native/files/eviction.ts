@@ -1,7 +1,7 @@
 // The Linux calls that remove a range of a file from the page cache. All run on the thread pool.
 
 import type { ByteRange } from "@odradek/base";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { callAside } from "../calls.ts";
 import { rejectsBadDescriptor } from "../probes/probe.ts";
 

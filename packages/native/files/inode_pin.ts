@@ -1,7 +1,7 @@
 // Keeps a file's inode in the kernel's memory without a descriptor, by mapping one inaccessible
 // page. The inode stores a writeback error until a sync reports it.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { PAGE_BYTES } from "./mapping.ts";
 
 const libc = koffi.load(null);

@@ -1,7 +1,7 @@
 // The lock on a log directory's `.lock`: a record lock of the open file, as Kafka's own lock is one
 // of the process, so that the two exclude each other. It ends with the process, however that ends.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { errnoName } from "../calls.ts";
 import { worksOnFile } from "../probes/probe.ts";
 import { system } from "../systems.ts";

@@ -11,7 +11,7 @@
 //    those that may grow lie in whole pages.
 
 import { registerMapped } from "@odradek/base/mapped_memory";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { callAside } from "../calls.ts";
 import { copyMapped } from "./copy.ts";
 import { worksOnFile } from "../probes/probe.ts";

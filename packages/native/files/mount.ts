@@ -2,7 +2,7 @@
 // may come back with the same device number, and whether a file has a real birth time.
 
 import { existsSync, readlinkSync } from "node:fs";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import type { Mount } from "@odradek/base";
 
 /** Ids that are never given twice, since Linux 6.8. */

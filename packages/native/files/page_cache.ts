@@ -1,7 +1,7 @@
 // Inspects the page cache, and sends from it. Linux reports the cached pages of a file since 6.5
 // (cachestat), and every OS those of a mapping (mincore).
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { PAGE_BYTES } from "./mapping.ts";
 import { rejectsBadDescriptor } from "../probes/probe.ts";
 import { system } from "../systems.ts";

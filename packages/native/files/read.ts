@@ -1,6 +1,6 @@
 // pread without Node's argument checks, which cost half as much as a small read itself.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const pread = koffi.load(null).func("long pread(int fd, void *bytes, size_t length, long offset)");
 

@@ -1,7 +1,7 @@
 // The size that a file has now: a system call of half a microsecond, a third of what Node's costs.
 
 import { fstatSync } from "node:fs";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { rejectsBadDescriptor } from "../probes/probe.ts";
 
 const libc = koffi.load(null);

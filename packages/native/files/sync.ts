@@ -1,7 +1,7 @@
 // fsync and fdatasync by way of the C library: Node's own are switched off for a process that runs
 // under its permission model. They run on the process's thread pool, as Node's do.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { callAsideWithErrno, errnoName } from "../calls.ts";
 import { requirePosix } from "../posix.ts";
 import { rejectsBadDescriptor } from "../probes/probe.ts";

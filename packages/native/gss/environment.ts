@@ -1,7 +1,7 @@
 // The files that the Kerberos library uses, according to the variables of the process.
 
 import { Fault } from "@odradek/base";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const libc = koffi.load(null);
 /** A worker's `process.env` is a copy, which may be older than `useKerberosConfig`. */

@@ -1,7 +1,7 @@
 // What GSS-API lacks: the realms of krb5.conf, and the removal of a ticket cache.
 
 import { Fault } from "@odradek/base";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { configPath } from "./environment.ts";
 import type { GssHandle, GssLibrary } from "./library.ts";
 

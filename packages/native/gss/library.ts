@@ -2,7 +2,7 @@
 // functions of libkrb5. Most of them read files or the network, so they run on the thread pool.
 
 import { Fault, reason } from "@odradek/base";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { callAside } from "../calls.ts";
 
 /** An opaque pointer in an array, into which a call can write. */

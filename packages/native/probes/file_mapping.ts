@@ -1,6 +1,6 @@
 // Tests whether a file system maps files. FUSE with direct I/O and 9p without a cache do not.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { callAside, callAsideWithErrno, errnoName } from "../calls.ts";
 
 const libc = koffi.load(null);

@@ -2,7 +2,7 @@
 // reject it, whatever the kernel's version says.
 
 import { closeSync, openSync } from "node:fs";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 /** `call` passes the descriptor -1. Only a kernel that runs the call reports EBADF. */
 export function rejectsBadDescriptor(call: () => unknown): boolean {

@@ -2,7 +2,7 @@
 // share of a busy core: a reactor that wakes up may still wait for the rest of its time slice.
 
 import { getPriority, setPriority } from "node:os";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 /** sched_setattr, for which the C library had no function before glibc 2.41. */
 const SCHED_SETATTR: Partial<Record<string, number>> = { x64: 314, arm64: 274 };

@@ -3,7 +3,7 @@
 // they look for a new leader. Linux only; elsewhere it does nothing.
 
 import { readdirSync, readlinkSync } from "node:fs";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { duplicate } from "../sockets/duplicate.ts";
 
 const libc = koffi.load(null);

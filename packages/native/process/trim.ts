@@ -1,7 +1,7 @@
 // Memory that the C library keeps for later, given back to the system: after a burst it is several
 // times what is in use.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 /** Of mallopt: how much may be free at the end of an arena before it is given back. */
 const M_TRIM_THRESHOLD = -1;

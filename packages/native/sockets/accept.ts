@@ -1,7 +1,7 @@
 // Accepts a connection without waiting for the event loop. libuv accepts only one per turn, so a
 // busy thread would need minutes for the clients that return after a restart.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const libc = koffi.load(null);
 const accept4 =

@@ -1,7 +1,7 @@
 // Another descriptor for what is open already. A connection that goes on in another thread needs
 // one: Node closes that of the socket which had it.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { worksOnFile } from "../probes/probe.ts";
 import { system } from "../systems.ts";
 

@@ -1,7 +1,7 @@
 // How much the system takes from a program for a socket whose other side does not read. Without a
 // limit it is 4 MB of its own memory on Linux, which no bound of the program counts.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { system } from "../systems.ts";
 
 const libc = koffi.load(null);

@@ -5,7 +5,7 @@
 // so records could not be sent from it.
 
 import { assert } from "@odradek/base";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { checked, type OpenSsl } from "./openssl.ts";
 
 const BIO_CTRL_RESET = 1;

@@ -2,7 +2,7 @@
 // depends on the layout of a structure.
 
 import type { TlsError } from "@odradek/base/tls_engine";
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 
 const PROTOTYPES = {
   BIO_ctrl: "long (void *, int, long, void *)",

@@ -2,7 +2,7 @@
 // send the alert that tells a client to stop retrying. OpenSSL verifies certificates only in the
 // first handshake, so it never calls back after an engine has moved to another thread.
 
-import koffi from "koffi";
+import { koffi } from "../ffi.ts";
 import { BIO_CTRL_PENDING } from "./buffers.ts";
 import { checked, type OpenSsl } from "./openssl.ts";
 
