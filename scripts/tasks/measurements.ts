@@ -15,10 +15,10 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     purpose: "Compares whole workloads with Kafka (`npm run bench -- --workloads`)",
     module: "test/measure/bench/workloads/main.ts",
     usage: "[OPTION …]",
-    needs: ["Kafka"],
+    needs: ["Kafka", "Go", "Linux"],
     smoke: {
       runs: [
-        "--secure --rounds 1 --first 1 --only stream --scale 0.02 -- --warmup 0.5 --duration 1",
+        "--secure --spread 2 --only stream|lag --scale 0.02 --warmup 0.1 --rounds 1 --duration 0.5",
       ],
       seconds: 15,
     },

@@ -50,7 +50,8 @@ export function unpackDebian(packages: readonly string[]): Promise<string> {
   });
 }
 
-async function cached(
+/** Returns the folder for `key`, which is filled on first use. */
+export async function cached(
   key: readonly string[],
   fill: (folder: string) => Promise<void>,
 ): Promise<string> {

@@ -63,7 +63,29 @@ function python(
   };
 }
 
-/** Builds the programs against `module`, which is `path@version`. */
+/**
+ * Builds programs against `module`, which is `path@version`, and returns its version. A program is
+ * a list of source files; its executable in `folder` is named after the first.
+ */
+export async function buildGo(
+  folder: string,
+  module: string,
+  programs: readonly (readonly string[])[],
+): Promise<string> {
+  const source = join(folder, "source");
+  await mkdir(source, { recursive: true });
+  for (const path of programs.flat()) await copyFile(path, join(source, basename(path)));
+  const options = { cwd: source, env: { GOFLAGS: "-mod=mod" } };
+  await runCommand("go", ["mod", "init", "client"], options);
+  await runCommand("go", ["get", module], options);
+  for (const paths of programs) {
+    const files = paths.map((path) => basename(path));
+    await runCommand("go", ["build", "-o", `${folder}/`, ...files], options);
+  }
+  const output = await runCommand("go", ["list", "-m", module.replace(/@.*/, "")], options);
+  return output.trim().split(" ")[1] ?? output;
+}
+
 function go(
   name: string,
   module: string,
@@ -81,19 +103,7 @@ function go(
     name,
     codecs: ALL,
     mayRepeat,
-    async install(folder) {
-      const source = join(folder, "source");
-      await mkdir(source, { recursive: true });
-      for (const one of files) await copyFile(program(one), join(source, one));
-      const options = { cwd: source, env: { GOFLAGS: "-mod=mod" } };
-      await runCommand("go", ["mod", "init", "client"], options);
-      await runCommand("go", ["get", module], options);
-      for (const one of files) {
-        await runCommand("go", ["build", "-o", join(folder, basename(one, ".go")), one], options);
-      }
-      const said = await runCommand("go", ["list", "-m", module.replace(/@.*/, "")], options);
-      return said.trim().split(" ")[1] ?? said;
-    },
+    install: (folder) => buildGo(folder, module, files.map((one) => [program(one)])),
     command: run(file),
     transactions: transactions === undefined ? undefined : { command: run(transactions) },
     groups: groups && { ...groups, command: run(groups.file) },

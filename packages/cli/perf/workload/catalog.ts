@@ -86,4 +86,5 @@ export const WORKLOADS: readonly Workload[] = [
   { ...BATCHED, name: "tiny", rate: 200_000, recordBytes: 40, compression: "snappy" },
   { ...BASE, name: "large", rate: 80, groups: 3, members: 1, recordBytes: 500_000, lingerMs: 1 },
   { ...SMALL, name: "wide", rate: 3000, partitions: 3000, members: 4, lingerMs: 10 },
+  { ...STREAM, name: "flushed", rate: 1500, topicConfigs: { "flush.messages": "1" } },
 ];

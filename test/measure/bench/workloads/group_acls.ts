@@ -9,7 +9,7 @@ import { startCluster } from "../../../harness/cluster.ts";
 import { wholeNumber } from "../../../harness/command_line.ts";
 import { median } from "../../../harness/statistics.ts";
 import { Verdicts } from "../../../harness/verdicts.ts";
-import { odradek } from "./driver.ts";
+import { odradek } from "./command.ts";
 
 const { values } = parseArgs({
   options: {

@@ -1,4 +1,4 @@
-// Runs `odradek perf workload` against Odradek and Kafka in turn, and prints the comparison.
+// Runs workloads against Odradek and Kafka in turn, and prints the comparison.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus } from "node:os";
@@ -11,10 +11,12 @@ import {
 import { IS_KAFKA_SELECTED, kafkaClasses } from "../../../harness/java/kafka.ts";
 import type { Results } from "../results.ts";
 import { tableOf } from "../table.ts";
-import { markdownOf } from "./markdown.ts";
-import { rowsOf, type Run } from "./metrics.ts";
+import { buildDriver } from "./driver.ts";
+import { comparisonOf, LEGEND } from "./markdown.ts";
+import { rowsOf, type Series } from "./metrics.ts";
 import { readWorkloadOptions, USAGE, type WorkloadBenchOptions } from "./options.ts";
-import { measure, warmUp } from "./rounds.ts";
+import { type Bench, measure } from "./rounds.ts";
+import { CEILING_LEGEND, ceilingsOf, saturationOf } from "./scaling.ts";
 import { startTargets } from "./targets.ts";
 
 const interrupted = new AbortController();
@@ -22,15 +24,18 @@ const interrupted = new AbortController();
 async function main(args: readonly string[]): Promise<void> {
   if (args.includes("--help")) return console.log(USAGE);
   const options = readWorkloadOptions(args);
+  // Downloads come first, since the namespace of --veth has no route to a repository.
+  console.error("preparing the clients");
+  await buildDriver();
+  const hasPerfTool = options.plans.some(({ workload }) => workload.endsWith("-perf"));
+  if (IS_KAFKA_SELECTED || hasPerfTool) await kafkaClasses();
   if (!options.isVeth || isInOwnNetwork()) return await compare(options);
   await checkNamespaces();
-  // The namespace has no route to a Maven repository.
-  if (IS_KAFKA_SELECTED) await kafkaClasses();
   process.exitCode = await againInOwnNetwork({ forwardsSignals: true });
 }
 
 async function compare(options: WorkloadBenchOptions): Promise<void> {
-  const { against, json, rounds } = options;
+  const { against, json, plans } = options;
   const { signal } = interrupted;
   const before = against === undefined ? undefined : JSON.parse(readFileSync(against, "utf8"));
   // The brokers would outlive a bench that a signal kills.
@@ -39,49 +44,55 @@ async function compare(options: WorkloadBenchOptions): Promise<void> {
   }
   await using cleanup = new AsyncDisposableStack();
   const targets = await startTargets(options, cleanup, signal);
-  const subjects = targets.map(({ name }) => name);
-  const runs: Run[] = [];
+  const series: Series[] = [];
   const results = (): Results => ({
     when: new Date().toISOString(),
     node: process.version,
     processors: availableParallelism(),
-    rounds,
-    subjects,
-    rows: rowsOf(runs, "valid"),
+    rounds: Math.max(...plans.map(({ rounds }) => rounds)),
+    subjects: targets.map(({ name }) => name),
+    rows: rowsOf(series),
   });
-  for (const target of targets) await warmUp(target, options, signal);
+  const save = (): void => {
+    if (json === undefined) return;
+    const markdown = reportOf(bench, options);
+    writeFileSync(json, `${JSON.stringify({ ...results(), markdown, series })}\n`);
+  };
+  const bench: Bench = { targets, series, signal, save };
   try {
-    for await (const run of measure(targets, options, signal)) {
-      runs.push(run);
-      if (run.result === null) process.exitCode = 1;
-    }
+    for (const plan of plans) await measure(plan, bench);
   } finally {
-    // The completed runs are reported after an interruption too.
-    console.log(tableOf(results(), before));
-    printComparisons(runs, subjects, options);
-    if (json !== undefined) {
-      writeFileSync(json, `${JSON.stringify({ ...results(), runs }, undefined, 1)}\n`);
-    }
+    // The completed rounds are reported after an interruption too.
+    console.log(`${tableOf(results(), before)}\n\n${reportOf(bench, options)}`);
   }
+  if (series.some(({ failure }) => failure !== undefined)) process.exitCode = 1;
 }
 
-function printComparisons(
-  runs: readonly Run[],
-  subjects: readonly string[],
-  { nodes, isSecure, isVeth }: WorkloadBenchOptions,
-): void {
-  const baseline = subjects.at(-1) ?? "";
+function reportOf({ targets, series }: Bench, options: WorkloadBenchOptions): string {
+  const { nodes, isSecure, isVeth, plans } = options;
   const setup = [
     nodes === 1 ? "one node" : `${nodes} nodes`,
     isSecure ? "SASL_SSL with ACLs" : "plaintext",
     isVeth ? "veth" : "loopback",
     `${availableParallelism()} cores (${cpus()[0]?.model})`,
-  ];
-  for (const subject of subjects.slice(0, -1)) {
-    console.log(`\nOdradek with ${subject} ÷ ${baseline}: ${setup.join(", ")}.`);
-    console.log("Each ratio is followed by both absolute values.\n");
-    console.log(markdownOf(runs, [subject, baseline]));
+  ].join(", ");
+  const kafka = targets.find(({ kind }) => kind === "kafka")?.name;
+  const parts = targets
+    .filter(({ name }) => name !== kafka)
+    .flatMap(({ name }) => [
+      `Odradek with ${name}${kafka === undefined ? "" : ` ÷ ${kafka}`}: ${setup}.`,
+      comparisonOf(series, name, kafka),
+    ]);
+  parts.push(LEGEND);
+  const spread = targets.filter(({ kind }) => kind === "spread").map(({ name }) => name);
+  // A sum over several nodes would hide the excess of each one's busiest reactor.
+  const ceilings =
+    nodes > 1 ? "" : ceilingsOf(series.filter((one) => spread.includes(one.subject)));
+  if (ceilings !== "") parts.push("Work that stays on one thread:", ceilings, CEILING_LEGEND);
+  if (plans.some(({ copies }) => copies !== undefined)) {
+    parts.push("Throughput at saturation:", saturationOf(series));
   }
+  return parts.join("\n\n");
 }
 
 try {

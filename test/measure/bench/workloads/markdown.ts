@@ -1,75 +1,122 @@
-// The workload table of BENCHMARKS.md. scripts/docs/benchmark_chart.ts reads its ratio columns.
+// The comparison tables of BENCHMARKS.md. scripts/docs/benchmark_chart.ts reads the columns "CPU
+// time" and "end-to-end p99" of the page's first one, so these hold only a ratio.
 
-import { ratioOf, type Row, spreadOf } from "../results.ts";
+import { ratioOf, spreadOf } from "../results.ts";
 import { numberText } from "../table.ts";
 import {
-  atFinalRates,
+  activeReactorsText,
   CPU,
-  DELIVERED,
-  JIT,
+  isWarm,
+  JIT_THREADS,
+  keptRate,
   MEMORY,
-  P99,
-  problemOf,
+  p99Of,
   rowsOf,
-  type Run,
+  type Series,
+  sum,
+  threadShare,
+  THROUGHPUTS,
 } from "./metrics.ts";
 
-type Pair = readonly [subject: string, baseline: string];
+/** The baseline is absent without Kafka. */
+type Pair = readonly [subject: Series, ...baseline: Series[]];
+/** Cells by column title. */
+export type Cells = Readonly<Record<string, string>>;
 
-const HEADER = [
-  ...["workload", "records/s", "CPU time", "its range", "s per GB", "end-to-end p99", "ms"],
-  ...["memory", "MB", "delivered", "MB/s", "Kafka's JIT", "excluded from ratios"],
-];
+const MIN_SAMPLES = 5000;
 
-/** Each ratio is followed by the absolute values of both brokers. */
-export function markdownOf(runs: readonly Run[], pair: Pair): string {
-  const compared = atFinalRates(runs).filter(({ subject }) => pair.includes(subject));
-  const rows = [...Map.groupBy(compared, ({ workload }) => workload)].map(([workload, own]) => [
-    ...[workload, rateOf(own)],
-    ...[CPU, P99, MEMORY, DELIVERED].flatMap((metric) => cellsOf(own, metric, pair)),
-    compilerShareOf(own, pair),
-    problemsOf(own),
-  ]);
+export const LEGEND = `- A pair of values has Odradek's, then Kafka's.
+- Active reactors are followed by their shares of all reactors' CPU time.
+- p99 pools all rounds. † marks fewer than ${countText(MIN_SAMPLES)} samples.
+- ‡ marks a warm-up that reached its time limit before the cost was shown to be stable.
+- In \`lag-exporter\`, CPU time and latency are per scrape.
+- In \`producer-perf\`, p99 is the time to the acknowledgement, in the slowest round.`;
+
+export function markdownTable(rows: readonly Cells[]): string {
+  if (rows[0] === undefined) return "";
+  const header = Object.keys(rows[0]);
   const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
-  return [line(HEADER), `|${"---|".repeat(HEADER.length)}`, ...rows.map(line)].join("\n");
+  const body = rows.map((row) => line(Object.values(row)));
+  return [line(header), `|${"---|".repeat(header.length)}`, ...body].join("\n");
 }
 
-function rateOf(runs: readonly Run[]): string {
-  const rate = runs.find(({ result }) => result !== null)?.result?.targetRecordsPerSecond;
-  return rate === null ? "no limit" : (rate?.toLocaleString("en-US") ?? "");
+export function countText(count: number): string {
+  return Math.round(count).toLocaleString("en-US");
 }
 
-function cellsOf(runs: readonly Run[], metric: string, pair: Pair): string[] {
-  const find = (rows: readonly Row[]) => rows.find((row) => row.metric === metric);
-  const valid = find(rowsOf(runs, "valid"));
-  const ratio = valid && ratioOf(valid, ...pair);
-  // Without a ratio, the absolute values still show what happened.
-  const row = ratio === undefined ? find(rowsOf(runs, "all")) : valid;
-  const medians = pair.map((subject) => spreadOf(row?.figures[subject])?.median);
-  const values = medians.map((median) => (median === undefined ? "-" : numberText(median)));
-  const hasRange = ratio !== undefined && ratio.low < ratio.high;
-  const range = hasRange ? `${ratio.low.toFixed(2)}–${ratio.high.toFixed(2)}` : "";
-  return [
-    ratio?.median.toFixed(2) ?? "",
-    ...(metric === CPU ? [range] : []),
-    row === undefined ? "" : values.join(", "),
+/** The table of costs, the table of throughputs, and the rounds that they leave out. */
+export function comparisonOf(all: readonly Series[], subject: string, baseline?: string): string {
+  const baselines = all.filter((series) => series.subject === baseline);
+  const pairs = all
+    .filter((series) => series.subject === subject)
+    .map((own): Pair => [own, ...baselines.filter(({ workload }) => workload === own.workload)]);
+  const parts = [
+    markdownTable(pairs.filter(([own]) => own.rounds.length > 0).map(costRow)),
+    markdownTable(pairs.flatMap(throughputRows)),
+    pairs.flat().flatMap(problemsOf).join("\n"),
   ];
+  return parts.filter((part) => part !== "").join("\n\n");
 }
 
-/** A large share means that the JVM was not warmed up. */
-function compilerShareOf(runs: readonly Run[], [, baseline]: Pair): string {
-  const row = rowsOf(runs, "all").find(({ metric }) => metric === JIT);
-  const share = spreadOf(row?.figures[baseline]);
-  return share === undefined ? "" : `${share.median.toFixed(0)} %`;
+function costRow(pair: Pair): Cells {
+  const [{ workload, rounds }, baseline] = pair;
+  const rate = rounds[0]?.targetRate;
+  const cpu = compare(pair, CPU);
+  const latencies = pair.map((series) => p99Of(series.rounds));
+  const [p99, baselineP99] = latencies.map(({ ms }) => ms);
+  const samples = Math.min(...latencies.map((latency) => latency.samples));
+  const jitShare = threadShare(baseline?.rounds ?? [], JIT_THREADS);
+  return {
+    workload,
+    "records/s": rate === undefined ? "no limit" : countText(rate),
+    "active reactors": activeReactorsText(rounds),
+    "CPU time": cpu.ratio,
+    "its range": cpu.range,
+    "µs per record": cpu.values,
+    "end-to-end p99": cpu.ratio && p99 && baselineP99 ? (p99 / baselineP99).toFixed(2) : "",
+    ms: valuesText(latencies.map(({ ms }) => ms)),
+    samples: samples === 0 ? "" : `${countText(samples)}${samples < MIN_SAMPLES ? " †" : ""}`,
+    memory: compare(pair, MEMORY).ratio,
+    "warm-up, s": pair.map(warmupText).join(", "),
+    "Kafka's JIT": Number.isFinite(jitShare) ? `${Math.round(100 * jitShare)} %` : "",
+  };
 }
 
-function problemsOf(runs: readonly Run[]): string {
-  const rounds = new Set(runs.map(({ round }) => round)).size;
-  const problems = runs.flatMap((run) => {
-    const problem = problemOf(run);
-    return problem === undefined ? [] : [`${run.subject}: ${problem.text}`];
+function throughputRows(pair: Pair): Cells[] {
+  const [{ workload }] = pair;
+  return THROUGHPUTS.flatMap((throughput) => {
+    const { ratio, range, values } = compare(pair, throughput);
+    return values === "" ? [] : [{ workload, throughput, ratio, "its range": range, values }];
   });
-  return [...Map.groupBy(problems, (text) => text)]
-    .map(([text, { length }]) => `${text} in ${length} of ${rounds}`)
-    .join("; ");
+}
+
+function compare(pair: Pair, metric: string): Record<"ratio" | "range" | "values", string> {
+  const [own, baseline] = pair;
+  const row = rowsOf(pair).find((one) => one.metric === metric);
+  const ratio = row && baseline && ratioOf(row, own.subject, baseline.subject);
+  const hasRange = ratio !== undefined && ratio.low < ratio.high;
+  return {
+    ratio: ratio?.median.toFixed(2) ?? "",
+    range: hasRange ? `${ratio.low.toFixed(2)}–${ratio.high.toFixed(2)}` : "",
+    values: valuesText(pair.map(({ subject }) => spreadOf(row?.figures[subject])?.median)),
+  };
+}
+
+function valuesText(values: readonly (number | undefined)[]): string {
+  if (values.every((value) => value === undefined)) return "";
+  return values.map((value) => (value === undefined ? "-" : numberText(value))).join(", ");
+}
+
+function warmupText({ warmup }: Series): string {
+  return `${Math.round(sum(warmup.map(({ seconds }) => seconds)))}${isWarm(warmup) ? "" : " ‡"}`;
+}
+
+function problemsOf({ workload, subject, rounds, failure }: Series): string[] {
+  const prefix = `- \`${workload}\` on ${subject}`;
+  if (failure !== undefined) return [`${prefix} failed: ${failure.split("\n")[0]}`];
+  const missed = rounds.filter((window) => !keptRate(window)).length;
+  if (missed === 0) return [];
+  return [
+    `${prefix} missed the rate in ${missed} of ${rounds.length} rounds, which count only for p99.`,
+  ];
 }

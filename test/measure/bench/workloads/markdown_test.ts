@@ -1,92 +1,114 @@
-// The table gives a ratio only where both brokers got the intended load.
+// The tables give a ratio only where both brokers got the intended load, and mark weak results.
 
-import type { WorkloadResult } from "@odradek/cli/perf/workload/result";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { markdownOf } from "./markdown.ts";
-import { adaptedShare, atFinalRates } from "./metrics.ts";
+import { chartOf } from "../../../../scripts/docs/benchmark_chart.ts";
+import { comparisonOf } from "./markdown.ts";
+import { isWarm, type Series, type Window } from "./metrics.ts";
+import { ceilingsOf, saturationOf } from "./scaling.ts";
 
-const COST = {
-  userSeconds: 1,
-  kernelSeconds: 1,
-  cpuSecondsPerGb: 40,
-  cpuMicrosPerBatch: 50,
+const WINDOW: Window = {
+  seconds: 5,
+  targetRate: 1000,
+  written: 5000,
+  delivered: 5000,
+  recordBytes: 1000,
+  latencies: [[10, 5000]],
+  cpuSeconds: 1,
+  kernelSeconds: 0.5,
+  threadSeconds: { main: 0.01, quorum: 0.01, "reactor-0": 0.36, "reactor-1": 0.44 },
   memoryMb: 100,
 };
-const OWN: WorkloadResult = {
-  workload: "stream",
-  seconds: 10,
-  targetRecordsPerSecond: 5000,
-  recordsPerSecond: 5000,
-  consumedRecordsPerSecond: 5000,
-  mbPerSecond: 5,
-  consumedMbPerSecond: 5,
-  batchesPerSecond: 4000,
-  ackMs: null,
-  endToEndMs: { p50: 5, p99: 10, p999: 20, max: 30 },
-  backlogMbPerSecond: null,
-  broker: COST,
-  client: { utilization: 0.4, sendDelayP99Ms: 2 },
-};
-const KAFKA = {
-  ...OWN,
-  broker: { ...COST, userSeconds: 3, jvmCompilerSeconds: 1, memoryMb: 1000 },
-};
-const SATURATED = { client: { utilization: 0.99, sendDelayP99Ms: 2 } };
-const BEHIND = { consumedRecordsPerSecond: 2500, consumedMbPerSecond: 2.5 };
+const KAFKA = { cpuSeconds: 2, memoryMb: 1000, threadSeconds: { "C2 CompilerThre": 0.2 } };
+const BEHIND = { delivered: 2500 };
 
-/** Each argument changes Kafka's result of one round. */
-function cells(...changes: (Partial<WorkloadResult> | null)[]): string[] {
-  const isUnlimited = changes[0]?.targetRecordsPerSecond === null;
-  const own = isUnlimited ? { ...OWN, targetRecordsPerSecond: null } : OWN;
-  const runs = changes.flatMap((change, round) => [
-    { workload: "stream", round, subject: "own", result: own },
-    { workload: "stream", round, subject: "Kafka", result: change && { ...KAFKA, ...change } },
-  ]);
-  return markdownOf(runs, ["own", "Kafka"]).split("\n")[2]?.slice(2, -2).split(" | ") ?? [];
+type Changes = readonly Partial<Window>[];
+
+function seriesOf(subject: string, changes: Changes): Series {
+  const rounds = changes.map((change) => ({ ...WINDOW, ...change }));
+  return { workload: "stream", subject, warmup: [WINDOW, WINDOW, WINDOW, WINDOW], rounds };
 }
 
-/** CPU time, p99, memory, throughput, and the exclusions. */
-const ratios = (row: readonly string[]): string => [2, 5, 7, 9, 12].map((i) => row[i]).join("|");
+/** Each change applies to one round of Odradek. */
+function compared(changes: Changes, kafka: Partial<Series> = {}): string {
+  const baseline = {
+    ...seriesOf(
+      "Kafka",
+      changes.map(() => KAFKA),
+    ),
+    ...kafka,
+  };
+  return comparisonOf([seriesOf("own", changes), baseline], "own", "Kafka");
+}
 
-test("a row has ratios and absolute values", () => {
-  const row =
-    "stream|5,000|0.75|0.50–1.00|40.0, 60.0|1.00|10.0, 10.0|0.55|100, 550|1.00|5.00, 5.00|25 %|";
-  assert.is(cells({}, { broker: COST }).join("|"), row);
+/** The first row's cells in these columns, or in all. */
+function cells(table: string, ...titles: string[]): string {
+  const [header = [], , row = []] = table.split("\n").map((line) => line.slice(2, -2).split(" | "));
+  return (titles.length === 0 ? row : titles.map((title) => row[header.indexOf(title)])).join("|");
+}
+
+test("a row has ratios and absolute values, and the chart can read it", () => {
+  const table = compared([{}, { cpuSeconds: 2 }]);
+  const cpu = "stream|1,000|2 (45, 55 %)|0.75|0.50–1.00|300, 400";
+  assert.is(cells(table), `${cpu}|1.00|10.0, 10.0|10,000|0.10|20, 20|10 %`);
+  assert.match(chartOf(`${table}\n`), ">0.75<");
 });
 
-test("a missed rate, a saturated driver and a failure give a reason instead of ratios", () => {
-  assert.is(ratios(cells(BEHIND)), "||||Kafka: broker missed the rate in 1 of 1");
-  const both = { ...BEHIND, ...SATURATED };
-  assert.is(ratios(cells(both)), "||||Kafka: driver missed the rate in 1 of 1");
-  assert.is(ratios(cells(SATURATED)), "||||Kafka: driver saturated in 1 of 1");
-  assert.is(ratios(cells(null, {})), "0.50|1.00|0.10|1.00|Kafka: run failed in 1 of 2");
+test("a missed rate and a failure give a reason instead of ratios", () => {
+  for (const [table, reason] of [
+    [compared([BEHIND]), "on own missed the rate in 1 of 1"],
+    [compared([{ delivered: 6000 }]), "on own missed the rate in 1 of 1"],
+    [compared([{}], { failure: "records are missing" }), "on Kafka failed: records are missing"],
+  ] as const) {
+    assert.is(cells(table, "CPU time", "end-to-end p99", "memory"), "||");
+    assert.match(table, reason);
+  }
 });
 
-test("late sends exclude only the latency", () => {
-  const late = { client: { utilization: 0.4, sendDelayP99Ms: 90 } };
-  assert.is(ratios(cells(late)), "0.50||0.10|1.00|Kafka: driver sent late in 1 of 1");
+test("p99 pools all rounds, including one that stalled", () => {
+  const stalled = (count: number): string =>
+    compared([{}, { ...BEHIND, latencies: [[900, count]] }]);
+  assert.is(cells(stalled(50), "CPU time", "ms"), "0.50|10.0, 10.0");
+  assert.is(cells(stalled(51), "CPU time", "ms"), "0.50|900, 10.0");
 });
 
-test("without a rate limit, only consumed bytes count", () => {
-  const flood = { ...BEHIND, targetRecordsPerSecond: null, endToEndMs: null };
-  assert.is(ratios(cells(flood)), "0.25||0.10|2.00|");
-  const limited = { ...flood, ...SATURATED };
-  assert.is(ratios(cells(limited)), "0.25||0.10||Kafka: driver saturated in 1 of 1");
+test("few samples and an unfinished warm-up are marked", () => {
+  const table = compared([{ latencies: [[10, 4999]] }], { warmup: [WINDOW] });
+  assert.is(cells(table, "samples", "warm-up, s"), "4,999 †|20, 5 ‡");
 });
 
-test("--adapt halves the rate until a round is comparable, and only that rate counts", () => {
-  const halved = { ...OWN, ...BEHIND, targetRecordsPerSecond: 2500 };
-  const results = [{ ...OWN, ...BEHIND }, halved, { ...halved, ...SATURATED }];
-  const runs = results.map((result, round) => ({
-    workload: "stream",
-    subject: "own",
-    round,
-    result,
-  }));
-  const shares = [0, 1, 2, 3].map((rounds) => adaptedShare(runs.slice(0, rounds)));
-  assert.equal(shares, [1, 0.5, 0.5, 0.5]);
-  assert.equal(atFinalRates(runs), runs.slice(1));
+test("a reactor that has started but is idle is not active", () => {
+  const threadSeconds = { "reactor-0": 0.98, "reactor-1": 0.02 };
+  assert.is(cells(compared([{ threadSeconds }]), "active reactors"), "1 (98 %)");
+});
+
+test("without a rate limit, written and delivered rates are compared", () => {
+  const flood = { targetRate: undefined };
+  const table = compared([flood], seriesOf("Kafka", [{ ...flood, ...BEHIND }]));
+  assert.is(cells(table, "records/s", "CPU time"), "no limit|0.75");
+  assert.match(table, "| written MB/s | 1.00 |");
+  assert.match(table, "| delivered MB/s | 2.00 |");
+});
+
+test("a broker is warm once it keeps the rate, its cost is level and its compiler is idle", () => {
+  const warm = (costs: readonly number[], change: Partial<Window> = {}): boolean =>
+    isWarm(costs.map((cpuSeconds) => ({ ...WINDOW, ...change, cpuSeconds })));
+  assert.ok(warm([3, 1, 1.02, 1, 0.99]));
+  assert.not.ok(warm([1, 1, 1]));
+  assert.not.ok(warm([1.1, 1.07, 1.03, 1]));
+  assert.not.ok(warm([1, 1, 1, 1], KAFKA));
+  assert.not.ok(warm([1, 1, 1, 1], BEHIND));
+});
+
+test("the ceilings follow from the share on one thread, with and without the excess", () => {
+  const row = "stream|2 (45, 55 %)|1.0 %|1.0 %|8.0 %|10.0 %|4.7–7.0|7.8–19.8";
+  assert.is(cells(ceilingsOf([seriesOf("own", [{}])])), row);
+  assert.is(ceilingsOf([seriesOf("own", [{ threadSeconds: { "reactor-0": 1 } }])]), "");
+});
+
+test("throughput at saturation is relative to the first subject", () => {
+  const table = saturationOf([seriesOf("one", [{}]), seriesOf("two", [{ seconds: 2.5 }])]);
+  assert.match(table, "| two | 2 (45, 55 %) | 2,000 | 2.00 | 0.4 |");
 });
 
 test.run();

@@ -1,104 +1,128 @@
 // The flags of npm run bench -- --workloads.
 
 import { parseArgs } from "node:util";
-import { WORKLOADS } from "@odradek/cli/perf/workload/catalog";
 import { count, counts } from "../options.ts";
+import type { Context, Scenario } from "./scenario.ts";
+import { SCENARIOS } from "./scenarios.ts";
 
-export const USAGE = `npm run bench -- --workloads [flag …] [-- FLAG …]
+export const USAGE = `npm run bench -- --workloads [flag …]
 
-Runs \`odradek perf workload\` against Odradek and Kafka in turn, and prints a Markdown table.
+Runs workloads against Odradek and Kafka in turn, and prints Markdown tables. Needs Linux and Go.
 KAFKA_HOME selects a distribution, or KAFKA_VERSION a release to download.
 
-  --secure          SASL_SSL with PLAIN, as a user with prefixed ACLs; replication uses TLS
-  --veth            puts the clients and each node into temporary network namespaces, connected by
-                    veth pairs and a bridge; needs root or unprivileged user namespaces
-  --scale LIST      multiplies the record rates, of all workloads or of one: 0.5,tiny=0.2
-  --adapt           halves a workload's rate after each round, until all brokers have kept it
-  --reactors LIST   starts one Odradek cluster for each reactor count (default: 1)
-  --nodes 1|3       nodes of each cluster, and the replication factor (default: 1)
-  --rounds N        measurements of each workload (default: 3)
-  --first SECONDS   load on each broker before the first measurement, so that the JVM has compiled
-                    its code (default: 60 for each node)
-  --only PATTERN    workloads whose name matches this regular expression
-  --json FILE       writes the results to a file
-  --against FILE    compares with the results of an earlier run
-  -- FLAG …         passed to odradek perf workload, such as --warmup 5 --duration 10`;
+  --only PATTERN         workloads whose name matches this regular expression: those of odradek
+                         perf workload, lag-exporter, producer-perf and consumer-perf
+  --secure               SASL_SSL with PLAIN, as a user with prefixed ACLs; replication uses TLS
+  --veth                 puts the clients and each node into temporary network namespaces; needs
+                         root or unprivileged user namespaces
+  --nodes 1|3            nodes of each cluster, and the replication factor (default: 1)
+  --reactors LIST        one Odradek cluster for each count, whose reactors start under saturation
+                         (default: 1, or none with --spread)
+  --spread LIST          one for each count, whose partitions are always on all reactors
+  --spread-only PATTERN  the workloads that those clusters run (default: all)
+  --saturate COPIES      measures throughput: runs this many copies of a workload, whose producers
+                         send each request as soon as the previous one is acknowledged
+  --json FILE            writes the results to a file after every window
+  --against FILE         compares with the results of an earlier run
+
+These take a value for all workloads, for single ones, or both, as in --rounds 3,large=8:
+
+  --warmup SECONDS       time limit of a broker's warm-up, which ends earlier once its CPU time
+                         per record has stopped falling (default: 180)
+  --rounds N             measured windows on each broker (default: 3)
+  --duration SECONDS     length of a window (default: 5)
+  --scale FACTOR         multiplies the rate, the backlog, the records of the perf tools and the
+                         topics of the lag exporter (default: 1)`;
+
+/** How one workload is measured. */
+export interface Plan extends Pick<Context, "scale" | "windowSeconds" | "copies"> {
+  readonly workload: string;
+  readonly scenario: Scenario;
+  /** Whether the clusters of --spread run it too. */
+  readonly isSpread: boolean;
+  readonly maxWarmupSeconds: number;
+  readonly rounds: number;
+}
 
 export interface WorkloadBenchOptions {
   readonly reactors: readonly number[];
+  readonly spread: readonly number[];
   readonly nodes: number;
   readonly isSecure: boolean;
   readonly isVeth: boolean;
-  readonly isAdaptive: boolean;
-  readonly scaleOf: (workload: string) => number;
-  readonly rounds: number;
-  readonly firstSeconds: number;
-  readonly workloads: readonly string[];
+  readonly plans: readonly Plan[];
   readonly json: string | undefined;
   readonly against: string | undefined;
-  readonly perfFlags: readonly string[];
 }
 
-const FIRST_SECONDS_PER_NODE = 60;
+const FLAGS = {
+  workloads: { type: "boolean" },
+  only: { type: "string", default: "" },
+  secure: { type: "boolean", default: false },
+  veth: { type: "boolean", default: false },
+  nodes: { type: "string", default: "1" },
+  reactors: { type: "string" },
+  spread: { type: "string", default: "" },
+  "spread-only": { type: "string", default: "" },
+  saturate: { type: "string" },
+  json: { type: "string" },
+  against: { type: "string" },
+  warmup: { type: "string" },
+  rounds: { type: "string" },
+  duration: { type: "string" },
+  scale: { type: "string" },
+} as const;
 
 export function readWorkloadOptions(args: readonly string[]): WorkloadBenchOptions {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: args.includes("--"),
-    options: {
-      workloads: { type: "boolean" },
-      secure: { type: "boolean", default: false },
-      veth: { type: "boolean", default: false },
-      adapt: { type: "boolean", default: false },
-      scale: { type: "string", default: "1" },
-      reactors: { type: "string", default: "1" },
-      nodes: { type: "string", default: "1" },
-      rounds: { type: "string", default: "3" },
-      first: { type: "string" },
-      only: { type: "string", default: "" },
-      json: { type: "string" },
-      against: { type: "string" },
-    },
-  });
+  const { values } = parseArgs({ args: [...args], options: FLAGS });
   const nodes = count("nodes", values.nodes);
   if (nodes !== 1 && nodes !== 3) throw new Error(`--nodes takes 1 or 3, not ${nodes}`);
-  const names = WORKLOADS.map(({ name }) => name);
-  const workloads = names.filter((name) => new RegExp(values.only).test(name));
-  if (workloads.length === 0) {
-    throw new Error(`--only "${values.only}" matches none of ${names.join(", ")}`);
-  }
-  const scales = readScales(values.scale, names);
-  const rateFactor = rateFactorIn(positionals);
+  const selected = matching("only", values.only, SCENARIOS);
+  const spreadOnly = matching("spread-only", values["spread-only"], selected);
+  const plans = [...selected].map(([workload, scenario]): Plan => {
+    const valueOfFlag = (flag: "warmup" | "rounds" | "duration" | "scale"): number | undefined => {
+      const byWorkload = readList(flag, values[flag]);
+      return byWorkload.get(workload) ?? byWorkload.get(undefined);
+    };
+    return {
+      workload,
+      scenario,
+      isSpread: spreadOnly.has(workload),
+      maxWarmupSeconds: valueOfFlag("warmup") ?? 180,
+      rounds: count("rounds", `${valueOfFlag("rounds") ?? 3}`),
+      windowSeconds: valueOfFlag("duration") ?? 5,
+      scale: valueOfFlag("scale") ?? 1,
+      copies: values.saturate === undefined ? undefined : count("saturate", values.saturate),
+    };
+  });
   return {
-    reactors: counts("reactors", values.reactors),
+    reactors: counts("reactors", values.reactors ?? (values.spread === "" ? "1" : "")),
+    spread: counts("spread", values.spread),
     nodes,
     isSecure: values.secure,
     isVeth: values.veth,
-    isAdaptive: values.adapt,
-    scaleOf: (workload) => rateFactor * (scales.get(workload) ?? scales.get(undefined) ?? 1),
-    rounds: count("rounds", values.rounds),
-    firstSeconds: count("first", values.first ?? `${FIRST_SECONDS_PER_NODE * nodes}`),
-    workloads,
+    plans,
     json: values.json,
     against: values.against,
-    perfFlags: positionals,
   };
 }
 
-/** The key `undefined` has the default. */
-function readScales(list: string, names: readonly string[]): Map<string | undefined, number> {
-  return new Map(
-    list.split(",").map((entry) => {
-      const [, name, factor] = /^(?:(.*)=)?([\d.]+)$/.exec(entry) ?? [];
-      const isKnown = name === undefined || names.includes(name);
-      if (isKnown && Number(factor) > 0) return [name, Number(factor)];
-      throw new Error(`Invalid --scale "${entry}": expected a positive factor, or WORKLOAD=FACTOR`);
-    }),
-  );
+function matching(flag: string, pattern: string, among: typeof SCENARIOS): typeof SCENARIOS {
+  const found = new Map([...among].filter(([name]) => new RegExp(pattern).test(name)));
+  if (found.size > 0) return found;
+  throw new Error(`--${flag} "${pattern}" matches none of ${[...among.keys()].join(", ")}`);
 }
 
-/** The bench sets --rate-factor itself, so it includes the user's. `perf workload` validates it. */
-function rateFactorIn(args: string[]): number {
-  const options = { "rate-factor": { type: "string" } } as const;
-  return Number(parseArgs({ args, options, strict: false }).values["rate-factor"] ?? 1);
+/** The key `undefined` has the value for all other workloads. */
+function readList(flag: string, list: string | undefined): Map<string | undefined, number> {
+  return new Map(
+    list?.split(",").map((entry) => {
+      const [, name, value] = /^(?:(.*)=)?([\d.]+)$/.exec(entry) ?? [];
+      const isKnown = name === undefined || SCENARIOS.has(name);
+      if (isKnown && Number(value) > 0) return [name, Number(value)];
+      throw new Error(
+        `Invalid --${flag} "${entry}": expected a positive number, or WORKLOAD=NUMBER`,
+      );
+    }),
+  );
 }

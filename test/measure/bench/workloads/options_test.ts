@@ -6,21 +6,23 @@ import { readWorkloadOptions } from "./options.ts";
 
 const test = suite("bench workload options");
 
-test("three nodes warm up longer, and flags after -- go to perf workload", () => {
-  const args = "--workloads --nodes 3 --only ^zstd -- --rate-factor 0.3".split(" ");
-  const { firstSeconds, workloads, perfFlags } = readWorkloadOptions(args);
-  assert.is(firstSeconds, 180);
-  assert.equal(workloads, ["zstd", "zstd-small"]);
-  assert.equal(perfFlags, ["--rate-factor", "0.3"]);
+test("--spread-only selects among the workloads, and flood runs last", () => {
+  const args = "--workloads --only flood|trans|flushed --spread 2 --spread-only trans".split(" ");
+  const { plans, reactors, spread } = readWorkloadOptions(args);
+  const rows = plans.map(({ workload, isSpread }) => `${workload} ${isSpread}`);
+  assert.equal(rows, ["transactions true", "flushed false", "flood false"]);
+  assert.equal([reactors, spread], [[], [2]]);
 });
 
 test("a pattern that matches no workload is rejected", () => {
   assert.throws(() => readWorkloadOptions(["--only", "steam"]), /matches none of stream, /);
 });
 
-test("--scale has a default and exceptions, and --rate-factor multiplies both", () => {
-  const { scaleOf } = readWorkloadOptions("--scale tiny=0.2,0.5 -- --rate-factor 2".split(" "));
-  assert.equal(["stream", "tiny"].map(scaleOf), [1, 0.4]);
+test("a list has a default and exceptions", () => {
+  const args = "--only stream|tiny --scale tiny=0.2,0.5 --rounds tiny=8".split(" ");
+  const rows = readWorkloadOptions(args).plans.map(({ scale, rounds }) => `${scale} ${rounds}`);
+  assert.equal(rows, ["0.5 3", "0.2 8"]);
+  assert.throws(() => readWorkloadOptions(["--rounds", "1.5"]), /--rounds takes/);
   for (const scale of ["0", "tin=1", "tiny=", "fast"]) {
     assert.throws(() => readWorkloadOptions(["--scale", scale]), /Invalid --scale/);
   }

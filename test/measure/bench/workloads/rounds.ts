@@ -1,96 +1,122 @@
-// The warm-up and the measurements. The order of the brokers alternates between rounds, so that a
-// disturbance affects all of them.
+// The warm-up and the rounds of one workload. The order of the brokers alternates between rounds,
+// so that a disturbance affects all of them.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { reason } from "@odradek/base";
-import { brokerUsage } from "@odradek/cli/perf/workload/broker_usage";
-import { runWorkload, type Target } from "./driver.ts";
-import { adaptedShare, type Run, summaryOf } from "./metrics.ts";
-import type { WorkloadBenchOptions } from "./options.ts";
+import { numberText } from "../table.ts";
+import {
+  activeReactorsText,
+  isWarm,
+  keptRate,
+  metricsOf,
+  type Series,
+  type Window,
+} from "./metrics.ts";
+import type { Plan } from "./options.ts";
+import type { RunWindow, Target } from "./scenario.ts";
+import { trackUsage } from "./usage.ts";
 
-/** These have a long setup or fill the disk, and mostly use the code paths of `stream`. */
-const NOT_IN_WARMUP = ["backlog", "flood", "services", "wide"];
 const IDLE = { sampleMs: 200, maxCpuSeconds: 0.04, maxSamples: 50 } as const;
 
-/** Divides the time among the workloads, so that the JVM compiles the code paths of all. */
-export async function warmUp(
-  target: Target,
-  options: WorkloadBenchOptions,
-  signal: AbortSignal,
-): Promise<void> {
-  const { workloads, firstSeconds } = options;
-  const others = workloads.filter((name) => name !== "stream" && !NOT_IN_WARMUP.includes(name));
-  // `stream` sends the most requests, so it gets half.
-  const streamSeconds = others.length === 0 ? firstSeconds : firstSeconds / 2;
-  await untilIdle([target], signal);
-  for (const name of [...others, "stream"]) {
-    const seconds = (streamSeconds / (name === "stream" ? 1 : others.length)).toFixed(1);
-    progress(`warming up ${target.name}: ${name} for ${seconds} s`);
-    const length = ["--warmup", seconds, "--duration", "0.1"];
-    await runWorkload(target, [...flagsOf(name, options), ...length], signal);
+export interface Bench {
+  readonly targets: readonly Target[];
+  /** The results so far, which `measure` extends. */
+  readonly series: Series[];
+  readonly signal: AbortSignal;
+  /** Stores the results so far. */
+  save(): void;
+}
+
+export async function measure(plan: Plan, bench: Bench): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
+  const runs = bench.targets
+    .filter(({ kind }) => kind !== "spread" || plan.isSpread)
+    .map((target) => cleanup.use(new Run(plan, target, bench)));
+  bench.series.push(...runs.map(({ series }) => series));
+  // Kafka takes longest, so it is first: no broker is then idle for long before its rounds.
+  for (const run of runs.toReversed()) await run.warmUp();
+  for (let round = 0; round < plan.rounds; round++) {
+    for (const run of round % 2 === 0 ? runs.toReversed() : runs) await run.addWindow("rounds");
   }
 }
 
-/** A failed run does not end the others. */
-export async function* measure(
-  targets: readonly Target[],
-  options: WorkloadBenchOptions,
-  signal: AbortSignal,
-): AsyncGenerator<Run> {
-  const { workloads, rounds, isAdaptive } = options;
-  const total = workloads.length * rounds * targets.length;
-  let started = 0;
-  for (const workload of workloads) {
-    const runs: Run[] = [];
-    for (let round = 0; round < rounds; round++) {
-      const flags = flagsOf(workload, options, isAdaptive ? adaptedShare(runs) : 1);
-      for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
-        progress(`${++started} of ${total}: ${workload}, round ${round + 1}, ${target.name}`);
-        await untilIdle(targets, signal);
-        const result = await attempt(target, flags, signal);
-        const run = { workload, round, subject: target.name, result };
-        console.error(`  ${summaryOf(run)}`);
-        runs.push(run);
-        yield run;
-      }
+/** One workload on one cluster. Its failure does not end the other runs. */
+class Run implements AsyncDisposable {
+  readonly series: Series;
+  readonly #plan: Plan;
+  readonly #target: Target;
+  readonly #bench: Bench;
+  readonly #cleanup = new AsyncDisposableStack();
+  /** Undefined before the setup and after a failure. */
+  #runWindow: RunWindow | undefined;
+
+  constructor(plan: Plan, target: Target, bench: Bench) {
+    this.series = { workload: plan.workload, subject: target.name, warmup: [], rounds: [] };
+    this.#plan = plan;
+    this.#target = target;
+    this.#bench = bench;
+  }
+
+  async warmUp(): Promise<void> {
+    this.#log("setting up");
+    const context = { target: this.#target, cleanup: this.#cleanup, signal: this.#bench.signal };
+    await this.#attempt(async () => {
+      this.#runWindow = await this.#plan.scenario({ ...this.#plan, ...context });
+    });
+    const deadlineMs = performance.now() + 1000 * this.#plan.maxWarmupSeconds;
+    while (this.#runWindow && !isWarm(this.series.warmup) && performance.now() < deadlineMs) {
+      await this.addWindow("warmup");
     }
   }
-}
 
-async function attempt(
-  target: Target,
-  flags: readonly string[],
-  signal: AbortSignal,
-): Promise<Run["result"]> {
-  try {
-    return await runWorkload(target, flags, signal);
-  } catch (error) {
-    signal.throwIfAborted();
-    console.error(`  ${reason(error)}`);
-    return null;
+  addWindow(phase: "warmup" | "rounds"): Promise<void> {
+    return this.#attempt(async () => {
+      if (this.#runWindow === undefined) return;
+      const window = await this.#runWindow();
+      const number = this.series[phase].push(window);
+      this.#log(`${phase === "warmup" ? "warm-up" : "round"} ${number}: ${summaryOf(window)}`);
+    });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#attempt(() => this.#cleanup.disposeAsync());
+  }
+
+  async #attempt(step: () => Promise<void>): Promise<void> {
+    try {
+      await step();
+      await this.#untilIdle();
+    } catch (error) {
+      this.#bench.signal.throwIfAborted();
+      this.#log(`FAILED: ${reason(error)}`);
+      this.series.failure ??= reason(error);
+      this.#runWindow = undefined;
+    }
+    this.#bench.save();
+  }
+
+  /** Keeps background work, such as the deletion of topics, out of the next window. */
+  async #untilIdle(): Promise<void> {
+    const { pids } = this.#target;
+    for (let sample = 0; sample < IDLE.maxSamples; sample++) {
+      const usage = trackUsage(pids);
+      await sleep(IDLE.sampleMs, undefined, { signal: this.#bench.signal });
+      if (usage().cpuSeconds <= IDLE.maxCpuSeconds * pids.length) return;
+    }
+    this.#log("WARNING: still busy without load");
+  }
+
+  #log(line: string): void {
+    const { workload, subject } = this.series;
+    console.error(`[${process.uptime().toFixed(0)} s] ${workload}, ${subject}, ${line}`);
   }
 }
 
-function flagsOf(workload: string, options: WorkloadBenchOptions, share = 1): string[] {
-  const factor = Math.max(0.001, share * options.scaleOf(workload));
-  return ["--workload", workload, ...options.perfFlags, "--rate-factor", `${factor}`];
-}
-
-/** Keeps the deletion of the previous run's topics out of the next measurement. */
-async function untilIdle(targets: readonly Target[], signal: AbortSignal): Promise<void> {
-  const pids = targets.flatMap((target) => target.pids);
-  const cpuSeconds = (): number => {
-    const { userSeconds, kernelSeconds } = brokerUsage(pids);
-    return userSeconds + kernelSeconds;
-  };
-  for (let sample = 0; sample < IDLE.maxSamples; sample++) {
-    const before = cpuSeconds();
-    await sleep(IDLE.sampleMs, undefined, { signal });
-    if (cpuSeconds() - before <= IDLE.maxCpuSeconds * pids.length) return;
-  }
-  console.error("  WARNING: the brokers are still busy without load.");
-}
-
-function progress(line: string): void {
-  console.error(`[${process.uptime().toFixed(0)} s] ${line}`);
+function summaryOf(window: Window): string {
+  const reactors = activeReactorsText([window]);
+  return [
+    ...Object.entries(metricsOf(window)).map(([name, value]) => `${name} ${numberText(value)}`),
+    ...(reactors === "" ? [] : [`reactors ${reactors}`]),
+    ...(keptRate(window) ? [] : ["MISSED THE RATE"]),
+  ].join(", ");
 }

@@ -11,26 +11,20 @@ import {
   USERS,
 } from "../../../harness/security.ts";
 import { kafkaSubject, startSubject, type Subject } from "../subjects.ts";
-import { odradek, type Target } from "./driver.ts";
+import { odradek } from "./command.ts";
 import type { WorkloadBenchOptions } from "./options.ts";
+import { PREFIX, type Target } from "./scenario.ts";
 
 /** The test certificate names only loopback. Its chain is still verified. */
 const ANY_HOST_NAME = "ssl.endpoint.identification.algorithm=";
 /** The members of a group join in one rebalance, which shortens the setup of each run. */
 const COMMON_CONFIG = ["group.initial.rebalance.delay.ms=300"];
+const SPREAD = "odradek.reactor.balancing.enable=false";
 
-const CLIENT_PROPERTIES = [
-  "security.protocol=SASL_SSL",
-  "ssl.truststore.type=PEM",
-  `ssl.truststore.location=${pemFile("ca")}`,
-  ANY_HOST_NAME,
-  "sasl.mechanism=PLAIN",
-  "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required " +
-    `username="alice" password="${USERS.alice}";`,
-];
+const SECURITY = { caFile: pemFile("ca"), user: "alice", password: USERS.alice };
 const OPERATIONS = {
-  "--topic": ["Create", "Delete", "Read", "Write"],
-  "--group": ["Delete", "Read"],
+  "--topic": ["Read", "Write"],
+  "--group": ["Read"],
   "--transactional-id": ["Write"],
 };
 
@@ -45,21 +39,36 @@ export async function startTargets(
   const nodes = hosts?.nodeSpecs ?? options.nodes;
   const config = [...COMMON_CONFIG, ...(isSecure ? [...REPLICATION_OVER_TLS, ANY_HOST_NAME] : [])];
   const targets: Target[] = [];
-  const add = async (name: string, start: () => Promise<Subject>): Promise<void> => {
+  const add = async (
+    kind: Target["kind"],
+    name: string,
+    start: () => Promise<Subject>,
+  ): Promise<void> => {
     signal.throwIfAborted();
     console.error(`starting ${name}`);
     const subject = cleanup.adopt(await start(), (started) => started.end());
     if (isSecure) await createAcls(subject, signal);
-    const clientFlags = isSecure ? secureFlags(subject) : bootstrapFlags(subject.addresses);
-    targets.push({ ...subject, name, clientFlags });
+    const servers = serversOf(subject.addresses, isSecure ? SECURE_LISTENERS.SASL_SSL : 0);
+    targets.push({ ...subject, kind, name, servers, security: isSecure ? SECURITY : undefined });
   };
+  const own = (reactors: number, placement: string) => () =>
+    startSubject({
+      nodes,
+      isSecure,
+      config: [...config, `odradek.reactors=${reactors}`, placement],
+    });
+  const nameOf = (reactors: number): string =>
+    reactors === 1 ? "1 reactor" : `${reactors} reactors`;
   for (const reactors of options.reactors) {
-    const threads = [`odradek.reactors=${reactors}`, LAZY_REACTORS];
-    const own = { nodes, isSecure, config: [...config, ...threads] };
-    await add(reactors === 1 ? "1 reactor" : `${reactors} reactors`, () => startSubject(own));
+    await add("balanced", nameOf(reactors), own(reactors, LAZY_REACTORS));
+  }
+  for (const reactors of options.spread) {
+    await add("spread", `${nameOf(reactors)} (spread)`, own(reactors, SPREAD));
   }
   if (IS_KAFKA_SELECTED) {
-    await add(`Kafka ${await kafkaVersion()}`, () => kafkaSubject(nodes, { isSecure, config }));
+    await add("kafka", `Kafka ${await kafkaVersion()}`, () =>
+      kafkaSubject(nodes, { isSecure, config }),
+    );
   } else console.error("Measuring Odradek alone: set KAFKA_VERSION or KAFKA_HOME to compare");
   return targets;
 }
@@ -68,22 +77,15 @@ export async function startTargets(
 async function createAcls({ addresses }: Subject, signal: AbortSignal): Promise<void> {
   for (const [resource, operations] of Object.entries(OPERATIONS)) {
     const args = [
-      ...["acls", ...bootstrapFlags(addresses), "--add", "--allow-principal", "User:alice"],
-      ...["--resource-pattern-type", "prefixed", resource, "odradek-perf-"],
+      ...["acls", "--bootstrap-server", serversOf(addresses).join()],
+      ...["--add", "--allow-principal", `User:${SECURITY.user}`],
+      ...["--resource-pattern-type", "prefixed", resource, PREFIX],
       ...operations.flatMap((operation) => ["--operation", operation]),
     ];
     await odradek(args, signal);
   }
 }
 
-function secureFlags({ addresses }: Subject): string[] {
-  return [
-    ...bootstrapFlags(addresses, SECURE_LISTENERS.SASL_SSL),
-    ...CLIENT_PROPERTIES.flatMap((property) => ["--command-property", property]),
-  ];
-}
-
-function bootstrapFlags(addresses: readonly Address[], portOffset = 0): string[] {
-  const servers = addresses.map(({ host, port }) => `${host}:${port + portOffset}`);
-  return ["--bootstrap-server", servers.join()];
+function serversOf(addresses: readonly Address[], portOffset = 0): string[] {
+  return addresses.map(({ host, port }) => `${host}:${port + portOffset}`);
 }
