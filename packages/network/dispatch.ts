@@ -221,12 +221,12 @@ export class Dispatch {
     if (!isLarge || TIME_CRITICAL.test(api.name)) return this.#answered(opened, answer);
     const encode = async () => await runSliced(clock, encoder.encodeArrays(answer), context);
     return encode().then(
-      (encoded) => this.#answered(opened, encoded, answer),
+      (encoded) => this.#answered(opened, encoded),
       (error: unknown) => this.#failed(opened, error, { request, context }),
     );
   }
 
-  /** Counts the error codes of `draft`, which is the response before any encoding. */
+  /** Counts the error codes of `draft`, which may be a response that is not sent. */
   #answered({ endpoint, row, version }: Opened, answer: unknown, draft = answer): RequestOutcome {
     const byVersion = (this.#errorCodes[row] ??= []);
     const codes = (byVersion[version] ??= ErrorCodes.of(endpoint.api.response, version));
