@@ -1,7 +1,7 @@
 // Makes a record batch from records: for producers, for the records that controllers and
 // coordinators write, and for control batches.
 
-import { encodeText, Slab, Writer } from "../wire/writer.ts";
+import { encodeText } from "../wire/writer.ts";
 import {
   BATCH_HEADER_BYTES,
   NO_PRODUCER_ID,
@@ -11,6 +11,7 @@ import {
   writeHeader,
 } from "./record_batch.ts";
 import { compress } from "./compression.ts";
+import { varintBytes, writeVarint, writeVarlong } from "./writing/varints.ts";
 
 export interface RecordDraft {
   readonly key?: Uint8Array | null;
@@ -38,8 +39,10 @@ export interface BatchOptions {
   readonly isControl?: boolean;
 }
 
-/** What records gather in until they are in their batch. */
-const bodies = new Slab();
+/** A record's attributes are unused, and always 0. */
+const ATTRIBUTES_BYTES = 1;
+/** A varlong is written here to find its size. */
+const VARLONG = new Uint8Array(10);
 
 /** One batch of one or more records, with contiguous offsets and a valid CRC. */
 export function buildBatch(
@@ -81,18 +84,18 @@ function encodeRecords(
   const base = timestamps[0] ?? NO_TIMESTAMP;
   // To know the size first spares memory that grows: it costs more than all else of a small batch.
   let sizeBytes = roomBytes;
-  const bodies = records.map((record, i) => {
-    const body = encodeRecord(record, i, (timestamps[i] ?? base) - base);
-    sizeBytes += lengthBytes(body.length) + body.length;
-    return body;
+  const sizes = records.map((record, i) => {
+    const size = recordBytes(record, i, (timestamps[i] ?? base) - base);
+    sizeBytes += varintBytes(size) + size;
+    return size;
   });
   const bytes = new Uint8Array(sizeBytes);
   let at = roomBytes;
-  for (const body of bodies) {
-    at = writeLength(bytes, at, body.length);
-    bytes.set(body, at);
-    at += body.length;
-  }
+  records.forEach((record, i) => {
+    at = writeVarint(bytes, at, sizes[i] as number) + ATTRIBUTES_BYTES;
+    at = writeVarlong(bytes, at, (timestamps[i] ?? base) - base);
+    at = writeFields(bytes, writeVarint(bytes, at, i), record);
+  });
   return bytes;
 }
 
@@ -102,44 +105,45 @@ function withHeaderRoom(stored: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** How many bytes a length takes as a varint. */
-function lengthBytes(length: number): number {
-  let bytes = 1;
-  for (let rest = length >>> 6; rest > 0; rest >>>= 7) bytes++;
-  return bytes;
-}
-
-/** Writes a length as a varint, and returns where it ends. */
-function writeLength(bytes: Uint8Array, start: number, length: number): number {
-  let at = start;
-  let rest = (length << 1) >>> 0;
-  for (; rest >= 0x80; rest >>>= 7) bytes[at++] = (rest & 0x7f) | 0x80;
-  bytes[at++] = rest;
-  return at;
-}
-
 /** Encodes a record without its length prefix. */
 export function encodeRecord(
   record: RecordDraft,
   offsetDelta: number,
   timestampDelta: number,
 ): Uint8Array {
-  const writer = new Writer(bodies);
-  writer.int8(0);
-  writer.varlong(BigInt(timestampDelta));
-  writer.varint(offsetDelta);
-  writeBytes(writer, record.key ?? null);
-  writeBytes(writer, record.value ?? null);
-  const headers = record.headers ?? [];
-  writer.varint(headers.length);
-  for (const header of headers) {
-    writeBytes(writer, encodeText(header.key));
-    writeBytes(writer, header.value);
-  }
-  return writer.finishWhole();
+  const bytes = Buffer.allocUnsafe(recordBytes(record, offsetDelta, timestampDelta));
+  bytes[0] = 0;
+  const at = writeVarlong(bytes, ATTRIBUTES_BYTES, timestampDelta);
+  writeFields(bytes, writeVarint(bytes, at, offsetDelta), record);
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-function writeBytes(writer: Writer, bytes: Uint8Array | null): void {
-  writer.varint(bytes === null ? -1 : bytes.length);
-  if (bytes !== null) writer.copy(bytes);
+function recordBytes(record: RecordDraft, offsetDelta: number, timestampDelta: number): number {
+  const { key, value, headers = [] } = record;
+  let size = ATTRIBUTES_BYTES + writeVarlong(VARLONG, 0, timestampDelta) + varintBytes(offsetDelta);
+  size += fieldBytes(key) + fieldBytes(value) + varintBytes(headers.length);
+  for (const one of headers) size += fieldBytes(encodeText(one.key)) + fieldBytes(one.value);
+  return size;
+}
+
+function fieldBytes(field: Uint8Array | null = null): number {
+  return field === null ? 1 : varintBytes(field.length) + field.length;
+}
+
+/** Writes the key, the value and the headers, and returns where they end. */
+function writeFields(into: Uint8Array, start: number, record: RecordDraft): number {
+  const { key, value, headers = [] } = record;
+  let at = writeField(into, writeField(into, start, key), value);
+  at = writeVarint(into, at, headers.length);
+  for (const one of headers) {
+    at = writeField(into, writeField(into, at, encodeText(one.key)), one.value);
+  }
+  return at;
+}
+
+function writeField(into: Uint8Array, start: number, field: Uint8Array | null = null): number {
+  if (field === null) return writeVarint(into, start, -1);
+  const at = writeVarint(into, start, field.length);
+  into.set(field, at);
+  return at + field.length;
 }
