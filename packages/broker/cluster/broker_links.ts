@@ -90,10 +90,10 @@ export class ConnectedBrokers implements BrokerLinks {
   async ask<A extends AnyApi>(
     nodeId: NodeId,
     api: A,
-    { timeoutMs, ...request }: LinkRequest<A>,
+    request: LinkRequest<A>,
   ): Promise<Response<A>> {
     const peer = await this.#connected(nodeId, api);
-    return await peer.ask(api, request, { timeoutMs: timeoutMs + ANSWER_MS });
+    return await peer.ask(api, request, { timeoutMs: request.timeoutMs + ANSWER_MS });
   }
 
   /**

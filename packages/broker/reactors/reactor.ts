@@ -131,7 +131,14 @@ export class Reactor {
     const config = (): ResolvedConfig => this.#config.current;
     const image = (): ClusterImage => this.#feed.image;
     const { clock } = this.#options.ports;
-    const membership = new TransactionMembership({ config, image, clock, links: this.#links });
+    const membership = new TransactionMembership({
+      config,
+      image,
+      clock,
+      links: this.#links,
+      nodeId: this.#options.broker.node.nodeId,
+      coordinators: () => this.#serving.coordinators,
+    });
     return {
       ask: async (question: MembershipQuestion) => {
         const error = await membership.ask(question);

@@ -13,9 +13,9 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { refusedBy } from "../calls/refused.ts";
 import type { EnlistedPartitions } from "../transactions/commands.ts";
+import { WITH_EPOCHS } from "../transactions/epochs.ts";
 import type { CompletionOptions } from "../transactions/when_completed.ts";
 import { mapInSlices } from "../calls/long_lists.ts";
-import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { isInternalTopic, PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 import {
@@ -23,7 +23,6 @@ import {
   authorizeTransaction,
   checkTransactionalId,
   type TransactionServices,
-  WITH_EPOCHS,
 } from "./transaction_requests.ts";
 
 type AddPartitionsToTxnServices = TransactionServices &
@@ -89,7 +88,7 @@ async function answerFor(
   try {
     if (!isFromBroker)
       authorizeTransaction(services, context, { operation: "Write", transactionalId });
-    const problems = partitionsOf(asked).map((one) => problemOf(services, one, context));
+    const problems = problemsOf(services, asked, context);
     if (problems.some((problem) => problem !== undefined)) {
       return resultOf(asked, (i) => problems[i] ?? "OPERATION_NOT_ATTEMPTED");
     }
@@ -102,22 +101,27 @@ async function answerFor(
   }
 }
 
-function partitionsOf({ topics }: AskedTransaction): { name: string; partition: number }[] {
-  return topics.flatMap(({ name, partitions }) =>
-    partitions.map((partition) => ({ name, partition })),
-  );
-}
-
-function problemOf(
+/** For each partition in the order of the request, why it cannot enter the transaction. */
+function problemsOf(
   services: AddPartitionsToTxnServices,
-  { name, partition }: { readonly name: string; readonly partition: number },
+  { topics }: AskedTransaction,
   context: RequestContext,
-): ErrorName | undefined {
+): (ErrorName | undefined)[] {
   const isFromBroker = context.version >= FROM_BROKERS_SINCE;
-  if (!isFromBroker && isInternalTopic(name)) return "TOPIC_AUTHORIZATION_FAILED";
   const operation = isFromBroker ? PREAUTHORIZED : "Write";
-  const topic = withPartition(resolveTopic(services, context, { operation, name }), partition);
-  return typeof topic === "string" ? topic : undefined;
+  const problems: (ErrorName | undefined)[] = [];
+  for (const { name, partitions } of topics) {
+    if (partitions.length === 0) continue;
+    const topic =
+      !isFromBroker && isInternalTopic(name)
+        ? "TOPIC_AUTHORIZATION_FAILED"
+        : resolveTopic(services, context, { operation, name });
+    for (const partition of partitions) {
+      const found = withPartition(topic, partition);
+      problems.push(typeof found === "string" ? found : undefined);
+    }
+  }
+  return problems;
 }
 
 /** An error for each partition, as far as they differ. Refuses. */
@@ -130,19 +134,21 @@ async function enlist(
     topic: name,
     partitions,
   }));
-  const producer = { producerId: safeInteger(producerId), epoch: producerEpoch };
-  const asked = { transactionalId, ...producer, partitions };
+  const command = {
+    type: "addPartitions",
+    transactionalId,
+    producerId: safeInteger(producerId),
+    epoch: producerEpoch,
+    partitions,
+    clientVersion: isFromBroker ? WITH_EPOCHS : 0,
+  } as const;
   if (verifyOnly) {
-    const query = { type: "verifyPartitions", ...asked } as const;
+    const query = { ...command, type: "verifyPartitions" } as const;
     return (await services.transactions.query(transactionalId, query)).errors;
   }
-  const command = { type: "addPartitions", ...asked } as const;
-  if (isFromBroker) {
-    // The leader asks again by itself, so that no other transaction waits for this one.
-    await services.transactions.ask(transactionalId, { ...command, clientVersion: WITH_EPOCHS });
-  } else {
-    await addForProducer(services, { ...command, clientVersion: 0 });
-  }
+  // The leader asks again by itself, so that no other transaction waits for this one.
+  if (isFromBroker) await services.transactions.ask(transactionalId, command);
+  else await addForProducer(services, command);
   return [];
 }
 
@@ -151,15 +157,13 @@ function resultOf(
   { transactionalId, topics }: AskedTransaction,
   errorOf: (index: number) => ErrorName,
 ): TransactionResult {
-  const all = topics.flatMap(({ partitions }) => partitions);
-  const results = all.map((partitionIndex, i) => ({
-    partitionIndex,
-    partitionErrorCode: errors[errorOf(i)].code,
+  let next = 0;
+  const topicResults = topics.map(({ name, partitions }) => ({
+    name,
+    resultsByPartition: partitions.map((partitionIndex) => ({
+      partitionIndex,
+      partitionErrorCode: errors[errorOf(next++)].code,
+    })),
   }));
-  return {
-    transactionalId,
-    topicResults: perTopic(topics, ({ partitions }) => partitions.length, results).map(
-      ([{ name }, resultsByPartition]) => ({ name, resultsByPartition }),
-    ),
-  };
+  return { transactionalId, topicResults };
 }

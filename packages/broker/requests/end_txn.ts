@@ -9,13 +9,13 @@ import {
   type EndTxnRequest,
   type EndTxnResponse,
 } from "@odradek/protocol/messages/end_txn";
+import { WITH_EPOCHS } from "../transactions/epochs.ts";
 import type { Services } from "./services.ts";
 import {
   askForProducer,
   authorizeTransaction,
   checkTransactionalId,
   type TransactionServices,
-  WITH_EPOCHS,
 } from "./transaction_requests.ts";
 
 type EndTxnServices = TransactionServices & Pick<Services, "producerIds">;

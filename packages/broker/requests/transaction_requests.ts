@@ -15,9 +15,6 @@ import type { Services } from "./services.ts";
 
 export type TransactionServices = Pick<Services, "transactions" | "hooks">;
 
-/** The transaction.version of clients that ask for new epochs at each end (KIP-890). */
-export const WITH_EPOCHS = 2;
-
 /** Refuses with TRANSACTIONAL_ID_AUTHORIZATION_FAILED. */
 export function authorizeTransaction(
   { hooks }: Pick<Services, "hooks">,
@@ -65,10 +62,12 @@ export async function askForProducer(
   command: InitProducerIdCommand | EndTransactionCommand,
   onAbort?: () => void,
 ): Promise<ProducerAndEpoch> {
-  const ask = (fresh?: number): Promise<ProducerReply> =>
-    transactions.ask(command.transactionalId, { ...command, freshProducerId: fresh });
-  let reply = await ask();
-  if (reply.type === "needsProducerId") reply = await ask(await producerIds.next());
+  const { transactionalId } = command;
+  let reply: ProducerReply = await transactions.ask(transactionalId, command);
+  if (reply.type === "needsProducerId") {
+    const freshProducerId = await producerIds.next();
+    reply = await transactions.ask(transactionalId, { ...command, freshProducerId });
+  }
   if (reply.type === "producer") return reply;
   if (reply.type === "busy") onAbort?.();
   throw new Refusal("CONCURRENT_TRANSACTIONS");

@@ -2,6 +2,8 @@
 // ask for it, and admin clients for transactions that hang (KIP-664).
 
 import { type PartitionRef, safeInteger } from "@odradek/base";
+import { getOrInsert } from "@odradek/base/maps";
+import type { PartitionImage } from "@odradek/metadata";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import {
@@ -55,14 +57,15 @@ async function handleWriteTxnMarkers(
     hooks.allows(context, "Alter", CLUSTER) || hooks.authorize(context, "ClusterAction", CLUSTER);
   if (!mayEnd) throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
   const ends: End[] = [];
-  const work = new EndingWork(services, context);
+  const work = new EndingWork(services);
   for (const written of request.markers) {
     const marker = markerOf(written);
     for (const { name, partitionIndexes } of written.topics) {
+      const topic = resolveTopic(services, context, { operation: PREAUTHORIZED, name });
       for (const partition of partitionIndexes) {
         const end: End = { marker, refused: undefined };
         ends.push(end);
-        work.add(end, name, partition);
+        work.add(end, withPartition(topic, partition), partition);
       }
     }
   }
@@ -87,31 +90,25 @@ function markerOf(written: WrittenMarker): TransactionMarker {
 /** Gathers the markers of each partition, so that the leader writes them in one go. */
 class EndingWork {
   readonly #services: MarkerServices;
-  readonly #context: RequestContext;
-  readonly #partitions = new Map<string, PartitionRef & { readonly ends: End[] }>();
+  readonly #partitions = new Map<PartitionImage, PartitionRef & { readonly ends: End[] }>();
   readonly #offsets: Promise<void>[] = [];
 
-  constructor(services: MarkerServices, context: RequestContext) {
+  constructor(services: MarkerServices) {
     this.#services = services;
-    this.#context = context;
   }
 
-  add(end: End, topicName: string, partition: number): void {
-    const access = { operation: PREAUTHORIZED, name: topicName } as const;
-    const topic = withPartition(resolveTopic(this.#services, this.#context, access), partition);
+  add(end: End, topic: ReturnType<typeof withPartition>, partition: number): void {
     if (typeof topic === "string") {
       end.refused = { refused: topic };
       return;
     }
     const { id: topicId } = topic;
-    if (topicName === OFFSETS_TOPIC.name) {
+    if (topic.name === OFFSETS_TOPIC.name) {
       this.#offsets.push(this.#endOffsets(end, { topicId, partition }));
       return;
     }
-    const key = `${topicId} ${partition}`;
-    const known = this.#partitions.get(key);
-    if (known === undefined) this.#partitions.set(key, { topicId, partition, ends: [end] });
-    else known.ends.push(end);
+    const key = topic.partitions[partition] as PartitionImage;
+    getOrInsert(this.#partitions, key, () => ({ topicId, partition, ends: [] })).ends.push(end);
   }
 
   async done(): Promise<void> {
@@ -123,14 +120,12 @@ class EndingWork {
     const timeoutMs = config.value("request.timeout.ms");
     const outcomes =
       calls.length === 0 ? [] : await partitions.endTransactions(calls, { timeoutMs });
-    for (const [i, { ends }] of all.entries()) {
-      const outcome = outcomes[i];
-      if (outcome === undefined) continue;
-      for (const [j, end] of ends.entries()) {
+    outcomes.forEach((outcome, i) => {
+      all[i]?.ends.forEach((end, j) => {
         end.refused = isRefused(outcome) ? outcome : outcome.refusals[j];
-      }
-    }
-    await Promise.all(this.#offsets);
+      });
+    });
+    if (this.#offsets.length > 0) await Promise.all(this.#offsets);
   }
 
   /** Lets the offsets that were committed in a transaction take effect, or drops them. */
@@ -145,6 +140,11 @@ class EndingWork {
   }
 }
 
+interface TopicResult {
+  readonly name: string;
+  readonly partitions: { partitionIndex: number; errorCode: number }[];
+}
+
 /**
  * With one entry for each producer that has partitions. `codeFor` is called for each partition of
  * each marker, in their order.
@@ -153,23 +153,18 @@ function answer(
   { markers }: WriteTxnMarkersRequest,
   codeFor: () => number,
 ): WriteTxnMarkersResponse {
-  const results = markers.flatMap(({ producerId, topics }) =>
-    topics.flatMap(({ name, partitionIndexes }) =>
-      partitionIndexes.map((partitionIndex) => {
-        return { producerId, name, result: { partitionIndex, errorCode: codeFor() } };
-      }),
-    ),
-  );
-  const producers = Map.groupBy(results, ({ producerId }) => producerId);
-  return {
-    markers: Array.from(producers, ([producerId, own]) => {
-      const topics = Map.groupBy(own, ({ name }) => name);
-      return {
-        producerId,
-        topics: Array.from(topics, ([name, all]) => {
-          return { name, partitions: all.map(({ result }) => result) };
-        }),
-      };
-    }),
-  };
+  const producers = new Map<bigint, Map<string, TopicResult>>();
+  for (const { producerId, topics } of markers) {
+    for (const { name, partitionIndexes } of topics) {
+      if (partitionIndexes.length === 0) continue;
+      const byName = getOrInsert(producers, producerId, () => new Map());
+      const { partitions } = getOrInsert(byName, name, () => ({ name, partitions: [] }));
+      for (const partitionIndex of partitionIndexes) {
+        partitions.push({ partitionIndex, errorCode: codeFor() });
+      }
+    }
+  }
+  const results: { producerId: bigint; topics: TopicResult[] }[] = [];
+  producers.forEach((own, producerId) => results.push({ producerId, topics: [...own.values()] }));
+  return { markers: results };
 }

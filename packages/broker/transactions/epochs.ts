@@ -3,6 +3,9 @@
 
 import { Refusal } from "@odradek/protocol/refusal";
 
+/** The transaction.version of clients that ask for new epochs at each end (KIP-890). */
+export const WITH_EPOCHS = 2;
+
 const EPOCH_MAX = 32_767;
 /** The last epoch that a client gets. */
 export const CLIENT_EPOCH_MAX = EPOCH_MAX - 1;

@@ -69,22 +69,23 @@ function decide(
   }
   const { next, reply } = decideTransaction(known, command, { now, clusterVersion, settings });
   const replies = reply === undefined ? [] : [{ call, body: reply }];
-  const common = { replies, mayBeSplit: false };
   if (next === null) {
     const records = [transactionTombstone(id)];
-    return { ...common, state: withoutTransaction(state, id), records, effects: [], timers: [] };
+    const without = withoutTransaction(state, id);
+    return { replies, mayBeSplit: false, state: without, records, effects: [], timers: [] };
   }
   const after = next ?? known;
   const isLoaded = command.type === "resume";
   // A timer that has run is gone.
   const hasTimer = !isLoaded && command.type !== "timeOut";
   return {
-    ...common,
+    replies,
+    mayBeSplit: false,
     // `next` also has the last epoch, which the record lacks.
     state: next === undefined ? state : withTransaction(state, next),
     records: next === undefined ? [] : [transactionRecord(next, clusterVersion === 0 ? 0 : 1)],
     effects: after !== undefined && (isLoaded || next !== undefined) ? effectsOf(after) : [],
-    timers: timersOf(hasTimer ? known : undefined, after, { now, settings }),
+    timers: timersOf(hasTimer ? known : undefined, after, context),
   };
 }
 

@@ -13,14 +13,16 @@ export function withPartitions(
     return numbers !== undefined && partitions.every((number) => numbers.has(number));
   });
   if (isKnown) return known;
-  // A request may name a topic very often, so each topic's set is copied only once.
-  const changed = new Map<string, Set<number>>();
+  const next = new Map<string, ReadonlySet<number>>();
+  known.forEach((numbers, topic) => next.set(topic, numbers));
   for (const { topic, partitions } of added) {
-    const numbers = changed.get(topic) ?? new Set(known.get(topic));
-    changed.set(topic, numbers);
+    // A request may name a topic very often, so each topic's set is copied only once.
+    const before = known.get(topic);
+    if (next.get(topic) === before) next.set(topic, new Set(before));
+    const numbers = next.get(topic) as Set<number>;
     for (const number of partitions) numbers.add(number);
   }
-  return new Map([...known, ...changed]);
+  return next;
 }
 
 export function partitionSet(lists: readonly EnlistedPartitions[]): PartitionSet {

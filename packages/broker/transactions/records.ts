@@ -15,7 +15,7 @@ import {
 } from "@odradek/protocol/schemas/transaction/mod";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { Place } from "../coordinators/fold.ts";
-import { partitionLists, partitionSet } from "./partitions.ts";
+import { partitionSet } from "./partitions.ts";
 import {
   NO_PARTITIONS,
   type Transaction,
@@ -29,14 +29,13 @@ type TransactionValue = NonNullable<TransactionRecord["value"]>;
 /** `version`: 0 as long as the cluster has transaction.version 0, else 1. */
 export function transactionRecord(transaction: Transaction, version: number): TransactionRecord {
   const { state, partitions } = transaction;
-  const stored = partitionLists(partitions).map((one) => ({
-    topic: one.topic,
-    partitionIds: one.partitions,
-  }));
+  const stored: { topic: string; partitionIds: number[] }[] = [];
+  partitions.forEach((numbers, topic) => stored.push({ topic, partitionIds: [...numbers] }));
+  const hasTags = version > 0;
   const value: TransactionValue = {
     producerId: BigInt(transaction.producerId),
-    previousProducerId: -1n,
-    nextProducerId: -1n,
+    previousProducerId: BigInt(hasTags ? transaction.previousProducerId : -1),
+    nextProducerId: BigInt(hasTags ? transaction.nextProducerId : -1),
     producerEpoch: transaction.epoch,
     nextProducerEpoch: -1,
     transactionTimeoutMs: transaction.timeoutMs,
@@ -44,19 +43,9 @@ export function transactionRecord(transaction: Transaction, version: number): Tr
     transactionPartitions: state === "Empty" ? null : stored,
     transactionLastUpdateTimestampMs: BigInt(transaction.updatedMs),
     transactionStartTimestampMs: BigInt(transaction.startedMs),
-    clientTransactionVersion: 0,
+    clientTransactionVersion: hasTags ? transaction.clientVersion : 0,
   };
-  const newer = {
-    previousProducerId: BigInt(transaction.previousProducerId),
-    nextProducerId: BigInt(transaction.nextProducerId),
-    clientTransactionVersion: transaction.clientVersion,
-  };
-  return {
-    type: "TransactionLog",
-    key: { transactionalId: transaction.id },
-    value: version === 0 ? value : { ...value, ...newer },
-    version,
-  };
+  return { type: "TransactionLog", key: { transactionalId: transaction.id }, value, version };
 }
 
 export function transactionTombstone(transactionalId: string): TransactionRecord {

@@ -63,7 +63,8 @@ export class TransactionGuards {
       const why = `Epoch ${epoch} of producer ${producerId} is older than ${newer.epoch}`;
       throw new Refusal("INVALID_PRODUCER_EPOCH", why);
     }
-    const guard = { ...terms, epoch, lowestSequence: baseSequence, isConfirmed: false };
+    const { raisesEpoch, sinceMs } = terms;
+    const guard = { raisesEpoch, sinceMs, epoch, lowestSequence: baseSequence, isConfirmed: false };
     this.#guards.set(producerId, [...others.slice(1 - EPOCHS_MAX), guard]);
     return guard;
   }

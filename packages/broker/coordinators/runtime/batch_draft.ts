@@ -49,9 +49,14 @@ export class BatchDraft {
   }
 
   toBatch(codec: number): Batch {
-    const isTransactional = this.#transaction !== undefined;
-    // Kafka's coordinators number their records, each batch from 0.
-    const header = { ...this.#transaction, isTransactional, codec, baseSequence: 0 };
+    const header = {
+      producerId: this.#transaction?.producerId ?? -1,
+      producerEpoch: this.#transaction?.producerEpoch ?? -1,
+      isTransactional: this.#transaction !== undefined,
+      codec,
+      // Kafka's coordinators number their records, each batch from 0.
+      baseSequence: 0,
+    };
     return new Batch(buildBatch(this.#records, header));
   }
 }

@@ -24,7 +24,8 @@ export class Pace {
     this.#isPlanned = true;
     const waitMs = lingerMs < 0 ? this.#waitMs() : lingerMs;
     if (waitMs > 0) this.#clock.schedule(waitMs, () => this.#run());
-    else queueMicrotask(() => this.#run());
+    // Not `queueMicrotask`, for which Node.js creates an AsyncResource.
+    else void Promise.resolve().then(() => this.#run());
   }
 
   #waitMs(): number {

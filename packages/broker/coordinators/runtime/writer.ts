@@ -170,7 +170,8 @@ export class ShardWriter {
       if (!signal.aborted) failed(error);
       return;
     }
-    await this.follow(gathered.endOffset);
+    if (partition.highWatermark >= gathered.endOffset) this.#options.committed(gathered.endOffset);
+    else void this.follow(gathered.endOffset);
   }
 }
 

@@ -2,9 +2,10 @@
 // have the markers. `replica/writing/markers.ts` writes them.
 
 import type { Clock } from "@odradek/base";
+import { type CallOutcome, refusedBy } from "../../calls/refused.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { endTransactions } from "../../replica/writing/markers.ts";
-import type { EndAnswer, EndCall, EndTerms, Outcomes } from "../service.ts";
+import type { EndAnswer, EndCall, EndTerms, MaybePromise, Outcomes } from "../service.ts";
 import { untilCommitted } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
@@ -18,25 +19,38 @@ export class TransactionEnds {
   }
 
   async answer(calls: readonly EndCall[], terms: EndTerms): Promise<Outcomes<EndAnswer>> {
-    return await Promise.all(
-      calls.map((call) =>
-        this.#access.answer(call, (partition) => this.#end(partition, call, terms)),
-      ),
-    );
+    const outcomes = calls.map((call) => {
+      let partition: Replica | undefined;
+      try {
+        partition = this.#access.find(call);
+        return this.#end(partition, call, terms);
+      } catch (error) {
+        return partition === undefined ? refusedBy(error) : this.#access.refused(partition, error);
+      }
+    });
+    const mustWait = outcomes.some((outcome) => outcome instanceof Promise);
+    return mustWait ? await Promise.all(outcomes) : (outcomes as Outcomes<EndAnswer>);
   }
 
-  async #end(
+  #end(
     partition: Replica,
     { markers }: EndCall,
     { timeoutMs }: EndTerms,
-  ): Promise<EndAnswer> {
+  ): MaybePromise<CallOutcome<EndAnswer>> {
     partition.check("endTransaction");
     const { leaderEpoch } = partition;
-    const { nextOffset, refusals } = await endTransactions(partition, markers);
-    const wanted = { partition, leaderEpoch, nextOffset };
-    // A fenced partition rejects the retry of a marker, which may not be committed yet.
-    const isAnyWritten = refusals.includes(undefined) || partition.origin === "fenced";
-    if (isAnyWritten) await untilCommitted(this.#access, wanted, { timeoutMs, clock: this.#clock });
-    return { refusals };
+    const ended = endTransactions(partition, markers);
+    if (!(ended instanceof Promise) && partition.highWatermark >= ended.nextOffset) {
+      return { refusals: ended.refusals };
+    }
+    return this.#access.attempt(partition, async () => {
+      const { nextOffset, refusals } = await ended;
+      // A fenced partition rejects the retry of a marker, which may not be committed yet.
+      if (refusals.includes(undefined) || partition.origin === "fenced") {
+        const target = { partition, leaderEpoch, nextOffset };
+        await untilCommitted(this.#access, target, { timeoutMs, clock: this.#clock });
+      }
+      return { refusals };
+    });
   }
 }

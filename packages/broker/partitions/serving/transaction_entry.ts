@@ -31,7 +31,7 @@ export class TransactionEntry {
   readonly #options: TransactionEntryOptions;
   readonly #clock: Clock;
   /** The questions that wait for an answer, which concerns all batches of the producer. */
-  readonly #asking = new WeakMap<TransactionGuard, Promise<void>>();
+  readonly #asking = new Map<TransactionGuard, Promise<void>>();
 
   constructor(options: TransactionEntryOptions, clock: Clock) {
     this.#options = options;
@@ -62,13 +62,18 @@ export class TransactionEntry {
     const { producerId, producerEpoch: epoch } = batch;
     const { transactionalId, adds } = terms;
     const question = { transactionalId, adds, topic, partition: index, producerId, epoch };
-    const asking = this.#ask(guard, question).finally(() => this.#asking.delete(guard));
+    const asking = this.#ask(guard, question);
     this.#asking.set(guard, asking);
     return asking;
   }
 
   async #ask(guard: TransactionGuard, question: MembershipQuestion): Promise<void> {
-    const error = await this.#options.ask(question);
+    let error: ErrorName;
+    try {
+      error = await this.#options.ask(question);
+    } finally {
+      this.#asking.delete(guard);
+    }
     if (error !== "NONE") throw producerRefusal(error, question.adds);
     guard.isConfirmed = true;
   }

@@ -165,27 +165,21 @@ export class Exchange {
   }
 
   async #answer(question: LinkQuestion): Promise<void> {
-    const { id } = question;
+    const { id, args, metadataEnd } = question;
     try {
       const call = CALL_LIST[question.call];
       assert(call !== undefined, "All reactors have the same calls", { number: question.call });
-      const value = await this.#carryOut(call, question);
-      this.#way.post({ kind: "answer", id, value: this.#lent(call, value) });
-    } catch (error) {
-      this.#way.post({ kind: "failed", id, why: reason(error), isBug: error instanceof Bug });
-    }
-  }
-
-  async #carryOut(call: ReactorCall, { id, args, metadataEnd }: LinkQuestion): Promise<unknown> {
-    const served = this.#options.served();
-    assert(served !== undefined, "A reactor serves the others from the start");
-    // Before the wait for metadata, in which the call may be cancelled.
-    const full = call.carries === "signal" ? this.#withSignal(id, args) : args;
-    try {
+      const served = this.#options.served();
+      assert(served !== undefined, "A reactor serves the others from the start");
+      // Before the wait for metadata, in which the call may be cancelled.
+      const full = call.carries === "signal" ? this.#withSignal(id, args) : args;
       // Awaiting without need would change the order of calls.
       const behind = served.metadata.until(metadataEnd);
       if (behind !== undefined) await behind;
-      return await callOn(served, call, full);
+      const value = await callOn(served, call, full);
+      this.#way.post({ kind: "answer", id, value: this.#lent(call, value) });
+    } catch (error) {
+      this.#way.post({ kind: "failed", id, why: reason(error), isBug: error instanceof Bug });
     } finally {
       this.#cancels.delete(id);
     }

@@ -74,8 +74,10 @@ export class MessageWay {
 
   post(message: LinkMessage): void {
     if (this.#outbox.push(message) > 1) return;
-    queueMicrotask(() => {
-      const [messages, moved] = [this.#outbox, this.#moved];
+    // Not `queueMicrotask`, for which Node.js creates an AsyncResource.
+    void Promise.resolve().then(() => {
+      const messages = this.#outbox;
+      const moved = this.#moved;
       this.#outbox = [];
       this.#moved = [];
       this.#port.postMessage(messages, moved);

@@ -18,44 +18,70 @@ export interface EndedTransactions {
   readonly refusals: readonly (Refused | undefined)[];
 }
 
+type Ending = EndedTransactions | Promise<EndedTransactions>;
+
 /**
  * Writes the ends of transactions as the leader, except for those that come too late. Rejects
  * like `Replica.check`, and with NOT_ENOUGH_REPLICAS if too few are in sync. Fault if the disk
- * fails.
+ * fails. Returns a promise only if it has to wait for other writes, a new segment or a sync.
  */
-export async function endTransactions(
+export function endTransactions(
   replica: Replica,
   markers: readonly TransactionMarker[],
-): Promise<EndedTransactions> {
-  const ended = await replica.activity.writes.take(() => write(replica, markers));
-  await replica.flushed(ended.nextOffset);
-  return ended;
+): Ending {
+  const { writes } = replica.activity;
+  const synced = (ended: EndedTransactions): Ending =>
+    replica.flushed(ended.nextOffset)?.then(() => ended) ?? ended;
+  if (writes.isTaken) return writes.take(async () => await write(replica, markers)).then(synced);
+  writes.writeShared();
+  const ended = write(replica, markers);
+  return ended instanceof Promise ? writes.hold(ended).then(synced) : synced(ended);
 }
 
-async function write(
+/** Writes the markers that have no entry in `refusals` yet, and adds their entries. */
+function write(
   replica: Replica,
   markers: readonly TransactionMarker[],
-): Promise<EndedTransactions> {
-  replica.check("lead");
-  checkInSync(replica);
-  const refusals: (Refused | undefined)[] = [];
-  let batches: Batch[] = [];
-  const producers = new Set<number>();
-  for (const requested of markers) {
-    // Another marker of the same producer is judged by what the log knows after the first one.
-    if (producers.has(requested.producerId)) {
-      await store(replica, batches);
-      batches = [];
-      producers.clear();
+  refusals: (Refused | undefined)[] = [],
+): Ending {
+  const { log } = replica;
+  if (refusals.length === 0) {
+    replica.check("lead");
+    checkInSync(replica);
+  }
+  while (refusals.length < markers.length) {
+    const batches = nextBatches(replica, markers, refusals);
+    if (batches.length === 0) break;
+    if (log.mustRoll(batches)) {
+      return takingTime(replica, replica.leaderEpoch, () => log.roll()).then(() => {
+        store(replica, batches);
+        return write(replica, markers, refusals);
+      });
     }
+    store(replica, batches);
+  }
+  return { nextOffset: log.endOffset, refusals };
+}
+
+/** Stops at a producer's second marker, which is validated when the first one is in the log. */
+function nextBatches(
+  replica: Replica,
+  markers: readonly TransactionMarker[],
+  refusals: (Refused | undefined)[],
+): Batch[] {
+  const batches: Batch[] = [];
+  const producers = new Set<number>();
+  const timestamp = replica.clock.now();
+  for (;;) {
+    const requested = markers[refusals.length];
+    if (requested === undefined || producers.has(requested.producerId)) return batches;
     const marker = validated(replica, requested);
     refusals.push(isRefused(marker) ? marker : undefined);
     if (isRefused(marker)) continue;
-    producers.add(marker.producerId);
-    batches.push(buildMarker({ ...marker, timestamp: replica.clock.now() }));
+    const { producerId, epoch, coordinatorEpoch, isCommit } = marker;
+    producers.add(producerId);
+    batches.push(buildMarker({ producerId, epoch, coordinatorEpoch, isCommit, timestamp }));
   }
-  await store(replica, batches);
-  return { nextOffset: replica.log.endOffset, refusals };
 }
 
 function validated(replica: Replica, marker: TransactionMarker): TransactionMarker | Refused {
@@ -71,10 +97,8 @@ function validated(replica: Replica, marker: TransactionMarker): TransactionMark
   }
 }
 
-async function store(replica: Replica, batches: readonly Batch[]): Promise<void> {
+function store(replica: Replica, batches: readonly Batch[]): void {
   const { log } = replica;
-  if (batches.length === 0) return;
-  if (log.mustRoll(batches)) await takingTime(replica, replica.leaderEpoch, () => log.roll());
   let offset = log.endOffset;
   for (const batch of batches) {
     batch.setBaseOffset(offset);

@@ -42,9 +42,11 @@ export class Ending {
   }
 
   get partitions(): DuePartition[] {
-    return this.effect.partitions.flatMap(({ topic, partitions }) =>
-      partitions.map((partition) => ({ ending: this, topic, partition, failures: 0 })),
-    );
+    const due: DuePartition[] = [];
+    for (const { topic, partitions } of this.effect.partitions) {
+      for (const partition of partitions) due.push({ ending: this, topic, partition, failures: 0 });
+    }
+    return due;
   }
 
   /** Called once for each partition. */

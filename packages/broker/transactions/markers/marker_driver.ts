@@ -129,8 +129,9 @@ export class MarkerDriver implements Driver<TransactionTypes> {
     leader.underWay--;
     leader.unanswered = found === undefined ? leader.unanswered + 1 : 0;
     const failed = new Map<DuePartition, ErrorName | undefined>();
-    for (const [i, partition] of due.entries()) {
-      const error = found?.[i];
+    let next = 0;
+    for (const partition of due) {
+      const error = found?.[next++];
       const verdict = error === undefined ? "retry" : verdictOn(error);
       if (verdict === "settled") partition.ending.settled();
       else if (verdict === "fenced") partition.ending.fenced();
@@ -156,6 +157,7 @@ export class MarkerDriver implements Driver<TransactionTypes> {
   }
 
   #retry(partitions: readonly DuePartition[], why: (partition: DuePartition) => string): void {
+    if (partitions.length === 0) return;
     for (const partition of partitions) partition.failures++;
     const late = partitions.filter(({ failures }) => failures === TOLD_AFTER);
     const [first] = late;

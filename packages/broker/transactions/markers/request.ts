@@ -1,11 +1,17 @@
 // The request by which a coordinator has another broker write markers, and what its answer means.
 
+import { getOrInsert } from "@odradek/base/maps";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import type { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import type { DuePartition, Ending } from "./ending.ts";
 
 type MarkersBody = RequestDraft<typeof WriteTxnMarkers>;
+
+interface MarkerTopic {
+  readonly name: string;
+  readonly partitionIndexes: number[];
+}
 
 /** What an answer says of a partition. */
 export type MarkerVerdict =
@@ -17,28 +23,24 @@ export type MarkerVerdict =
 
 /** Asks for the markers of all these partitions, with one entry for each transaction. */
 export function markersRequest(due: readonly DuePartition[]): MarkersBody {
-  const markers = Array.from(
-    Map.groupBy(due, ({ ending }) => ending),
-    ([ending, all]) => {
-      const topics = Array.from(
-        Map.groupBy(all, ({ topic }) => topic),
-        ([name, own]) => ({
-          name,
-          partitionIndexes: own.map(({ partition }) => partition),
-        }),
-      );
-      return { ...markerOf(ending), topics };
-    },
-  );
+  const byEnding = new Map<Ending, Map<string, MarkerTopic>>();
+  for (const { ending, topic, partition } of due) {
+    const topics = getOrInsert(byEnding, ending, () => new Map());
+    const entry = getOrInsert(topics, topic, (name) => ({ name, partitionIndexes: [] }));
+    entry.partitionIndexes.push(partition);
+  }
+  const markers: MarkersBody["markers"][number][] = [];
+  byEnding.forEach((topics, ending) => markers.push(markerOf(ending, [...topics.values()])));
   return { markers };
 }
 
-function markerOf({ effect, coordinatorEpoch }: Ending) {
+function markerOf({ effect, coordinatorEpoch }: Ending, topics: MarkerTopic[]) {
   const { producerId, epoch, isCommit, raisesEpoch } = effect;
   return {
     producerId: BigInt(producerId),
     producerEpoch: epoch,
     transactionResult: isCommit,
+    topics,
     coordinatorEpoch,
     transactionVersion: raisesEpoch ? 2 : 0,
   };
@@ -49,17 +51,17 @@ export function markerErrors(
   due: readonly DuePartition[],
   { markers }: Response<typeof WriteTxnMarkers>,
 ): ErrorName[] {
-  const found = new Map<string, ErrorName>();
+  const found = new Map<number, Map<string, Map<number, ErrorName>>>();
   for (const { producerId, topics } of markers) {
+    const byTopic = getOrInsert(found, Number(producerId), () => new Map());
     for (const { name, partitions } of topics) {
-      for (const { partitionIndex, errorCode } of partitions) {
-        found.set(`${producerId} ${partitionIndex} ${name}`, errorName(errorCode));
-      }
+      const errors = getOrInsert(byTopic, name, () => new Map());
+      for (const one of partitions) errors.set(one.partitionIndex, errorName(one.errorCode));
     }
   }
   return due.map(
     ({ ending, topic, partition }) =>
-      found.get(`${ending.effect.producerId} ${partition} ${topic}`) ?? "UNKNOWN_SERVER_ERROR",
+      found.get(ending.effect.producerId)?.get(topic)?.get(partition) ?? "UNKNOWN_SERVER_ERROR",
   );
 }
 

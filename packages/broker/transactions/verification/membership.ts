@@ -1,18 +1,33 @@
 // Asks the coordinators of transactions whether partitions are in them, or has them added. The
-// questions of one turn of the event loop go to each coordinator in one request.
+// questions of one turn of the event loop go to each coordinator in one request. A coordinator on
+// this broker is called directly.
 
-import { type Clock, Fault, type NodeId } from "@odradek/base";
+import { type Clock, Fault, type NodeId, type PartitionRef } from "@odradek/base";
+import { getOrInsert } from "@odradek/base/maps";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import { isRefused } from "../../calls/refused.ts";
 import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { placeOf } from "../../coordinators/route.ts";
+import type { CoordinatorService } from "../../coordinators/service.ts";
 import { TRANSACTIONS_TOPIC } from "../../cluster/internal_topics/definitions.ts";
 import type { MembershipQuestion } from "../../partitions/serving/transaction_entry.ts";
+import type {
+  AddPartitionsCommand,
+  TransactionReplies,
+  VerifyPartitionsQuery,
+} from "../commands.ts";
+import { WITH_EPOCHS } from "../epochs.ts";
 import { whenCompleted } from "../when_completed.ts";
-import { membershipErrors, membershipRequest, perRequest } from "./request.ts";
+import {
+  membershipRequest,
+  type PartitionErrors,
+  PendingPartitions,
+  resolveMembership,
+} from "./request.ts";
 
 export interface TransactionMembershipOptions {
   readonly config: () => ResolvedConfig;
@@ -20,10 +35,9 @@ export interface TransactionMembershipOptions {
   readonly image: () => ClusterImage;
   readonly clock: Clock;
   readonly links: BrokerLinks;
-}
-
-interface DueQuestion extends MembershipQuestion {
-  resolve(error: ErrorName): void;
+  readonly nodeId: NodeId;
+  /** The coordinators of all reactors of this broker. */
+  readonly coordinators: () => Pick<CoordinatorService, "ask" | "query">;
 }
 
 /** From here on the answer tells of transactions that can only be aborted. */
@@ -31,8 +45,11 @@ const VERSION = 5;
 
 export class TransactionMembership {
   readonly #options: TransactionMembershipOptions;
-  /** Asked at the end of this turn of the event loop. */
-  #due: DueQuestion[] = [];
+  /**
+   * Sent at the end of this turn of the event loop, by transactional id. A request names an id only
+   * once, so another epoch of the same id goes into the next map.
+   */
+  #due: Map<string, PendingPartitions>[] = [];
 
   constructor(options: TransactionMembershipOptions) {
     this.#options = options;
@@ -42,50 +59,83 @@ export class TransactionMembership {
    * Resolves with NONE if the partition is in the transaction, and with NETWORK_EXCEPTION if the
    * coordinator does not answer.
    */
-  async ask(question: MembershipQuestion): Promise<ErrorName> {
+  ask(question: MembershipQuestion): Promise<ErrorName> {
     const { clock, config } = this.#options;
     const attempt = () => this.#askOnce(question);
-    return question.adds ? await whenCompleted({ clock, config: config() }, attempt) : attempt();
+    return question.adds ? whenCompleted({ clock, config: config() }, attempt) : attempt();
   }
 
   #askOnce(question: MembershipQuestion): Promise<ErrorName> {
-    return new Promise((resolve) => {
-      if (this.#due.length === 0) this.#options.clock.soon(() => this.#askAll());
-      this.#due.push({ ...question, resolve });
-    });
+    const { transactionalId: id, topic, partition } = question;
+    if (this.#due.length === 0) this.#options.clock.soon(this.#sendAll);
+    for (let i = 0; ; i++) {
+      const byId = (this.#due[i] ??= new Map<string, PendingPartitions>());
+      const pending = getOrInsert(byId, id, () => new PendingPartitions(question));
+      if (pending.isOf(question)) return pending.add(topic, partition);
+    }
   }
 
-  #askAll(): void {
+  readonly #sendAll = (): void => {
     const due = this.#due;
     this.#due = [];
-    const image = this.#options.image();
-    const byCoordinator = Map.groupBy(due, (one) => coordinatorOf(image, one.transactionalId));
-    for (const [coordinator, questions] of byCoordinator) {
-      if (coordinator === undefined) {
-        for (const question of questions) question.resolve("COORDINATOR_NOT_AVAILABLE");
-        continue;
-      }
-      for (const request of perRequest(questions)) void this.#send(coordinator, request);
+    for (const byId of due) this.#route(byId);
+  };
+
+  #route(byId: ReadonlyMap<string, PendingPartitions>): void {
+    const { image, nodeId } = this.#options;
+    const remote = new Map<NodeId, PendingPartitions[]>();
+    for (const pending of byId.values()) {
+      const place = placeOf(image(), TRANSACTIONS_TOPIC.name, pending.transaction.transactionalId);
+      const leader = (place?.partition.leader ?? -1) as NodeId;
+      if (place === undefined || leader < 0) pending.result.resolve("COORDINATOR_NOT_AVAILABLE");
+      else if (leader === nodeId) {
+        void this.#call({ topicId: place.topicId, partition: place.partition.partition }, pending);
+      } else getOrInsert(remote, leader, () => []).push(pending);
+    }
+    remote.forEach((pending, leader) => void this.#send(leader, pending));
+  }
+
+  async #call(coordinator: PartitionRef, pending: PendingPartitions): Promise<void> {
+    const { transaction, partitions, result } = pending;
+    const { transactionalId, producerId, epoch, adds } = transaction;
+    if (transactionalId === "") return result.resolve("INVALID_REQUEST");
+    const service = this.#options.coordinators();
+    const type = adds ? "addPartitions" : "verifyPartitions";
+    const clientVersion = WITH_EPOCHS;
+    const call: LocalCall = { type, transactionalId, producerId, epoch, partitions, clientVersion };
+    try {
+      const reply = await service[adds ? "ask" : "query"](coordinator, call);
+      if (isRefused(reply)) result.resolve(reply.refused);
+      else result.resolve(adds ? "NONE" : byPartition(pending, reply as Verified));
+    } catch (error) {
+      // During a shutdown, the coordinator's reactor can stop first.
+      if (error instanceof Fault) result.resolve("NOT_COORDINATOR");
+      else result.reject(error);
     }
   }
 
-  async #send(coordinator: NodeId, questions: readonly DueQuestion[]): Promise<void> {
+  async #send(coordinator: NodeId, pending: readonly PendingPartitions[]): Promise<void> {
     const { links, config } = this.#options;
     const timeoutMs = config().value("request.timeout.ms");
-    const request = { version: VERSION, body: membershipRequest(questions), timeoutMs };
-    let found: readonly ErrorName[] = [];
+    const request = { version: VERSION, body: membershipRequest(pending), timeoutMs };
     try {
-      const answer = await links.ask(coordinator, AddPartitionsToTxn, request);
-      found = membershipErrors(questions, answer);
+      resolveMembership(pending, await links.ask(coordinator, AddPartitionsToTxn, request));
     } catch (error) {
       if (!(error instanceof Fault || error instanceof Malformed)) throw error;
+      for (const { result } of pending) result.resolve("NETWORK_EXCEPTION");
     }
-    for (const [i, { resolve }] of questions.entries()) resolve(found[i] ?? "NETWORK_EXCEPTION");
   }
 }
 
-/** Undefined: there is none at the moment. */
-function coordinatorOf(image: ClusterImage, transactionalId: string): NodeId | undefined {
-  const leader = placeOf(image, TRANSACTIONS_TOPIC.name, transactionalId)?.partition.leader ?? -1;
-  return leader < 0 ? undefined : (leader as NodeId);
+type LocalCall = AddPartitionsCommand | VerifyPartitionsQuery;
+type Verified = TransactionReplies["verifyPartitions"];
+
+function byPartition(pending: PendingPartitions, { errors }: Verified): "NONE" | PartitionErrors {
+  if (errors.every((error) => error === "NONE")) return "NONE";
+  const topics: PartitionErrors = new Map();
+  let next = 0;
+  for (const { topic, partitions } of pending.partitions) {
+    topics.set(topic, new Map(partitions.map((one) => [one, errors[next++] as ErrorName])));
+  }
+  return topics;
 }

@@ -1,6 +1,6 @@
 // What coordinators are asked about transactions, and what leaders of partitions make of it.
 
-import { Fault, type NodeId } from "@odradek/base";
+import { Fault, type NodeId, nodeId, type PartitionRef } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
@@ -8,6 +8,7 @@ import type { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitio
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 import type { BrokerLinks } from "../../cluster/broker_links.ts";
 import { coordinatorPartition } from "../../coordinators/route.ts";
 import type { MembershipQuestion } from "../../partitions/serving/transaction_entry.ts";
@@ -34,21 +35,21 @@ function idIn(partition: number, from = 0): string {
   }
 }
 
-function bench(say: Say = () => "NONE", topics = [STATE]) {
+function bench(say: Say = () => "NONE", topics = [STATE], own = 3) {
   const clock = new SimulatedClock();
   const asked: { readonly broker: number; readonly atMs: number; readonly body: Body }[] = [];
   const seen = { say, isAway: false, errorCode: 0 };
-  const ask = async (nodeId: NodeId, _: unknown, { body }: { readonly body: Body }) => {
-    asked.push({ broker: Number(nodeId), atMs: clock.monotonic(), body });
+  const ask = async (broker: NodeId, _: unknown, { body }: { readonly body: Body }) => {
+    asked.push({ broker: Number(broker), atMs: clock.monotonic(), body });
     await new Promise<void>((resolve) => clock.schedule(1, resolve));
     if (seen.isAway) throw new Fault("network", "It is away");
     const transactions = seen.errorCode === 0 ? (body.transactions ?? []) : [];
     return {
       errorCode: seen.errorCode,
       // In another order than it was asked.
-      resultsByTransaction: transactions.toReversed().map(({ transactionalId, topics: own }) => ({
+      resultsByTransaction: transactions.toReversed().map(({ transactionalId, topics: all }) => ({
         transactionalId,
-        topicResults: own.map(({ name, partitions }) => ({
+        topicResults: all.map(({ name, partitions }) => ({
           name,
           resultsByPartition: partitions.map((partitionIndex) => ({
             partitionIndex,
@@ -62,10 +63,18 @@ function bench(say: Say = () => "NONE", topics = [STATE]) {
   const links = { ask } as unknown as BrokerLinks;
   const image = clusterImage({ topics });
   const options = { config: () => configOf({}), image: () => image, clock, links };
-  const membership = new TransactionMembership(options);
+  const local = { calls: [] as object[], replies: [] as object[] };
+  const record = (method: string) => async ({ partition }: PartitionRef, call: unknown) => {
+    local.calls.push({ method, partition, ...(call as object) });
+    const reply = local.replies.shift() ?? {};
+    if (reply instanceof Error) throw reply;
+    return reply;
+  };
+  const coordinators = () => ({ ask: record("ask"), query: record("query") });
+  const membership = new TransactionMembership({ ...options, nodeId: nodeId(own), coordinators });
   const all = (...questions: MembershipQuestion[]) =>
     clock.runFor(Promise.all(questions.map((question) => membership.ask(question))));
-  return { asked, seen, all };
+  return { asked, seen, all, local };
 }
 
 function question(transactionalId: string, more: Partial<MembershipQuestion> = {}) {
@@ -139,6 +148,40 @@ test("TransactionMembership adds a partition as soon as the last transaction is 
   const before = asked.length;
   await all(question(idIn(0)));
   assert.is(asked.length, before + 1, "those who only ask hear of it at once");
+});
+
+test("TransactionMembership calls a coordinator of its own broker without a request", async () => {
+  const { asked, all, local } = bench(undefined, undefined, 2);
+  const id = idIn(1);
+  local.replies.push({ errors: ["NONE", "NONE", "TRANSACTION_ABORTABLE"] });
+  const found = await all(
+    question(id),
+    question(id, { topic: "u" }),
+    question(id, { partition: 1 }),
+    question(id, { epoch: 4, adds: true }),
+  );
+  assert.equal(found, ["NONE", "TRANSACTION_ABORTABLE", "NONE", "NONE"]);
+  assert.is(asked.length, 0);
+  const common = { partition: 1, transactionalId: id, producerId: 7, clientVersion: 2 };
+  const verified = [
+    { topic: "t", partitions: [0, 1] },
+    { topic: "u", partitions: [0] },
+  ];
+  const added = [{ topic: "t", partitions: [0] }];
+  assert.equal(local.calls, [
+    { ...common, method: "query", type: "verifyPartitions", epoch: 3, partitions: verified },
+    { ...common, method: "ask", type: "addPartitions", epoch: 4, partitions: added },
+  ]);
+});
+
+test("TransactionMembership returns the errors of a coordinator of its own broker", async () => {
+  const { all, local } = bench(undefined, undefined, 1);
+  const adding = question(idIn(0), { adds: true });
+  local.replies.push({ refused: "CONCURRENT_TRANSACTIONS" }, { refused: "PRODUCER_FENCED" });
+  assert.equal(await all(adding), ["PRODUCER_FENCED"]);
+  local.replies.push(new ReactorStopped());
+  assert.equal(await all(adding), ["NOT_COORDINATOR"]);
+  assert.equal(await all(question("")), ["INVALID_REQUEST"]);
 });
 
 test.run();

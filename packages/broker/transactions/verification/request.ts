@@ -4,72 +4,76 @@ import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import type { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import type { MembershipQuestion } from "../../partitions/serving/transaction_entry.ts";
+import type { EnlistedPartitions } from "../commands.ts";
 
-/**
- * Splits questions so that each list makes one request. A request names a transactional id once,
- * with all the partitions of one transaction.
- */
-export function perRequest<Q extends MembershipQuestion>(questions: readonly Q[]): Q[][] {
-  const requests: Map<string, Q[]>[] = [];
-  for (const transaction of Map.groupBy(questions, transactionKey).values()) {
-    const id = transaction[0]?.transactionalId ?? "";
-    let request = requests.find((one) => !one.has(id));
-    if (request === undefined) requests.push((request = new Map()));
-    request.set(id, transaction);
+type Transaction = Omit<MembershipQuestion, "topic" | "partition">;
+
+/** The partitions of one transaction that wait for its coordinator. */
+export class PendingPartitions {
+  readonly transaction: Transaction;
+  readonly partitions: EnlistedPartitions[] = [];
+  readonly #byTopic = new Map<string, number[]>();
+  /** Resolves with the result of all partitions, or with the result of each. */
+  readonly result = Promise.withResolvers<ErrorName | PartitionErrors>();
+
+  constructor(transaction: Transaction) {
+    this.transaction = transaction;
   }
-  return requests.map((request) => [...request.values()].flat());
+
+  isOf({ producerId, epoch, adds }: Transaction): boolean {
+    const own = this.transaction;
+    return own.producerId === producerId && own.epoch === epoch && own.adds === adds;
+  }
+
+  add(topic: string, partition: number): Promise<ErrorName> {
+    const known = this.#byTopic.get(topic);
+    if (known === undefined) {
+      const partitions = [partition];
+      this.#byTopic.set(topic, partitions);
+      this.partitions.push({ topic, partitions });
+    } else known.push(partition);
+    return this.result.promise.then((result) => {
+      if (typeof result === "string") return result;
+      return result.get(topic)?.get(partition) ?? "UNKNOWN_SERVER_ERROR";
+    });
+  }
 }
 
-function transactionKey(question: MembershipQuestion): string {
-  const { adds, epoch, producerId, transactionalId } = question;
-  return `${adds} ${epoch} ${producerId} ${transactionalId}`;
-}
+/** By topic and partition. */
+export type PartitionErrors = Map<string, Map<number, ErrorName>>;
 
-/** Writes the questions of one request. */
 export function membershipRequest(
-  questions: readonly MembershipQuestion[],
+  pending: readonly PendingPartitions[],
 ): RequestDraft<typeof AddPartitionsToTxn> {
-  const byId = Map.groupBy(questions, ({ transactionalId }) => transactionalId);
-  const transactions = Array.from(byId, ([transactionalId, all]) => {
-    const { producerId = -1, epoch = -1, adds = false } = all[0] ?? {};
-    const topics = Array.from(
-      Map.groupBy(all, ({ topic }) => topic),
-      ([name, own]) => ({
-        name,
-        partitions: own.map(({ partition }) => partition),
-      }),
-    );
-    return {
-      transactionalId,
-      producerId: BigInt(producerId),
-      producerEpoch: epoch,
-      verifyOnly: !adds,
-      topics,
-    };
-  });
+  const transactions = pending.map(({ transaction, partitions: topics }) => ({
+    transactionalId: transaction.transactionalId,
+    producerId: BigInt(transaction.producerId),
+    producerEpoch: transaction.epoch,
+    verifyOnly: !transaction.adds,
+    topics: topics.map(({ topic, partitions }) => ({ name: topic, partitions })),
+  }));
   return { transactions };
 }
 
-/** Finds the error for each question of a request in the answer. */
-export function membershipErrors(
-  questions: readonly MembershipQuestion[],
+/** Resolves the transactions of a request with the response, which may have another order. */
+export function resolveMembership(
+  pending: readonly PendingPartitions[],
   { errorCode, resultsByTransaction }: Response<typeof AddPartitionsToTxn>,
-): ErrorName[] {
-  const errors = new Map<string, ErrorName>();
+): void {
+  const byId = new Map<string, PartitionErrors>();
   for (const { transactionalId, topicResults } of resultsByTransaction) {
-    for (const { name: topic, resultsByPartition } of topicResults) {
-      for (const { partitionIndex: partition, partitionErrorCode } of resultsByPartition) {
-        errors.set(placeKey({ transactionalId, topic, partition }), errorName(partitionErrorCode));
+    const topics: PartitionErrors = new Map();
+    byId.set(transactionalId, topics);
+    for (const { name, resultsByPartition } of topicResults) {
+      const errors = new Map<number, ErrorName>();
+      topics.set(name, errors);
+      for (const { partitionIndex, partitionErrorCode } of resultsByPartition) {
+        errors.set(partitionIndex, errorName(partitionErrorCode));
       }
     }
   }
-  const ofRequest = errorName(errorCode);
-  const otherwise = ofRequest === "NONE" ? "UNKNOWN_SERVER_ERROR" : ofRequest;
-  return questions.map((question) => errors.get(placeKey(question)) ?? otherwise);
-}
-
-type Place = Pick<MembershipQuestion, "transactionalId" | "topic" | "partition">;
-
-function placeKey({ transactionalId, topic, partition }: Place): string {
-  return `${partition} ${topic} ${transactionalId}`;
+  const otherwise = errorCode === 0 ? "UNKNOWN_SERVER_ERROR" : errorName(errorCode);
+  for (const { transaction, result } of pending) {
+    result.resolve(byId.get(transaction.transactionalId) ?? otherwise);
+  }
 }
