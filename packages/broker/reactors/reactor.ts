@@ -46,6 +46,7 @@ import { TRANSACTIONS } from "../transactions/coordinator_kind.ts";
 import { HangingTransactionResolver } from "../transactions/hanging/resolver.ts";
 import { TransactionMembership } from "../transactions/verification/membership.ts";
 import { DataPlane } from "./data_plane.ts";
+import { KEPT_SHAPES } from "./kept_shapes.ts";
 import type { ListenerPlace } from "./listeners.ts";
 import type { Balancer } from "./moves/balancer.ts";
 import { balancerOf } from "./moves/reactor_balancer.ts";
@@ -56,6 +57,7 @@ import { Serving } from "./serving.ts";
 type Warn = (message: string, error: unknown) => void;
 
 export class Reactor {
+  static readonly keptShapes: readonly object[] = KEPT_SHAPES;
   readonly #options: ReactorOptions;
   readonly #config: LiveConfig;
   readonly #tls: ThreadTls<ResolvedConfig>;
