@@ -25,10 +25,7 @@ type Ending = EndedTransactions | Promise<EndedTransactions>;
  * like `Replica.check`, and with NOT_ENOUGH_REPLICAS if too few are in sync. Fault if the disk
  * fails. Returns a promise only if it has to wait for other writes, a new segment or a sync.
  */
-export function endTransactions(
-  replica: Replica,
-  markers: readonly TransactionMarker[],
-): Ending {
+export function endTransactions(replica: Replica, markers: readonly TransactionMarker[]): Ending {
   const { writes } = replica.activity;
   const synced = (ended: EndedTransactions): Ending =>
     replica.flushed(ended.nextOffset)?.then(() => ended) ?? ended;

@@ -64,12 +64,14 @@ function bench(say: Say = () => "NONE", topics = [STATE], own = 3) {
   const image = clusterImage({ topics });
   const options = { config: () => configOf({}), image: () => image, clock, links };
   const local = { calls: [] as object[], replies: [] as object[] };
-  const record = (method: string) => async ({ partition }: PartitionRef, call: unknown) => {
-    local.calls.push({ method, partition, ...(call as object) });
-    const reply = local.replies.shift() ?? {};
-    if (reply instanceof Error) throw reply;
-    return reply;
-  };
+  const record =
+    (method: string) =>
+    async ({ partition }: PartitionRef, call: unknown) => {
+      local.calls.push({ method, partition, ...(call as object) });
+      const reply = local.replies.shift() ?? {};
+      if (reply instanceof Error) throw reply;
+      return reply;
+    };
   const coordinators = () => ({ ask: record("ask"), query: record("query") });
   const membership = new TransactionMembership({ ...options, nodeId: nodeId(own), coordinators });
   const all = (...questions: MembershipQuestion[]) =>
