@@ -25,7 +25,7 @@ export interface ArrayType<Read, Write> extends Type<Read[], readonly Write[]> {
   readonly element: Type<Read, Write>;
 }
 
-/** Elements that are already encoded. Codecs that are not generated accept it as an array. */
+/** Elements that are already encoded. Codecs accept it as an array. */
 export class EncodedArray {
   readonly length: number;
   /** The elements back to back, without their count. The bytes must not change. */

@@ -52,7 +52,13 @@ export class ErrorCodes {
     for (const { name, element } of this.#lists) {
       const list = values[name];
       if (Array.isArray(list)) {
-        for (let i = 0; i < list.length; i++) element.count(list[i], sink, row);
+        const isLeaf = element.#lists.length === 0 && element.#field === "errorCode";
+        let successes = 0;
+        for (let i = 0; i < list.length; i++) {
+          if (isLeaf && list[i]?.errorCode === 0) successes++;
+          else element.count(list[i], sink, row);
+        }
+        if (successes > 0) sink.countError(row, 0, successes);
       } else if (list instanceof EncodedArray) {
         for (const [code, count] of list.errors ?? []) sink.countError(row, code, count);
       }

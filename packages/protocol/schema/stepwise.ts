@@ -84,7 +84,6 @@ export class StepwiseEncoder {
     const count = this.#count(draft as Values);
     if (count > STEP_STRUCTS_MAX) {
       const encoded = yield* this.encodeArrays(draft);
-      // Generated codecs do not accept encoded arrays.
       this.#type.compile(this.#form).write(writer, encoded as never);
       return encoded;
     }
