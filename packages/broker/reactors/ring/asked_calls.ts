@@ -78,7 +78,8 @@ export class AskedCalls implements HotCalls {
   /** Asks only for what this reactor cannot answer by itself. */
   fetch(calls: readonly FetchCall[], limits: FetchLimits): MaybePromise<Outcomes<FetchAnswer>> {
     const { tails } = this.#options;
-    if (calls.length === 0 || this.#areTailsStale || !usesTails(limits)) return this.#fetch(calls, limits);
+    if (calls.length === 0 || this.#areTailsStale || !usesTails(limits))
+      return this.#fetch(calls, limits);
     const known = tails.read(calls, limits);
     if (!known.includes(undefined)) return known as readonly FetchAnswer[];
     const missing = calls.filter((_, i) => known[i] === undefined);

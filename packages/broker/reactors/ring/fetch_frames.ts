@@ -73,7 +73,7 @@ export function readWait(from: FlatReader): WaitAsk {
   return { id, metadataEnd, terms, calls: readCalls(from) };
 }
 
-/** Reads that this reactor has served from its copy of a partition, for the metrics of the owner. */
+/** Reads that this reactor has served from its copy of a partition, for the owner to count. */
 export function writeRead(output: FrameOutput, read: ReadElsewhere): void {
   const to = output.begin(1 + TOPIC_BYTES + 4 + 2 * 8);
   to.byte(FRAME.read);

@@ -4,7 +4,12 @@
 
 import type { Clock, Timer, Uuid } from "@odradek/base";
 import type { TailRing } from "@odradek/log/reading/tail";
-import type { FetchAnswer, FetchCall, FetchLimits, ReadElsewhere } from "../../partitions/service.ts";
+import type {
+  FetchAnswer,
+  FetchCall,
+  FetchLimits,
+  ReadElsewhere,
+} from "../../partitions/service.ts";
 import type { FetchTerms } from "../../replica/reading/fetch.ts";
 import type { Resting, RestWish } from "../../replica/reading/rest.ts";
 import type { TailUpdate } from "../../replica/reading/tail_feed.ts";
