@@ -3,7 +3,6 @@
 
 import { type PartitionRef, safeInteger } from "@odradek/base";
 import { getOrInsert } from "@odradek/base/maps";
-import type { PartitionImage } from "@odradek/metadata";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import {
@@ -90,7 +89,7 @@ function markerOf(written: WrittenMarker): TransactionMarker {
 /** Gathers the markers of each partition, so that the leader writes them in one go. */
 class EndingWork {
   readonly #services: MarkerServices;
-  readonly #partitions = new Map<PartitionImage, PartitionRef & { readonly ends: End[] }>();
+  readonly #partitions = new Map<string, PartitionRef & { readonly ends: End[] }>();
   readonly #offsets: Promise<void>[] = [];
 
   constructor(services: MarkerServices) {
@@ -107,7 +106,7 @@ class EndingWork {
       this.#offsets.push(this.#endOffsets(end, { topicId, partition }));
       return;
     }
-    const key = topic.partitions[partition] as PartitionImage;
+    const key = `${topicId} ${partition}`;
     getOrInsert(this.#partitions, key, () => ({ topicId, partition, ends: [] })).ends.push(end);
   }
 

@@ -2,7 +2,7 @@
 // `PartitionService`, also from other reactors. Appends, fetches, waits and deletions have files of
 // their own beside this one.
 
-import { type Clock, type PartitionRef } from "@odradek/base";
+import type { Clock, PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
