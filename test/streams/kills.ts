@@ -53,7 +53,8 @@ const shape: PipelineShape = {
   isDirect: false,
   extractsTime: true,
 };
-const source = new ClickSource(1, shape);
+// Kafka expires a producer id by its last record's timestamp, and then appends a retry twice.
+const source = new ClickSource(1, shape, flags.of === "kafka" ? Date.now() : 1);
 const programs: RestartedProgram[] = [];
 
 function start(id: string, options: StreamsOptions): RestartedProgram {

@@ -185,9 +185,12 @@ export class ClickSource {
   readonly #below: (bound: number) => number;
   readonly #shape: PipelineShape;
   readonly #written: [Readings, TypedRecord<string, Reading>[]][] = [];
+  /** The timestamp of records whose event time is in the payload. */
+  readonly #unusedTimestamp: number;
   #timeMs = 0;
 
-  constructor(seed: number, shape: PipelineShape) {
+  constructor(seed: number, shape: PipelineShape, unusedTimestamp = 1) {
+    this.#unusedTimestamp = unusedTimestamp;
     this.#below = seededRandom(seed).below;
     this.#shape = shape;
   }
@@ -215,7 +218,7 @@ export class ClickSource {
       return {
         key: `k${below(keyCount)}`,
         value: { n: below(100_000), at },
-        timestamp: extractsTime ? 1 : at,
+        timestamp: extractsTime ? this.#unusedTimestamp : at,
       };
     };
     await Promise.all(
