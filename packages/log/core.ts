@@ -221,7 +221,7 @@ export class LogCore {
   expireProducers(idleMsMax: number): void {
     if (this.#producers === undefined) return;
     const { clock, endOffset } = this;
-    this.#recentWriters ??= new RecentWriters();
+    this.#recentWriters ??= new RecentWriters(this.#producers.all());
     const keptOffset = this.#recentWriters.firstOffset(endOffset, clock.monotonic(), idleMsMax);
     this.#producers.expire(clock.now(), idleMsMax, keptOffset);
   }

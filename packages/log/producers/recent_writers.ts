@@ -11,7 +11,12 @@ const KEPT_AT_OPENING = 100;
 
 export class RecentWriters {
   #firstOffset = 0;
-  #mark = { endOffset: 0, atMs: Number.NEGATIVE_INFINITY };
+  #mark: { readonly endOffset: number; readonly atMs: number };
+
+  /** A log gets a new one after each opening, truncation and move between reactors. */
+  constructor(states: readonly ProducerState[]) {
+    this.#mark = { endOffset: firstRecentOffset(states), atMs: Number.NEGATIVE_INFINITY };
+  }
 
   /** Call it at each check. Returns an offset below which no batch is still being retried. */
   firstOffset(endOffset: number, monotonicMs: number, idleMsMax: number): number {
@@ -23,7 +28,7 @@ export class RecentWriters {
   }
 }
 
-/** As `RecentWriters.firstOffset`, for a log that is being opened. */
+/** As `RecentWriters.firstOffset`, while the times of the appends are unknown. */
 export function firstRecentOffset(states: readonly ProducerState[]): number {
   if (states.length <= KEPT_AT_OPENING) return 0;
   return Math.max(0, Float64Array.from(states, lastDataOffset).sort().at(-KEPT_AT_OPENING) ?? 0);

@@ -49,4 +49,11 @@ test("the last hundred producers survive a crash", async () => {
   assert.equal(idsOf(await world.open({ wasClean: false, config })), last);
 });
 
+test("the first check exempts only a hundred, so moves cannot prevent expiry", async () => {
+  const { log, write } = await backfill();
+  for (let id = 1; id <= 130; id++) await write(id);
+  log.expireProducers(IDLE_MS);
+  assert.is(log.producers.count, 100);
+});
+
 test.run();
