@@ -110,7 +110,10 @@ export function encodeSeen({ seen, serial }: CommitHistory): Record<string, stri
   return Object.fromEntries(Array.from(seen, ([topic, serials]) => [topic, encode(serials)]));
 }
 
-export function dependenciesOf({ seen = {}, serial = 0 }: CommitMetadata): CommitId[] {
+export function dependenciesOf({
+  seen = {},
+  serial = 0,
+}: Pick<CommitMetadata, "seen" | "serial">): CommitId[] {
   return Object.entries(seen).flatMap(([topic, list]) =>
     list.split(",").flatMap((digits, partition) => {
       return digits === ""
@@ -122,7 +125,7 @@ export function dependenciesOf({ seen = {}, serial = 0 }: CommitMetadata): Commi
 
 export function dependOn({ seen }: CommitHistory, { topic, partition, serial }: CommitId): void {
   const serials = seen.get(topic) ?? [];
-  serials[partition] = serial;
+  serials[partition] = Math.max(serials[partition] ?? 0, serial);
   seen.set(topic, serials);
 }
 

@@ -18,6 +18,8 @@ import type { InstanceContext } from "./options.ts";
 import { readUnprocessed } from "./repartition_ends.ts";
 
 const SUGGESTED_ACCEPTANCE_MS = 3_600_000;
+/** A running mirror changes the offsets during every check. */
+const ATTEMPTS_MAX = 10;
 const AFTER_COPY = "After a restore or failover";
 
 export function acceptsState({ cluster, settings }: InstanceContext): boolean {
@@ -131,7 +133,7 @@ function lostText(topic: string, offset: CommittedOffset | undefined): string {
 }
 
 /** Checks what spans several tasks, before the first instance of an application starts any. */
-export async function checkRepartitions(context: InstanceContext): Promise<void> {
+export async function checkRepartitions(context: InstanceContext, attempt = 1): Promise<void> {
   const { cluster, plan } = context;
   if (!hasDownstreamState(context)) return;
   const all = await cluster.admin.listGroupOffsets(plan.id);
@@ -143,9 +145,12 @@ export async function checkRepartitions(context: InstanceContext): Promise<void>
   const [group] = (await cluster.admin.describeGroups([plan.id])).values();
   if (!(group instanceof BrokerRefused) && group?.members.length) return;
   // So has a former member whose last transaction has completed meanwhile.
-  if (isDeepStrictEqual(all, await cluster.admin.listGroupOffsets(plan.id))) {
+  if (
+    attempt === ATTEMPTS_MAX ||
+    isDeepStrictEqual(all, await cluster.admin.listGroupOffsets(plan.id))
+  ) {
     reportInconsistency(context, problem);
-  } else await checkRepartitions(context);
+  } else await checkRepartitions(context, attempt + 1);
 }
 
 /** A stateless task cannot know that it has lost its commit, but the tasks after it can. */
