@@ -68,7 +68,7 @@ export class Side {
       outgoing,
       incoming,
       post: (message) => port.postMessage(message, message === 0 ? [] : [message]),
-      polling: new RingPolling({ soon }, random.below(3)),
+      polling: new RingPolling({ soon }),
       windows: { view: ({ start }) => this.#borrowed(start), end: () => undefined },
       tails: { clock: systemClock, memory: new TailRing() },
       take: (value) => {

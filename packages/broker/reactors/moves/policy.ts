@@ -55,8 +55,8 @@ const LIGHT = 0.7;
 /** Below this share of a core, moving partitions would cost more than it saves. */
 const IDLE = 0.03;
 /** The CPU time that a call to another reactor adds, and the largest share that all such add. */
-const CROSSING_MS = 0.15;
-const CROSSINGS_SHARE_MAX = 0.6;
+const CROSSING_MS = 0.3;
+const CROSSINGS_SHARE_MAX = 0.5;
 /**
  * A split can double the cost of small requests. It pays if requests cost at least this much, or
  * if at least `SPARE_REACTORS_MIN` reactors can take a part.

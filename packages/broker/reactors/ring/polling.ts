@@ -1,6 +1,6 @@
-// How a reactor finds what is in its rings. It looks in each turn of its loop for as long as
-// something comes, and in a few more; then it sleeps until a message comes. To wake a thread costs
-// more than all else about a call, and an empty turn little.
+// How a reactor finds what is in its rings. It reads them in each turn of its loop until a turn
+// finds nothing, and then sleeps until a message arrives. Further empty turns cost more CPU time
+// than the wakeups that they save.
 
 import type { Clock } from "@odradek/base";
 
@@ -14,31 +14,20 @@ export interface PolledRing {
   wake(): void;
 }
 
-/**
- * So many turns in a row may find nothing. After the next one a reactor sleeps. With 20 a fetch of
- * another reactor's partition costs a fifth more CPU time. With 0 a fetch costs a twentieth
- * more, and a produce as much less.
- */
-const IDLE_TURNS = 3;
-
 /** All rings that one reactor reads. */
 export class RingPolling {
   readonly #clock: Pick<Clock, "soon">;
-  readonly #idleTurns: number;
   readonly #rings = new Set<PolledRing>();
-  #idle = 0;
   #isAwake = false;
 
-  constructor(clock: Pick<Clock, "soon">, idleTurns = IDLE_TURNS) {
+  constructor(clock: Pick<Clock, "soon">) {
     this.#clock = clock;
-    this.#idleTurns = idleTurns;
   }
 
   add(ring: PolledRing): void {
     this.#rings.add(ring);
     // It may hold something for which no message was sent.
-    if (this.#isAwake) this.#idle = 0;
-    else this.wake();
+    this.wake();
   }
 
   remove(ring: PolledRing): void {
@@ -47,7 +36,6 @@ export class RingPolling {
 
   /** A message has come. */
   wake(): void {
-    this.#idle = 0;
     if (this.#isAwake) return;
     this.#isAwake = true;
     for (const ring of this.#rings) ring.wake();
@@ -57,8 +45,7 @@ export class RingPolling {
   readonly #turn = (): void => {
     let isIdle = true;
     for (const ring of this.#rings) if (ring.read()) isIdle = false;
-    this.#idle = isIdle ? this.#idle + 1 : 0;
-    if (this.#idle > this.#idleTurns && this.#sleep()) return;
+    if (isIdle && this.#sleep()) return;
     this.#clock.soon(this.#turn);
   };
 
@@ -66,7 +53,6 @@ export class RingPolling {
     for (const ring of this.#rings) {
       if (ring.sleep()) continue;
       for (const other of this.#rings) other.wake();
-      this.#idle = 0;
       return false;
     }
     this.#isAwake = false;
