@@ -17,7 +17,6 @@ import { systemGss } from "@odradek/native/gss/system";
 import { threadTimes } from "@odradek/native/process/thread_times";
 import { nativeTls } from "@odradek/native/tls/engines";
 import { trimMemory } from "@odradek/native/process/trim";
-import * as tuning from "@odradek/native/sockets/nearby_peers";
 import { limitUnsent } from "@odradek/native/sockets/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { SYNCS_MAX } from "@odradek/log/watch/disk_watch";
@@ -128,7 +127,7 @@ function reactorTransport(
   warn: (message: string) => void,
 ): ReturnType<typeof nativeTransport> {
   const tls = config.value("odradek.ssl.native.enable") ? nativeTls(warn) : undefined;
-  return nativeTransport({ acceptPending, limitUnsent, duplicate, tuning, tls });
+  return nativeTransport({ acceptPending, limitUnsent, duplicate, tls });
 }
 
 function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink): void {

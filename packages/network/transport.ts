@@ -21,7 +21,6 @@ import {
   type Duplicate,
   HAS_HANDLES,
   type SocketCalls,
-  type SocketTuning,
   TcpSocket,
 } from "./sockets/tcp_socket.ts";
 import { TlsSocket } from "./sockets/tls_socket.ts";
@@ -42,15 +41,14 @@ export type { Duplicate };
 export type LimitUnsent = (listenerFd: number, bytes: number) => void;
 
 /**
- * One per thread. Without `limitUnsent` and `tuning`, the kernel's defaults apply. Without
+ * One per thread. Without `limitUnsent`, the kernel's defaults apply. Without
  * `duplicate`, connections stay on the thread that accepted them.
  */
 export function tcpTransport(
   limitUnsent?: LimitUnsent,
   duplicate?: Duplicate,
-  tuning?: SocketTuning,
 ): Transport {
-  return nativeTransport({ limitUnsent, duplicate, tuning });
+  return nativeTransport({ limitUnsent, duplicate });
 }
 
 export interface NativeCalls extends SocketCalls {

@@ -146,11 +146,22 @@ test("WriteTxnMarkers is for those who may alter the cluster, and for brokers", 
 test("each topic gets its marker, although equal partitions share their image", async () => {
   const { services, partitions } = bench();
   const image = services.image();
-  const twin = { id: testUuid(3), name: "twin", partitions: image.topics.get(testUuid(1))?.partitions ?? [] };
-  const both = { ...image, topics: image.topics.with(twin.id, twin), topicIds: image.topicIds.with(twin.name, twin.id) };
+  const twin = {
+    id: testUuid(3),
+    name: "twin",
+    partitions: image.topics.get(testUuid(1))?.partitions ?? [],
+  };
+  const both = {
+    ...image,
+    topics: image.topics.with(twin.id, twin),
+    topicIds: image.topicIds.with(twin.name, twin.id),
+  };
   await told({ ...services, image: () => both }, [marker(7n, { t: [0], twin: [0] })]);
   const calls = partitions.asked[0]?.calls as { topicId: string }[];
-  assert.equal(calls.map(({ topicId }) => topicId), [testUuid(1), twin.id]);
+  assert.equal(
+    calls.map(({ topicId }) => topicId),
+    [testUuid(1), twin.id],
+  );
 });
 
 test.run();

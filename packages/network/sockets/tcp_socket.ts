@@ -17,23 +17,13 @@ const DIRECT_BYTES_MAX = 64 * 1024;
 /** Returns another descriptor of an open socket; undefined: there is none to be had. */
 export type Duplicate = (fd: number) => number | undefined;
 
-/** Sets options of accepted sockets. */
-export interface SocketTuning {
-  /** Called when this thread has read the first 64 KB of a connection. */
-  readonly limitReceiveBuffer: (fd: number) => unknown;
-}
-
 /** The native calls that sockets use, as far as they are available. */
 export interface SocketCalls {
   /** Returns the descriptor of a listener's pending connection, if it has one. */
   readonly acceptPending?: ((listenerFd: number) => number | undefined) | undefined;
   readonly duplicate?: Duplicate | undefined;
-  readonly tuning?: SocketTuning | undefined;
   readonly tls?: (() => TlsEngines | undefined) | undefined;
 }
-
-/** Early enough that the TCP window is still small: shrinking a buffer below it drops segments. */
-const LIMITED_AFTER_BYTES = 64 * 1024;
 
 /** Enough for the requests with which clients begin. */
 const FIRST_READ_BYTES = 4096;
@@ -124,7 +114,6 @@ export class TcpSocket implements Socket {
   readonly #leases = new Set<Lease>();
   readonly #buffer: Uint8Array | undefined;
   readonly #calls: SocketCalls | undefined;
-  #bytesUntilLimit = LIMITED_AFTER_BYTES;
 
   /** `buffer`: what is received is read into it. Undefined: the stream has memory of its own. */
   constructor(buffer: Uint8Array | undefined, calls?: SocketCalls) {
@@ -209,7 +198,6 @@ export class TcpSocket implements Socket {
       this.#early = Buffer.concat([this.#early ?? NOTHING, bytes]);
       return false;
     }
-    if (this.#bytesUntilLimit > 0) this.#countUntilLimit(bytes.length);
     this.#receiver.received(bytes);
     // Node reads on after a pause in the turn in which it was told to resume.
     return !this.#isPaused;
@@ -230,12 +218,6 @@ export class TcpSocket implements Socket {
       return;
     }
     if (length > 0) this.#read(this.#buffer.subarray(0, length));
-  }
-
-  #countUntilLimit(length: number): void {
-    this.#bytesUntilLimit -= length;
-    if (this.#bytesUntilLimit > 0 || this.#fd < 0) return;
-    this.#calls?.tuning?.limitReceiveBuffer(this.#fd);
   }
 
   /** Negative if the socket has no descriptor. */

@@ -28,7 +28,7 @@ export const NETWORK = table({
   "socket.send.buffer.bytes": int(102_400, { importance: "high", noEffect: true },
     "Socket send buffer, in bytes; the kernel sizes it."),
   "socket.receive.buffer.bytes": int(102_400, { importance: "high", noEffect: true },
-    "Socket receive buffer, in bytes; the kernel sizes it, or it is 1 MB for nearby clients."),
+    "Socket receive buffer, in bytes; the kernel sizes it."),
   "socket.listen.backlog.size": int(50, { min: 1 },
     "Maximum number of connections that wait to be accepted. If unset, the kernel's limit " +
       "applies."),
