@@ -10,7 +10,7 @@ import type { ReactorOptions } from "./reactor_options.ts";
  * A move costs 115 µs, which a few requests make up for, so the window is short. The minimum stay
  * keeps a connection from moving all the time if its client asks now for this, now for that.
  */
-const TERMS: AffinityTerms = { window: 16, stayMsMin: 10_000 };
+const TERMS: AffinityTerms = { window: 16, mixedWindow: 1024, stayMsMin: 10_000 };
 
 /** `connections`: those of all reactors. Undefined: connections stay where they were accepted. */
 export function relocationBy(

@@ -8,6 +8,11 @@
 export interface AffinityTerms {
   /** The number of requests that are looked at together. */
   readonly window: number;
+  /**
+   * The same, once the requests have concerned several threads. Short windows would sooner or later
+   * favor the thread with the largest share by chance, and it would get all connections.
+   */
+  readonly mixedWindow?: number;
   /** How long a connection stays on a thread after a move, in ms, since moving has a cost. */
   readonly stayMsMin: number;
   /** Absent: owners never change. */
@@ -36,6 +41,8 @@ export class Affinity {
   /** Requests for what this thread owns, unless it is the candidate. */
   #staying = 0;
   #count = 0;
+  /** Whether the last window had requests for several threads. */
+  #wasMixed = false;
   #destination: number | undefined;
   /** The version of the owners by which the connection was last placed. */
   #placedVersion: number | undefined;
@@ -73,6 +80,10 @@ export class Affinity {
     if (thread === this.#candidate) this.#agreeing++;
     else if (thread === this.#own) this.#staying++;
     if (++this.#count < this.#terms.window) return;
+    const isMixed = this.#agreeing < this.#count;
+    const isLong = (isMixed || this.#wasMixed) && version === this.#placedVersion;
+    if (isLong && this.#count < (this.#terms.mixedWindow ?? 0)) return;
+    this.#wasMixed = isMixed;
     const spared = this.#agreeing - this.#staying;
     if (version !== this.#placedVersion) this.#place(this.#candidate, this.#agreeing / this.#count);
     else if (spared >= this.#count * SPARED_MIN) this.#choose(this.#candidate, nowMs);

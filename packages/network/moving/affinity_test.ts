@@ -1,5 +1,6 @@
 // When a connection leaves its thread, by what its requests concern.
 
+import { seededRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Affinity } from "./affinity.ts";
@@ -94,6 +95,18 @@ test("A destroyed connection stays after a change of owners", () => {
   affinity.stay(Number.POSITIVE_INFINITY);
   affinity.countAll([1], 1);
   assert.is(affinity.destination, undefined);
+});
+
+test("chance does not draw a connection to the thread with two thirds of its requests", () => {
+  const destinationAt = (percent: number, requests: number) => {
+    const random = seededRandom(1);
+    const affinity = new Affinity(0, { window: 16, mixedWindow: 1024, stayMsMin: 0 });
+    for (let i = 0; i < requests; i++) affinity.count(random.below(100) < percent ? 1 : 0, i);
+    return affinity.destination;
+  };
+  assert.is(destinationAt(67, 200_000), undefined);
+  assert.is(destinationAt(85, 5000), 1);
+  assert.is(destinationAt(100, 16), 1);
 });
 
 test.run();
