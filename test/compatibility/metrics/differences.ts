@@ -134,7 +134,7 @@ export const DIFFERENCES: readonly Difference[] = [
     holds: both,
     reason:
       "Nodes send each other a different number of requests, and any controller can be the " +
-      "active one. A call to a local share coordinator is no request.",
+      "active one. A call to a local share or transaction coordinator is no request.",
   },
   {
     subject: "quorum state",
