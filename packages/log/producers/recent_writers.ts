@@ -6,8 +6,8 @@ import { lastDataOffset, type ProducerState } from "./producer_state.ts";
 
 /** Well above the default of `delivery.timeout.ms`, after which a producer stops retrying. */
 const RETRY_MS_MAX = 300_000;
-/** The times of the appends are unknown when a log opens, so a number of producers is exempt. */
-const KEPT_AT_OPENING = 100;
+/** The times of the appends are unknown at the first check, so a number of producers is exempt. */
+const KEPT_AT_FIRST = 100;
 
 export class RecentWriters {
   #firstOffset = 0;
@@ -28,8 +28,8 @@ export class RecentWriters {
   }
 }
 
-/** As `RecentWriters.firstOffset`, while the times of the appends are unknown. */
-export function firstRecentOffset(states: readonly ProducerState[]): number {
-  if (states.length <= KEPT_AT_OPENING) return 0;
-  return Math.max(0, Float64Array.from(states, lastDataOffset).sort().at(-KEPT_AT_OPENING) ?? 0);
+/** The lowest last offset among the latest producers. */
+function firstRecentOffset(states: readonly ProducerState[]): number {
+  if (states.length <= KEPT_AT_FIRST) return 0;
+  return Math.max(0, Float64Array.from(states, lastDataOffset).sort().at(-KEPT_AT_FIRST) ?? 0);
 }

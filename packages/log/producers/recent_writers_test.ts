@@ -40,15 +40,6 @@ test("a state expires only some time after its last append", async () => {
   assert.equal(await checkAfter(11_000), []);
 });
 
-test("the last hundred producers survive a crash", async () => {
-  const { world, log, write } = await backfill();
-  for (let id = 1; id <= 130; id++) await write(id);
-  const last = idsOf(log).slice(30);
-  world.crash({ losesPower: false });
-  const config = { ...log.config, producerIdleMsMax: IDLE_MS };
-  assert.equal(idsOf(await world.open({ wasClean: false, config })), last);
-});
-
 test("the first check exempts only a hundred, so moves cannot prevent expiry", async () => {
   const { log, write } = await backfill();
   for (let id = 1; id <= 130; id++) await write(id);
