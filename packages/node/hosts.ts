@@ -157,8 +157,8 @@ export class Hosts {
 }
 
 /**
- * If each producer writes to partitions of all reactors, a small request needs up to 1.8 times the
- * CPU time of one reactor (docs/reference/measurements.md), so two would hardly do more than one.
+ * If each producer writes to partitions of all reactors, a small request needs about 1.5 times the
+ * CPU time of one reactor (BENCHMARKS.md), so two would do little more than one.
  */
 const SEVERAL_REACTORS_MIN = 3;
 /** Each pair of reactors has two rings, and each reactor has its own copy of the metadata. */
