@@ -223,9 +223,10 @@ export class FetchReading {
   }
 
   /** The error for an unknown topic id. As in Kafka, it depends on the name that the id had. */
-  #missing({ topic }: SessionPartition): Refused {
+  #missing({ topic, topicId }: SessionPartition): Refused {
     if (topic === "") return { refused: "UNKNOWN_TOPIC_ID" };
-    const isAnother = topicNamed(this.#fetch.services.image(), topic) !== undefined;
+    // The replicas of a deleted topic close before the image loses it.
+    const isAnother = (topicNamed(this.#fetch.services.image(), topic)?.id ?? topicId) !== topicId;
     return { refused: isAnother ? "INCONSISTENT_TOPIC_ID" : "UNKNOWN_TOPIC_OR_PARTITION" };
   }
 }

@@ -30,12 +30,12 @@ const EMPTY = fakePartitions({
   }),
 });
 
-async function errorOf(hooks: Hooks, replicaId: number): Promise<string> {
+async function errorOf(hooks: Hooks, replicaId: number, partitions = EMPTY): Promise<string> {
   const image = clusterImage({ topics: [{ name: "t", id: TOPIC_ID }] });
   const services = {
     image: () => image,
     hooks,
-    partitions: EMPTY,
+    partitions,
     clock: new SimulatedClock(),
     config: configOf({}),
   };
@@ -62,6 +62,11 @@ test("Fetch is for who may read the topic, and for followers of the cluster", as
   const noAction = denying("ClusterAction Cluster kafka-cluster");
   assert.is(await errorOf(noAction, consumer), "NONE");
   assert.is(await errorOf(noAction, follower), "TOPIC_AUTHORIZATION_FAILED");
+});
+
+test("a deleted topic that the image still has is not taken for a recreated one", async () => {
+  const deleted = fakePartitions({ fetch: () => ({ refused: "UNKNOWN_TOPIC_OR_PARTITION" }) });
+  assert.is(await errorOf(allowAll, -1, deleted), "UNKNOWN_TOPIC_OR_PARTITION");
 });
 
 test("Fetch tells a session that its topic has gone, or that another has its name", async () => {
