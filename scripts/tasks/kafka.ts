@@ -182,23 +182,4 @@ export const KAFKA_TASKS: readonly Task[] = [
     smoke: { runs: ["--quick"], seconds: 6 },
     scheduled: ["", "--dedicated"],
   },
-  {
-    name: "groups-beside-kafka",
-    purpose: "Compares rebalance time and heartbeat cost with Kafka's",
-    module: "test/measure/groups/beside_kafka.ts",
-    usage: "[--rounds N] [--groups N] [--seconds N] [--warmup HEARTBEATS] [--reactors N]",
-    needs: ["Kafka"],
-    smoke: { runs: ["--rounds 1 --groups 10 --seconds 1 --warmup 0"], seconds: 40 },
-    scheduled: [""],
-  },
-  {
-    name: "share-beside-kafka",
-    purpose: "Compares the CPU time and redelivery latency of share groups with Kafka's",
-    module: "test/measure/share/beside_kafka.ts",
-    usage:
-      "[--rounds N] [--seconds N] [--warmup SECONDS] [--reactors N] [--consumers N] [--backlog N]",
-    needs: ["Kafka"],
-    smoke: { runs: ["--rounds 1 --seconds 0.5 --warmup 1 --backlog 200000"], seconds: 12 },
-    scheduled: [""],
-  },
 ];

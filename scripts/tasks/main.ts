@@ -4,12 +4,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { become } from "../../packages/cli/launcher/runtime.mjs";
 import { root } from "../checks/sources.ts";
-import { SUBJECTS, TASKS, taskNamed } from "./table.ts";
+import { selectTask, SUBJECTS } from "./table.ts";
 import type { Task } from "./task.ts";
 
 function printList(): void {
   console.log("Usage: node scripts/run.ts TASK [--help | ARGUMENT …]");
-  const width = Math.max(...TASKS.map(({ name }) => name.length));
+  const listed = Object.values(SUBJECTS).flat();
+  const width = Math.max(...listed.map(({ name }) => name.length));
   for (const [subject, tasks] of Object.entries(SUBJECTS)) {
     console.log(`\n${subject}`);
     for (const { name, purpose } of tasks) console.log(`  ${name.padEnd(width)}  ${purpose}`);
@@ -32,4 +33,4 @@ function start(task: Task, args: readonly string[]): void {
 
 const [name = "--help", ...args] = process.argv.slice(2);
 if (name === "--help") printList();
-else start(taskNamed(name), args);
+else start(...selectTask(name, args));

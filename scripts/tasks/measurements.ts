@@ -1,18 +1,30 @@
-// Benchmarks and measurements. BENCHMARKS.md and docs/reference/measurements.md have the results.
+// The task `bench` and its cases. BENCHMARKS.md and the pages that it links to have the results.
 
 import type { Task } from "./task.ts";
 
-export const MEASUREMENT_TASKS: readonly Task[] = [
+export const BENCH: Task = {
+  name: "bench",
+  purpose: "Runs a benchmark, or writes BENCHMARKS.md (`npm run bench -- --help` lists the cases)",
+  module: "test/measure/main.ts",
+  usage: "[CASE] [ARGUMENT …]",
+  smoke: { coveredBy: "scripts/tasks/table_test.ts" },
+};
+
+export function caseName({ name }: Task): string {
+  return name.slice(BENCH.name.length + 1);
+}
+
+export const BENCH_CASES: readonly Task[] = [
   {
-    name: "bench",
-    purpose: "Benchmarks produce, fetch and transactions (`npm run bench`)",
+    name: "bench requests",
+    purpose: "Benchmarks produce, fetch and transactions",
     module: "test/measure/bench/main.ts",
     usage: "[OPTION …]",
     smoke: { runs: ["--quick --rounds 1 --reactors 1 --only ^(produce|fetch).1.KB$"], seconds: 15 },
   },
   {
-    name: "bench-workloads",
-    purpose: "Compares whole workloads with Kafka (`npm run bench -- --workloads`)",
+    name: "bench workloads",
+    purpose: "Compares whole workloads with Kafka",
     module: "test/measure/bench/workloads/main.ts",
     usage: "[OPTION …]",
     needs: ["Kafka", "Go", "Linux"],
@@ -24,8 +36,8 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     },
   },
   {
-    name: "bench-clients",
-    purpose: "Compares Node.js client libraries (`npm run bench -- --clients`)",
+    name: "bench clients",
+    purpose: "Compares Node.js client libraries",
     module: "test/measure/bench/clients/main.ts",
     usage: "[OPTION …]",
     smoke: {
@@ -34,13 +46,13 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     },
   },
   {
-    name: "bench-serdes",
-    purpose: "Compares the Avro serde with avsc (`npm run bench -- --serdes`)",
+    name: "bench serdes",
+    purpose: "Compares the Avro serde with avsc",
     module: "test/measure/bench/serdes/main.ts",
     smoke: { runs: [""], seconds: 2 },
   },
   {
-    name: "bench-streams",
+    name: "bench streams",
     purpose: "Compares the CPU time and memory of @odradek/streams with Kafka Streams",
     module: "test/streams/bench/main.ts",
     usage: "[--records N] [--keys N] [--only memory,disk,growth,backlog,lookup]",
@@ -48,14 +60,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--only growth --records 100000"], seconds: 10 },
   },
   {
-    name: "streams-state-cost",
+    name: "bench streams-state-cost",
     purpose: "Measures writes to large lists and maps of @odradek/streams, and SQLite's size",
     module: "test/streams/state_cost.ts",
     smoke: { coveredBy: "packages/streams/state_test.ts" },
     scheduled: [""],
   },
   {
-    name: "idle-cost",
+    name: "bench idle-cost",
     purpose: "Measures the memory of idle partitions, connections and groups",
     module: "test/measure/idle_cost.ts",
     usage:
@@ -64,7 +76,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--only connections,groups --connections 20 --groups 20"], seconds: 15 },
   },
   {
-    name: "stored-memory",
+    name: "bench stored-memory",
     purpose: "Checks that memory does not grow with the bytes in active segments",
     module: "test/measure/memory/stored_memory.ts",
     usage: "[--from-gb N] [--to-gb N] [--batch-bytes N] [--growth-mb-max N] [--reactors N]",
@@ -73,7 +85,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--from-gb 0.005 --to-gb 0.01"], seconds: 10 },
   },
   {
-    name: "oversized-input",
+    name: "bench oversized-input",
     purpose: "Checks that commands reject oversized input within 2 s and 200 MB",
     module: "test/measure/memory/oversized_input.ts",
     usage: "[--only TEXT]",
@@ -81,14 +93,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--only JSON"], seconds: 10 },
   },
   {
-    name: "installed-start",
+    name: "bench installed-start",
     purpose: "Compares startup time from the package and from the clone",
     module: "test/measure/installed_start.ts",
     usage: "[--rounds N] [--no-build]",
     smoke: { runs: ["--no-build --rounds 1"], seconds: 10 },
   },
   {
-    name: "bench-throwaway",
+    name: "bench throwaway",
     purpose: "Compares the time until `odradek throwaway` and Kafka acknowledge a first record",
     module: "test/throwaway/bench.ts",
     usage: "[--rounds N] [--no-build] [--without-peers]",
@@ -96,14 +108,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--no-build --rounds 1 --without-peers"], seconds: 5 },
   },
   {
-    name: "restart-time",
+    name: "bench restart-time",
     purpose: "Measures startup time with many partitions",
     module: "test/measure/restart_time.ts",
     usage: "[--partitions N] [--gigabytes N] [--kilobytes N] [--reactors N]",
     smoke: { runs: ["--partitions 20 --gigabytes 0.1 --kilobytes 10"], seconds: 5 },
   },
   {
-    name: "many-partitions",
+    name: "bench many-partitions",
     purpose: "Measures the creation of thousands of partitions on six nodes",
     module: "test/measure/many_partitions.ts",
     usage:
@@ -112,7 +124,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--topics 5 --partitions 4 --records-s 20 --quiet-s 1"], seconds: 25 },
   },
   {
-    name: "scale",
+    name: "bench scale",
     purpose: "Measures a large cluster of three controllers, fake brokers and one real broker",
     module: "test/measure/scale/main.ts",
     usage:
@@ -130,14 +142,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     },
   },
   {
-    name: "kill-brokers",
+    name: "bench kill-brokers",
     purpose: "Measures failover after a broker is killed or paused",
     module: "test/measure/failover/brokers.ts",
     usage: "[--rounds N] [--seed N]",
     smoke: { runs: ["--rounds 1"], seconds: 25 },
   },
   {
-    name: "many-replicas",
+    name: "bench many-replicas",
     purpose: "Measures failover and a rolling restart under load, with 5,000 replicas per broker",
     module: "test/measure/failover/many_replicas.ts",
     usage: "[--partitions N] [--records-s N] [--folder DIR] [--of kafka]",
@@ -150,14 +162,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--partitions 12 --records-s 50"], seconds: 30 },
   },
   {
-    name: "kill-controllers",
+    name: "bench kill-controllers",
     purpose: "Measures failover after the active controller is killed or paused",
     module: "test/measure/failover/controllers.ts",
     usage: "[--rounds N] [--seed N]",
     smoke: { runs: ["--rounds 1"], seconds: 35 },
   },
   {
-    name: "near-replica",
+    name: "bench near-replica",
     purpose: "Measures how long consumers stall when the follower they read is killed",
     module: "test/measure/rolling/near.ts",
     usage: "[--clients ours,java,kcat] [--before-s N] [--after-s N]",
@@ -165,7 +177,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--clients ours --before-s 2 --after-s 2"], seconds: 15 },
   },
   {
-    name: "rolling-clients",
+    name: "bench rolling-clients",
     purpose: "Measures the effect of a rolling restart on clients",
     module: "test/measure/rolling/main.ts",
     usage:
@@ -176,14 +188,14 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     scheduled: [""],
   },
   {
-    name: "catch-up",
+    name: "bench catch-up",
     purpose: "Measures how fast a follower catches up",
     module: "test/measure/catch_up.ts",
     usage: "[--mb N] [--records-s N] [--quiet-s N] [--throttle-mb N] [--reactors N]",
     smoke: { runs: ["--mb 8 --records-s 50 --quiet-s 1"], seconds: 10 },
   },
   {
-    name: "decommission",
+    name: "bench decommission",
     purpose: "Measures produce latency while one of four nodes is decommissioned",
     module: "test/measure/decommission.ts",
     usage:
@@ -195,7 +207,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     },
   },
   {
-    name: "hostile",
+    name: "bench hostile",
     purpose: "Measures a normal client beside misbehaving ones",
     module: "test/measure/hostile/main.ts",
     usage:
@@ -204,7 +216,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--quick --only frames,readers"], seconds: 10 },
   },
   {
-    name: "slow-syncs",
+    name: "bench slow-syncs",
     purpose: "Measures an unrelated client while 16 fsyncs take 2 s each",
     module: "test/measure/slow_syncs.ts",
     usage: "[--seconds N]",
@@ -212,7 +224,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--seconds 1"], seconds: 10 },
   },
   {
-    name: "quota-rates",
+    name: "bench quota-rates",
     purpose: "Compares the throughput that two brokers allow under the same quotas",
     module: "test/measure/quota_rates.ts",
     usage: "[--ours HOST:PORT] [--theirs HOST:PORT | --of ours|kafka] [--seconds N]",
@@ -221,57 +233,76 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     needs: ["Kafka"],
   },
   {
-    name: "group-heartbeats",
+    name: "bench group-heartbeats",
     purpose: "Measures a node with many groups that only send heartbeats and commit",
     module: "test/measure/group_heartbeats.ts",
     usage: "[--groups N] [--members N] [--seconds N] [--reactors N,…] [--no-commits]",
     smoke: { runs: ["--groups 5 --members 2 --seconds 4"], seconds: 20 },
   },
   {
-    name: "group-loading",
+    name: "bench group-loading",
     purpose: "Measures how fast a coordinator loads its groups",
     module: "test/measure/group_loading.ts",
     usage: "[--commits N] [--kept N] [--rounds N]",
     smoke: { runs: ["--commits 5000 --kept 1000 --rounds 1"], seconds: 3 },
   },
   {
-    name: "group-decisions",
+    name: "bench group-decisions",
     purpose: "Measures how long the rebalance of a large group occupies a reactor",
     module: "test/measure/groups/decisions.ts",
     usage: "[--rounds N] [--only PATTERN] [--scale N]",
     smoke: { runs: ["--rounds 1 --scale 0.01 --only ,.10.members"], seconds: 3 },
   },
   {
-    name: "registry-scale",
+    name: "bench groups-beside-kafka",
+    purpose: "Compares rebalance time and heartbeat cost with Kafka's",
+    module: "test/measure/groups/beside_kafka.ts",
+    usage: "[--rounds N] [--groups N] [--seconds N] [--warmup HEARTBEATS] [--reactors N]",
+    needs: ["Kafka"],
+    smoke: { runs: ["--rounds 1 --groups 10 --seconds 1 --warmup 0"], seconds: 40 },
+    scheduled: [""],
+  },
+  {
+    name: "bench share-beside-kafka",
+    purpose: "Compares the CPU time and redelivery latency of share groups with Kafka's",
+    module: "test/measure/share/beside_kafka.ts",
+    usage:
+      "[--rounds N] [--seconds N] [--warmup SECONDS] [--reactors N] [--consumers N] [--backlog N]",
+    needs: ["Kafka"],
+    smoke: { runs: ["--rounds 1 --seconds 0.5 --warmup 1 --backlog 200000"], seconds: 12 },
+    scheduled: [""],
+  },
+  {
+    name: "bench registry-scale",
     purpose: "Measures how fast the schema registry loads, finds and registers schemas",
     module: "test/measure/registry/scale.ts",
     usage: "[--schemas N] [--lookups N]",
     smoke: { runs: ["--schemas 100 --lookups 100"], seconds: 5 },
   },
   {
-    name: "registry-start-cost",
+    name: "bench registry-start-cost",
     purpose: "Compares startup time and memory with the schema registry off and on",
     module: "test/measure/registry/start_cost.ts",
     usage: "[--baseline CHECKOUT] [--rounds N]",
     smoke: { runs: ["--rounds 1"], seconds: 8 },
   },
   {
-    name: "scrapes",
+    name: "bench scrapes",
     purpose: "Measures the cost of one metrics scrape per second",
     module: "test/measure/scrapes.ts",
     usage: "[--partitions N] [--megabytes N] [--rounds N]",
     smoke: { runs: ["--partitions 200 --megabytes 2 --rounds 2"], seconds: 10 },
   },
   {
-    name: "measure-console",
-    purpose: "Measures the web console against its targets",
+    name: "bench console",
+    purpose: "Measures the web console's page loads, size and cost",
     module: "test/measure/console/main.ts",
     usage: "[--only lists,size,tail,start,tabs] [--scale F]",
     needs: ["Chromium"],
     smoke: { runs: ["--only size"], seconds: 10 },
   },
   {
-    name: "console-sessions",
+    name: "bench console-sessions",
     purpose: "Signs 1,000 users in to one console, and measures its memory",
     module: "test/measure/console/sessions.ts",
     usage: "[--sessions N] [--groups N]",
@@ -279,7 +310,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--sessions 70"], seconds: 15 },
   },
   {
-    name: "bench-group-acls",
+    name: "bench group-acls",
     purpose: "Compares the CPU time of `stream` with 200 groups and 100,000 ACLs to one user ACL",
     module: "test/measure/bench/workloads/group_acls.ts",
     usage: "[--groups N] [--acls N] [--rounds N] [--seconds S] [--scale F]",
@@ -287,7 +318,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--acls 1000 --rounds 1 --seconds 1 --scale 0.02"], seconds: 25 },
   },
   {
-    name: "bench-mirror",
+    name: "bench mirror",
     purpose: "Measures a mirror beside MirrorMaker 2: CPU time, catch-up, distance and memory",
     module: "test/mirroring/bench/main.ts",
     usage: "[--mb N] [--rounds N] [--without-peers]",
@@ -296,7 +327,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--mb 8 --rounds 1 --without-peers"], seconds: 12 },
   },
   {
-    name: "bench-mirror-source",
+    name: "bench mirror-source",
     purpose: "Measures what a link costs its source: CPU time beside MirrorMaker 2, and traffic",
     module: "test/mirroring/bench/source_cost.ts",
     usage: "[--only idle|traffic] [--partitions N] [--groups N] [--seconds N] [--without-peers]",
@@ -305,7 +336,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--partitions 10 --groups 2 --seconds 1 --without-peers"], seconds: 20 },
   },
   {
-    name: "bench-backup",
+    name: "bench backup",
     purpose: "Measures backup and restore beside rclone: speed, memory, increments and latency",
     module: "test/backup/bench.ts",
     usage: "[--mb N] [--rounds N] [--phase-ms N]",
@@ -314,7 +345,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--mb 32 --rounds 1 --phase-ms 200"], seconds: 15 },
   },
   {
-    name: "bench-backup-points",
+    name: "bench backup-points",
     purpose: "Measures requests, verification and restore after many small incremental backups",
     module: "test/backup/points_bench.ts",
     usage: "[--partitions N] [--points N] [--changed-percent N] [--delay-ms N]",
@@ -325,7 +356,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     smoke: { runs: ["--partitions 8 --points 5 --delay-ms 1"], seconds: 20 },
   },
   {
-    name: "bench-tiered",
+    name: "bench tiered",
     purpose: "Measures tiered storage: remote reads beside Kafka, latency, rebuilds and memory",
     module: "test/tiered/bench/main.ts",
     usage:

@@ -1,11 +1,11 @@
-// All tasks, by subject.
+// All tasks by subject, and the task that a command line selects.
 
 import { COMPATIBILITY_TASKS } from "./compatibility.ts";
 import { DEPLOYMENT_TASKS } from "./deployment.ts";
 import { FAULT_TASKS } from "./faults.ts";
 import { KAFKA_TASKS } from "./kafka.ts";
 import { LIBRARY_TASKS } from "./libraries.ts";
-import { MEASUREMENT_TASKS } from "./measurements.ts";
+import { BENCH, BENCH_CASES, caseName } from "./measurements.ts";
 import { PLATFORM_TASKS } from "./platforms.ts";
 import { PROJECT_TASKS } from "./project.ts";
 import { RELEASE_TASKS } from "./release.ts";
@@ -17,18 +17,48 @@ export const SUBJECTS: Readonly<Record<string, readonly Task[]>> = {
   "Kafka compatibility": COMPATIBILITY_TASKS,
   "Migration and Kafka's clients": KAFKA_TASKS,
   "Packages and libraries": LIBRARY_TASKS,
-  "Benchmarks and measurements": MEASUREMENT_TASKS,
+  "Benchmarks and measurements": [BENCH],
   Platforms: PLATFORM_TASKS,
   "Docker and Kubernetes": DEPLOYMENT_TASKS,
   "Release files": RELEASE_TASKS,
 };
 
-export const TASKS: readonly Task[] = Object.values(SUBJECTS).flat();
+/** The listed tasks, and a task "bench CASE" for each case. */
+export const TASKS: readonly Task[] = [...Object.values(SUBJECTS).flat(), ...BENCH_CASES];
 
-/** Exits with 2 if there is no such task. */
+/** A case also has the names CASE, bench-CASE and measure-CASE. Exits with 2 if none matches. */
 export function taskNamed(name: string): Task {
-  const task = TASKS.find((one) => one.name === name);
+  const task =
+    TASKS.find((one) => one.name === name) ?? caseNamed(name.replace(/^(bench|measure)-/, ""));
   if (task !== undefined) return task;
   console.error(`Unknown task "${name}": \`node scripts/run.ts\` lists the tasks`);
   process.exit(2);
+}
+
+function caseNamed(name: string): Task | undefined {
+  return BENCH_CASES.find((task) => caseName(task) === name);
+}
+
+/** Returns the task of a command line, and the arguments of its module. */
+export function selectTask(
+  name: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = process.env,
+): [Task, readonly string[]] {
+  if (name !== BENCH.name) return [taskNamed(name), args];
+  const [first, ...rest] = args;
+  if (first === undefined) {
+    const hasKafka = env["KAFKA_HOME"] || env["KAFKA_VERSION"];
+    return [taskNamed(hasKafka ? "bench workloads" : "bench requests"), []];
+  }
+  if (!first.startsWith("-")) {
+    const named = caseNamed(first);
+    return named === undefined ? [BENCH, args] : [named, rest];
+  }
+  // --CASE selects a case too. The earlier row wins, so `--workloads --scale 2` runs workloads.
+  for (const task of BENCH_CASES) {
+    const index = args.indexOf(`--${caseName(task)}`);
+    if (index >= 0) return [task, args.toSpliced(index, 1)];
+  }
+  return [first === "--help" ? BENCH : taskNamed("bench requests"), args];
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root } from "../checks/sources.ts";
-import { TASKS, taskNamed } from "./table.ts";
+import { selectTask, TASKS, taskNamed } from "./table.ts";
 
 const test = suite("tasks");
 
@@ -17,10 +17,37 @@ function script(file: string, ...args: string[]) {
 test("every task has a unique name and an existing module, and is listed", () => {
   assert.is(new Set(TASKS.map(({ name }) => name)).size, TASKS.length);
   const list = script("run.ts").stdout.replaceAll(/ +/g, " ");
+  const cases = script("bench.ts", "--help").stdout.replaceAll(/ +/g, " ");
   for (const { name, module, purpose } of TASKS) {
     assert.ok(existsSync(join(root, module)), module);
-    assert.match(list, `\n ${name} ${purpose}\n`);
+    const [, caseName] = name.split(" ");
+    assert.match(caseName ? cases : list, `\n ${caseName ?? name} ${purpose}\n`);
+    if (caseName) assert.not.match(list, purpose);
   }
+});
+
+test("a case of bench is selected by its name, its flag or its name as a task", () => {
+  const selected = (line: string, env = {}): string => {
+    const [name = "", ...words] = line.split(" ");
+    const [task, args] = selectTask(name, words, env);
+    return [task.name, ...args].join("|");
+  };
+  for (const [line, expected] of Object.entries({
+    "bench": "bench requests",
+    "bench --quick": "bench requests|--quick",
+    "bench near-replica --clients ours": "bench near-replica|--clients|ours",
+    "bench --scale 2 --workloads": "bench workloads|--scale|2",
+    "bench --clients --help": "bench clients|--help",
+    "bench --serdes": "bench serdes",
+    "bench-clients": "bench clients",
+    "measure-console": "bench console",
+    "kill-brokers --rounds 1": "bench kill-brokers|--rounds|1",
+    "clients kcat": "clients|kcat",
+  })) {
+    assert.is(selected(line), expected, line);
+  }
+  assert.is(selected("bench", { KAFKA_HOME: "kafka" }), "bench workloads");
+  assert.is(selected("bench --quick", { KAFKA_HOME: "kafka" }), "bench requests|--quick");
 });
 
 test("every task without Docker or Kubernetes has a smoke run", () => {
@@ -51,13 +78,19 @@ test("every simulation has fixed seeds in CI, and scheduled new seeds and plante
 
 test("--help comes from the table unless the module has its own", () => {
   assert.match(script("run.ts", "clients", "--help").stdout, /clients \[--only .*\[CLIENT …\]/);
-  assert.match(script("bench.ts", "--help").stdout, "--quick");
+  assert.match(script("bench.ts", "requests", "--help").stdout, "--quick");
 });
 
 test("an unknown task is an error", () => {
   const { status, stderr } = script("run.ts", "sook");
   assert.is(status, 2);
   assert.match(stderr, 'Unknown task "sook"');
+});
+
+test("an unknown case is an error", () => {
+  const { status, stderr } = script("bench.ts", "tierd");
+  assert.is(status, 2);
+  assert.match(stderr, 'Unknown case "tierd"');
 });
 
 test("scripts/ has at most 25 entries", () => {

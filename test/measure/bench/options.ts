@@ -1,8 +1,8 @@
-// The flags of npm run bench.
+// The flags of npm run bench -- requests.
 
 import { parseArgs } from "node:util";
 
-export const USAGE = `npm run bench -- [flag …]
+export const USAGE = `npm run bench -- requests [flag …]
 
   --reactors LIST        nodes of ours that are started, by their reactors (1,3); may be empty
   --nodes 1|3            nodes of each cluster (1); with 3 each partition has a replica on all of
@@ -16,11 +16,7 @@ export const USAGE = `npm run bench -- [flag …]
   --quick                a fifth of the requests
   --only PATTERN         rows whose name fits this regular expression
   --json FILE            writes the results there
-  --against FILE         compares with results that were written earlier
-  --clients              measures client libraries instead: see --clients --help
-  --workloads            runs whole workloads instead, beside the Kafka in KAFKA_HOME: see
-                         --workloads --help. This is the default if KAFKA_HOME is set and no flag
-                         is given`;
+  --against FILE         compares with results that were written earlier`;
 
 export interface Options {
   readonly reactors: readonly number[];

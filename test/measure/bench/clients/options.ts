@@ -1,9 +1,9 @@
-// The flags of npm run bench -- --clients.
+// The flags of npm run bench -- clients.
 
 import { parseArgs } from "node:util";
 import type { ClientChoice } from "./clients.ts";
 
-export const USAGE = `npm run bench -- --clients [flag …]
+export const USAGE = `npm run bench -- clients [flag …]
 
 Measures client libraries of Node.js beside each other, each in a process of its own.
 
@@ -36,7 +36,6 @@ export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      clients: { type: "boolean" },
       client: { type: "string", default: "" },
       natives: { type: "string" },
       tuned: { type: "boolean", default: false },

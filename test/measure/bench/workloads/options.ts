@@ -1,11 +1,11 @@
-// The flags of npm run bench -- --workloads.
+// The flags of npm run bench -- workloads.
 
 import { parseArgs } from "node:util";
 import { count, counts } from "../options.ts";
 import type { Context, Scenario } from "./scenario.ts";
 import { SCENARIOS } from "./scenarios.ts";
 
-export const USAGE = `npm run bench -- --workloads [flag …]
+export const USAGE = `npm run bench -- workloads [flag …]
 
 Runs workloads against Odradek and Kafka in turn, and prints Markdown tables. Needs Linux and Go.
 KAFKA_HOME selects a distribution, or KAFKA_VERSION a release to download.
@@ -56,7 +56,6 @@ export interface WorkloadBenchOptions {
 }
 
 const FLAGS = {
-  workloads: { type: "boolean" },
   only: { type: "string", default: "" },
   secure: { type: "boolean", default: false },
   veth: { type: "boolean", default: false },

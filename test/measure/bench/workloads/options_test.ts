@@ -1,4 +1,4 @@
-// The flags of npm run bench -- --workloads.
+// The flags of npm run bench -- workloads.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -7,7 +7,7 @@ import { readWorkloadOptions } from "./options.ts";
 const test = suite("bench workload options");
 
 test("--spread-only selects among the workloads, and flood runs last", () => {
-  const args = "--workloads --only flood|trans|flushed --spread 2 --spread-only trans".split(" ");
+  const args = "--only flood|trans|flushed --spread 2 --spread-only trans".split(" ");
   const { plans, reactors, spread } = readWorkloadOptions(args);
   const rows = plans.map(({ workload, isSpread }) => `${workload} ${isSpread}`);
   assert.equal(rows, ["transactions true", "flushed false", "flood false"]);
