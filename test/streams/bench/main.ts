@@ -1,5 +1,5 @@
 // Measures the CPU time and memory of @odradek/streams and Kafka Streams on the same input.
-// test/streams/README.md describes the method.
+// docs/reference/feature_measurements.md describes the method.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
