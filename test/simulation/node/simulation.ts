@@ -150,7 +150,7 @@ class NodeSimulation {
     const surroundings = this.#surroundings;
     this.#machine.powerOn();
     const clients = [
-      new AdminWorkload("admin", surroundings),
+      new AdminWorkload("admin", surroundings, this.#machine),
       ...names("producer", PRODUCERS).map((name) => new ProducerWorkload(name, surroundings)),
       ...names("consumer", CONSUMERS).map((name) => new ConsumerWorkload(name, surroundings)),
     ];

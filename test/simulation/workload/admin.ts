@@ -20,14 +20,22 @@ const TOPICS_MIN = 2;
 /** Between a deletion and a new topic of that name: what is under way has arrived by then. */
 const NAME_REST_MS = 3000;
 
+/** The cluster's only node. */
+interface Node {
+  readonly shutdowns: number;
+  readonly isShuttingDown: boolean;
+}
+
 export class AdminWorkload {
   readonly #name: string;
   readonly #surroundings: Surroundings;
   readonly #random: Random;
   readonly #cluster: Cluster;
   readonly #admin: Admin;
+  readonly #node: Node;
 
-  constructor(name: string, surroundings: Surroundings) {
+  constructor(name: string, surroundings: Surroundings, node: Node) {
+    this.#node = node;
     this.#name = name;
     this.#surroundings = surroundings;
     this.#random = surroundings.world.chance();
@@ -72,8 +80,13 @@ export class AdminWorkload {
     if (plan === undefined) return;
     this.#note("creates", planText(plan));
     for (;;) {
+      const { shutdowns, isShuttingDown } = this.#node;
       const outcome = await this.#ask(() => this.#admin.createTopics([plan]), plan);
-      if (outcome === undefined) {
+      // As in Kafka, a broker in controlled shutdown gets no new replicas.
+      const hadNoBroker = outcome instanceof BrokerRefused &&
+        outcome.error === "INVALID_REPLICATION_FACTOR" &&
+        (isShuttingDown || this.#node.shutdowns > shutdowns);
+      if (outcome === undefined || hadNoBroker) {
         if (await rest(this.#surroundings, 500)) continue;
         return;
       }

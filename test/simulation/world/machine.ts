@@ -63,6 +63,8 @@ export class Machine<P extends Program> {
   #recoveredMs = 0;
   /** Processes so far. */
   starts = 0;
+  /** Clean shutdowns that have begun so far. */
+  shutdowns = 0;
   /** Kills and losses of power so far. */
   crashes = 0;
   powerLosses = 0;
@@ -88,6 +90,10 @@ export class Machine<P extends Program> {
   /** The program, until its process ends. */
   get running(): P | undefined {
     return this.#program;
+  }
+
+  get isShuttingDown(): boolean {
+    return this.#isStopping && this.hasProcess;
   }
 
   get hasProcess(): boolean {
@@ -168,6 +174,7 @@ export class Machine<P extends Program> {
     const program = this.program;
     if (process === undefined || program === undefined) return false;
     this.#isStopping = true;
+    this.shutdowns++;
     this.#world.transcript.note(this.name, "stops");
     this.#expectSoon(process, "stop", () => false);
     program.stop().then(() => {
