@@ -15,15 +15,16 @@ const NAMELESS_MS_MAX = 5000;
  * Resolves when this process has the lock; with false if what it is for was done meanwhile.
  * @param {string} path
  * @param {() => boolean} isDone
+ * @param {string} activity What the holder does, for the message of a process that waits.
  */
-export async function lock(path, isDone) {
+export async function lock(path, isDone, activity = "installing here") {
   for (let isTold = false; !tryLock(path);) {
     const { text, name, isAlive } = holderOf(path);
     if (!isAlive) {
       takeAway(path, text);
       continue;
     }
-    if (!isTold) console.error(`Waiting for ${name}, which is installing here …`);
+    if (!isTold) console.error(`Waiting for ${name}, which is ${activity} …`);
     isTold = true;
     await delay(LOOK_MS);
     if (isDone()) return false;

@@ -10,6 +10,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     usage: "[single] [cluster] [combined] [secured]",
     details: "Needs Chromium, and the ports 9090, 9092 to 9094 and 9480 to 9482.",
     needs: ["Docker"],
+    release: [""],
   },
   {
     name: "compose-check",
@@ -17,6 +18,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     module: "test/compose/main.ts",
     usage: "[cluster] [small] [apache] [registry] [tiered] [mirror]",
     needs: ["Docker"],
+    release: [""],
   },
   {
     name: "image-swap",
@@ -25,12 +27,14 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     usage: "[volumes] [empty] [commands] [security] [java] [node] [python] [go]",
     details: "First run `docker build -t odradek .`.",
     needs: ["Docker", "Kafka", "Python", "Go"],
+    release: [""],
   },
   {
     name: "compose-queries",
     purpose: "Checks every panel and alert on the Compose cluster, with a broker killed",
     module: "test/compose/queries.ts",
     needs: ["Docker"],
+    release: [""],
   },
   {
     name: "compose-secured",
@@ -60,6 +64,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     module: "test/kubernetes/chart/main.ts",
     usage: "[--cluster DIR] [CHAPTER …]",
     needs: ["Kubernetes"],
+    release: [""],
   },
   {
     name: "kubernetes-rolls",
@@ -67,6 +72,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     module: "test/kubernetes/rolls/main.ts",
     usage: "[--cluster DIR] [--namespace NAME] [--image NAME]",
     needs: ["Kubernetes"],
+    release: [""],
   },
   {
     name: "kubernetes-image",
@@ -82,6 +88,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     usage: "--operator DIR [--java DIR] [--cluster DIR] [--namespace NAME] [PART …]",
     details: "Parts: page, tls, open, examples, or the name of an example. Needs Java 21.",
     needs: ["Kubernetes"],
+    release: ["--operator {STRIMZI_OPERATOR} --java {STRIMZI_JAVA}"],
   },
   {
     name: "strimzi-migration",
@@ -92,5 +99,8 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
       "[CASE …]",
     details: "Cases: roll, rejected. test/README.md describes both directories.",
     needs: ["Kubernetes"],
+    release: [
+      "--operator {STRIMZI_OPERATOR} --java {STRIMZI_JAVA} --kafka-image {STRIMZI_KAFKA_IMAGE}",
+    ],
   },
 ];

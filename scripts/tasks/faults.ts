@@ -2,6 +2,9 @@
 
 import type { Task } from "./task.ts";
 
+/** The commit of 0.4.0, from which the upgrade jobs start. */
+const PREVIOUS_RELEASE = "579d9949";
+
 interface SeedCounts {
   /** New seeds per scheduled job. */
   readonly scheduled: number;
@@ -81,11 +84,14 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/soak/main.ts",
     usage:
       "[--minutes N | --seconds N] [--mb-per-second N] [--fault-seconds N] " +
-      "[--reactors N] [--seed N] [--tls]",
-    details: "The default run takes 60 minutes and needs 15 GB in the temporary directory.",
+      "[--reactors N] [--seed N] [--tls] [--all-features]",
+    details:
+      "The default run takes 60 minutes and needs 15 GB in the temporary directory. " +
+      "--all-features adds TLS, ACLs, tiering, backups and a mirror, and needs MinIO.",
     needs: ["Linux"],
     smoke: { runs: ["--seconds 42 --mb-per-second 1 --fault-seconds 4 --reactors 1"], seconds: 50 },
     scheduled: ["--mb-per-second 5 --seed {seed}", "--tls --mb-per-second 5 --seed {seed}"],
+    release: ["--all-features --minutes 120 --seed {seed}"],
   },
   {
     name: "chaos",
@@ -123,6 +129,7 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[--megabytes N] [--kill]",
     needs: ["namespaces"],
     smoke: { runs: [""], seconds: 60 },
+    release: ["--kill"],
   },
   {
     name: "kill-loop",
@@ -178,6 +185,7 @@ export const FAULT_TASKS: readonly Task[] = [
     needs: ["MinIO"],
     smoke: { runs: ["--rounds 1 --mb 8 --meanwhile-mb 2"], seconds: 90 },
     scheduled: ["--mb 200"],
+    release: [""],
   },
   {
     name: "mirror-migration",
@@ -204,6 +212,7 @@ export const FAULT_TASKS: readonly Task[] = [
     needs: ["MinIO", "Kafka", "kcat", "Go"],
     smoke: { runs: ["--only released"], seconds: 25 },
     scheduled: ["", "--only disaster --behaviours all --mb 64"],
+    release: ["--store seaweedfs"],
   },
   {
     name: "report",
@@ -224,9 +233,10 @@ export const FAULT_TASKS: readonly Task[] = [
     name: "streams-upgrade",
     purpose: "Rolls a streams application from another checkout's library to this one, and back",
     module: "test/streams/upgrade.ts",
-    usage: "[--from CHECKOUT]",
+    usage: "[--from CHECKOUT|COMMIT]",
     smoke: { coveredBy: "test/released/streams_test.ts" },
     scheduled: [""],
+    release: [`--from ${PREVIOUS_RELEASE}`],
   },
   {
     name: "streams-oracle",

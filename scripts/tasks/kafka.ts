@@ -24,12 +24,13 @@ export const KAFKA_TASKS: readonly Task[] = [
     module: "test/kafka_suite/main.ts",
     usage:
       "[--dir DIR [--resume | --retry]] [--jobs N] [--shard I/N] [--quick] [--reactors N] " +
-      "[--reuse-processes] [--of kafka] [--planted] [AREA | CLASS[#METHOD] …]",
+      "[--reuse-processes] [--of kafka] [--planted] [--inventory] [--publish DIR …] " +
+      "[AREA | CLASS[#METHOD] …]",
     details: "All tests take hours. test/kafka_suite/README.md explains the flags.",
     needs: ["Kafka", "namespaces"],
     smoke: { coveredBy: "test/kafka_suite/suite_test.ts" },
     scheduled: [
-      ...[1, 2, 3, 4, 5, 6].map((shard) => `--shard ${shard}/6`),
+      ...[1, 2, 3, 4, 5, 6].map((shard) => `--shard ${shard}/6 --dir {dir} --retry`),
       "--of kafka",
       "--planted",
     ],
@@ -58,20 +59,21 @@ export const KAFKA_TASKS: readonly Task[] = [
     purpose: "Migrates three Kafka nodes to Odradek and back under load",
     module: "test/migration/main.ts",
     usage:
-      "[--from CHECKOUT] [--voters static|dynamic] [--signal TERM|KILL] [--kill-minutes N] " +
-      "[--one-node] [--seed N] [--reactors N] [--set KEY=VALUE …]",
+      "[--from CHECKOUT|COMMIT] [--voters static|dynamic] [--signal TERM|KILL] " +
+      "[--kill-minutes N] [--one-node] [--seed N] [--reactors N] [--set KEY=VALUE …]",
     details:
       "--from starts with an older checkout of Odradek instead of Kafka. --kill-minutes adds " +
       "random kills while the cluster is mixed. --one-node stops after the first node.",
     needs: ["Kafka"],
     smoke: { runs: ["--one-node"], seconds: 70, isLoadTest: true },
     scheduled: ["--kill-minutes 10 --seed {seed}", "--voters static --signal KILL"],
+    release: ["3.9.1", "4.0.0", "4.1.1"].map((version) => `KAFKA_VERSION=${version}`),
   },
   {
     name: "migrate-rollback",
     purpose: "Uses each feature, follows the rollback check, and compares the records on Kafka",
     module: "test/migration/rollback/main.ts",
-    usage: "[--from CHECKOUT] [--without-kafka]",
+    usage: "[--from CHECKOUT|COMMIT] [--without-kafka]",
     details:
       "--from runs the nodes from another checkout, of 0.4.0 or later. --without-kafka stops " +
       "once the check passes.",
@@ -88,6 +90,7 @@ export const KAFKA_TASKS: readonly Task[] = [
     needs: ["Kafka"],
     smoke: { runs: ["--small"], seconds: 50 },
     scheduled: [""],
+    release: ["KAFKA_VERSION=3.9.1"],
   },
   {
     name: "migrate-blockers",
@@ -98,6 +101,7 @@ export const KAFKA_TASKS: readonly Task[] = [
     needs: ["Kafka"],
     smoke: { runs: ["feature"], seconds: 8 },
     scheduled: [""],
+    release: ["zookeeper KAFKA_VERSION=3.9.1"],
   },
   {
     name: "clients",
@@ -113,6 +117,7 @@ export const KAFKA_TASKS: readonly Task[] = [
     needs: ["Kafka", "kcat", "Python", "Go"],
     smoke: { runs: ["--only records --records 200 kcat"], seconds: 20 },
     scheduled: ["", "--secure"],
+    release: ["--embedded"],
   },
   {
     name: "client-metrics",

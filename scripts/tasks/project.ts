@@ -11,6 +11,7 @@ export const PROJECT_TASKS: readonly Task[] = [
     details: "--slow runs the slow suites instead. A pattern selects suites by path.",
     smoke: { coveredBy: ".ci/run" },
     scheduled: ["--slow"],
+    release: [""],
   },
   {
     name: "check",
@@ -26,6 +27,7 @@ export const PROJECT_TASKS: readonly Task[] = [
     usage: "[--jobs N] [--no-build] [--verbose] [TASK …]",
     details: "Correctness is judged; targets for time and memory are only printed.",
     smoke: { coveredBy: ".ci/run" },
+    scheduled: [""],
   },
   {
     name: "scheduled",
@@ -72,6 +74,7 @@ export const PROJECT_TASKS: readonly Task[] = [
     usage: "[VERSION …]",
     details: "Installs @grafana/schema, by default 11.0.0 and 13.2.3.",
     smoke: { runs: ["11.0.0"], seconds: 5 },
+    release: [""],
   },
   {
     name: "check-queries",

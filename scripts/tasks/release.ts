@@ -1,8 +1,18 @@
-// Tasks that build and test the release archives and Debian packages.
+// Tasks that qualify a release, and build and test its archives and Debian packages.
 
 import type { Task } from "./task.ts";
 
 export const RELEASE_TASKS: readonly Task[] = [
+  {
+    name: "qualify",
+    purpose: "Runs the jobs that a release must pass, and records each result with its commit",
+    module: "scripts/release/qualification/main.ts",
+    usage:
+      "[--status | --retry | --explain CAUSE | --keep REASON | --waive REASON] [--minutes N] " +
+      "[JOB …]",
+    details: "It continues where it stopped. RELEASING.md explains the flags.",
+    smoke: { coveredBy: "scripts/release/qualification/qualification_test.ts" },
+  },
   {
     name: "release",
     purpose: "Builds the archives, Debian packages, SBOMs and checksums in dist/release",

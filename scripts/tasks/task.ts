@@ -49,6 +49,11 @@ export interface Task {
   readonly needs?: readonly Requirement[];
   /** Required unless the task needs Docker or Kubernetes. */
   readonly smoke?: Smoke;
-  /** The arguments of each job of the scheduled workflow. `{seed}` is new in every run. */
+  /**
+   * The arguments of each job of the scheduled workflow. `{seed}` is new in every run. `{dir}` is a
+   * folder for results, which `qualify` keeps for each job and commit.
+   */
   readonly scheduled?: readonly string[];
+  /** Further jobs, which only `qualify` runs. `{NAME}` reads a variable; `NAME=VALUE` sets one. */
+  readonly release?: readonly string[];
 }

@@ -9,7 +9,7 @@ import { type NodeProcess, startCommand } from "../processes.ts";
 import { runCommand } from "../run_command.ts";
 
 /** The release with which the fixtures were recorded. */
-const DEFAULT_VERSION = "4.4.0";
+export const DEFAULT_VERSION = "4.4.0";
 
 /** Benchmarks measure Kafka only if one is selected. */
 export const IS_KAFKA_SELECTED = Boolean(process.env["KAFKA_HOME"] || process.env["KAFKA_VERSION"]);
