@@ -1,10 +1,14 @@
-// Lists the features and APIs in the ApiVersions responses of a standalone node.
+// The generated part of the compatibility page: the counts of Kafka's tests, and the features and
+// APIs in the ApiVersions responses of a standalone node.
 
 import { systemClock } from "@odradek/base";
 import { KRAFT_VERSION, METADATA_VERSION, metadataVersionName } from "@odradek/metadata/features";
 import { Peer, tcpTransport } from "@odradek/network";
 import { askVersions, type NodeVersions } from "@odradek/network/outgoing/node_versions";
 import { API_KEYS } from "@odradek/protocol/apis";
+import { OMISSIONS, OMITTED } from "../../test/kafka_suite/inventory.ts";
+import { CLASSES, readRows } from "../../test/kafka_suite/plan.ts";
+import { COUNT_TITLES } from "../../test/kafka_suite/report.ts";
 import { table } from "./table.ts";
 
 export async function versionTables(port: number): Promise<string[]> {
@@ -23,10 +27,36 @@ export async function versionTables(port: number): Promise<string[]> {
     return [`${api.key}`, api.name, range(api.versions), cell("broker"), cell("controller")];
   });
   return [
+    ...suiteTables(),
     "## Feature versions",
     table(["feature", "supported levels", "level of a new cluster"], features),
     "## Protocol APIs and versions",
+    "**no** marks an API that only Kafka serves there. As in Kafka, Produce 0 to 2 are " +
+      "advertised for librdkafka, but rejected.",
     table(["key", "API", "Kafka 4.4", "Odradek broker", "Odradek controller"], apis),
+  ];
+}
+
+function suiteTables(): string[] {
+  const omitted = Object.entries(OMISSIONS).map(([reason, meaning]) => [
+    meaning,
+    `${OMITTED.filter((one) => one.reason === reason).length}`,
+  ]);
+  const areas = readRows("published.tsv").map(([area = "", commit = "", flags, ...counts]) => [
+    area,
+    ...counts,
+    flags ? `${commit} \`${flags}\`` : commit,
+  ]);
+  const totals = COUNT_TITLES.map((_, i) =>
+    String(areas.reduce((sum, row) => sum + Number(row[i + 1]), 0)),
+  );
+  return [
+    `Of ${CLASSES.length + OMITTED.length} classes that start a cluster, ` +
+      `[${CLASSES.length} run](../../test/kafka_suite/classes.tsv) and ` +
+      `[${OMITTED.length} are omitted](../../test/kafka_suite/omitted.tsv).`,
+    table(["reason for the omission", "classes"], omitted),
+    "The tests of the classes that run have these results:",
+    table(["area", ...COUNT_TITLES, "commit and flags"], [...areas, ["total", ...totals, ""]]),
   ];
 }
 

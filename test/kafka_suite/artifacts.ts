@@ -13,6 +13,21 @@ const LIBRARIES = [
   "org.apache.logging.log4j:log4j-slf4j-impl:2.25.1",
 ];
 
+/** Kafka's Kerberos tests run this KDC in their JVM. */
+const KDC = [
+  "org.apache.directory.api:api-ldap-codec-standalone:1.0.0",
+  ...[
+    "core-api",
+    "interceptor-kerberos",
+    "protocol-shared",
+    "protocol-kerberos",
+    "protocol-ldap",
+    "ldif-partition",
+    "mavibot-partition",
+    "jdbm-partition",
+  ].map((name) => `org.apache.directory.server:apacheds-${name}:2.0.0-M24`),
+];
+
 const MODULES = [
   "kafka-clients",
   "kafka-server",
@@ -30,8 +45,13 @@ export function artifactsOf(release: string): string[] {
     ? [
         ...jars("", "kafka-test-common-util"),
         ...jars(":test", "kafka-clients-integration-tests", "kafka-streams-integration-tests"),
+        ...jars(":test", "connect-mirror", "connect-file"),
       ]
-    : jars(":test-fixtures", "kafka-raft", ...MODULES);
+    : [
+        ...jars(":test-fixtures", "kafka-raft", ...MODULES),
+        ...jars(":test", "connect-runtime"),
+        ...KDC,
+      ];
   return [
     ...jars(
       "",

@@ -20,7 +20,10 @@ export interface Exception {
   /** From `Class#method[variant]`. Undefined: the entry applies to every variant. */
   readonly variant: string | undefined;
   readonly reason: Reason;
-  /** A part of the result's detail, so that an entry does not cover another failure. */
+  /**
+   * A part of the result's detail, so that an entry does not cover another failure. For `wording`
+   * it is the whole detail, with Odradek's messages; `{id}` matches a generated id or a number.
+   */
   readonly symptom: string;
   readonly explanation: string;
 }
@@ -46,7 +49,13 @@ function explains({ reason, symptom }: Exception, { outcome, detail }: TestResul
   // A failure leaves the applicable tests only if the entry names the line that reads the internal.
   if (reason === "internals" && outcome === "failed" && !/^\w+\.\w+:\d+/.test(symptom))
     return false;
-  return outcomes.includes(outcome) && detail.includes(symptom);
+  if (!outcomes.includes(outcome)) return false;
+  return reason === "wording" ? isExpectedText(symptom, detail) : detail.includes(symptom);
+}
+
+function isExpectedText(expected: string, actual: string): boolean {
+  const literals = expected.split("{id}").map((part) => part.replace(/\W/g, "\\$&"));
+  return new RegExp(`^${literals.join("[\\w-]+")}$`).test(actual);
 }
 
 /** `listed` has the entries of the test's method. */

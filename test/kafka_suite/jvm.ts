@@ -33,6 +33,8 @@ export interface RunResponse {
 }
 
 export interface Jvm {
+  /** The test classes that start a cluster, by the name of their jar. */
+  inventory(): Promise<Record<string, string[]>>;
   list(className: string): Promise<{ methods: string[]; sharesCluster: boolean }>;
   /** Rejects if the JVM exits or hangs. */
   run(request: RunRequest): Promise<RunResponse>;
@@ -66,6 +68,7 @@ const JVM_OPTIONS = [
   "-XX:-BytecodeVerificationRemote",
   "-Dfile.encoding=UTF-8",
   ...["lang", "util", "io", "nio"].map((name) => `--add-opens=java.base/java.${name}=ALL-UNNAMED`),
+  "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
   ...javaLogging("warn"),
 ];
 
@@ -74,12 +77,14 @@ export async function prepareRelease(release: string, broker: Software["kind"]):
   const jars = await mavenClasses(artifactsOf(release));
   const [agent] = globSync(join(dirname(jars), "byte-buddy-agent-*.jar"));
   const properties = [`-Dsuite.release=${release}`, `-Dsuite.broker=${broker}`];
-  const classes = `${await compileHarness(jars)}:${jars}`;
+  // These must precede the old Bouncy Castle that the KDC depends on.
+  const crypto = globSync(join(dirname(jars), "bc*-jdk18on-*.jar"));
+  const classes = [await compileHarness(jars), ...crypto, jars].join(":");
   return [...JVM_OPTIONS, ...properties, `-javaagent:${agent}`, "-cp", classes, "suite.Runner"];
 }
 
 async function compileHarness(jars: string): Promise<string> {
-  const sources = globSync(join(import.meta.dirname, "java", "*.java")).sort();
+  const sources = globSync(join(import.meta.dirname, "java", "**", "*.java")).sort();
   const digest = hash("sha1", [jars, ...sources.map((path) => readFileSync(path))].join());
   const classes = join(CACHE, `kafka-suite-${digest}`);
   if (existsSync(classes)) return classes;
@@ -115,6 +120,7 @@ export async function startJvm(args: readonly string[]): Promise<Jvm> {
   }
 
   return {
+    inventory: () => send({}),
     list: (className) => send({ className }),
     run: send,
     async close() {

@@ -19,6 +19,10 @@ export class JvmPool {
     return this.#isClosed;
   }
 
+  inventory(release: string): ReturnType<Jvm["inventory"]> {
+    return this.#use(release, (jvm) => jvm.inventory());
+  }
+
   list(release: string, className: string): ReturnType<Jvm["list"]> {
     return this.#use(release, (jvm) => jvm.list(className));
   }

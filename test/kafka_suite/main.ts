@@ -9,10 +9,12 @@ import { unusable, wholeNumber } from "../harness/command_line.ts";
 import { temporaryFolder } from "../harness/folders.ts";
 import { softwareOf } from "../harness/software.ts";
 import { EXCEPTIONS, mismatches, unknownEntries } from "./exceptions.ts";
+import { checkInventory } from "./inventory.ts";
 import { JvmPool } from "./jvm_pool.ts";
-import { buildNodes } from "./nodes.ts";
+import { buildNodes, currentCommit } from "./nodes.ts";
 import { namesOf, planBatches, shardFilter } from "./plan.ts";
 import { SUITE_BUGS, type SuiteBug } from "./planted_bugs.ts";
+import { publish } from "./published.ts";
 import { type Report, reportOn } from "./report.ts";
 import { type Attempt, Results } from "./results.ts";
 import { type Run, runBatch } from "./run.ts";
@@ -26,9 +28,11 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     dir: { type: "string" },
+    inventory: { type: "boolean", default: false },
     jobs: { type: "string", default: `${Math.ceil(availableParallelism() / 2)}` },
     of: { type: "string" },
     planted: { type: "boolean", default: false },
+    publish: { type: "string", multiple: true },
     quick: { type: "boolean", default: false },
     reactors: { type: "string", default: "3" },
     resume: { type: "boolean", default: false },
@@ -65,6 +69,8 @@ function printAttempt({ name, tests }: Attempt, progress: string): void {
 
 async function runTests(patterns: readonly string[], bug?: SuiteBug): Promise<Report> {
   const results = openResults(bug?.name ?? broker);
+  // This fails early. The check below covers a commit that is made while the JVMs start.
+  results.checkCommit(await currentCommit());
   const batches = (await planBatches(patterns, jvms)).filter(isInShard);
   if (batches.length === 0) throw unusable(`Shard ${values.shard} has no tests: use fewer shards`);
   const names = batches.flatMap(namesOf);
@@ -91,6 +97,7 @@ async function runTests(patterns: readonly string[], bug?: SuiteBug): Promise<Re
   };
   mkdirSync(run.logFolder, { recursive: true });
   const work = async (): Promise<void> => {
+    results.checkCommit(build.commit);
     for (let batch = queue.shift(); batch; batch = queue.shift()) await runBatch(batch, run);
   };
   await Promise.all(Array.from({ length: jobs }, work)).finally(build.remove);
@@ -107,7 +114,8 @@ async function runSuite(): Promise<readonly string[]> {
     patterns.map((pattern) => pattern.replace(/#.*/, "")),
     jvms,
   );
-  return [...report.problems, ...unknownEntries(classes.flatMap(namesOf))];
+  const unlisted = patterns.includes("*") ? await checkInventory(jvms) : [];
+  return [...report.problems, ...unknownEntries(classes.flatMap(namesOf)), ...unlisted];
 }
 
 async function runPlantedBugs(): Promise<readonly string[]> {
@@ -121,8 +129,14 @@ async function runPlantedBugs(): Promise<readonly string[]> {
   return missed;
 }
 
+function runTask(): Promise<readonly string[]> {
+  if (values.inventory) return checkInventory(jvms);
+  if (values.publish) return publish(values.publish, positionals, jvms);
+  console.log(`Results and logs: ${folder}`);
+  return values.planted ? runPlantedBugs() : runSuite();
+}
+
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => void jvms.close());
-console.log(`Results and logs: ${folder}`);
-const problems = await (values.planted ? runPlantedBugs() : runSuite()).finally(() => jvms.close());
+const problems = await runTask().finally(() => jvms.close());
 for (const problem of problems) console.log(`FAIL ${problem}`);
 process.exitCode = problems.length > 0 ? 1 : 0;

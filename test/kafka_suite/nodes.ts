@@ -1,5 +1,6 @@
 // Bundles the checkout for a run, so that editing the sources does not affect it.
 
+import { hash } from "node:crypto";
 import { join } from "node:path";
 import { createBundle } from "../../scripts/tests/bundled_nodes.ts";
 import { root } from "../harness/folders.ts";
@@ -20,7 +21,8 @@ const LISTENER = "packages/node/metrics/listener.ts";
 /**
  * Tests poll a server's state in their own JVM, and expect that to be current and cheap. So the
  * metrics listener does not cache, and serves the applied metadata offset on a page of its own.
- * The controller updates its gauges after each commit.
+ * The controller updates its gauges after each commit. Two more pages write the checkpoint files
+ * and list the offline log directories.
  */
 export const PROBES: readonly Patch[] = [
   { file: LISTENER, text: "const KEPT_MS = 1000;", instead: "const KEPT_MS = 0;" },
@@ -28,7 +30,18 @@ export const PROBES: readonly Patch[] = [
     file: LISTENER,
     text: '"/livez":',
     instead: `"/applied": () => ({ status: 200, contentType: "text/plain", text: metrics.applied }),
+      "/checkpoint": async () =>
+        ({ status: 200, contentType: "text/plain", text: await globalThis.checkpoint() }),
+      "/offline": () => ({ status: 200, contentType: "text/plain", text: globalThis.offline() }),
       "/livez":`,
+  },
+  {
+    file: "packages/broker/directories/checkpoint_files.ts",
+    text: "this.#options = options;",
+    instead: `this.#options = options;
+      globalThis.checkpoint = () => this.write().then(String, String);
+      globalThis.offline = () =>
+        options.directories.filter(isOffline).map(({ path }) => path).join("\\n");`,
   },
   {
     file: "packages/node/metrics/node_metrics.ts",
@@ -85,7 +98,14 @@ export async function buildNodes({
   const config = [`odradek.reactors=${reactors}`];
   const overrides = [...config, ...reactorStartConfig(config)].map((line) => `--override=${line}`);
   const command = [process.execPath, join(home, "launcher", "odradek.mjs"), "start", ...overrides];
-  const describe = ["describe", "--always", "--dirty", "--exclude=*"];
-  const commit = await runCommand("git", describe, { cwd: root }).catch(() => "unknown");
-  return { command, commit: commit.trim(), reusesProcesses, remove };
+  return { command, commit: await currentCommit(), reusesProcesses, remove };
+}
+
+/** Uncommitted changes of tracked files add their hash, so that two states never share a name. */
+export async function currentCommit(): Promise<string> {
+  const git = (...args: string[]) => runCommand("git", args, { cwd: root });
+  const head = await git("rev-parse", "--short=8", "HEAD").catch(() => undefined);
+  if (head === undefined) return "unknown";
+  const changes = await git("diff", "--no-ext-diff", "HEAD");
+  return head.trim() + (changes.trim() && `-dirty-${hash("sha1", changes).slice(0, 8)}`);
 }

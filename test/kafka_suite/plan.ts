@@ -10,7 +10,7 @@ export interface TestClass {
   /** The Kafka release whose jars contain the class. */
   readonly release: string;
   readonly className: string;
-  /** Without the package. */
+  /** Without the package, or the alias of a class whose name occurs twice. */
   readonly simpleName: string;
 }
 
@@ -26,8 +26,8 @@ export function readRows(file: string): string[][] {
 }
 
 export const CLASSES: readonly TestClass[] = readRows("classes.tsv").map(
-  ([area = "", release = "", className = ""]) => {
-    return { area, release, className, simpleName: className.replace(/.*\./, "") };
+  ([area = "", release = "", className = "", alias]) => {
+    return { area, release, className, simpleName: alias ?? className.replace(/.*\./, "") };
   },
 );
 

@@ -16,10 +16,14 @@ const COLUMNS: readonly (readonly [Verdict, string])[] = [
   ["unexplained", "unexplained"],
 ];
 
+export const COUNT_TITLES: readonly string[] = COLUMNS.map(([, title]) => title);
+
 export interface Report {
-  /** A Markdown table, as on the compatibility page. */
+  /** The number of tests for each of `COUNT_TITLES`. */
+  readonly totals: readonly number[];
+  /** The same by area, as a Markdown table. */
   readonly counts: string;
-  /** How many results each commit has contributed. */
+  /** The commit, and how many results are from new and from reused processes. */
   readonly builds: readonly string[];
   /** Each one fails the task. */
   readonly problems: readonly string[];
@@ -51,6 +55,7 @@ export function reportOn(
     }
   }
   return {
+    totals: countsOf([...areas.values()].flat()),
     counts: countTable(areas),
     builds: buildsOf(batches, results),
     problems,
@@ -74,11 +79,12 @@ function verdictsOf(
 
 function countTable(areas: ReadonlyMap<string, readonly Verdict[]>): string {
   const total = ["total", [...areas.values()].flat()] as const;
-  const rows = [...areas, total].map(([area, verdicts]) => [
-    area,
-    ...COLUMNS.map(([column]) => `${verdicts.filter((verdict) => verdict === column).length}`),
-  ]);
-  return table(["area", ...COLUMNS.map(([, title]) => title)], rows);
+  const rows = [...areas, total].map(([area, all]) => [area, ...countsOf(all).map(String)]);
+  return table(["area", ...COUNT_TITLES], rows);
+}
+
+function countsOf(verdicts: readonly Verdict[]): number[] {
+  return COLUMNS.map(([column]) => verdicts.filter((verdict) => verdict === column).length);
 }
 
 function buildsOf(batches: readonly Batch[], results: Results): string[] {

@@ -1,6 +1,7 @@
 // The results of a run: an append-only file, so that a run can resume and no attempt is lost.
 
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { unusable } from "../harness/command_line.ts";
 
 /** Whether a controller shares its process with a broker. */
 export type Layout = "combined" | "dedicated";
@@ -46,11 +47,28 @@ export class Results {
   readonly #path: string;
   readonly #attempts: Map<string, Attempt[]>;
 
-  constructor(path: string) {
+  /** New attempts go to `path`. `shards` are the files of other parts of the same run. */
+  constructor(path: string, ...shards: readonly string[]) {
     this.#path = path;
-    const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n").filter(Boolean) : [];
+    const lines = [path, ...shards]
+      .filter((file) => existsSync(file))
+      .flatMap((file) => readFileSync(file, "utf8").split("\n").filter(Boolean));
     const attempts = lines.map((line): Attempt => JSON.parse(line));
     this.#attempts = Map.groupBy(attempts, ({ name }) => name);
+  }
+
+  get commits(): string[] {
+    return [...new Set([...this.#attempts.values()].flat().map(({ commit }) => commit))];
+  }
+
+  /** Throws unless a build of this commit may continue the run. */
+  checkCommit(commit: string): void {
+    const others = this.commits.filter((one) => one !== commit || one === "unknown");
+    if (others.length === 0) return;
+    throw unusable(
+      `${this.#path} has results of commit ${others.join(", ")}, but the checkout is at ` +
+        `${commit}: check out the same commit, or choose another --dir`,
+    );
   }
 
   add(attempt: Attempt): void {

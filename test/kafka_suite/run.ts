@@ -44,7 +44,7 @@ function isWeaker({ omitsVariants, reusesProcesses }: Attempt, { isQuick, build 
   return (omitsVariants && !isQuick) || (reusesProcesses && !build.reusesProcesses);
 }
 
-function needsDedicated({ area }: Batch, combined: Attempt | undefined): boolean {
+export function needsDedicated({ area }: Batch, combined: Attempt | undefined): boolean {
   if (combined === undefined) return false;
   return (
     (combined.hasDedicatedLayout && BOTH_LAYOUTS.includes(area)) ||

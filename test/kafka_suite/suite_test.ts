@@ -7,9 +7,11 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root } from "../harness/folders.ts";
 import { EXCEPTIONS, type Exception, mismatches } from "./exceptions.ts";
+import { checkInventory, OMITTED, OMISSIONS } from "./inventory.ts";
 import { PROBES, REUSE } from "./nodes.ts";
 import { type Batch, CLASSES, matches, namesOf, planBatches, shardFilter } from "./plan.ts";
 import { SUITE_BUGS } from "./planted_bugs.ts";
+import { publishedRows } from "./published.ts";
 import { reportOn } from "./report.ts";
 import { type Outcome, Results, type TestResult } from "./results.ts";
 import { type Run, runBatch } from "./run.ts";
@@ -86,6 +88,63 @@ test("a result must match the list in both directions", () => {
   ];
   for (const [tests, listed, expected] of cases)
     assert.match(mismatches(tests, listed).join(), expected);
+});
+
+test("a difference in wording must have exactly the expected messages", () => {
+  const entry: Exception = { ...ENTRY, reason: "wording", symptom: "7: Member {id} (a) left." };
+  const problems = (detail: string) => mismatches([result("wording", detail)], [entry]);
+  assert.equal(problems("7: Member x-1_Z (a) left."), []);
+  for (const detail of [
+    "7: The disk has failed",
+    "8: Member x (a) left.",
+    "7: Member x (a) left!",
+    "7: Member x has not (a) left.",
+    "7: Member x (a) left. | 9: Another difference",
+  ]) {
+    assert.equal(problems(detail), [`wording: ${detail}`]);
+  }
+});
+
+test("only the commit of a run resumes it, and only a whole run of one commit is published", () =>
+  inTemporaryDirectory(async (folder) => {
+    const shard = (method: string, commit: string, outcome: Outcome = "passed"): string => {
+      const path = join(folder, `${method}-${commit}-${outcome}`);
+      const flags = { reusesProcesses: method === "n", omitsVariants: false };
+      const attempt = { ...flags, name: `A#${method}`, commit, tests: [result(outcome)] };
+      new Results(path).add({ ...attempt, layout: "combined", hasDedicatedLayout: method === "d" });
+      return path;
+    };
+    const first = shard("m", "abc");
+    new Results(first).checkCommit("abc");
+    assert.throws(() => new Results(first).checkCommit("def"), /commit abc, but .* at def/);
+
+    const rows = (methods: string[], ...paths: [string, ...string[]]) =>
+      publishedRows([{ ...BATCH, methods }], new Results(...paths));
+    assert.equal(rows(["m", "n"], first, shard("n", "abc", "failed")), [
+      ["admin", "abc", "--reuse-processes", "1", "0", "0", "0", "0", "0", "1"],
+    ]);
+    assert.throws(() => rows(["m", "n"], first), /1 methods .* A#n/);
+    assert.throws(() => rows(["d"], shard("d", "abc")), /1 methods .* A#d/);
+    assert.throws(() => rows(["m", "n"], first, shard("n", "def")), /abc, def/);
+    assert.throws(() => rows(["m"], shard("m", "abc-dirty-12")), /abc-dirty-12/);
+  }));
+
+test("a class of the jars must be in exactly one list", async () => {
+  const listed = [...CLASSES, ...OMITTED];
+  assert.is(new Set(listed.map(({ className }) => className)).size, listed.length);
+  for (const { className, reason, explanation } of OMITTED)
+    assert.ok(reason in OMISSIONS && explanation, className);
+  const [gone, ...others] = listed;
+  const inventory = async (release: string) => ({
+    "kafka-server.jar": [
+      ...others.filter((one) => one.release === release).map(({ className }) => className.replace(/^suite/, "kafka.api")),
+      `NewIn${release}`,
+    ],
+  });
+  assert.equal(
+    (await checkInventory({ inventory })).map((problem) => problem.split(" ")[0]),
+    ["NewIn4.4.0", gone?.className],
+  );
 });
 
 test("a failure in one layout counts, survives a resume, and is still shown after a retry", () =>

@@ -52,6 +52,7 @@ public record Facade(Node node) implements Part {
           "client",
           "loader",
           "lifecycleManager",
+          "logDirFailureChannel",
           "tokenCache",
           "registrationsPublisher");
 
@@ -102,6 +103,7 @@ public record Facade(Node node) implements Part {
       // `startup` returns only after the broker is unfenced.
       case "initialUnfenceFuture" -> completedFuture(null);
       case "groupMetadataTopicConfigs" -> offsetsTopicConfigs();
+      case "remoteLogManagerOpt" -> TieredStorage.managerOf(node);
       case "authorizerPlugin" -> AuthorizerFacade.pluginOf(node);
 
       case "metrics" -> ServerMetrics.of(node);
@@ -123,6 +125,12 @@ public record Facade(Node node) implements Part {
       case "findTopicIds" -> topicIds(ResultOrError::of);
 
       case "liveLogDirs" -> node.config.logDirs().stream().map(File::new).toList();
+      case "checkpointHighWatermarks" -> {
+        node.get("/checkpoint");
+        yield null;
+      }
+      case "isLogDirOnline" -> !isOffline((String) args[0]);
+      case "hasOfflineLogDir" -> isOffline((String) args[0]);
       case "onlinePartition" -> replica(args).partition();
       case "getPartition" -> replica(args).hostedPartition();
       case "getPartitionOrException" -> replica(args).partition().orElseThrow();
@@ -140,6 +148,10 @@ public record Facade(Node node) implements Part {
   private ReplicaFacade replica(Object[] args) {
     if (args.length == 2 && (boolean) args[1]) throw new NotApplicable("a future replica's log");
     return new ReplicaFacade(node, (TopicPartition) args[0]);
+  }
+
+  private boolean isOffline(String logDir) {
+    return node.get("/offline").lines().anyMatch(logDir::equals);
   }
 
   private int metric(String name) {

@@ -33,6 +33,7 @@ import net.bytebuddy.pool.TypePool;
 
 public final class Hooks implements ClassFileTransformer {
   private static final String TEST_KIT = "org.apache.kafka.common.test.";
+  private static final String QUOTA_CLIENTS = "kafka.api.QuotaTestClients";
 
   /** The server methods that only return what the constructor has stored. */
   private static final String[] ACCESSORS = {
@@ -92,12 +93,19 @@ public final class Hooks implements ClassFileTransformer {
         "controllerServerMetrics");
     add("kafka.integration.KafkaServerTestHarness", Before.class, "tearDown");
     add("org.apache.kafka.server.metrics.KafkaYammerMetrics", After.class, "defaultRegistry");
+    add("org.apache.kafka.tiered.storage.specs.FetchCountAndOp", After.class, "count");
+    add(QUOTA_CLIENTS, Before.class, "verifyProduceThrottle", "verifyConsumeThrottle");
+    add("org.apache.kafka.clients.producer.internals.FutureRecordMetadata", After.class, "isDone");
+    add(QUOTA_CLIENTS, AwaitMetadata.class, "waitForQuotaUpdate");
     add("org.junit.jupiter.api.AssertEquals", Wording.NotEqual.class, "failNotEqual");
     add("org.junit.Assert", Wording.NotEqualInJUnit4.class, "failNotEquals");
   }
 
   private void add(String className, Class<?> code, String... methods) {
-    advice.put(className, () -> Advice.to(code).on(namedOneOf(methods)));
+    advice.merge(
+        className,
+        () -> Advice.to(code).on(namedOneOf(methods)),
+        (first, second) -> () -> new AsmVisitorWrapper.Compound(first.get(), second.get()));
   }
 
   @Override
@@ -145,6 +153,15 @@ public final class Hooks implements ClassFileTransformer {
         @Advice.Origin("#m") String name,
         @Advice.Return(readOnly = false, typing = DYNAMIC) Object result) {
       result = TestKit.after(name, result);
+    }
+  }
+
+  /** Replaces a wait for a change in a broker's memory. */
+  public static final class AwaitMetadata {
+    @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+    static boolean enter() throws Exception {
+      TestKit.awaitMetadata();
+      return true;
     }
   }
 

@@ -25,6 +25,7 @@ final class Node {
   private static final Map<SharedServer, Node> NODES = new ConcurrentHashMap<>();
   private static final Duration DISCARD_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String UNREPORTED_DIRECTORY = "Could not report a failed log directory";
 
   final SharedServer shared;
   final KafkaConfig config;
@@ -35,6 +36,7 @@ final class Node {
   final int metricsPort = Ports.next();
   final List<SaslProxy> proxies = new ArrayList<>();
   final MetadataView metadata = new MetadataView(this);
+  final QuotaMetrics quotas = new QuotaMetrics(this);
 
   private final StringBuffer log = new StringBuffer();
   private volatile NodeProcess process;
@@ -87,6 +89,8 @@ final class Node {
   }
 
   boolean hasCrashed() {
+    boolean mustExit = Runner.request.methods().contains("testLogDirNotificationTimeout");
+    if (mustExit && log.indexOf(UNREPORTED_DIRECTORY) >= 0) return false;
     return hasCrashed || wasStarted() && process.hasCrashed();
   }
 
@@ -164,7 +168,14 @@ final class Node {
     return log.toString()
         .lines()
         .filter(line -> line.matches(".\"level\":\"(error|fatal)\".*"))
+        .filter(line -> !isDiskFailure(line))
         .findFirst();
+  }
+
+  /** LogDirFailureTest replaces a log directory by a file. */
+  private boolean isDiskFailure(String line) {
+    return Runner.request.className().endsWith(".LogDirFailureTest")
+        && line.matches(".*(ENOTDIR|KAFKA_STORAGE_ERROR|" + UNREPORTED_DIRECTORY + ").*");
   }
 
   /** What the node has logged since the last call. */

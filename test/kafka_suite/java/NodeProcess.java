@@ -13,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 final class NodeProcess {
   private static final Pattern READY_LINE = Pattern.compile(" ready in \\d+ ms on ");
@@ -75,13 +77,15 @@ final class NodeProcess {
     builder.command().add(properties.toString());
     builder.environment().keySet().removeIf(name -> name.startsWith("KAFKA_"));
     builder.environment().put("KAFKA_OPTS", kafkaOptions());
+    builder.environment().put("KRB5RCACHEDIR", System.getProperty("java.io.tmpdir"));
     return builder.redirectErrorStream(true).start();
   }
 
   private static String kafkaOptions() {
-    String key = "java.security.auth.login.config";
-    String path = System.getProperty(key, "");
-    return new File(path).isFile() ? "-D" + key + "=" + path : "";
+    return Stream.of("java.security.auth.login.config", "java.security.krb5.conf")
+        .filter(key -> new File(System.getProperty(key, "")).isFile())
+        .map(key -> "-D" + key + "=" + System.getProperty(key))
+        .collect(Collectors.joining(" "));
   }
 
   private void follow(StringBuffer log) throws IOException {

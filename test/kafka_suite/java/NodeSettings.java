@@ -28,6 +28,10 @@ final class NodeSettings {
     assignPorts(node, settings);
     Principals.replaceBuilder(node, settings);
     replaceAuthorizer(settings);
+    // This exporter does nothing. Kafka needs one to serve the telemetry APIs.
+    settings.remove(
+        "metric.reporters", "org.apache.kafka.clients.admin.ClientTelemetryTest$TelemetryExporter");
+    TieredStorage.replacePlugin(node, settings);
     for (String key : settings.stringPropertyNames()) rejectPlugins(key, settings.getProperty(key));
     // The default is a directory that all nodes would share.
     if (!settings.containsKey("log.dir"))

@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.mockito.MockMakers;
 import org.mockito.Mockito;
 import scala.Option;
@@ -35,6 +36,7 @@ interface Part {
     Object result = resultOf(method, args);
     if (!method.getReturnType().getName().startsWith("scala.")) return result;
     if (result instanceof Optional<?> optional) return Option.apply(optional.orElse(null));
+    if (result instanceof Set<?> set) return CollectionConverters.asScala(set).toSet();
     if (result instanceof List<?> list) return CollectionConverters.asScala(list).toList();
     return result;
   }

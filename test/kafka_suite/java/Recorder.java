@@ -54,7 +54,7 @@ final class Recorder implements TestExecutionListener {
   public void executionStarted(TestIdentifier test) {
     NotApplicable.first = null;
     Wording.DIFFERENCES.clear();
-    Wording.LINES.clear();
+    Wording.MESSAGES.clear();
     KeyPairs.reset();
     OUTPUT.reset();
     startedNs = System.nanoTime();
@@ -92,7 +92,7 @@ final class Recorder implements TestExecutionListener {
       return new Verdict("excluded", "starts no node");
     }
     if (Wording.DIFFERENCES.isEmpty()) return new Verdict("passed", "");
-    return new Verdict("wording", "at lines " + Wording.LINES);
+    return new Verdict("wording", String.join(" | ", Wording.MESSAGES));
   }
 
   private void record(TestIdentifier test, Verdict verdict, Throwable failure) {

@@ -6,12 +6,16 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Optional;
 import kafka.cluster.Partition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.HostedPartition;
+import org.apache.kafka.storage.internals.checkpoint.LeaderEpochCheckpointFile;
+import org.apache.kafka.storage.internals.log.EpochEntry;
+import org.apache.kafka.storage.internals.log.LogFileUtils;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 record ReplicaFacade(Node node, TopicPartition id) implements Part {
@@ -40,6 +44,7 @@ record ReplicaFacade(Node node, TopicPartition id) implements Part {
       case "isLeader" -> localLeader().isPresent();
       case "leaderIdIfLocal" -> localLeader();
       case "leaderLogIfLocal" -> localLeader().flatMap(leader -> log());
+      case "inSyncReplicaIds" -> Replicas.toSet(registration().orElseThrow().isr);
       case "log" -> log();
       case "localLogOrException" -> log().orElseThrow();
       case "dir" -> files().directory();
@@ -48,6 +53,9 @@ record ReplicaFacade(Node node, TopicPartition id) implements Part {
       case "size" -> files().segments().stream().mapToLong(File::length).sum();
       case "logEndOffset" -> files().endOffset();
       case "logStartOffset" -> metric("kafka_log_log_logstartoffset");
+      case "localLogStartOffset" -> LogFileUtils.offsetFromFile(files().segments().get(0));
+      case "leaderEpochCache" -> as(method.getReturnType());
+      case "earliestEntry" -> checkpointedEpochs().stream().findFirst();
       case "highWatermark" -> checkpointedHighWatermark();
       default -> throw Part.unsupported(method);
     };
@@ -75,6 +83,11 @@ record ReplicaFacade(Node node, TopicPartition id) implements Part {
 
   private LogFiles files() {
     return new LogFiles(directory().orElseThrow());
+  }
+
+  private List<EpochEntry> checkpointedEpochs() throws IOException {
+    File file = LeaderEpochCheckpointFile.newFile(files().directory());
+    return file.exists() ? new LeaderEpochCheckpointFile(file, null).read() : List.of();
   }
 
   /** A follower has no metric for its high watermark. */

@@ -27,7 +27,7 @@ public final class Runner {
   /** The request in progress. */
   static volatile Request request;
 
-  /** See `RunRequest` in ../jvm.ts. A request without methods lists those of the class. */
+  /** See `RunRequest` in ../jvm.ts. A request without a class or methods lists these. */
   public record Request(
       String className,
       List<String> methods,
@@ -47,9 +47,7 @@ public final class Runner {
     try {
       for (String line; (line = requests.readLine()) != null; ) {
         request = json.readValue(line, Request.class);
-        Class<?> type = Class.forName(request.className(), false, Runner.class.getClassLoader());
-        responses.println(
-            json.writeValueAsString(request.methods() == null ? list(type) : run(type)));
+        responses.println(json.writeValueAsString(respond()));
       }
     } catch (Throwable error) {
       error.printStackTrace(errors);
@@ -57,6 +55,12 @@ public final class Runner {
     }
     // Threads that tests have leaked would keep the JVM alive.
     Runtime.getRuntime().halt(0);
+  }
+
+  private static Object respond() throws Exception {
+    if (request.className() == null) return new Inventory().clusterClasses();
+    Class<?> type = Class.forName(request.className(), false, Runner.class.getClassLoader());
+    return request.methods() == null ? list(type) : run(type);
   }
 
   private static Map<String, Object> list(Class<?> type) {
@@ -78,7 +82,7 @@ public final class Runner {
         type, Testable.class, HierarchyTraversalMode.TOP_DOWN);
   }
 
-  private static Map<String, Object> run(Class<?> type) {
+  private static Map<String, Object> run(Class<?> type) throws IOException {
     var selectors =
         testMethods(type).stream()
             .filter(method -> request.methods().contains(method.getName()))
@@ -99,6 +103,7 @@ public final class Runner {
     LauncherFactory.create(config.build()).execute(discovery.build(), recorder);
     Node.discard(Node.all());
     Node.forgetStopped();
+    TieredStorage.reset();
     return Map.of(
         "tests",
         recorder.results,

@@ -44,6 +44,7 @@ final class ServerMetrics {
 
   /** A snapshot of one server's registry. */
   static Metrics of(Node node) {
+    if (Runner.request.className().endsWith("QuotaTest")) return node.quotas.registry();
     if (!Runner.request.className().contains("EndToEndAuthorization"))
       throw new NotApplicable("JVM metrics");
     var metrics = new Metrics();

@@ -1,13 +1,14 @@
 // Lets a test continue after an assertion that fails only because of a message's text, so that its
-// later assertions run. The test's outcome is then "wording", and its log has each difference.
+// later assertions run. The test's outcome is then "wording", and ../exceptions.ts compares
+// Odradek's messages with the expected ones.
 
 package suite;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.regex.Pattern;
 import net.bytebuddy.asm.Advice;
 import scala.jdk.javaapi.CollectionConverters;
@@ -16,8 +17,8 @@ public final class Wording {
   /** The differences in the running test. */
   static final List<String> DIFFERENCES = new CopyOnWriteArrayList<>();
 
-  /** The line numbers of their assertions. An entry of exceptions.tsv covers exactly these. */
-  static final Set<Integer> LINES = new ConcurrentSkipListSet<>();
+  /** Odradek's differing messages, each after the line number of its assertion. */
+  static final Set<String> MESSAGES = new CopyOnWriteArraySet<>();
 
   /** A message field in the string form of a response. */
   private static final Pattern MESSAGE_FIELD =
@@ -44,10 +45,17 @@ public final class Wording {
   public static boolean tolerate(Object expected, Object actual) {
     if (!isWording(expected, actual)) return false;
     DIFFERENCES.add("expected <" + expected + "> but was <" + actual + ">");
-    Arrays.stream(new Throwable().getStackTrace())
-        .filter(frame -> frame.getClassName().matches(".*kafka.*Test.*"))
-        .findFirst()
-        .ifPresent(frame -> LINES.add(frame.getLineNumber()));
+    int line =
+        Arrays.stream(new Throwable().getStackTrace())
+            .filter(frame -> frame.getClassName().matches(".*kafka.*Test.*"))
+            .mapToInt(StackTraceElement::getLineNumber)
+            .findFirst()
+            .orElse(0);
+    for (String message : actual instanceof String text ? List.of(text) : messagesIn(actual)) {
+      // A tool prints a stack trace, whose root cause has the message.
+      String cause = message.replaceFirst("(?s).*\nCaused by: [a-z.]*", "");
+      MESSAGES.add(line + ": " + cause.replaceAll("\\s+", " ").strip());
+    }
     return true;
   }
 
@@ -55,14 +63,20 @@ public final class Wording {
     if (expected instanceof String text) {
       return PHRASE.matcher(text).matches() && actual instanceof String other && !other.isBlank();
     }
-    return countMessages(actual) >= Math.max(1, countMessages(expected))
+    return messagesIn(actual).size() >= Math.max(1, messagesIn(expected).size())
         && !String.valueOf(expected).equals(String.valueOf(actual))
         && withoutMessages(expected).equals(withoutMessages(actual));
   }
 
-  private static long countMessages(Object response) {
-    var fields = MESSAGE_FIELD.matcher(String.valueOf(response)).results();
-    return fields.filter(field -> !field.group(2).matches("null|''")).count();
+  private static List<String> messagesIn(Object response) {
+    return MESSAGE_FIELD
+        .matcher(String.valueOf(response))
+        .results()
+        .map(field -> field.group(2))
+        .filter(quoted -> !quoted.matches("null|''"))
+        .map(quoted -> quoted.substring(1, quoted.length() - 1))
+        .sorted()
+        .toList();
   }
 
   private static String withoutMessages(Object value) {
