@@ -1,4 +1,4 @@
-// Runs the smoke arguments of the named tasks, or of all tasks, in a pool.
+// Runs the smoke arguments of the named tasks, or of all but `bench`, in a pool.
 
 import { availableParallelism, constants } from "node:os";
 import { parseArgs } from "node:util";
@@ -6,6 +6,7 @@ import { wholeNumber } from "../../test/harness/command_line.ts";
 import { build } from "../packaging/build.ts";
 import { bundleNodes } from "../tests/bundled_nodes.ts";
 import { cpuMsOf, cpuMsOfExitedChild } from "../tests/cpu_time.ts";
+import { BENCH, BENCH_CASES } from "./measurements.ts";
 import { runSmoke } from "./smoke_run.ts";
 import { TASKS, taskNamed } from "./table.ts";
 import type { Task } from "./task.ts";
@@ -38,7 +39,8 @@ const { values, positionals } = parseArgs({
   },
 });
 const jobs = wholeNumber("--jobs", values.jobs, 1);
-const tasks = positionals.length > 0 ? positionals.map(taskNamed) : TASKS;
+const named = positionals.map(taskNamed).flatMap((task) => (task === BENCH ? BENCH_CASES : task));
+const tasks = named.length > 0 ? named : TASKS.filter((task) => !BENCH_CASES.includes(task));
 const runs = tasks.flatMap(runsOf).sort((a, b) => b.seconds - a.seconds);
 const total = runs.length;
 const failed: string[] = [];
