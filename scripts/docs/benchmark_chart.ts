@@ -39,7 +39,7 @@ export function chartOf(page: string): string {
   ].join("\n");
 }
 
-function cellsOf(line: string): string[] {
+export function cellsOf(line: string): string[] {
   return line
     .split("|")
     .slice(1, -1)

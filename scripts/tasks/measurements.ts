@@ -16,6 +16,14 @@ export function caseName({ name }: Task): string {
 
 export const BENCH_CASES: readonly Task[] = [
   {
+    name: "bench publish",
+    purpose: "Measures the tables of BENCHMARKS.md, and writes them with their captions",
+    module: "test/measure/publish/main.ts",
+    usage: "[--small [--no-build]] [TABLE …]",
+    needs: ["Kafka", "Go", "MinIO", "rclone", "strace", "Linux"],
+    smoke: { runs: ["--small --no-build"], seconds: 360 },
+  },
+  {
     name: "bench requests",
     purpose: "Benchmarks produce, fetch and transactions",
     module: "test/measure/bench/main.ts",
@@ -83,6 +91,7 @@ export const BENCH_CASES: readonly Task[] = [
     details: "The default run writes 20 GB.",
     needs: ["Linux"],
     smoke: { runs: ["--from-gb 0.005 --to-gb 0.01"], seconds: 10 },
+    release: [""],
   },
   {
     name: "bench oversized-input",
@@ -91,13 +100,18 @@ export const BENCH_CASES: readonly Task[] = [
     usage: "[--only TEXT]",
     needs: ["GNU time"],
     smoke: { runs: ["--only JSON"], seconds: 10 },
+    release: [""],
   },
   {
     name: "bench installed-start",
-    purpose: "Compares startup time from the package and from the clone",
+    purpose: "Compares the startup time and idle cost of the package, the clone and Kafka",
     module: "test/measure/installed_start.ts",
-    usage: "[--rounds N] [--no-build]",
-    smoke: { runs: ["--no-build --rounds 1"], seconds: 10 },
+    usage: "[--rounds N] [--idle-s N] [--set KEY=VALUE …] [--no-build]",
+    details:
+      "It measures Kafka if KAFKA_VERSION or KAFKA_HOME is set. --set adds a column for the " +
+      "package with these configs.",
+    needs: ["Kafka", "Linux"],
+    smoke: { runs: ["--no-build --rounds 1 --idle-s 1"], seconds: 15 },
   },
   {
     name: "bench throwaway",
@@ -140,6 +154,7 @@ export const BENCH_CASES: readonly Task[] = [
       runs: ["--partitions 200 --brokers 6 --config broker.session.timeout.ms=5000"],
       seconds: 20,
     },
+    release: [""],
   },
   {
     name: "bench kill-brokers",
@@ -160,6 +175,7 @@ export const BENCH_CASES: readonly Task[] = [
       "fencing, and if a step takes three minutes. Polling adds up to a tenth to each time. " +
       "--folder keeps the data and logs in a new directory. It needs an idle machine.",
     smoke: { runs: ["--partitions 12 --records-s 50"], seconds: 30 },
+    release: [""],
   },
   {
     name: "bench kill-controllers",
@@ -172,7 +188,7 @@ export const BENCH_CASES: readonly Task[] = [
     name: "bench near-replica",
     purpose: "Measures how long consumers stall when the follower they read is killed",
     module: "test/measure/rolling/near.ts",
-    usage: "[--clients ours,java,kcat] [--before-s N] [--after-s N]",
+    usage: "[--clients ours,java,kcat] [--rounds N] [--before-s N] [--after-s N]",
     needs: ["Kafka", "kcat"],
     smoke: { runs: ["--clients ours --before-s 2 --after-s 2"], seconds: 15 },
   },
@@ -214,6 +230,7 @@ export const BENCH_CASES: readonly Task[] = [
       "[--only frames,halves,known,readers,churn,pipeline,handshakes] [--secure] [--quick] " +
       "[--seed N] [--reactors N]",
     smoke: { runs: ["--quick --only frames,readers"], seconds: 10 },
+    release: [""],
   },
   {
     name: "bench slow-syncs",
@@ -278,13 +295,6 @@ export const BENCH_CASES: readonly Task[] = [
     module: "test/measure/registry/scale.ts",
     usage: "[--schemas N] [--lookups N]",
     smoke: { runs: ["--schemas 100 --lookups 100"], seconds: 5 },
-  },
-  {
-    name: "bench registry-start-cost",
-    purpose: "Compares startup time and memory with the schema registry off and on",
-    module: "test/measure/registry/start_cost.ts",
-    usage: "[--baseline CHECKOUT] [--rounds N]",
-    smoke: { runs: ["--rounds 1"], seconds: 8 },
   },
   {
     name: "bench scrapes",

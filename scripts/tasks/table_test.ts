@@ -38,6 +38,7 @@ test("a case of bench is selected by its name, its flag or its name as a task", 
     "bench near-replica --clients ours": "bench near-replica|--clients|ours",
     "bench --scale 2 --workloads": "bench workloads|--scale|2",
     "bench --clients --help": "bench clients|--help",
+    "bench tierd": "bench|tierd",
     "bench --serdes": "bench serdes",
     "bench-clients": "bench clients",
     "measure-console": "bench console",
@@ -88,7 +89,7 @@ test("an unknown task is an error", () => {
 });
 
 test("an unknown case is an error", () => {
-  const { status, stderr } = script("bench.ts", "tierd");
+  const { status, stderr } = script("../test/measure/main.ts", "tierd");
   assert.is(status, 2);
   assert.match(stderr, 'Unknown case "tierd"');
 });

@@ -16,7 +16,7 @@ import { median, p99 } from "../harness/statistics.ts";
 import { Verdicts } from "../harness/verdicts.ts";
 import { pause } from "../harness/wait.ts";
 import { Backlog } from "../tiered/bench/backlog.ts";
-import { judge, printResults, type Result } from "../tiered/bench/part.ts";
+import { judge, printResults, reportResults, type Result } from "../tiered/bench/part.ts";
 import { MB, megabytes, progress } from "../tiered/progress.ts";
 import { backUp, backupConfig, limitRate, NEW_CLUSTER_ID, restore } from "./bucket.ts";
 import { withMemoryPeak } from "./memory_peak.ts";
@@ -104,7 +104,7 @@ async function producerLatency(node: TestCluster): Promise<Result[]> {
   const during = async (phase: () => Promise<unknown>): Promise<number> => {
     await steady.sample();
     await phase();
-    const { times, failed } = await steady.sample();
+    const { times, failed } = await steady.nonEmptySample();
     if (failed > 0) throw new Error(`${failed} writes have failed`);
     return p99(times);
   };
@@ -153,6 +153,7 @@ await source[Symbol.asyncDispose]();
 await using target = await startCluster({ nodes: 1, config: [NEW_CLUSTER_ID] });
 const restoreFirst = () => restore(target, config, ["--point", "1"]);
 results.push(...(await measure("restore", { node: target, baseline: down }, restoreFirst)));
+reportResults("backup", results);
 const verdicts = new Verdicts();
 printResults(results.map((result) => judge(verdicts, result)));
 process.exitCode = verdicts.end();

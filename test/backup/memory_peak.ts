@@ -6,7 +6,7 @@ import type { Result } from "../tiered/bench/part.ts";
 import { MB } from "../tiered/progress.ts";
 import { commandPids } from "./bucket.ts";
 
-const LIMIT = { against: "limit", baseline: 200, atMost: 1 };
+const LIMIT = { against: "limit", baseline: 200, atMost: 1, isLimit: true };
 
 /** The memory is the peak of the node's growth plus all anonymous memory of the command. */
 export async function withMemoryPeak<Value>(

@@ -3,6 +3,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { type LoadOptions, NumberedLoad } from "./load.ts";
+import { until } from "./wait.ts";
 
 export interface LoadSample {
   /** The latency in ms of each record that was acknowledged since the last sample. */
@@ -28,6 +29,14 @@ export class LoadProcess implements Disposable {
     });
     this.#last = sampled;
     return sampled;
+  }
+
+  /** Waits for at least one latency. Otherwise a complete stall would have a p99 of 0. */
+  nonEmptySample(): Promise<LoadSample> {
+    return until("a record of the load is acknowledged", async () => {
+      const sample = await this.sample();
+      return sample.times.length > 0 && sample;
+    });
   }
 
   [Symbol.dispose](): void {

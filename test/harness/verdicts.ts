@@ -1,10 +1,42 @@
-// Judges the results of a task. A smoke run is short and shares the machine with others, so it
-// judges correctness but not the targets for time and memory.
+// Judges and reports the results of a task. Two kinds of run judge correctness, but not the targets
+// for time and memory: a smoke run, which is short and shares the machine, and `bench publish`,
+// which publishes a missed target like any other result.
 
+import { appendFileSync } from "node:fs";
+
+/** Names the file from which `bench publish` reads a case's rows. */
+export const ROWS_VARIABLE = "ODRADEK_BENCH_ROWS";
+const ROWS_FILE = process.env[ROWS_VARIABLE];
+export const IS_PUBLISHING: boolean = ROWS_FILE !== undefined;
 const IS_SMOKE = process.env["ODRADEK_TEST_SMOKE"] === "1";
+
+/** The cells of a row, by column title. */
+export type Cells = Readonly<Record<string, string>>;
+
+export interface RowReport {
+  /** The name in the table's markers. */
+  readonly table: string;
+  readonly rows: readonly Cells[];
+  /** The version of the Kafka that the rows compare with. */
+  readonly kafka?: string | undefined;
+  /** Lines of Markdown that follow the caption. */
+  readonly notes?: readonly string[];
+}
+
+/** Under `bench publish`, adds rows to a table of BENCHMARKS.md if the case then exits with 0. */
+export function reportRows(report: RowReport): void {
+  if (ROWS_FILE !== undefined) appendFileSync(ROWS_FILE, `${JSON.stringify(report)}\n`);
+}
 
 /** Whether a result that depends on the machine's speed passes. */
 export function passesTarget(what: string, isMet: boolean): boolean {
+  if (!IS_PUBLISHING) return judgeUnlessSmoke(what, isMet);
+  if (!isMet) console.log(`target missed: ${what}`);
+  return true;
+}
+
+/** For a wrong result that an overloaded machine can cause too, such as a fenced broker. */
+export function judgeUnlessSmoke(what: string, isMet: boolean): boolean {
   if (!isMet && IS_SMOKE) console.log(`target missed, not judged in a smoke run: ${what}`);
   return isMet || IS_SMOKE;
 }
@@ -25,6 +57,11 @@ export class Verdicts {
   /** Like `add`, for a result that depends on the machine's speed. */
   target(what: string, isMet: boolean, seen: string): void {
     if (isMet || !passesTarget(`${what}: ${seen}`, false)) this.add(what, isMet, seen);
+  }
+
+  /** Like `add`, for a wrong result that an overloaded machine can cause too. */
+  addUnlessSmoke(what: string, isMet: boolean, seen: string): void {
+    if (isMet || !judgeUnlessSmoke(`${what}: ${seen}`, false)) this.add(what, isMet, seen);
   }
 
   /** Fails unless `problems` is empty. */

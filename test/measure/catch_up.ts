@@ -9,8 +9,9 @@ import { NumberedLoad } from "../harness/load.ts";
 import { p99 } from "../harness/statistics.ts";
 import { LAZY_REACTORS, TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
-import { forPrecision, passesTarget } from "../harness/verdicts.ts";
+import { forPrecision, judgeUnlessSmoke, passesTarget, reportRows } from "../harness/verdicts.ts";
 import { ensureTopics } from "../harness/topics.ts";
+import { countText } from "./bench/table.ts";
 
 const TOPIC = {
   name: "catch-up",
@@ -68,7 +69,12 @@ async function main(): Promise<number> {
   console.log(`p99 of a produce: quiet ${quietMs} ms, meanwhile ${busyMs} ms`);
   const ratio = busyMs / Math.max(quietMs, 1);
   console.log(`ratio ${ratio.toFixed(2)}, of ${quiet.length} and ${busy.length} records`);
-  return passesTarget("p99 ratio", ratio <= 3) && load.failed === 0 ? 0 : 1;
+  const scenario = `A follower is ${countText(Number(values.mb))} MB behind, ` +
+    "on a disk shared by three nodes";
+  const result = `It catches up at ${rate} MB/s. Produce p99 goes from ${quietMs} to ${busyMs} ms.`;
+  reportRows({ table: "scale", rows: [{ scenario, result }] });
+  const isSampled = judgeUnlessSmoke("latency samples", quiet.length > 0 && busy.length > 0);
+  return passesTarget("p99 ratio", ratio <= 3) && isSampled && load.failed === 0 ? 0 : 1;
 }
 
 async function throttle(admin: Admin, mb: number): Promise<void> {

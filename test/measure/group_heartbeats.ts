@@ -10,7 +10,8 @@ import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
-import { forPrecision, passesTarget } from "../harness/verdicts.ts";
+import { forPrecision, passesTarget, reportRows } from "../harness/verdicts.ts";
+import { countText, numberText } from "./bench/table.ts";
 import { formGroups, type Member } from "./group_members.ts";
 
 /** `heartbeat.interval.ms` and `auto.commit.interval.ms` of Kafka's consumers. */
@@ -100,7 +101,7 @@ interface Cost {
 }
 
 async function measureAll(measured: readonly Measured[], options: Options): Promise<Cost[]> {
-  const { groups, members, seconds, doCommit } = options;
+  const { groups, members, doCommit } = options;
   const running: Promise<void>[] = [];
   const all: Member[] = [];
   const watched = measured.map((): Watched => ({ tally: undefined, isOver: false }));
@@ -121,7 +122,7 @@ async function measureAll(measured: readonly Measured[], options: Options): Prom
   }
   console.log(`${groups * members} members in ${groups} groups`);
   await pause(SETTLE_MS);
-  const costs = await count(measured, watched, seconds);
+  const costs = await count(measured, watched, options);
   for (const seen of watched) seen.isOver = true;
   await Promise.all(running);
   for (const member of all) member.close();
@@ -147,7 +148,7 @@ async function repeat(ms: number, seen: Watched, ask: () => Promise<number>): Pr
 async function count(
   measured: readonly Measured[],
   watched: readonly Watched[],
-  seconds: number,
+  { groups, members, seconds, doCommit }: Options,
 ): Promise<Cost[]> {
   const before = measured.map(({ node: { pid } }) => cpuMs(pid));
   for (const seen of watched) seen.tally = { latencies: [], refusals: new Map() };
@@ -160,7 +161,15 @@ async function count(
     seen.tally = undefined;
     const cost = { cpuMs: cpuMs(pid) - (before[i] as number), tally };
     show(`${reactors} reactor${reactors === "1" ? "" : "s"}`, cost, wallMs);
-    console.log(`  ${(anonymousBytes(pid) / 1e6).toFixed(0)} MB private`);
+    const memory = `${(anonymousBytes(pid) / 1e6).toFixed(0)} MB`;
+    console.log(`  ${memory} private`);
+    const scenario =
+      `${countText(groups)} classic groups of ${members} members ` +
+      `${doCommit ? "commit, and " : ""}send a heartbeat every ${HEARTBEAT_MS / 1000} s`;
+    const [p50, p99] = [0.5, 0.99].map((part) => numberText(at(tally.latencies, part)));
+    const share = numberText((100 * cost.cpuMs) / wallMs);
+    const result = `${share} % of a core and ${memory}; p50 ${p50} ms, p99 ${p99} ms`;
+    reportRows({ table: "scale", rows: [{ scenario, result }] });
     return cost;
   });
 }

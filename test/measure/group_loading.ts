@@ -19,7 +19,8 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { waitedMs } from "../harness/costs.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { median } from "../harness/statistics.ts";
-import { passesTarget } from "../harness/verdicts.ts";
+import { passesTarget, reportRows } from "../harness/verdicts.ts";
+import { countText, rangeText } from "./bench/table.ts";
 
 /** As `offsets.load.buffer.size` has it. */
 const LOAD_BYTES = 5_242_880;
@@ -67,6 +68,10 @@ async function main(): Promise<number> {
     console.log(
       `median of the longest stalls ${own.toFixed(1)} ms, the machine's ${machine.toFixed(1)} ms`,
     );
+    const scenario = `A coordinator loads ${countText(Number(values.commits))} offset commits`;
+    const result = `${rangeText(rounds.map(({ loadMs }) => loadMs / 1000))} s; the longest ` +
+      `stall of its thread is ${rangeText(rounds.map(({ longestMs }) => longestMs))} ms`;
+    reportRows({ table: "scale", rows: [{ scenario, result }] });
     return passesTarget("longest stall", own <= stallMsMax) ? 0 : 1;
   } finally {
     await removeFolder(directory);

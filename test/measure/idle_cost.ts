@@ -11,13 +11,15 @@ import { freePort } from "../harness/ports.ts";
 import { median } from "../harness/statistics.ts";
 import { RawConnection } from "./bench/raw_connection.ts";
 import { metadataFrame } from "./bench/requests.ts";
+import { countText } from "./bench/table.ts";
+import { reportRestart } from "./restart_time.ts";
 import {
   LAZY_REACTORS,
   type NodeProcess,
   startProcess,
   TEST_REACTORS,
 } from "../harness/processes.ts";
-import { forPrecision, passesTarget } from "../harness/verdicts.ts";
+import { forPrecision, passesTarget, reportRows } from "../harness/verdicts.ts";
 import { ensureTopics } from "../harness/topics.ts";
 
 const KB = 1000;
@@ -123,6 +125,8 @@ function tell(
   const bound = kilobytesMax === undefined ? "" : `, at most ${kilobytesMax} kB`;
   const megabytes = `${(row.before / MB).toFixed(1)} MB, then ${(row.bytes / MB).toFixed(1)} MB`;
   console.log(`${count} ${row.what}: ${each.toFixed(2)} kB each${bound} (${megabytes})`);
+  const idle = `${countText(count)} ${row.what}`;
+  reportRows({ table: "idle", rows: [{ idle, "kB of memory for each": each.toFixed(1) }] });
   if (kilobytesMax !== undefined && each > kilobytesMax) {
     problems.push(`${row.what}: ${each.toFixed(2)} kB each`);
   }
@@ -140,7 +144,7 @@ async function partitions(run: Run): Promise<void> {
     await make(FIRST_PARTITIONS);
     const before = await atRest(house.node);
     await make(FIRST_PARTITIONS + count);
-    const made = { what: "partitions that were made", bytes: await atRest(house.node), before };
+    const made = { what: "new partitions", bytes: await atRest(house.node), before };
     tell(run, made, kilobytes);
     await house.restart("stop");
     const bytes = await atRest(house.node);
@@ -156,6 +160,7 @@ async function starts({ count, problems }: Run, house: House): Promise<void> {
   const clean = await house.restart("stop");
   const killed = await house.restart("kill");
   console.log(`ready after a clean stop in ${clean} ms, after a kill in ${killed} ms`);
+  reportRestart(`${countText(count)} idle partitions`, clean, killed);
   // What is asked for is asked for 3,000.
   if (count > 3000) return;
   if (clean > cleanMs) problems.push(`a start took ${clean} ms, at most ${cleanMs}`);
@@ -212,7 +217,7 @@ async function groups(run: Run): Promise<void> {
     await makeGroups(node, { from: 0, count: FIRST });
     const before = await atRest(node);
     await makeGroups(node, { from: FIRST, count: run.count });
-    tell(run, { what: "groups", bytes: await atRest(node), before });
+    tell(run, { what: "consumer groups", bytes: await atRest(node), before });
   });
 }
 

@@ -14,10 +14,11 @@ import {
 } from "../harness/cluster.ts";
 import { LoadProcess } from "../harness/load_process.ts";
 import { median, p99, quantile } from "../harness/statistics.ts";
-import { forPrecision, Verdicts } from "../harness/verdicts.ts";
+import { forPrecision, reportRows, Verdicts } from "../harness/verdicts.ts";
 import { LAZY_REACTORS, TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
 import { ensureTopics } from "../harness/topics.ts";
+import { countText, numberText, rangeText } from "./bench/table.ts";
 
 const S = 1000;
 const ALL_MS_MAX = 60 * S;
@@ -61,12 +62,14 @@ async function main(options: Options): Promise<number> {
   await pause(quietMs);
   await load.sample();
   await pause(quietMs);
-  const atRest = (await load.sample()).times;
+  const atRest = (await load.nonEmptySample()).times;
   const idle = p99(atRest);
   console.log(`a produce, idle: ${quantilesOf(atRest)}`);
+  const [ratios, reloadsMs]: [number[], number[]] = [[], []];
   const within = async (what: string): Promise<void> => {
-    const taken = (await load.sample()).times;
+    const taken = (await load.nonEmptySample()).times;
     const ratio = p99(taken) / Math.max(idle, P99_MS_MIN);
+    ratios.push(p99(taken) / idle);
     const name = `p99 of a produce ${what}: ${P99_RATIO_MAX} times as long at most`;
     const seen = `${ratio.toFixed(2)} times, ${quantilesOf(taken)}`;
     verdicts.target(name, ratio <= P99_RATIO_MAX, seen);
@@ -87,13 +90,8 @@ async function main(options: Options): Promise<number> {
   await pause(quietMs);
   await within("while all six take snapshots, and after");
   for (const isActive of [false, true]) {
-    const readyMs: number[] = [];
-    for (let i = 0; i < RESTARTS; i++) {
-      const { leaderId } = await admin.describeQuorum();
-      const id = CONTROLLERS.find((one) => (one === leaderId) === isActive) ?? leaderId;
-      readyMs.push(await restart(nodes, admin, id));
-      await pause(S);
-    }
+    const readyMs = await restarts(nodes, admin, isActive);
+    reloadsMs.push(...readyMs);
     const name = isActive ? "the active controller" : "a controller";
     const isSo = Math.max(...readyMs) <= READY_MS_MAX;
     const seen = readyMs.map(ms).join(", ");
@@ -102,7 +100,32 @@ async function main(options: Options): Promise<number> {
   }
   const { failed } = await load.sample("stop");
   verdicts.add("all that was written was taken", failed === 0, `${failed} were not`);
+  report(options, { allMs, longest, bytes, ratios, reloadsMs });
   return verdicts.end();
+}
+
+function report(
+  { topics, partitions }: Options,
+  seen: Record<"allMs" | "longest" | "bytes", number> & Record<"ratios" | "reloadsMs", number[]>,
+): void {
+  const scenario = `Three controllers and three brokers create ${countText(topics)} topics of ` +
+    `${partitions} partitions in ${countText(seen.allMs / S)} s`;
+  const result = `The slowest request takes ${ms(seen.longest)}. A metadata snapshot has ` +
+    `${numberText(seen.bytes / 1e6)} MB, and a killed controller reloads the metadata in ` +
+    `${rangeText(seen.reloadsMs, countText)} ms. Produce p99 is ${rangeText(seen.ratios)} times ` +
+    "as high during creation, snapshots and controller failover.";
+  reportRows({ table: "scale", rows: [{ scenario, result }] });
+}
+
+async function restarts(nodes: TestCluster, admin: Admin, isActive: boolean): Promise<number[]> {
+  const readyMs: number[] = [];
+  for (let i = 0; i < RESTARTS; i++) {
+    const { leaderId } = await admin.describeQuorum();
+    const id = CONTROLLERS.find((one) => (one === leaderId) === isActive) ?? leaderId;
+    readyMs.push(await restart(nodes, admin, id));
+    await pause(S);
+  }
+  return readyMs;
 }
 
 /** How long each request took, in ms. */

@@ -2,10 +2,12 @@
 
 import { parseArgs } from "node:util";
 import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
-import { forPrecision, Verdicts } from "../harness/verdicts.ts";
+import { forPrecision, IS_PUBLISHING, reportRows, Verdicts } from "../harness/verdicts.ts";
 import { ensureTopics } from "../harness/topics.ts";
 import { startCluster } from "../harness/cluster.ts";
+import { kafkaVersion } from "../harness/java/kafka.ts";
 import { softwareOf } from "../harness/software.ts";
+import { rangeText } from "./bench/table.ts";
 
 /** The rates may differ by this part. */
 const DIFFERENCE_MAX = 0.1;
@@ -123,12 +125,20 @@ async function consume(cluster: Cluster, work: Work): Promise<void> {
 async function main(ours: string, theirs: string, seconds: number): Promise<number> {
   const verdicts = new Verdicts();
   const [own, others] = await Promise.all([rates(ours, seconds), rates(theirs, seconds)]);
+  const ratios: number[] = [];
   for (const [i, { clientId, key, quota }] of LOADS.entries()) {
     const [one, other] = [own[i] ?? 0, others[i] ?? 0];
     const ratio = one / other;
+    ratios.push(ratio);
+    verdicts.addUnlessSmoke(`${clientId} is served`, one > 0, `${one.toFixed(0)} bytes/s`);
     const figures = `${one.toFixed(0)} and ${other.toFixed(0)} bytes/s, ratio ${ratio.toFixed(2)}`;
     const name = `${clientId}, ${key}=${quota}: within ${DIFFERENCE_MAX * 100} %`;
     verdicts.target(name, Math.abs(ratio - 1) <= DIFFERENCE_MAX, figures);
+  }
+  if (IS_PUBLISHING) {
+    const scenario = `${LOADS.length} kinds of producers and consumers run into byte-rate quotas`;
+    const result = `They get ${rangeText(ratios)} of the rate that Kafka allows them.`;
+    reportRows({ table: "scale", rows: [{ scenario, result }], kafka: await kafkaVersion() });
   }
   return verdicts.end();
 }

@@ -13,6 +13,8 @@ import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { LAZY_REACTORS, startProcess, TEST_REACTORS } from "../harness/processes.ts";
 import { ensureTopics } from "../harness/topics.ts";
+import { reportRows } from "../harness/verdicts.ts";
+import { countText, numberText } from "./bench/table.ts";
 
 export interface RestartOptions {
   readonly partitions: number;
@@ -124,6 +126,16 @@ function readyMs(output: string): number {
   return Number(/ready in (\d+) ms/.exec(output)?.[1] ?? Number.NaN);
 }
 
+/** Adds a row to the restart table of BENCHMARKS.md. */
+export function reportRestart(what: string, cleanMs: number, killedMs: number): void {
+  const row = {
+    "restart with": what,
+    "after a clean shutdown": `${numberText(cleanMs / 1000)} s`,
+    "after SIGKILL": `${numberText(killedMs / 1000)} s`,
+  };
+  reportRows({ table: "restart", rows: [row] });
+}
+
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
@@ -145,6 +157,10 @@ async function main(): Promise<number> {
       `${values.kilobytes} kB each to recover: ready in ${killedMs} ms after a kill, ` +
       `in ${cleanMs} ms after a clean stop`,
   );
+  // Batches are whole, so there can be more to recover than --kilobytes.
+  const size = `${countText(batches(Number(values.kilobytes) * 1000).length / 1000)} kB`;
+  const what = `${countText(Number(values.partitions))} partitions, each with ${size} to recover`;
+  reportRestart(what, cleanMs, killedMs);
   return Number.isNaN(killedMs) || Number.isNaN(cleanMs) ? 1 : 0;
 }
 

@@ -7,10 +7,11 @@ import { cpuMs } from "../harness/costs.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
 import { median } from "../harness/statistics.ts";
-import { forPrecision, Verdicts } from "../harness/verdicts.ts";
+import { forPrecision, reportRows, Verdicts } from "../harness/verdicts.ts";
 import { startProcess } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
 import { ensureTopics } from "../harness/topics.ts";
+import { countText, numberText } from "./bench/table.ts";
 import { type Longest, Pinger } from "./pinger.ts";
 import { Scraper } from "./scraper.ts";
 
@@ -50,7 +51,13 @@ async function main({ partitions, megabytes, rounds }: Options): Promise<number>
     const name = `scrapes every second cost ${COST_MAX * 100} % more of writing at most`;
     verdicts.target(name, cost <= COST_MAX, `${(cost * 100).toFixed(1)} %`);
     for (let i = 1; i < partitions / TOPIC_PARTITIONS; i++) await make(i);
-    await measurePauses({ scraper, url, pid: node.pid }, port, verdicts);
+    const scrape = await measurePauses({ scraper, url, pid: node.pid }, port, verdicts);
+    const scenario = `Prometheus scrapes ${countText(partitions)} partitions ` +
+      `(${numberText(scrape.megabytes)} MB)`;
+    const result = `${countText(scrape.ms)} ms; a client's longest wait is ` +
+      `${numberText(scrape.waitMs)} ms (medians). With ${TOPIC_PARTITIONS} partitions, one ` +
+      `scrape per second changes the CPU time of writing by ${(cost * 100).toFixed(1)} %.`;
+    reportRows({ table: "scale", rows: [{ scenario, result }] });
   } finally {
     cluster.close();
     await scraper.close();
@@ -72,7 +79,7 @@ async function measurePauses(
   { scraper, url, pid }: Scraped,
   port: number,
   verdicts: Verdicts,
-): Promise<void> {
+): Promise<Record<"ms" | "megabytes" | "waitMs", number>> {
   const alone: number[] = [];
   let megabytes = 0;
   for (let i = 0; i < SCRAPES; i++) {
@@ -104,6 +111,7 @@ async function measurePauses(
   const name = `and stops no reactor for more than ${PAUSE_MS_MAX} ms`;
   const whole = `waits for a processor included, ${told("ms")}`;
   verdicts.target(name, longer <= PAUSE_MS_MAX, `${told("ownMs")}; ${whole}`);
+  return { ms, megabytes, waitMs: of(busy, "ms") };
 }
 
 interface CostOptions extends Scraped {

@@ -10,7 +10,7 @@ import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../harness/processes.ts";
 import { slowCalls } from "../harness/faults/slow_calls.ts";
-import { passesTarget } from "../harness/verdicts.ts";
+import { judgeUnlessSmoke, passesTarget, reportRows } from "../harness/verdicts.ts";
 import { ensureTopics } from "../harness/topics.ts";
 
 const SYNCS = 16;
@@ -142,7 +142,7 @@ function judge({ quiet, loaded, shortestMs, output }: {
 }): number {
   const bad: string[] = [];
   if (shortestMs < SYNC_MS) bad.push(`a slow sync took ${shortestMs.toFixed(0)} ms only`);
-  if (!passesTarget("1 s session", !/fenced/i.test(output))) bad.push("the broker was fenced");
+  if (!judgeUnlessSmoke("1 s session", !/fenced/i.test(output))) bad.push("the broker was fenced");
   for (const [i, { name, waits }] of loaded.entries()) {
     const before = quiet[i]?.waits ?? [];
     const longest = Math.max(...waits);
@@ -152,6 +152,10 @@ function judge({ quiet, loaded, shortestMs, output }: {
     const waited = `${name} waited for ${longest.toFixed(0)} ms`;
     if (!passesTarget(waited, longest <= WAIT_MS_MAX)) bad.push(waited);
   }
+  const scenario = `${SYNCS} fsync calls take ${SYNC_MS / 1000} s each`;
+  const longestMs = Math.ceil(Math.max(...loaded.flatMap(({ waits }) => waits)));
+  const result = `Writes to other partitions and ListGroups take at most ${longestMs} ms.`;
+  reportRows({ table: "scale", rows: [{ scenario, result }] });
   for (const line of bad) console.log(`FAIL ${line}`);
   console.log(`${loaded.length + 2 - bad.length} passed, ${bad.length} failed`);
   return bad.length === 0 ? 0 : 1;

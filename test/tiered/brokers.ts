@@ -40,13 +40,16 @@ export async function kafkaTestTiering(): Promise<Tiering> {
   };
 }
 
-/** One node of Kafka 4.3.1, because Aiven's plugin 1.0.0 uploads nothing on 4.4. */
+/** Aiven's plugin 1.0.0 uploads nothing on Kafka 4.4. */
+export const AIVEN_KAFKA_VERSION = "4.3.1";
+
+/** One node of Kafka with Aiven's plugin. */
 export async function aivenTiering(jvm: readonly string[]): Promise<Tiering> {
   const artifacts = ["core", "storage-filesystem"].map(
     (part) => `io.aiven:tiered-storage-for-apache-kafka-${part}:1.0.0`,
   );
   return {
-    software: kafkaWith({ classes: await releaseClasses("4.3.1"), jvm }),
+    software: kafkaWith({ classes: await releaseClasses(AIVEN_KAFKA_VERSION), jvm }),
     ...inFolder("rsm.config.storage.root", [
       ...KAFKA_METADATA,
       `rsm.config.storage.backend.class=${AIVEN}.storage.filesystem.FileSystemStorage`,

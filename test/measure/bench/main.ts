@@ -8,7 +8,7 @@ import { Loads } from "./loads.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { type Plan, plans } from "./plan.ts";
 import { measureRate } from "./rate.ts";
-import { measureIdle, measureStart } from "./rest.ts";
+import { measureIdle } from "./rest.ts";
 import { Collected, type Figures, type Results } from "./results.ts";
 import { besideSubject, ownSubject, type Subject } from "./subjects.ts";
 import { numberText, tableOf } from "./table.ts";
@@ -85,8 +85,6 @@ async function runRound(
 ): Promise<void> {
   for (const plan of wanted) {
     for (const one of all) {
-      // Only nodes of ours can be started.
-      if (plan.kind === "start" && one.subject.reactors === undefined) continue;
       // Its producers ask one node for everything.
       if (plan.kind === "transactions" && one.subject.addresses.length > 1) continue;
       try {
@@ -102,8 +100,6 @@ async function runRound(
 
 async function measure(plan: Plan, { subject, topics, loads }: Measured): Promise<Figures> {
   switch (plan.kind) {
-    case "start":
-      return await measureStart(subject);
     case "idle":
       return await measureIdle(plan, subject);
     case "rate":

@@ -1,7 +1,7 @@
 // What is measured. Sizes are those of a whole request for produce, of the records in an answer for
 // fetch.
 
-export type Plan = LoadPlan | RatePlan | TransactionPlan | IdlePlan | StartPlan;
+export type Plan = LoadPlan | RatePlan | TransactionPlan | IdlePlan;
 
 /** As fast as the broker answers. */
 export interface LoadPlan {
@@ -47,11 +47,6 @@ export interface IdlePlan {
   readonly seconds: number;
 }
 
-export interface StartPlan {
-  readonly kind: "start";
-  readonly name: string;
-}
-
 const KB = 1024;
 const SIZES: readonly (readonly [name: string, bytes: number])[] = [
   ["160 B", 160],
@@ -74,7 +69,6 @@ const BASE = { recordBytes: KB, connections: 4, partitions: 4, inFlight: 5 };
 /** `part`: of the amounts, from 0 to 1. */
 export function plans(part: number): Plan[] {
   return [
-    { kind: "start", name: "start-up, empty folder" },
     { kind: "idle", name: "idle, before all load", seconds: 3 },
     ...loads("produce", part),
     ...loads("fetch", part),

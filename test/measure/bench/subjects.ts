@@ -1,8 +1,10 @@
 // The brokers that are measured: nodes of ours, started for the run, and any other that runs.
 
+import { join } from "node:path";
 import type { Address } from "@odradek/base";
 import { parseAddresses } from "@odradek/client";
 import { startCluster } from "../../harness/cluster.ts";
+import { root } from "../../harness/folders.ts";
 import type { ClusterOptions, NodeSpec } from "../../harness/layout.ts";
 import { LAZY_REACTORS } from "../../harness/processes.ts";
 import { kafkaWith } from "../../harness/software.ts";
@@ -17,8 +19,6 @@ export interface Subject {
   readonly pids: readonly number[];
   /** Contains the log directories. Absent for a broker that the bench has not started. */
   readonly folder?: string;
-  /** Reactors per node; undefined for a broker that the run did not start. */
-  readonly reactors: number | undefined;
   end(): Promise<void>;
 }
 
@@ -27,6 +27,9 @@ export interface Subject {
  * machine takes back what is free, fresh memory can cost more than all that a broker does.
  */
 export const DELETE_MS = 100;
+
+/** @odradek/cli as `npm run build` leaves it, with the layout of an installed package. */
+export const BUILT_CLI: string = join(root, "dist/package/node_modules/@odradek/cli");
 
 /** One or three nodes with so many reactors each, over folders of their own. */
 export async function ownSubject(
@@ -38,7 +41,7 @@ export async function ownSubject(
   const config = [`odradek.reactors=${reactors}`, LAZY_REACTORS, ...overrides];
   // The TLS rows measure encryption alone.
   if (isTls) config.push("authorizer.class.name=", "listener.name.ssl.ssl.client.auth=none");
-  return { ...(await startSubject({ nodes, isSecure: isTls, config })), name, reactors };
+  return { ...(await startSubject({ nodes, isSecure: isTls, config })), name };
 }
 
 /** The heap size and collector settings with which Kafka's start script runs a broker. */
@@ -64,7 +67,6 @@ export async function startSubject(options: ClusterOptions): Promise<Subject> {
     tls: options.isSecure ? addressesIn(nodes.addressOf(1, "SSL"))[0] : undefined,
     pids: nodes.ids.map((id) => nodes.pidOf(id)),
     folder: nodes.folder,
-    reactors: undefined,
     end: () => nodes[Symbol.asyncDispose](),
   };
 }
@@ -74,7 +76,7 @@ export function besideSubject({ hostPorts, pids, tls: hostPort }: BesideOptions)
   const addresses = addressesIn(hostPorts);
   const tls = hostPort === undefined ? undefined : addressesIn(hostPort)[0];
   const end = () => Promise.resolve();
-  return { name: "beside", addresses, tls, pids, reactors: undefined, end };
+  return { name: "beside", addresses, tls, pids, end };
 }
 
 function addressesIn(hostPorts: string): Subject["addresses"] {

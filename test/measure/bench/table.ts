@@ -1,5 +1,7 @@
 // The results as a table for people: medians, with the spread over the rounds in brackets.
 
+import { table } from "../../../scripts/docs/table.ts";
+import type { Cells } from "../../harness/verdicts.ts";
 import { movedSince, ratioOf, type Results, type Row, type Spread, spreadOf } from "./results.ts";
 
 /** `before`: an older run, whose figures of the first broker are compared. */
@@ -41,6 +43,19 @@ export function spreadText(spread: Spread | undefined): string {
 export function numberText(value: number): string {
   if (value >= 100 || value === 0) return value.toFixed(0);
   return value.toFixed(value >= 10 ? 1 : value >= 0.1 ? 2 : 3);
+}
+
+export function countText(count: number): string {
+  return Math.round(count).toLocaleString("en-US");
+}
+
+/** The lowest and the highest value, or one value if both look the same. */
+export function rangeText(values: readonly number[], format = numberText): string {
+  return [...new Set([Math.min(...values), Math.max(...values)].map(format))].join("–");
+}
+
+export function markdownTable(rows: readonly Cells[]): string {
+  return rows[0] === undefined ? "" : table(Object.keys(rows[0]), rows.map(Object.values));
 }
 
 /** Columns of one width each; texts on the left, figures on the right. */

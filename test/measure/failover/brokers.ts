@@ -21,10 +21,12 @@ import {
 import { median } from "../../harness/statistics.ts";
 import { pause, until } from "../../harness/wait.ts";
 import { fencedBehind } from "./metadata_files.ts";
+import { reportFailover } from "./rows.ts";
 import { forPrecision, Verdicts } from "../../harness/verdicts.ts";
 import { ensureTopics } from "../../harness/topics.ts";
 
 const TOPIC = { name: "led", partitions: 12, replicationFactor: 3 } as const;
+const NEW_LEADERS = "all its partitions have new leaders";
 const SESSION_MS = 9000;
 const KILLED_MS_MAX = 600;
 /** Beyond the session: until it is looked at, decided and told. */
@@ -78,6 +80,7 @@ async function killed({ nodes, verdicts, random }: World, rounds: number): Promi
     await nodes.start(id);
     await settled(others.admin);
   }
+  reportFailover("a broker is killed", NEW_LEADERS, times);
   const middle = Math.round(median(times));
   verdicts.target(
     `what a killed broker led is decided anew within ${KILLED_MS_MAX} ms`,
@@ -97,6 +100,7 @@ async function stopped({ nodes, verdicts, random }: World): Promise<void> {
   const ms = Math.round(performance.now() - atMs);
   nodes.signal(id, "SIGCONT");
   await settled(others.admin);
+  reportFailover("a broker is paused", NEW_LEADERS, [ms]);
   // Its last heartbeat was up to 2 s before it was stopped.
   const isInTime = ms >= SESSION_MS - 2500 && ms <= SESSION_MS + SILENT_MS_MORE;
   const what = `what a silent broker led is decided anew at the end of its session (${SESSION_MS})`;
@@ -122,7 +126,7 @@ async function flapping({ nodes, verdicts, random }: World): Promise<void> {
   const logs = CONTROLLERS.map((one) => nodes.metadataFolderOf(one));
   const counts = await Promise.all(logs.map((log) => fencedBehind(log, highWatermark)));
   const fenced = Math.max(...counts);
-  verdicts.target(
+  verdicts.addUnlessSmoke(
     `a broker that stops ${FLAPS.times} times for ${FLAPS.stoppedMs} ms makes no storm`,
     fenced === 0 && changes === 0,
     `fenced ${fenced} times, ${changes} changes of leaders`,

@@ -21,6 +21,7 @@ import {
   fencedBehind,
   imageOfLog,
 } from "./metadata_files.ts";
+import { reportFailover } from "./rows.ts";
 import { Waiting } from "./stale_reads.ts";
 import { PARTITIONS, TopicMaker } from "./topic_maker.ts";
 import { forPrecision, Verdicts } from "../../harness/verdicts.ts";
@@ -60,6 +61,7 @@ async function main(): Promise<number> {
     const cells = [round, leaderId, leaderEpoch, Math.round(gaps.at(-1) ?? 0), maker.accepted.size];
     console.log(cells.map((cell, i) => `${cell}`.padStart([5, 7, 6, 25, 7][i] ?? 0)).join(" "));
   }
+  reportFailover("the active controller is killed", "topics can be created", gaps);
   const middle = Math.round(median(gaps));
   const range = `median ${middle} ms, ${Math.round(Math.min(...gaps))}..` +
     `${Math.round(Math.max(...gaps))} ms`;
@@ -68,11 +70,11 @@ async function main(): Promise<number> {
   const { made } = await stopTheLeader({ nodes, admin, maker, verdicts });
   await maker.stop();
   const { failures } = maker;
-  verdicts.target("no CreateTopics failed", failures.length === 0, `[${failures.join("; ")}]`);
+  verdicts.addUnlessSmoke("no CreateTopics failed", failures.length === 0, `[${failures}]`);
   await nodes.killAll();
   const logs = CONTROLLERS.map((id) => nodes.metadataFolderOf(id));
   const fenced = Math.max(...await Promise.all(logs.map((log) => fencedBehind(log, begun))));
-  verdicts.target("no broker was fenced", fenced === 0, `${fenced} were`);
+  verdicts.addUnlessSmoke("no broker was fenced", fenced === 0, `${fenced} were`);
 
   await nodes.startAll();
   verdicts.none("whoever asks after all six were killed finds what was accepted", [
@@ -84,7 +86,7 @@ async function main(): Promise<number> {
   verdicts.none("the image is the same on all six", await differencesOfImages(all));
   verdicts.none("no topic is half made", halfMade(await imageOfLog(all[0] ?? "")));
   const { compared, differences } = await compareSnapshots(all);
-  verdicts.target("nodes took snapshots at equal offsets", compared > 0, `${compared}`);
+  verdicts.addUnlessSmoke("nodes took snapshots at equal offsets", compared > 0, `${compared}`);
   verdicts.none("snapshots of one offset are the same", differences);
   return verdicts.end();
 }
@@ -114,6 +116,7 @@ async function stopTheLeader(
   const { stale, made, seen } = await asking;
   const gap = Math.round(maker.longestGapAround(atMs));
   console.log(`controller ${leaderId} was stopped: ${gap} ms without CreateTopics`);
+  reportFailover("the active controller is paused", "topics can be created", [gap]);
   for (const one of seen) console.log(`     to what waited for it, ${one}`);
   verdicts.none("a leader that comes back serves nothing stale", stale);
   await maker.makes(BETWEEN_TOPICS.least);

@@ -6,10 +6,12 @@ import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { Admin, connect, Consumer, Producer } from "@odradek/client";
 import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { wholeNumber } from "../../harness/command_line.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { pause } from "../../harness/wait.ts";
-import { passesTarget } from "../../harness/verdicts.ts";
+import { judgeUnlessSmoke, passesTarget } from "../../harness/verdicts.ts";
 import { ensureTopics } from "../../harness/topics.ts";
+import { reportFailover } from "../failover/rows.ts";
 import { javaCommand, timeOfDay } from "./clients.ts";
 
 const TOPIC = { name: "near", replicas: [[1, 2, 3]] } as const;
@@ -37,14 +39,29 @@ interface Reader {
   readonly stop: () => void;
 }
 
+const { values } = parseArgs({
+  options: {
+    clients: { type: "string", default: "ours,java" },
+    rounds: { type: "string", default: "1" },
+    "before-s": { type: "string", default: "8" },
+    "after-s": { type: "string", default: "10" },
+  },
+});
+
 async function main(): Promise<number> {
-  const { values } = parseArgs({
-    options: {
-      clients: { type: "string", default: "ours,java" },
-      "before-s": { type: "string", default: "8" },
-      "after-s": { type: "string", default: "10" },
-    },
-  });
+  const gaps = new Map<string, number[]>();
+  let isGood = true;
+  for (let round = 0; round < wholeNumber("--rounds", values.rounds, 1); round++) {
+    isGood = await runRound(gaps) && isGood;
+  }
+  for (const [name, times] of gaps) {
+    reportFailover("the follower in a consumer's rack is killed", `${name} reads again`, times);
+  }
+  return isGood ? 0 : 1;
+}
+
+/** Adds the longest stall of each client to `gaps`. Returns whether the round has passed. */
+async function runRound(gaps: Map<string, number[]>): Promise<boolean> {
   const firstPort = await freePorts(NODES.length);
   const metricsPortOf = (id: number): number => firstPort + id - 1;
   await using nodes = await startCluster({
@@ -59,6 +76,7 @@ async function main(): Promise<number> {
   const writing = new AbortController();
   const writer = write(nodes.addresses, writing.signal);
   const readers: Reader[] = [];
+  using _readers = { [Symbol.dispose]: () => readers.forEach(({ stop }) => stop()) };
   for (const name of values.clients.split(",")) {
     readers.push(await readerOf(name, nodes));
   }
@@ -74,26 +92,30 @@ async function main(): Promise<number> {
   await nodes.kill(NEAR.id);
   console.log(`${timeOfDay(killedMs)} node ${NEAR.id} is killed`);
   await pause(Number(values["after-s"]) * S);
+  // Otherwise a consumer that never continues would seem to have stalled only for --after-s.
+  await Promise.all(readers.map(untilReading));
   writing.abort();
   await writer;
   const endMs = Date.now();
   // A follower that lags on a slow machine is not selected.
-  let isGood = passesTarget("bytes from the rack", farBytes < nearBytes * FAR_MAX);
-  for (const { name, arrivals, stop } of readers) {
-    stop();
+  let isGood = judgeUnlessSmoke("bytes from the rack", farBytes < nearBytes * FAR_MAX);
+  for (const { name, arrivals } of readers) {
     const quiet = longest(arrivals, killedMs - 2 * S, killedMs);
     const gap = longest(arrivals, killedMs, endMs);
     const stood = `stood still for ${quiet} ms before, ${gap} ms after`;
     console.log(`${name}: ${arrivals.length} read; ${stood}`);
-    if (!passesTarget("stall", gap <= S) || arrivals.length === 0) isGood = false;
+    if (!passesTarget("stall", gap <= S)) isGood = false;
+    gaps.set(name, [...gaps.get(name) ?? [], gap]);
   }
-  return isGood ? 0 : 1;
+  return isGood;
 }
 
+/** Waits for the next record. */
 async function untilReading({ name, arrivals }: Reader): Promise<void> {
   const untilMs = Date.now() + FIRST_MS_MAX;
-  while (arrivals.length === 0) {
-    if (Date.now() > untilMs) throw new Error(`${name} reads nothing`);
+  const { length } = arrivals;
+  while (arrivals.length === length) {
+    if (Date.now() > untilMs) throw new Error(`${name} has read nothing for ${FIRST_MS_MAX} ms`);
     await pause(EVERY_MS);
   }
 }

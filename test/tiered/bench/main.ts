@@ -6,7 +6,7 @@ import { unusable, wholeNumber } from "../../harness/command_line.ts";
 import { Verdicts } from "../../harness/verdicts.ts";
 import { PROMPT_TIERING } from "../brokers.ts";
 import { MB, progress } from "../progress.ts";
-import { judge, type Part, printResults, type Sizes } from "./part.ts";
+import { judge, type Part, printResults, reportResults, type Sizes } from "./part.ts";
 import { producerLatency } from "./producers.ts";
 import { besideKafka, manyReaders, withDelay } from "./reads.ts";
 import { idlePartition, wipedBroker } from "./replicas.ts";
@@ -62,7 +62,9 @@ const rows: string[][] = [];
 for (const { name, part } of selected) {
   progress(`part ${name}`);
   try {
-    rows.push(...(await part(sizes)).map((result) => judge(verdicts, result)));
+    const results = await part(sizes);
+    reportResults("tiered", results);
+    rows.push(...results.map((result) => judge(verdicts, result)));
   } catch (error) {
     verdicts.add(`part ${name} completes`, false, reason(error));
   }

@@ -1,7 +1,7 @@
 // The input and output of each part of the benchmark, and the table of results.
 
 import { table } from "../../../scripts/docs/table.ts";
-import type { Verdicts } from "../../harness/verdicts.ts";
+import { IS_PUBLISHING, reportRows, type Verdicts } from "../../harness/verdicts.ts";
 import { numberText } from "../../measure/bench/table.ts";
 
 export interface Sizes {
@@ -29,6 +29,10 @@ export interface Result {
   readonly atMost?: number;
   /** A count, which does not depend on the machine. A smoke run judges it too. */
   readonly isExact?: boolean;
+  /** The baseline is a target instead of a measurement, so it is not published. */
+  readonly isLimit?: boolean;
+  /** The version of the Kafka that is the baseline. */
+  readonly kafka?: string;
 }
 
 export type Part = (sizes: Sizes) => Promise<Result[]>;
@@ -41,8 +45,22 @@ export function judge(verdicts: Verdicts, result: Result): string[] {
   if (atLeast === undefined && atMost === undefined) return [...cells, "none"];
   const target = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
   const isMet = ratio >= (atLeast ?? -Infinity) && ratio <= (atMost ?? Infinity);
-  verdicts[isExact ? "add" : "target"](what, isMet, `ratio ${numberText(ratio)}, target ${target}`);
+  const kind = isExact && !IS_PUBLISHING ? "add" : "target";
+  verdicts[kind](what, isMet, `ratio ${numberText(ratio)}, target ${target}`);
   return [...cells, isMet ? target : `${target}, missed`];
+}
+
+/** Adds the results to a table of BENCHMARKS.md. */
+export function reportResults(name: string, results: readonly Result[]): void {
+  for (const { what, value, against, baseline, isLimit, kafka } of results) {
+    const row = {
+      measurement: what,
+      result: numberText(value),
+      baseline: isLimit ? "" : `${against}: ${numberText(baseline)}`,
+      ratio: isLimit ? "" : (value / baseline).toFixed(2),
+    };
+    reportRows({ table: name, rows: [row], kafka });
+  }
 }
 
 export function printResults(rows: string[][]): void {

@@ -31,7 +31,7 @@ export async function producerLatency(sizes: Sizes): Promise<Result[]> {
     const speeds = readMbS === 0 ? [0] : [];
     if (readMbS === 0) await pause(phaseMs);
     else while (!read.signal.aborted) speeds.push(await backlog.read(backlogBytes, read));
-    const { times, failed } = await steady.sample();
+    const { times, failed } = await steady.nonEmptySample();
     await bulk.stop();
     if (failed + bulk.failed > 0) throw new Error(`${failed + bulk.failed} writes have failed`);
     const speed = median(speeds).toFixed(0);

@@ -7,7 +7,7 @@ import { runCommand } from "../../harness/run_command.ts";
 import { median } from "../../harness/statistics.ts";
 import { eventually } from "../../harness/wait.ts";
 import { KAFKA_JVM } from "../../measure/bench/subjects.ts";
-import { aivenTiering, FOLDER_TIERING } from "../brokers.ts";
+import { AIVEN_KAFKA_VERSION, aivenTiering, FOLDER_TIERING } from "../brokers.ts";
 import { MB, megabytes, progress, reporting } from "../progress.ts";
 import { Backlog } from "./backlog.ts";
 import type { Result, Sizes } from "./part.ts";
@@ -37,7 +37,8 @@ export async function besideKafka(sizes: Sizes): Promise<Result[]> {
   }
   const compare = (key: "speeds" | "costs") => ({
     value: median(ours[key]),
-    against: "Kafka 4.3.1 with Aiven's plugin",
+    against: `Kafka ${AIVEN_KAFKA_VERSION} with Aiven's plugin`,
+    kafka: AIVEN_KAFKA_VERSION,
     baseline: median(kafka[key]),
   });
   return [
@@ -110,6 +111,7 @@ export async function manyReaders(sizes: Sizes): Promise<Result[]> {
       against: `the cache plus ${MEMORY_MARGIN_MB} MB`,
       baseline: sizes.cacheBytes / MB + MEMORY_MARGIN_MB,
       atMost: 1,
+      isLimit: true,
     },
   ];
 }

@@ -8,15 +8,16 @@ import {
   checkNamespaces,
   isInOwnNetwork,
 } from "../../../harness/faults/hosts.ts";
-import { IS_KAFKA_SELECTED, kafkaClasses } from "../../../harness/java/kafka.ts";
+import { IS_KAFKA_SELECTED, kafkaClasses, kafkaVersion } from "../../../harness/java/kafka.ts";
+import { reportRows } from "../../../harness/verdicts.ts";
 import type { Results } from "../results.ts";
 import { tableOf } from "../table.ts";
 import { buildDriver } from "./driver.ts";
-import { comparisonOf, LEGEND } from "./markdown.ts";
+import { comparisonOf, comparisonRows, LEGEND } from "./markdown.ts";
 import { rowsOf, type Series } from "./metrics.ts";
 import { readWorkloadOptions, USAGE, type WorkloadBenchOptions } from "./options.ts";
 import { type Bench, measure } from "./rounds.ts";
-import { CEILING_LEGEND, ceilingsOf, saturationOf } from "./scaling.ts";
+import { CEILING_LEGEND, ceilingRows, ceilingsOf, saturationOf } from "./scaling.ts";
 import { startTargets } from "./targets.ts";
 
 const interrupted = new AbortController();
@@ -66,6 +67,22 @@ async function compare(options: WorkloadBenchOptions): Promise<void> {
     console.log(`${tableOf(results(), before)}\n\n${reportOf(bench, options)}`);
   }
   if (series.some(({ failure }) => failure !== undefined)) process.exitCode = 1;
+  if (IS_KAFKA_SELECTED) reportTables(bench, await kafkaVersion());
+}
+
+function reportTables({ targets, series }: Bench, kafka: string): void {
+  const baseline = targets.find(({ kind }) => kind === "kafka")?.name;
+  for (const { kind, name } of targets) {
+    const { costs, throughputs, problems: notes } = comparisonRows(series, name, baseline);
+    if (kind === "balanced") {
+      reportRows({ table: "workloads", rows: costs, kafka, notes });
+      reportRows({ table: "throughput", rows: throughputs, kafka });
+    } else if (kind === "spread") {
+      reportRows({ table: "spread", rows: costs, kafka, notes });
+      const own = series.filter(({ subject }) => subject === name);
+      reportRows({ table: "ceilings", rows: ceilingRows(own) });
+    }
+  }
 }
 
 function reportOf({ targets, series }: Bench, options: WorkloadBenchOptions): string {

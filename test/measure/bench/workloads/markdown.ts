@@ -1,8 +1,9 @@
 // The comparison tables of BENCHMARKS.md. scripts/docs/benchmark_chart.ts reads the columns "CPU
 // time" and "end-to-end p99" of the page's first one, so these hold only a ratio.
 
+import type { Cells } from "../../../harness/verdicts.ts";
 import { ratioOf, spreadOf } from "../results.ts";
-import { numberText } from "../table.ts";
+import { countText, markdownTable, numberText } from "../table.ts";
 import {
   activeReactorsText,
   CPU,
@@ -20,8 +21,6 @@ import {
 
 /** The baseline is absent without Kafka. */
 type Pair = readonly [subject: Series, ...baseline: Series[]];
-/** Cells by column title. */
-export type Cells = Readonly<Record<string, string>>;
 
 const MIN_SAMPLES = 5000;
 
@@ -32,29 +31,26 @@ export const LEGEND = `- A pair of values has Odradek's, then Kafka's.
 - In \`lag-exporter\`, CPU time and latency are per scrape.
 - In \`producer-perf\`, p99 is the time to the acknowledgement, in the slowest round.`;
 
-export function markdownTable(rows: readonly Cells[]): string {
-  if (rows[0] === undefined) return "";
-  const header = Object.keys(rows[0]);
-  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
-  const body = rows.map((row) => line(Object.values(row)));
-  return [line(header), `|${"---|".repeat(header.length)}`, ...body].join("\n");
-}
-
-export function countText(count: number): string {
-  return Math.round(count).toLocaleString("en-US");
-}
-
-/** The table of costs, the table of throughputs, and the rounds that they leave out. */
-export function comparisonOf(all: readonly Series[], subject: string, baseline?: string): string {
+/** The rows of the tables of costs and throughputs, and the rounds that they leave out. */
+export function comparisonRows(
+  all: readonly Series[],
+  subject: string,
+  baseline?: string,
+): { readonly costs: Cells[]; readonly throughputs: Cells[]; readonly problems: string[] } {
   const baselines = all.filter((series) => series.subject === baseline);
   const pairs = all
     .filter((series) => series.subject === subject)
     .map((own): Pair => [own, ...baselines.filter(({ workload }) => workload === own.workload)]);
-  const parts = [
-    markdownTable(pairs.filter(([own]) => own.rounds.length > 0).map(costRow)),
-    markdownTable(pairs.flatMap(throughputRows)),
-    pairs.flat().flatMap(problemsOf).join("\n"),
-  ];
+  return {
+    costs: pairs.filter(([own]) => own.rounds.length > 0).map(costRow),
+    throughputs: pairs.flatMap(throughputRows),
+    problems: pairs.flat().flatMap(problemsOf),
+  };
+}
+
+export function comparisonOf(all: readonly Series[], subject: string, baseline?: string): string {
+  const { costs, throughputs, problems } = comparisonRows(all, subject, baseline);
+  const parts = [markdownTable(costs), markdownTable(throughputs), problems.join("\n")];
   return parts.filter((part) => part !== "").join("\n\n");
 }
 

@@ -2,7 +2,8 @@
 // measured at saturation.
 
 import { median } from "../../../harness/statistics.ts";
-import { type Cells, countText, markdownTable } from "./markdown.ts";
+import type { Cells } from "../../../harness/verdicts.ts";
+import { countText, markdownTable } from "../table.ts";
 import {
   activeReactorsText,
   reactorShares,
@@ -25,7 +26,11 @@ export const CEILING_LEGEND = `- Shares are of the node's CPU time.
 
 /** Empty unless a series has several reactors. */
 export function ceilingsOf(spread: readonly Series[]): string {
-  const rows = spread.filter(isMeasured).flatMap(({ workload, rounds }): Cells[] => {
+  return markdownTable(ceilingRows(spread));
+}
+
+export function ceilingRows(spread: readonly Series[]): Cells[] {
+  return spread.filter(isMeasured).flatMap(({ workload, rounds }): Cells[] => {
     const [busiest = 0, ...others] = reactorShares(rounds).sort((a, b) => b - a);
     if (others.length === 0) return [];
     // Coordinators are placed by a hash, so any reactor can have the excess.
@@ -42,7 +47,6 @@ export function ceilingsOf(spread: readonly Series[]): string {
     const row = { workload, "active reactors": activeReactorsText(rounds) };
     return [{ ...row, ...Object.fromEntries([...shares, ...ceilings]) }];
   });
-  return markdownTable(rows);
 }
 
 /** Amdahl's law. */
