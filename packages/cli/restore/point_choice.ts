@@ -180,7 +180,11 @@ class PointSearch {
     const { name, topicId } = topic;
     const deletedId = await this.#newestWhere(older, (other) => other?.topicId !== topicId);
     if (deletedId !== undefined) {
-      warn(`Topic ${name} was created again: the deleted one is in --point ${deletedId}`);
+      // Either topic can be the wanted one: this point's may have been deleted too.
+      warn(
+        `Topic ${name} was created again or restored, and --point ${deletedId} has an older ` +
+          `topic of that name. Compare their records with odradek backup list --topic ${name}`,
+      );
     }
     const isRicher = (other: BackedUpTopic | undefined): boolean =>
       other?.topicId !== topicId ||

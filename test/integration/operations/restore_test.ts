@@ -119,7 +119,7 @@ test("a deleted topic returns with its offsets, from the last point that has it"
   await command(source, `${line} --execute`);
   assert.equal(await factsOf(source), facts);
   await createBackup(cluster);
-  assert.match(await command(source, `${line} --as old`), "the deleted one is in --point 1");
+  assert.match(await command(source, `${line} --as old`), "--point 1 has an older topic");
 });
 
 test("a point that is deleted during its restore is named as the cause", async () => {
