@@ -48,7 +48,7 @@ export function artifactsOf(release: string): string[] {
         ...jars(":test", "connect-mirror", "connect-file"),
       ]
     : [
-        ...jars(":test-fixtures", "kafka-raft", ...MODULES),
+        ...jars(":test-fixtures", "kafka-raft", "kafka-storage-api", ...MODULES),
         ...jars(":test", "connect-runtime"),
         ...KDC,
       ];

@@ -147,6 +147,10 @@ public record Facade(Node node) implements Part {
 
   private ReplicaFacade replica(Object[] args) {
     if (args.length == 2 && (boolean) args[1]) throw new NotApplicable("a future replica's log");
+    if (Runner.request.methods().get(0).endsWith("LogRoll")) {
+      // LogDirFailureTest would first destroy a directory, and the shutdown would then fail.
+      throw new NotApplicable("UnifiedLog.roll");
+    }
     return new ReplicaFacade(node, (TopicPartition) args[0]);
   }
 

@@ -94,6 +94,11 @@ public final class Hooks implements ClassFileTransformer {
     add("kafka.integration.KafkaServerTestHarness", Before.class, "tearDown");
     add("org.apache.kafka.server.metrics.KafkaYammerMetrics", After.class, "defaultRegistry");
     add("org.apache.kafka.tiered.storage.specs.FetchCountAndOp", After.class, "count");
+    // This step only checks how Kafka partitions __remote_log_metadata, which Odradek lacks.
+    add(
+        "org.apache.kafka.tiered.storage.actions.ExpectUserTopicMappedToMetadataPartitionsAction",
+        AwaitMetadata.class,
+        "doExecute");
     add(QUOTA_CLIENTS, Before.class, "verifyProduceThrottle", "verifyConsumeThrottle");
     add("org.apache.kafka.clients.producer.internals.FutureRecordMetadata", After.class, "isDone");
     add(QUOTA_CLIENTS, AwaitMetadata.class, "waitForQuotaUpdate");
@@ -156,7 +161,7 @@ public final class Hooks implements ClassFileTransformer {
     }
   }
 
-  /** Replaces a wait for a change in a broker's memory. */
+  /** Replaces a step that reads Kafka's internal state. */
   public static final class AwaitMetadata {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter() throws Exception {
