@@ -21,7 +21,7 @@ export const BENCH_CASES: readonly Task[] = [
     module: "test/measure/publish/main.ts",
     usage: "[--small [--no-build]] [TABLE …]",
     needs: ["Kafka", "Go", "MinIO", "rclone", "strace", "Linux"],
-    smoke: { runs: ["--small --no-build"], seconds: 360 },
+    smoke: { runs: ["--small --no-build"], seconds: 480 },
   },
   {
     name: "bench requests",

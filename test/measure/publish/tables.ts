@@ -74,7 +74,7 @@ export const TABLE_GROUPS: readonly TableGroup[] = [
           "--only ^(stream|services|transactions|lz4|large|flushed|lag-exporter|.*-perf|flood)$ " +
           "--warmup 40,stream=150,services=60,transactions=100,lag-exporter=70," +
           "producer-perf=70,consumer-perf=20",
-        small: `${WORKLOAD_NODES} --only stream|lag --scale 0.02 --warmup 1 --rounds 1 --duration 2`,
+        small: `${WORKLOAD_NODES} --only stream|lag --scale 0.02 --warmup 1 --rounds 1`,
       },
     ],
   },
