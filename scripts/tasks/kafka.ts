@@ -28,7 +28,14 @@ export const KAFKA_TASKS: readonly Task[] = [
       "[AREA | CLASS[#METHOD] …]",
     details: "All tests take hours. test/kafka_suite/README.md explains the flags.",
     needs: ["Kafka", "namespaces"],
-    smoke: { coveredBy: "test/kafka_suite/suite_test.ts" },
+    smoke: {
+      runs: [
+        "--quick --reuse-processes --jobs 1 HeartbeatRequestTest OffsetCommitRequestTest " +
+          "TxnOffsetCommitRequestTest WriteTxnMarkersRequestTest ListOffsetsRequestTest " +
+          "TransactionsTest#testBasicTransactions",
+      ],
+      seconds: 160,
+    },
     scheduled: [
       ...[1, 2, 3, 4, 5, 6].map((shard) => `--shard ${shard}/6 --dir {dir} --retry`),
       "--of kafka",

@@ -22,12 +22,12 @@ export const PROJECT_TASKS: readonly Task[] = [
   },
   {
     name: "smoke",
-    purpose: "Runs every task at a small size, to show that it still works",
+    purpose: "Runs tasks at a small size, to show that they still work",
     module: "scripts/tasks/smoke.ts",
     usage: "[--jobs N] [--no-build] [--verbose] [TASK …]",
-    details: "Correctness is judged; targets for time and memory are only printed.",
+    details: "By default it runs all but `bench`. Targets for time and memory are only printed.",
     smoke: { coveredBy: ".ci/run" },
-    scheduled: [""],
+    scheduled: ["", "bench"],
   },
   {
     name: "scheduled",

@@ -21,12 +21,11 @@ test("a pattern selects slow suites too", () => {
   assert.equal(select("fast", "slower"), ["slower", "fast"]);
 });
 
-test("load tests and nightly suites are omitted only on request", () => {
+test("load tests are omitted only on request", () => {
   const suites = [
     { path: "load", text: "// Runs in test:full.\n// Runs alone, as a load test.\n" },
-    { path: "nightly", text: "// Runs in test:full.\n// CI runs it nightly.\n" },
   ];
-  assert.equal(selectSuites(suites, parseSelection(["--slow"])), ["nightly", "load"]);
+  assert.equal(selectSuites(suites, parseSelection(["--slow"])), ["load"]);
   const omitting = parseSelection(["--slow", "--no-nightly"]);
   assert.equal(selectSuites([...suites, ...SUITES], omitting), ["slower", "slow"]);
 });

@@ -1,6 +1,5 @@
 // The clients that are dependencies of this repository, in small; scripts/run.ts clients has all.
 // Runs in test:full, for about 60 s.
-// CI runs it nightly.
 
 import { fileURLToPath } from "node:url";
 import { suite } from "uvu";

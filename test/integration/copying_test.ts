@@ -1,7 +1,6 @@
 // Programs that copy records in transactions while their node is killed and starts again: each
 // record arrives once, with both protocols of transactions (KIP-890).
 // Runs in test:full, for about 40 s.
-// CI runs it nightly.
 
 import { seededRandom } from "@odradek/base";
 import {

@@ -1,6 +1,5 @@
 // Log directories that fail: a node goes on without them while one is left, at a start as later.
 // Runs in test:full, for about 40 s.
-// CI runs it nightly.
 
 import {
   mkdirSync,

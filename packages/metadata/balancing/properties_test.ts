@@ -1,6 +1,5 @@
 // Properties of the planner on seeded random clusters. ODRADEK_BALANCE_SEEDS sets their number.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { type Random, reason, seededRandom } from "@odradek/base";
 import { suite } from "uvu";

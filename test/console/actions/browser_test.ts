@@ -2,7 +2,6 @@
 // its dialog with axe-core, the result with a Kafka client, and the audit event.
 // SCREENSHOTS names a folder that receives each checked view in both themes.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

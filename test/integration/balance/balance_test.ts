@@ -1,6 +1,5 @@
 // odradek balance and topics --alter --replication-factor on four nodes under load.
 // Runs in test:full, for about 40 s.
-// CI runs it nightly.
 
 import { connect, Producer, unwrap } from "@odradek/client";
 import { striped } from "@odradek/metadata/testing/balancing";

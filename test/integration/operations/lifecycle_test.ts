@@ -1,6 +1,5 @@
 // The operational commands, as an operator types them, through the life of a real cluster.
 // Runs in test:full, for about 40 s.
-// CI runs it nightly.
 
 import { rm, writeFile } from "node:fs/promises";
 import { connect, topic } from "@odradek/client";

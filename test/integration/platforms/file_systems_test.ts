@@ -1,6 +1,5 @@
 // A node on file systems that lack an operation, count in other units, are full or hang.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";

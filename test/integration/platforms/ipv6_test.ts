@@ -1,6 +1,5 @@
 // Runs `ipv6_cluster.ts` in a network namespace of its own.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -1,6 +1,5 @@
 // A node with three reactors whose optional system calls fail.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { join } from "node:path";
 import { connect, Consumer } from "@odradek/client";

@@ -1,6 +1,5 @@
 // Three nodes register schemas concurrently while the leader of `_schemas` is killed, repeatedly.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, connect } from "@odradek/client";

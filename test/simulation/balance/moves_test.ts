@@ -1,6 +1,5 @@
 // The execution of plans on simulated brokers under load: throttles, interruptions and failures.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { Fault } from "@odradek/base";
 import { unwrap } from "@odradek/client";

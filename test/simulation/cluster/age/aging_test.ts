@@ -1,6 +1,5 @@
 // A short simulation of an aged cluster: it must pass, and must really cross the limits.
 // Runs in test:full.
-// CI runs it nightly.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
