@@ -36,6 +36,9 @@ test("a secured node starts, and a SCRAM user with ACLs produces and consumes", 
   await runRecipe([
     ...(await blocksOf("docs/secure/security.md", "Start a secured node")),
     ...(await blocksOf("docs/secure/security.md", "Create a user and grant ACLs")),
+    // These chapters grant ACLs with the same admin.properties.
+    ...(await blocksOf("docs/operate/mirroring.md", "Create a link")),
+    ...(await blocksOf("docs/develop/streams.md", "Run instances")),
   ]);
 });
 
