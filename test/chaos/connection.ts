@@ -6,8 +6,8 @@ import { type LoadOptions, NumberedLoad } from "../harness/load.ts";
 /** A node that is paused never responds: it is given up soon. */
 const REQUEST_MS_MAX = 5000;
 
-export function patiently(addresses: string): Cluster {
-  return connect(addresses, { requestTimeoutMs: REQUEST_MS_MAX });
+export function patiently(addresses: string, connection?: LoadOptions["connection"]): Cluster {
+  return connect(addresses, { ...connection, requestTimeoutMs: REQUEST_MS_MAX });
 }
 
 /** Starts an idempotent producer of small keyed records. */
@@ -15,7 +15,7 @@ export function startKeyedLoad(
   options: LoadOptions & { readonly addresses: string; readonly acks?: 1 | -1 },
 ): NumberedLoad {
   const { addresses, acks = -1, partitions: _, ...load } = options;
-  const connection = { requestTimeoutMs: REQUEST_MS_MAX };
+  const connection = { ...options.connection, requestTimeoutMs: REQUEST_MS_MAX };
   const producer = { acks, replicationTimeoutMs: REQUEST_MS_MAX };
   return new NumberedLoad(addresses, { ...load, connection, producer, valueBytes: 200 });
 }

@@ -9,6 +9,7 @@ import { patiently } from "./connection.ts";
 export interface GroupMemberOptions {
   readonly name: string;
   readonly addresses: string;
+  readonly connection?: Parameters<typeof patiently>[1];
   readonly topic: string;
   readonly group: string;
   readonly history: HistoryRecorder;
@@ -56,7 +57,7 @@ export class GroupMember {
     const { name, addresses, topic, group: groupId, history, timeline } = this.#options;
     const { signal } = this.#stopping;
     const process = `${name}.${++this.#lives}`;
-    await using cluster = patiently(addresses);
+    await using cluster = patiently(addresses, this.#options.connection);
     const reading = new Reading(this.#options, process);
     await using consumer = new GroupConsumer(cluster, {
       groupId,

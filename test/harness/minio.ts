@@ -15,6 +15,7 @@ import { eventually } from "./wait.ts";
 
 export interface Minio extends AsyncDisposable {
   readonly port: number;
+  readonly folder: string;
   readonly options: S3Options;
   /** The `key=value` lines that enable tiered storage on this bucket. */
   readonly config: readonly string[];
@@ -102,6 +103,7 @@ export async function startMinio(
   await eventually(() => client.send(new sdk.CreateBucketCommand({ Bucket: BUCKET })));
   return {
     port,
+    folder,
     options: { ...access, bucket: BUCKET, isPathStyle: true, allowsInstanceMetadata: false },
     config: s3Config(access.endpoint),
     keys: () => keysOf(client),

@@ -22,7 +22,7 @@ import { MigrationLoad } from "./load.ts";
 import { Migration } from "./migration.ts";
 
 interface Options {
-  /** A checkout of an older release. Undefined: Kafka. */
+  /** A checkout or commit of an older release. Undefined: Kafka. */
   readonly from: string | undefined;
   readonly voters: "static" | "dynamic";
   readonly signal: "TERM" | "KILL";
@@ -155,7 +155,7 @@ function fatalLines(nodes: TestCluster): string[] {
 /** Returns the problems found. */
 async function run(options: Options, folder: string): Promise<string[]> {
   const { from } = options;
-  const origin = from === undefined ? KAFKA : checkout(from);
+  const origin = from === undefined ? KAFKA : await checkout(from);
   await using nodes = await startCluster({
     folder,
     software: origin,

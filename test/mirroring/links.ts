@@ -50,13 +50,13 @@ export async function linkConfig(source: TestCluster): Promise<string[]> {
   ];
 }
 
-/** Creates the user `mirror`, and grants all users exactly the permissions in the guide. */
-export async function grantReading({ admin }: Cluster): Promise<void> {
+/** Creates the user `mirror`, and grants the principal exactly the permissions in the guide. */
+export async function grantReading({ admin }: Cluster, principal = "User:*"): Promise<void> {
   const [salt, iterations] = [randomBytes(16), 4096];
   const saltedPassword = pbkdf2Sync(PASSWORD, salt, iterations, 64, "sha512");
   const set = [{ mechanism: "SCRAM-SHA-512", salt, saltedPassword, iterations }] as const;
   await admin.alterScramUser({ user: "mirror", set });
-  const all = { principal: "User:*", permission: "allow", resourceName: "*" } as const;
+  const all = { principal, permission: "allow", resourceName: "*" } as const;
   const created = await admin.createAcls([
     { ...all, resourceType: "topic", operation: "read" },
     { ...all, resourceType: "topic", operation: "describe-configs" },

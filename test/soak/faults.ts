@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TestCluster } from "../harness/cluster.ts";
-import { connectClient } from "./connection.ts";
+import { connectOperator } from "./connection.ts";
 import { untilInSync } from "../chaos/settled.ts";
 import { BULK_TOPIC } from "./load/bulk.ts";
 import type { Soak, SoakSettings } from "./soak.ts";
@@ -11,6 +11,7 @@ import type { Soak, SoakSettings } from "./soak.ts";
 export interface SoakFault {
   readonly atMs: number;
   readonly kind: "kill" | "restart" | "pause";
+  /** The position in its cluster, from 1. */
   readonly node: number;
 }
 
@@ -32,36 +33,30 @@ export function planFaults({ durationMs, faultIntervalMs }: SoakSettings): SoakF
   return faults;
 }
 
-/** `saveLog` gets the output of each process that a fault ends. */
-export async function runFaults(
-  soak: Soak,
-  nodes: TestCluster,
-  saveLog: (node: number, output: string) => void,
-): Promise<void> {
-  for (const { atMs, kind, node } of planFaults(soak.settings)) {
-    await sleep(Math.max(0, atMs - soak.elapsedMs));
+/** Each fault comes `earlyMs` before its planned time. */
+export async function runFaults(soak: Soak, nodes: TestCluster, earlyMs = 0): Promise<void> {
+  for (const { atMs, kind, node: position } of planFaults(soak.settings)) {
+    const node = nodes.ids[position - 1] as number;
+    await sleep(Math.max(0, atMs - earlyMs - soak.elapsedMs));
     if (!soak.isRunning) return;
     soak.log(`fault: ${kind} node ${node}`);
     if (kind === "pause") nodes.signal(node, "SIGSTOP");
-    else if (kind === "kill") {
-      saveLog(node, nodes.outputOf(node));
-      await nodes.kill(node);
-    } else {
-      const { code, output } = await nodes.stop(node);
-      saveLog(node, output);
+    else if (kind === "kill") await nodes.kill(node);
+    else {
+      const { code } = await nodes.stop(node);
       if (code !== 0) soak.fail(`node ${node} exited with status ${code} on SIGTERM`);
     }
     await sleep(DOWN_MS);
     if (kind === "pause") nodes.signal(node, "SIGCONT");
     else await nodes.start(node);
-    await rebalance(soak, node);
+    await rebalance(soak, nodes, node);
     soak.totals.faults++;
   }
 }
 
 /** Gives the node its leaders back, so that all nodes carry the same load between faults. */
-async function rebalance(soak: Soak, node: number): Promise<void> {
-  await using cluster = connectClient(soak);
+async function rebalance(soak: Soak, nodes: TestCluster, node: number): Promise<void> {
+  await using cluster = connectOperator(nodes);
   const target = { topic: BULK_TOPIC.name, replicas: 3, msMax: IN_SYNC_MS_MAX };
   const problems = await untilInSync(cluster.admin, target);
   for (const problem of problems) soak.fail(`node ${node} did not catch up: ${problem}`);

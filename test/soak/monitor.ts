@@ -1,6 +1,7 @@
 // Samples the nodes while the load runs, notices unplanned exits, and prints progress.
 
-import { NODES, type TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/cluster.ts";
+import type { Deployment } from "./deployment.ts";
 import { phaseAt } from "./phases.ts";
 import { cpuWaitMs, diskBytes, type ResourceSample, sampleProcess } from "./resources.ts";
 import type { Soak } from "./soak.ts";
@@ -16,31 +17,29 @@ export interface Observations {
 const SAMPLE_MS = 5000;
 const PROGRESS_MS = 30_000;
 
-export async function monitor(soak: Soak, nodes: TestCluster): Promise<Observations> {
-  const samples = new Map<number, ResourceSample[]>(NODES.map((node) => [node, []]));
-  /** By pid: consecutive samples for which it was missing. */
-  const misses = new Map<number, number>();
+export async function monitor(soak: Soak, deployment: Deployment): Promise<Observations> {
+  const { clusters, folders } = deployment;
+  const ids = clusters.flatMap((nodes) => nodes.ids);
+  const samples = new Map<number, ResourceSample[]>(ids.map((node) => [node, []]));
   let diskBytesMax = 0;
   const waitedBeforeMs = cpuWaitMs();
   const sampling = soak.repeat("sample", SAMPLE_MS, async () => {
     for (const [node, all] of samples) {
-      const pid = pidOf(nodes, node);
+      const pid = pidOf(clusters, node);
       if (pid === undefined) continue;
       const sample = sampleProcess(pid, soak.elapsedMs);
       if (sample !== undefined) all.push(sample);
-      else misses.set(pid, (misses.get(pid) ?? 0) + 1);
-      // The first miss may be a race with a planned fault.
-      if (sample === undefined && misses.get(pid) === 2) {
-        soak.fail(`node ${node} exited unexpectedly:\n${nodes.outputOf(node).slice(-2000)}`);
-      }
     }
+    for (const exit of clusters.flatMap((nodes) => nodes.unexpectedExits.splice(0)))
+      soak.fail(exit);
   });
   await soak.repeat("progress", PROGRESS_MS, async () => {
-    const disk = await diskBytes(nodes.folder);
+    const disk = await diskBytes(folders);
     diskBytesMax = Math.max(diskBytesMax, disk);
     const latest = (resource: keyof ResourceSample): string =>
       [...samples.values()].map((all) => all.at(-1)?.[resource].toFixed(0) ?? "-").join("/");
     const stall = soak.stalls.longest();
+    const own = sampleProcess(process.pid, 0);
     const parts = [
       `${(soak.totals.bytes / 1e9).toFixed(2)} GB`,
       `disk ${(disk / 1e9).toFixed(1)} GB`,
@@ -49,7 +48,7 @@ export async function monitor(soak: Soak, nodes: TestCluster): Promise<Observati
       `fds ${latest("descriptors")}`,
       `maps ${latest("mappings")}`,
       `CPU ${latest("cpuSeconds")} s`,
-      `client CPU ${sampleProcess(process.pid, 0)?.cpuSeconds.toFixed(0)} s`,
+      `clients ${own?.cpuSeconds.toFixed(0)} s and ${own?.memoryMb.toFixed(0)} MB`,
       `${soak.totals.transactions} transactions`,
       `records ${phaseAt(soak.elapsedMs, soak.settings.durationMs).name}`,
     ];
@@ -61,9 +60,9 @@ export async function monitor(soak: Soak, nodes: TestCluster): Promise<Observati
 }
 
 /** Undefined while a fault keeps the node down. */
-function pidOf(nodes: TestCluster, node: number): number | undefined {
+function pidOf(clusters: readonly TestCluster[], node: number): number | undefined {
   try {
-    return nodes.pidOf(node);
+    return clusters.find(({ ids }) => ids.includes(node))?.pidOf(node);
   } catch {
     return undefined;
   }

@@ -1,5 +1,5 @@
 // Samples the memory, descriptors and mappings of a process from /proc, and compares the last
-// third of a soak with the middle third. The first third is warm-up.
+// two thirds or quarters of a soak. The time before them is warm-up.
 
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -22,7 +22,8 @@ export interface Growth {
   readonly isWithinLimit: boolean;
 }
 
-const GROWTH_MAX = 0.1;
+/** Over the whole duration: 10 % from one third to the next. */
+const GROWTH_MAX = 0.3;
 /** Allowed on top of that: the counts are small, and vary with connections and segments. */
 const SLACK = { memoryMb: 0, descriptors: 20, mappings: 20 } as const;
 
@@ -45,25 +46,31 @@ export function sampleProcess(pid: number, atMs: number): ResourceSample | undef
   }
 }
 
-/** Undefined unless one process ran through both thirds: a restart resets all resources. */
-export function growthOf(all: readonly ResourceSample[], durationMs: number): Growth[] | undefined {
-  const [middle = [], last = []] = [1, 2].map((third) =>
-    all.filter(({ atMs }) => Math.floor((3 * atMs) / durationMs) === third),
+/** Undefined unless one process ran through the last two parts: a restart resets all resources. */
+export function growthOf(
+  all: readonly ResourceSample[],
+  durationMs: number,
+  parts: number,
+): Growth[] | undefined {
+  const [middle = [], last = []] = [parts - 2, parts - 1].map((part) =>
+    all.filter(({ atMs }) => Math.floor((parts * atMs) / durationMs) === part),
   );
   const pids = new Set([...middle, ...last].map(({ pid }) => pid));
   if (middle.length === 0 || last.length === 0 || pids.size > 1) return undefined;
   return (Object.keys(SLACK) as Growth["resource"][]).map((resource) => {
     const mean = (samples: readonly ResourceSample[]): number =>
       samples.reduce((sum, sample) => sum + sample[resource], 0) / samples.length;
-    const isWithinLimit = mean(last) <= mean(middle) * (1 + GROWTH_MAX) + SLACK[resource];
+    const isWithinLimit = mean(last) <= mean(middle) * (1 + GROWTH_MAX / parts) + SLACK[resource];
     return { resource, middle: mean(middle), last: mean(last), isWithinLimit };
   });
 }
 
-/** Allocated bytes below a directory. `du` reports an error if a file is deleted meanwhile. */
-export function diskBytes(directory: string): Promise<number> {
+/** Allocated bytes below directories. `du` reports an error if a file is deleted meanwhile. */
+export function diskBytes(directories: readonly string[]): Promise<number> {
   return new Promise((resolve) => {
-    execFile("du", ["-sk", directory], (_, output) => resolve(1024 * Number.parseInt(output, 10)));
+    execFile("du", ["-skc", ...directories], (_, output) =>
+      resolve(1024 * Number.parseInt(output.trimEnd().split("\n").at(-1) ?? "", 10)),
+    );
   });
 }
 

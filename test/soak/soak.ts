@@ -1,10 +1,12 @@
 // The state that all parts of one soak share.
 
 import { type Random, seededRandom } from "@odradek/base";
+import type { Cluster } from "@odradek/client";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Timeline } from "../chaos/timeline.ts";
 import type { ClusterLayout } from "../harness/layout.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
+import type { RunLedger } from "./ledger.ts";
 import { Stalls } from "./stalls.ts";
 
 export interface SoakSettings {
@@ -14,12 +16,17 @@ export interface SoakSettings {
   readonly faultIntervalMs: number;
   readonly seed: number;
   readonly isSecure?: boolean;
+  /** Enables ACLs, tiering, backups and a mirror. Tiered segments roll once per cycle. */
+  readonly featureCycleMs?: number | undefined;
 }
+
+/** Rejects unless the cluster has what was acknowledged before. Returns the records compared. */
+export type Checkpoint = (cluster: Cluster) => Promise<number>;
 
 export class Soak {
   readonly settings: SoakSettings;
   readonly addresses: string;
-  /** The SASL_SSL listeners, with `--tls`. The group load stays on plaintext, to cover both. */
+  /** The SASL_SSL listeners, if the cluster has them. */
   readonly tlsAddresses: string | undefined;
   readonly history: HistoryRecorder;
   readonly random: Random;
@@ -28,7 +35,18 @@ export class Soak {
   readonly stalls = new Stalls(() => this.elapsedMs);
   /** Each one fails the soak. */
   readonly problems: string[] = [];
-  readonly totals = { bytes: 0, records: 0, transactions: 0, topics: 0, connections: 0, faults: 0 };
+  readonly totals = {
+    bytes: 0,
+    records: 0,
+    transactions: 0,
+    aborts: 0,
+    topics: 0,
+    connections: 0,
+    faults: 0,
+  };
+  /** Each load registers a function that takes a checkpoint of its data. */
+  readonly checkpointers: (() => Checkpoint | Promise<Checkpoint>)[] = [];
+  readonly ledgers: RunLedger[] = [];
   readonly #startedMs = performance.now();
   readonly #stopping = new AbortController();
 
@@ -45,6 +63,15 @@ export class Soak {
     return performance.now() - this.#startedMs;
   }
 
+  get hasAllFeatures(): boolean {
+    return this.settings.featureCycleMs !== undefined;
+  }
+
+  /** Stretches the intervals of the busiest loads, so that six nodes fit on one core. */
+  get slowdown(): number {
+    return this.hasAllFeatures ? 6 : 1;
+  }
+
   get isRunning(): boolean {
     return this.elapsedMs < this.settings.durationMs && !this.#stopping.signal.aborted;
   }
@@ -52,6 +79,16 @@ export class Soak {
   /** Ends the loads before `durationMs` has passed. */
   stop(): void {
     this.#stopping.abort();
+  }
+
+  /** Covers the data of all loads. */
+  async checkpoint(): Promise<Checkpoint> {
+    const checkpoints = await Promise.all(this.checkpointers.map((take) => take()));
+    return async (cluster) => {
+      let records = 0;
+      for (const verify of checkpoints) records += await verify(cluster);
+      return records;
+    };
   }
 
   log(line: string): void {

@@ -3,6 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { planFaults } from "./faults.ts";
+import { RunLedger } from "./ledger.ts";
 import type { ResourceSample } from "./resources.ts";
 import { RunAssembler, type RunRecord, runRecords } from "./runs.ts";
 import { Stalls } from "./stalls.ts";
@@ -73,6 +74,50 @@ test("growthChecks does not let a restart hide a leak", () => {
   const found = failures((minute) => ({ pid: Math.floor(minute / 20), memoryMb: minute % 20 }));
   assert.equal(found, ["no node ran through the last two thirds"]);
 });
+
+test("growthChecks finds a leak in the second hour that a high first hour would hide", () => {
+  const samples = Array.from({ length: 120 }, (_, minute): ResourceSample => {
+    const memoryMb = minute < 60 ? 400 : 240 + minute;
+    return { atMs: minute * 60_000, pid: 1, memoryMb, descriptors: 1, mappings: 1, cpuSeconds: 0 };
+  });
+  const checks = growthChecks({ samples: new Map([[4, samples]]) }, 2 * HOUR_MS);
+  assert.equal(
+    checks.filter(({ status }) => status === "FAIL").map(({ text }) => text),
+    ["node 4 memoryMb: mean 315 from 60:00, 345 from 90:00 (+9.5 %)"],
+  );
+});
+
+const ABORTED = runRecords(2, [5, 5])[0] as RunRecord;
+const LAST = runRecords(3, [50])[0] as RunRecord;
+/** The index is the offset. */
+type Log = readonly (RunRecord | null)[];
+const SOURCE: Log = [A, B, C, null, LAST];
+
+/** Name, the copy, its log start offset, `retention.bytes`, the outcome. */
+const COPIES: readonly [string, Log, number, number, RegExp][] = [
+  ["an equal copy", SOURCE, 0, -1, /^4$/],
+  ["later records", [...SOURCE, NEXT], 0, -1, /^4$/],
+  ["retention within a run", SOURCE, 1, 60, /^1$/],
+  ["premature retention", SOURCE, 1, 1000, /starts at offset 1/],
+  ["a lost beginning", SOURCE, 4, -1, /starts at offset 4/],
+  ["a lost end", [A, B, C], 0, -1, /lacks run r3/],
+  ["a lost record", [A, null, C, null, LAST], 0, -1, /differs/],
+  ["a changed value", [A, { ...B, value: A.value }, C, null, LAST], 0, -1, /differs/],
+  ["shifted offsets", [A, B, C, LAST], 0, -1, /differs/],
+  ["a visible aborted record", [A, B, C, ABORTED, LAST], 0, -1, /differs/],
+];
+
+for (const [name, copy, start, retention, outcome] of COPIES) {
+  test(`RunLedger recognizes ${name}`, async () => {
+    const recordsOf = (log: Log) => log.flatMap((one, offset) => (one ? { ...one, offset } : []));
+    const ledger = new RunLedger({ name: "t", configs: { "retention.bytes": `${retention}` } });
+    const assembler = new RunAssembler(false);
+    for (const one of recordsOf(SOURCE)) ledger.add(0, one, assembler.add(one, one.offset));
+    const read = (from: number) => [recordsOf(copy).filter(({ offset }) => offset >= from)];
+    const range = { partition: 0, from: 0, to: ledger.endOf(0) };
+    assert.match(await ledger.compare(range, { start, read }).then(String, String), outcome);
+  });
+}
 
 test("planFaults restarts neither node 1 nor node 2 while growth is measured", () => {
   const settings = { durationMs: HOUR_MS, faultIntervalMs: 180_000, bytesPerSecond: 1, seed: 1 };

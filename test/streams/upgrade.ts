@@ -10,9 +10,11 @@ import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import type * as library from "@odradek/streams";
 import { startBroker } from "@odradek/testing";
 import { root } from "../harness/folders.ts";
+import { releaseCheckout } from "../harness/software.ts";
 import { Verdicts } from "../harness/verdicts.ts";
 
 const { values } = parseArgs({ options: { from: { type: "string", default: root } } });
+const older = await releaseCheckout(values.from);
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 const DAY_MS = 86_400_000;
 const deadline = AbortSignal.timeout(600_000);
@@ -81,9 +83,9 @@ await inTemporaryDirectory(async (folder) => {
   };
   const slots: Awaited<ReturnType<typeof start>>[] = [];
   const phases = {
-    start: values.from,
+    start: older,
     upgrade: root,
-    rollback: values.from,
+    rollback: older,
     "second upgrade": root,
   };
   for (const [phase, checkout] of Object.entries(phases)) {

@@ -51,7 +51,7 @@ let config = [
   `odradek.mirror.old.bootstrap.servers=${sourceNode.addresses}`,
 ];
 await using nodes = await startCluster({
-  software: flags.from === undefined ? ODRADEK : checkout(flags.from),
+  software: flags.from === undefined ? ODRADEK : await checkout(flags.from),
   configOf: (id) => [
     ...config,
     `odradek.schema.registry.listener=${id === 1 ? registryAddress : ""}`,

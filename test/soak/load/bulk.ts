@@ -10,6 +10,7 @@ import { RunTopic } from "./run_topic.ts";
 /** Three runs of eight partitions, so that each of three reactors owns some. */
 const PARTITIONS = 24;
 const RETENTION_BYTES = 40 << 20;
+const SEGMENT_BYTES = 16 << 20;
 /** Writers slow down at this lag, so retention never deletes a record before it was read. */
 const UNREAD_BYTES_MAX = RETENTION_BYTES / 2;
 const INTERVAL_MS = 500;
@@ -33,22 +34,31 @@ export const BULK_TOPIC: NewTopic = {
   partitions: PARTITIONS,
   configs: {
     "retention.bytes": `${RETENTION_BYTES}`,
-    "segment.bytes": `${16 << 20}`,
+    "segment.bytes": `${SEGMENT_BYTES}`,
     "file.delete.delay.ms": "5000",
     "max.message.bytes": `${2 * VALUE_BYTES_MAX}`,
   },
 };
 
+/** With all features, each partition costs uploads and six replicas. */
+export const SMALL_BULK_TOPIC: NewTopic = { ...BULK_TOPIC, partitions: PRODUCERS.length };
+/** The size at which that topic stops growing. */
+export const BULK_BYTES_MAX: number = PRODUCERS.length * (RETENTION_BYTES + SEGMENT_BYTES);
+
 /** Resolves, after the final check, with the number of records that retention has deleted. */
 export async function runBulk(soak: Soak): Promise<number> {
-  const topic = new RunTopic(soak, BULK_TOPIC.name, PARTITIONS);
+  const topic = new RunTopic(soak, soak.hasAllFeatures ? SMALL_BULK_TOPIC : BULK_TOPIC);
   await Promise.all(
     PRODUCERS.map(async (settings, number) => {
       await using cluster = connectClient(soak);
       const limits = { requestBytesMax: 2 * VALUE_BYTES_MAX, replicationTimeoutMs: 5000 };
       await using producer = cluster.producer({ ...settings, ...limits });
       const writers: Promise<void>[] = [];
-      for (let partition = number; partition < PARTITIONS; partition += PRODUCERS.length) {
+      for (
+        let partition = number;
+        partition < topic.partitionCount;
+        partition += PRODUCERS.length
+      ) {
         writers.push(writePartition(soak, { topic, producer, partition }));
       }
       await Promise.all(writers);
@@ -65,11 +75,12 @@ interface PartitionWriter {
 
 function writePartition(soak: Soak, { topic, producer, partition }: PartitionWriter) {
   const { bytesPerSecond, durationMs } = soak.settings;
-  const bytesPerMs = bytesPerSecond / 1000 / PARTITIONS;
+  const bytesPerMs = bytesPerSecond / 1000 / topic.partitionCount;
   const activity = `writing ${BULK_TOPIC.name}-${partition}`;
-  const targetBytes = bytesPerMs * INTERVAL_MS;
+  const intervalMs = INTERVAL_MS * soak.slowdown;
+  const targetBytes = bytesPerMs * intervalMs;
   let [written, windowBytes] = [0, targetBytes];
-  return soak.repeat("produce", INTERVAL_MS, async () => {
+  return soak.repeat("produce", intervalMs, async () => {
     const startedMs = soak.elapsedMs;
     const due = Math.min(bytesPerMs * startedMs - written, windowBytes);
     // A writer with nothing due still sends one byte, to notice a stall.

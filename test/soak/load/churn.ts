@@ -14,21 +14,21 @@ const secureContext = tls.createSecureContext({ ca: CA });
 const STEP_MS_MAX = 60_000;
 /** Several faults in a row may each fail one cycle. */
 const WITHOUT_CYCLE_MS_MAX = 180_000;
-const PREFIX = "churn-";
+export const CHURN_PREFIX = "churn-";
 /** ApiVersions v0 with its size prefix. */
 const REQUEST = Uint8Array.of(0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 255, 255);
 
 export async function runChurn(soak: Soak): Promise<void> {
   let [number, completedMs] = [0, 0];
   await Promise.all([
-    soak.repeat("connection", CONNECTION_INTERVAL_MS, () => connectOnce(soak)),
-    soak.repeat("topic churn", TOPIC_INTERVAL_MS, async () => {
+    soak.repeat("connection", CONNECTION_INTERVAL_MS * soak.slowdown, () => connectOnce(soak)),
+    soak.repeat("topic churn", TOPIC_INTERVAL_MS * Math.min(soak.slowdown, 3), async () => {
       if (soak.elapsedMs - completedMs > WITHOUT_CYCLE_MS_MAX) {
         soak.fail(`no new topic could be used and deleted for ${WITHOUT_CYCLE_MS_MAX} ms`);
         completedMs = soak.elapsedMs;
       }
       await using cluster = connectClient(soak);
-      await useTopic(soak, cluster, `${PREFIX}${++number}`);
+      await useTopic(soak, cluster, `${CHURN_PREFIX}${++number}`);
       await deleteAll(cluster);
       completedMs = soak.elapsedMs;
       soak.totals.topics++;
@@ -58,7 +58,7 @@ async function useTopic(soak: Soak, cluster: Cluster, name: string): Promise<voi
 
 /** Includes what earlier cycles left behind during faults. */
 async function deleteAll({ admin }: Cluster): Promise<void> {
-  const isChurned = (name: string): boolean => name.startsWith(PREFIX);
+  const isChurned = (name: string): boolean => name.startsWith(CHURN_PREFIX);
   const groups = (await admin.listGroups()).map(({ groupId }) => groupId);
   await admin.deleteGroups(groups.filter(isChurned));
   const topics = (await admin.listTopics()).map(({ name }) => name);

@@ -12,7 +12,6 @@ const VALUE_BYTES = 1000;
 const INTERVAL_MS = 500;
 const DELETE_ONE_IN = 10;
 const READ_MS_MAX = 120_000;
-const END_KEY = "end";
 const ACTIVITY = "writing the compacted topic";
 const TABLE = topic("compacted", { value: text });
 
@@ -37,15 +36,25 @@ export async function runCompacted(soak: Soak): Promise<number> {
   await using producer = cluster.producer({ compression: "lz4", replicationTimeoutMs: 5000 });
   /** By key: the last acknowledged version, then later ones whose outcome is unknown. */
   const allowed = new Map<string, Version[]>();
+  const keys = Math.ceil(KEYS / soak.slowdown);
   let [lastVersion, acknowledged] = [0, 0];
-  await soak.repeat("produce", INTERVAL_MS, async () => {
+  /** Like `allowed`, but a copy may also have any version that was sent after its checkpoint. */
+  const checkpoints: Map<string, Version[]>[] = [];
+  soak.checkpointers.push(() => {
+    const versions = new Map(allowed);
+    checkpoints.push(versions);
+    return (copy) => verifyTable(copy, versions);
+  });
+  await soak.repeat("produce", INTERVAL_MS * soak.slowdown, async () => {
     const updates = new Map<string, Version>();
     while (updates.size < RECORDS_PER_STEP) {
       const isDelete = soak.random.below(DELETE_ONE_IN) === 0;
-      updates.set(`${soak.random.below(KEYS)}`, isDelete ? null : ++lastVersion);
+      updates.set(`${soak.random.below(keys)}`, isDelete ? null : ++lastVersion);
     }
     const records = [...updates].map(([key, version]) => {
-      allowed.set(key, [...(allowed.get(key) ?? [null]), version]);
+      for (const versions of [allowed, ...checkpoints]) {
+        versions.set(key, [...(versions.get(key) ?? [null]), version]);
+      }
       return { key, value: version === null ? null : `${version}`.padEnd(VALUE_BYTES, noise()) };
     });
     soak.stalls.waiting(ACTIVITY);
@@ -54,16 +63,7 @@ export async function runCompacted(soak: Soak): Promise<number> {
     for (const [key, version] of updates) allowed.set(key, [version]);
     acknowledged += records.length;
   });
-  for (let partition = 0; partition < PARTITIONS; partition++) {
-    await producer.send(TABLE, { partition, key: END_KEY, value: "" });
-  }
-  const { table, count } = await readTable(soak, cluster);
-  const wrong = [...allowed].filter(([key, all]) => !all.includes(table.get(key) ?? null));
-  for (const [key, all] of wrong.slice(0, 5)) {
-    const found = `key ${key} has version ${table.get(key)}, expected ${JSON.stringify(all)}`;
-    soak.fail(`${wrong.length} wrong keys in the compacted topic: ${found}`);
-  }
-  return Math.max(0, acknowledged - count);
+  return Math.max(0, acknowledged - (await verifyTable(cluster, allowed)));
 }
 
 /** Incompressible padding, so that segments fill and roll. */
@@ -71,23 +71,26 @@ function noise(): string {
   return ` ${Buffer.from(crypto.getRandomValues(new Uint8Array(VALUE_BYTES))).toString("base64")}`;
 }
 
-async function readTable(soak: Soak, cluster: Cluster) {
+/** Returns the number of records in the topic. */
+async function verifyTable(cluster: Cluster, allowed: Map<string, Version[]>): Promise<number> {
   const table = new Map<string, Version>();
-  let [count, ended] = [0, 0];
-  for await (const batch of cluster.read(TABLE, { signal: AbortSignal.timeout(READ_MS_MAX) })) {
+  const signal = AbortSignal.timeout(READ_MS_MAX);
+  let count = 0;
+  for await (const batch of cluster.read(TABLE, { until: "end", signal })) {
     for (const { key, value, offset } of batch) {
-      if (key === END_KEY) {
-        ended++;
-        continue;
-      }
       const version = value === null ? null : Number.parseInt(value, 10);
       if (version !== null && version <= (table.get(`${key}`) ?? 0)) {
-        soak.fail(`duplicated or reordered record at ${TABLE.name}-${batch.partition} ${offset}`);
+        const where = `${TABLE.name}-${batch.partition} ${offset}`;
+        throw new Error(`Duplicated or reordered record at ${where}`);
       }
       table.set(`${key}`, version);
       count++;
     }
-    if (ended === PARTITIONS) return { table, count };
   }
-  throw new Error(`Cannot read the compacted topic to its end within ${READ_MS_MAX} ms`);
+  if (signal.aborted) throw new Error(`Cannot read ${TABLE.name} within ${READ_MS_MAX} ms`);
+  const wrong = [...allowed]
+    .filter(([key, all]) => !all.includes(table.get(key) ?? null))
+    .map(([key, all]) => `${key} has version ${table.get(key)}, expected ${JSON.stringify(all)}`);
+  if (wrong.length === 0) return count;
+  throw new Error(`${wrong.length} wrong keys in ${TABLE.name}: ${wrong.slice(0, 5).join("; ")}`);
 }

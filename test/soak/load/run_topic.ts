@@ -4,6 +4,7 @@
 import {
   bytes,
   type Cluster,
+  type NewTopic,
   OFFSET_TIMES,
   type RecordBatch,
   type RecordSender,
@@ -14,6 +15,7 @@ import {
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectClient } from "../connection.ts";
 import { READ_COMMITTED } from "../../history/events.ts";
+import { RunLedger } from "../ledger.ts";
 import { RunAssembler, runBytes, runRecords } from "../runs.ts";
 import type { Soak } from "../soak.ts";
 
@@ -36,6 +38,7 @@ export interface VisibleRun {
 interface Reader {
   readonly process: string;
   readonly assembler: RunAssembler;
+  readonly ledger?: RunLedger;
   next: number;
   /** The offset at which it began, until the history has been given it. */
   start: number | undefined;
@@ -61,16 +64,24 @@ export class RunTopic {
   readonly #stopping = new AbortController();
   readonly #following: Promise<void>;
 
-  constructor(soak: Soak, name: string, partitions: number) {
+  constructor(soak: Soak, created: NewTopic) {
+    const { name, partitions = 1 } = created;
     this.#soak = soak;
     this.#topic = topic(name, { key: bytes, value: bytes });
     this.#partitions = Array.from({ length: partitions }, (_, partition) => partition);
     this.#unread = this.#partitions.map(() => []);
     this.#lastOffsets = this.#partitions.map(() => -1);
+    const ledger = new RunLedger(created);
+    soak.ledgers.push(ledger);
+    soak.checkpointers.push(() => ledger.checkpoint());
     this.#tailReaders = this.#partitions.map(() => {
-      return { process: "tail", assembler: new RunAssembler(false), next: 0, start: 0 };
+      return { process: "tail", assembler: new RunAssembler(false), next: 0, start: 0, ledger };
     });
     this.#following = this.#follow();
+  }
+
+  get partitionCount(): number {
+    return this.#partitions.length;
   }
 
   unreadBytes(partition: number): number {
@@ -186,6 +197,7 @@ export class RunTopic {
       if (record.offset < reader.next) continue;
       reader.next = record.offset + 1;
       const run = reader.assembler.add(record, record.offset);
+      reader.ledger?.add(batch.partition, record, run);
       if (run !== undefined) records.push([record.offset, `r${run}`]);
     }
     if (records.length === 0) return;

@@ -12,15 +12,20 @@ const INTERVAL_MS = 80;
 const ABORT_ONE_IN = 5;
 const ACTIVITY = "committing transactions";
 
+export const TRANSACTIONAL_ID = "soak";
 export const TRANSACTIONS_TOPIC: NewTopic = { name: "transactions", partitions: PARTITIONS };
+export const SMALL_TRANSACTIONS_TOPIC: NewTopic = { ...TRANSACTIONS_TOPIC, partitions: 3 };
 
 export async function runTransactions(soak: Soak, intervalMs: number = INTERVAL_MS): Promise<void> {
-  const topic = new RunTopic(soak, TRANSACTIONS_TOPIC.name, PARTITIONS);
+  const topic = new RunTopic(
+    soak,
+    soak.hasAllFeatures ? SMALL_TRANSACTIONS_TOPIC : TRANSACTIONS_TOPIC,
+  );
   await using cluster = connectClient(soak);
-  const settings = { transactionalId: "soak", replicationTimeoutMs: 5000 };
+  const settings = { transactionalId: TRANSACTIONAL_ID, replicationTimeoutMs: 5000 };
   let producer = cluster.producer(settings);
   let [incarnation, number] = [1, 0];
-  await soak.repeat("transaction", intervalMs, async () => {
+  await soak.repeat("transaction", intervalMs * soak.slowdown, async () => {
     const names = { process: `transactions.${incarnation}`, transaction: `t${++number}` };
     try {
       await transact(soak, { topic, producer, ...names });
@@ -47,8 +52,9 @@ interface Attempt {
 async function transact(soak: Soak, { topic, producer, ...names }: Attempt): Promise<void> {
   const { random, stalls } = soak;
   const record = new TransactionRecord(soak.history, names);
-  const first = random.below(PARTITIONS);
-  const partitions = [first, (first + 1 + random.below(PARTITIONS - 1)) % PARTITIONS];
+  const count = topic.partitionCount;
+  const first = random.below(count);
+  const partitions = [first, (first + 1 + random.below(count - 1)) % count];
   const isAborted = random.below(ABORT_ONE_IN) === 0;
   stalls.waiting(ACTIVITY);
   try {
@@ -68,6 +74,7 @@ async function transact(soak: Soak, { topic, producer, ...names }: Attempt): Pro
   } catch (error) {
     record.ended(error);
     if (!(error instanceof Abort)) throw error;
+    soak.totals.aborts++;
   }
   stalls.progressed(ACTIVITY);
   soak.totals.transactions++;
