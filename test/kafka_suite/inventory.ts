@@ -33,7 +33,8 @@ export async function checkInventory(jvms: Pick<JvmPool, "inventory">): Promise<
   const problems: string[] = [];
   for (const [release, covered] of Object.entries(COVERED_JARS)) {
     const unmatched = new Set(
-      [...CLASSES, ...OMITTED].filter((one) => one.release === release)
+      [...CLASSES, ...OMITTED]
+        .filter((one) => one.release === release)
         // A class in java/ stands for the one that it extends.
         .map((one) => one.className.replace(/^suite\./, "kafka.api.")),
     );

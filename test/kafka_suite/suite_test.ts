@@ -137,7 +137,9 @@ test("a class of the jars must be in exactly one list", async () => {
   const [gone, ...others] = listed;
   const inventory = async (release: string) => ({
     "kafka-server.jar": [
-      ...others.filter((one) => one.release === release).map(({ className }) => className.replace(/^suite/, "kafka.api")),
+      ...others
+        .filter((one) => one.release === release)
+        .map(({ className }) => className.replace(/^suite/, "kafka.api")),
       `NewIn${release}`,
     ],
   });
