@@ -96,6 +96,10 @@ function explain(error: unknown, terminal: Terminal, call: Call): number {
 
 /** Where the library has not guessed what was meant, help tells what there is. */
 function withRemedy(message: string, call: Call): string {
+  // The library would suggest --delete.
+  if (message.includes("'--undelete'") && commandLine(call).endsWith(" topics")) {
+    return "error: unknown option '--undelete'; restore from a backup with odradek restore --topic";
+  }
   if (message.includes("Did you mean")) return message;
   return `${message.replace(/\.$/, "")}; see ${commandLine(call)} --help`;
 }

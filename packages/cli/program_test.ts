@@ -32,6 +32,7 @@ test("run shows the version, and help on every level", async () => {
 const WRONG: [string[], RegExp][] = [
   [["topcs"], /^error: unknown command 'topcs' \(Did you mean topics\?\)$/],
   [["topics", "--lsit"], /^error: unknown option '--lsit' \(Did you mean --list\?\)$/],
+  [["topics", "--undelete"], /'--undelete'; restore from a backup with odradek restore --topic$/],
   [["topics", "--create", "--partitions", "x"], /'--partitions <n>' argument 'x' is invalid/],
   [["topics", "--list", "--describe"], /^Command must include exactly one action: --list/],
   [["topics", "--create"], /^Missing required argument "\[topic\]"$/],

@@ -53,7 +53,10 @@ export function fencedMessage(topic: string): string {
 }
 
 export function readOnlyMessage(topic: string): string {
-  return `Topic ${topic} is a read-only mirror: first run odradek mirror promote or failover`;
+  return (
+    `Topic ${topic} is a read-only mirror: use its source cluster. Only if this cluster is to ` +
+    "replace the source, run odradek mirror promote or failover"
+  );
 }
 
 export interface EpochOffset {

@@ -43,7 +43,7 @@ scenario(
       assert.is(await next.readCommitted(), acknowledged);
       assert.is(await committed(next, "readers"), position);
       await assertIdentical(next, old);
-      await assertFails(old.produce("!"), /read-only mirror/);
+      await assertFails(old.produce("!"), /read-only mirror: use its source cluster/);
       await next.reports(/is cut over/);
       assert.equal((await planReversal(next.context, next.reversalOf(old))).steps, []);
     }
