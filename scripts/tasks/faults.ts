@@ -2,7 +2,7 @@
 
 import type { Task } from "./task.ts";
 
-/** The commit of 0.4.0, from which the upgrade jobs start. */
+/** The commit of 0.4.0. `npm install` loads this table, so it does not read RELEASING.md. */
 const PREVIOUS_RELEASE = "579d9949";
 
 interface SeedCounts {
@@ -92,6 +92,18 @@ export const FAULT_TASKS: readonly Task[] = [
     smoke: { runs: ["--seconds 42 --mb-per-second 1 --fault-seconds 4 --reactors 1"], seconds: 50 },
     scheduled: ["--mb-per-second 5 --seed {seed}", "--tls --mb-per-second 5 --seed {seed}"],
     release: ["--all-features --minutes 120 --seed {seed}"],
+  },
+  {
+    name: "rolling-upgrade",
+    purpose: "Upgrades a cluster and its mirror under load, with tiering and backups",
+    module: "test/soak/rolling_upgrade.ts",
+    usage: "[--from CHECKOUT|COMMIT] [--without-rollback] [--reactors N] [--seed N]",
+    details:
+      "The default is the latest release in RELEASING.md. A commit is installed in the cache, " +
+      "which needs the git history and npm.",
+    needs: ["Linux", "MinIO"],
+    smoke: { coveredBy: "test/soak/soak_test.ts" },
+    scheduled: ["--seed {seed}"],
   },
   {
     name: "chaos",
