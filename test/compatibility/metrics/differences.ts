@@ -97,8 +97,8 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "They are totals per broker, without group, topic and partition.",
   },
   {
-    subject: "`*_group_count`",
-    series: /group_count\{node=1/,
+    subject: "`*_group_count`, `numgroups*`",
+    series: /(group_count|numgroups(empty)?)\{node=1/,
     holds: (ours, kafka) => ours === 1 && kafka === 0,
     reason: "They are at most ten seconds old. Kafka updates them less often.",
   },
@@ -135,6 +135,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason:
       "Nodes send each other a different number of requests, and any controller can be the " +
       "active one. A call to a local share or transaction coordinator is no request.",
+  },
+  {
+    subject: "`AddPartitionsToTxn` requests",
+    series: /requestmetrics\w+\{(error=NONE,)?node=1,request=AddPartitionsToTxn[,}]/,
+    holds: (ours, kafka = 0) => ours === 0 && kafka > 0,
+    reason: "A leader calls its own transaction coordinator directly. Kafka sends it a request.",
   },
   {
     subject: "quorum state",
