@@ -66,10 +66,12 @@ test("moves obey the throttle and the concurrency, and keep an operator's thrott
   const startMs = nodes.world.clock.monotonic();
   let isDone = false;
   const running = executeRebalance(nodes.context(), plan, SLOW).finally(() => (isDone = true));
-  await nodes.until("it is done", async () => {
+  const hasFinished = async () => {
     assert.ok((await moving(nodes)).length <= 1, "one move at a time");
     return isDone;
-  });
+  };
+  // With this small fetch size and both sides throttled, each of the four moves takes 15 s.
+  await nodes.until("it is done", hasFinished, 75_000);
   assert.equal(await running, { moved: plan.moves.length, movedBetweenDirectories: 0 });
   const seconds = (nodes.world.clock.monotonic() - startMs) / 1000;
   assert.ok(seconds > plan.bytesToCopy / SLOW.throttleBytesPerSecond - 2, `${seconds} s`);
