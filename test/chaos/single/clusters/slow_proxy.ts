@@ -78,8 +78,10 @@ export class SlowProxy implements AsyncDisposable {
         await new Promise<void>((resolve) => (wake = resolve));
         continue;
       }
-      const leftMs = next.dueMs - performance.now();
-      if (leftMs > 0) await new Promise((resolve) => setTimeout(resolve, leftMs));
+      // Timers have a resolution of 1 ms, so one can fire before its due time.
+      for (let nowMs = performance.now(); nowMs < next.dueMs; nowMs = performance.now()) {
+        await new Promise((resolve) => setTimeout(resolve, next.dueMs - nowMs));
+      }
       to.write(next.bytes);
       waitingBytes -= next.bytes.length;
       if (from.isPaused()) from.resume();
