@@ -4,6 +4,7 @@
 import { json, text, topic } from "@odradek/client";
 import { EndTxn } from "@odradek/protocol/messages/end_txn";
 import { Fetch } from "@odradek/protocol/messages/fetch";
+import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import {
   aggregate,
   type RestoreProgress,
@@ -114,6 +115,18 @@ test('a changelog of one record is restored, also with reset "latest"', () =>
     const { instance } = await f.running({ reset: "latest", onRestore: (one) => calls.push(one) });
     assert.equal(await instance.query(COUNT, A), { status: "local", value: 1 });
     assert.equal(calls.at(-1), { task: "letters-0", restored: 2, total: 2 });
+  }));
+
+test("onRestore counts the records that are read while the committed offsets are pending", () =>
+  run(async (f) => {
+    await f.prepare([A]);
+    const calls: RestoreProgress[] = [];
+    const process = f.start({ sessionTimeoutMs: 30_000, onRestore: (one) => calls.push(one) });
+    process.faultOf = (key) => (key === OffsetFetch.key ? 2000 : 0);
+    await f.scenario.until(() => metricOf(process, "restored_records_total") === 1);
+    assert.equal(calls, []);
+    await f.scenario.until(() => process.instance.health === "reading");
+    assert.equal(calls, [{ task: "letters-0", restored: 2, total: 2 }]);
   }));
 
 // quix-streams#1017, faust-streaming#373

@@ -17,7 +17,7 @@ import { KeySampler } from "./keys.ts";
 import { LocalState } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import { checkRemovedRepartitions } from "./removed_repartitions.ts";
-import { restoreTask } from "./restore.ts";
+import { checkpointsOf, restoreTask } from "./restore.ts";
 import { StepScheduler } from "./scheduler.ts";
 import { type StreamTaskStatus, totalLag } from "./status.ts";
 
@@ -178,16 +178,16 @@ export class AssignedTasks {
   async #activate(spec: TaskSpec, signal: AbortSignal): Promise<void> {
     const { reader, fetcher, scheduler } = this;
     const context = { ...this.#context, spec, stores: this.state.open(spec) };
+    const assignedAt = checkpointsOf(context.stores);
     this.#removalCheck ??= checkRemovedRepartitions(this.#context)
       .catch((error: unknown) => (context.signal.aborted ? undefined : context.failed(error)))
       .finally(() => (this.#removalCheck = undefined));
     await this.#removalCheck;
     if (signal.aborted || context.signal.aborted) return;
-    const { offsets, history, repairs, mustCommit } = await restoreTask({
-      ...context,
-      reader,
-      signal,
-    });
+    const { offsets, history, repairs, mustCommit } = await restoreTask(
+      { ...context, reader, signal },
+      assignedAt,
+    );
     if (signal.aborted || context.signal.aborted) return;
     this.keys.sampleStores(spec, context.stores);
     for (const [{ store }, writes = []] of repairs) {

@@ -56,15 +56,27 @@ export interface RestoredTask {
   readonly mustCommit: boolean;
 }
 
-/** The reader must be following the stores. */
-export async function restoreTask(context: RestoreContext): Promise<RestoredTask> {
+export type ChangelogOffsets = ReadonlyMap<LocalStore, number>;
+
+export function checkpointsOf(stores: readonly LocalStore[]): ChangelogOffsets {
+  return new Map(stores.map((local) => [local, local.store.checkpoint.offset]));
+}
+
+/**
+ * The reader must be following the stores. It can catch up before their end offsets are known, so
+ * progress counts from `assignedAt`, their checkpoints when the task was assigned.
+ */
+export async function restoreTask(
+  context: RestoreContext,
+  assignedAt: ChangelogOffsets,
+): Promise<RestoredTask> {
   const { stores, plan, reader, signal } = context;
-  for (let isReread = false; ; ) {
+  for (let isReread = false, starts = assignedAt; ; starts = checkpointsOf(stores)) {
     const offsets = await stableOffsets(context);
     // The former owner may run a newer version.
     checkCommitMetadata(plan, offsets);
     const committed = latestOf(commitsOf(offsets).flatMap((commit) => commit.stores));
-    if (stores.length > 0) await readTo(await changelogEnds(context, committed), context);
+    if (stores.length > 0) await readTo(starts, await changelogEnds(context, committed), context);
     const repairs = await planRepairs(context, committed);
     const unrepaired = [...repairs.keys()].filter((local) => repairs.get(local) === undefined);
     const hasState = await needsOffsets(context, offsets);
@@ -229,13 +241,15 @@ function changelogEnds(
 }
 
 async function readTo(
-  ends: ReadonlyMap<LocalStore, number>,
+  starts: ChangelogOffsets,
+  ends: ChangelogOffsets,
   context: RestoreContext,
 ): Promise<void> {
   const { cluster, reader, spec, settings, signal, failed } = context;
   signal.throwIfAborted();
   const { promise, resolve } = Promise.withResolvers<void>();
   let total = 0;
+  for (const [local, end] of ends) total += Math.max(0, end - (starts.get(local) ?? 0));
   let reportAtMs = 0;
   const check = (): void => {
     let remaining = 0;
