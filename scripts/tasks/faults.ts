@@ -15,27 +15,27 @@ interface SeedCounts {
 }
 
 /**
- * 25 seeds notice a failure rate of 10 % with a probability of 93 %. Expensive simulations get
- * fewer, so that all take about 12 CPU minutes in CI.
+ * CI has six CPU minutes for all simulations, so it finds only regressions and frequent failures.
+ * 100 scheduled seeds find a failure rate of 3 % with a probability of 95 %.
  */
 const SEEDS: Readonly<Record<string, SeedCounts>> = {
-  cluster: { scheduled: 100, ci: 4, failed: [61021] },
-  "cluster --focused": { scheduled: 300, ci: 10 },
-  "cluster --tiered": { scheduled: 300, ci: 8, failed: [31014] },
-  "cluster --backup": { scheduled: 100, ci: 6 },
-  mirroring: { scheduled: 100, ci: 15 },
-  switches: { scheduled: 200, ci: 8 },
-  histories: { scheduled: 100, ci: 8 },
-  node: { scheduled: 200, ci: 25, failed: [31023] },
-  queues: { scheduled: 200, ci: 25, failed: [4411, 9102, 9134] },
-  controllers: { scheduled: 100, ci: 25, failed: [3, 9109, 9116, 9128, 20032] },
-  streams: { scheduled: 200, ci: 25 },
-  groups: { scheduled: 200, ci: 25 },
-  client: { scheduled: 500, ci: 25 },
-  starts: { scheduled: 200, ci: 25 },
-  upkeep: { scheduled: 200, ci: 25 },
-  raft: { scheduled: 5000, ci: 200 },
-  ring: { scheduled: 2000, ci: 200 },
+  cluster: { scheduled: 100, ci: 1, failed: [61021] },
+  "cluster --focused": { scheduled: 300, ci: 2 },
+  "cluster --tiered": { scheduled: 300, ci: 1, failed: [31014] },
+  "cluster --backup": { scheduled: 100, ci: 1 },
+  mirroring: { scheduled: 100, ci: 2 },
+  switches: { scheduled: 200, ci: 2 },
+  histories: { scheduled: 100, ci: 2 },
+  node: { scheduled: 200, ci: 2, failed: [31023] },
+  queues: { scheduled: 200, ci: 2, failed: [4411, 9102, 9134] },
+  controllers: { scheduled: 100, ci: 2, failed: [3, 9109, 9116, 9128, 20032] },
+  streams: { scheduled: 200, ci: 4 },
+  groups: { scheduled: 200, ci: 4 },
+  client: { scheduled: 500, ci: 5 },
+  starts: { scheduled: 200, ci: 4 },
+  upkeep: { scheduled: 200, ci: 4 },
+  raft: { scheduled: 5000, ci: 100 },
+  ring: { scheduled: 2000, ci: 100 },
 };
 
 export const FAULT_TASKS: readonly Task[] = [

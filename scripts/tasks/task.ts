@@ -23,7 +23,7 @@ export type Requirement =
   | "Docker"
   | "Kubernetes";
 
-/** How CI shows that a task still works. */
+/** A quick check that a task still works. All run nightly, and .ci/run names those of CI. */
 export type Smoke =
   /**
    * The arguments of each short run, split at spaces, and the longest run's usual duration. `{tmp}`
