@@ -93,6 +93,8 @@ public record Facade(Node node) implements Part {
       cache.setImage(image());
       return ReflectionSupport.invokeMethod(method, cache, args);
     }
+    // As in Kafka, a stopped server has no loader, so tests do not wait for its metadata.
+    if (method.getName().equals("loader") && !node.isRunning()) return null;
     if (PARTS.contains(method.getName())) return as(method.getReturnType());
     return switch (method.getName()) {
       case "config" -> node.config;

@@ -102,6 +102,10 @@ public final class Hooks implements ClassFileTransformer {
     add(QUOTA_CLIENTS, Before.class, "verifyProduceThrottle", "verifyConsumeThrottle");
     add("org.apache.kafka.clients.producer.internals.FutureRecordMetadata", After.class, "isDone");
     add(QUOTA_CLIENTS, AwaitMetadata.class, "waitForQuotaUpdate");
+    add(
+        "kafka.server.DynamicBrokerReconfigurationTest",
+        AwaitMetadata.class,
+        "waitForConfigOnServer");
     add("org.junit.jupiter.api.AssertEquals", Wording.NotEqual.class, "failNotEqual");
     add("org.junit.Assert", Wording.NotEqualInJUnit4.class, "failNotEquals");
   }

@@ -168,7 +168,7 @@ final class Node {
     return log.toString()
         .lines()
         .filter(line -> line.matches(".\"level\":\"(error|fatal)\".*"))
-        .filter(line -> !isDiskFailure(line))
+        .filter(line -> !isDiskFailure(line) && !isEmptyTruststore(line))
         .findFirst();
   }
 
@@ -176,6 +176,12 @@ final class Node {
   private boolean isDiskFailure(String line) {
     return Runner.request.className().endsWith(".LogDirFailureTest")
         && line.matches(".*(ENOTDIR|KAFKA_STORAGE_ERROR|" + UNREPORTED_DIRECTORY + ").*");
+  }
+
+  /** These tests rewrite a running broker's truststore in place, and Odradek reloads changes. */
+  private static boolean isEmptyTruststore(String line) {
+    return Runner.request.className().contains(".MultipleListenersWith")
+        && line.matches(".*keeps old TLS material.*ssl.truststore.location.*it is empty.*");
   }
 
   /** What the node has logged since the last call. */

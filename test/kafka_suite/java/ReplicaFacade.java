@@ -52,7 +52,8 @@ record ReplicaFacade(Node node, TopicPartition id) implements Part {
       case "numberOfSegments" -> files().segments().size();
       case "size" -> files().segments().stream().mapToLong(File::length).sum();
       case "logEndOffset" -> files().endOffset();
-      case "logStartOffset" -> metric("kafka_log_log_logstartoffset");
+      case "logStartOffset" ->
+          TieredStorage.withoutUploads(() -> metric("kafka_log_log_logstartoffset"));
       case "localLogStartOffset" -> LogFileUtils.offsetFromFile(files().segments().get(0));
       case "leaderEpochCache" -> as(method.getReturnType());
       case "earliestEntry" -> checkpointedEpochs().stream().findFirst();
