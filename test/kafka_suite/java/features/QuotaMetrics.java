@@ -28,16 +28,17 @@ final class QuotaMetrics {
     for (var series : THROTTLE_TIME.matcher(page()).results().toList()) {
       String group = QuotaType.valueOf(series.group(1).toUpperCase()).toString();
       var tags = Map.of("user", series.group(2), "client-id", series.group(3));
-      metrics.addMetric(metrics.metricName("throttle-time", group, tags), valueOf(series.group()));
+      // Without samples, Odradek reports an average of 0 and Kafka NaN.
+      Measurable average = valueOf(series.group(), Double.NaN);
+      metrics.addMetric(metrics.metricName("throttle-time", group, tags), average);
     }
     metrics.addMetric(
         metrics.metricName("exempt-request-time", "Request"),
-        valueOf("kafka_server_request_exempt_request_time"));
+        valueOf("kafka_server_request_exempt_request_time", 0));
     return metrics;
   }
 
-  /** Without samples, Odradek reports 0 and Kafka NaN. */
-  private Measurable valueOf(String series) {
+  private Measurable valueOf(String series, double withoutSamples) {
     return (config, now) ->
         page()
             .lines()
@@ -45,7 +46,7 @@ final class QuotaMetrics {
             .mapToDouble(line -> Double.parseDouble(line.substring(series.length())))
             .filter(value -> value != 0)
             .findFirst()
-            .orElse(Double.NaN);
+            .orElse(withoutSamples);
   }
 
   /** A scrape per record would keep a client below its quota, so only assertions get a new one. */
