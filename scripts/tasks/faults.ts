@@ -15,7 +15,7 @@ interface SeedCounts {
 }
 
 /**
- * CI has six CPU minutes for all simulations, so it finds only regressions and frequent failures.
+ * CI's seeds take about eight CPU minutes, and find only regressions and frequent failures.
  * 100 scheduled seeds find a failure rate of 3 % with a probability of 95 %.
  */
 const SEEDS: Readonly<Record<string, SeedCounts>> = {
