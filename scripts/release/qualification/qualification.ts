@@ -28,6 +28,11 @@ export interface Selection {
 
 const TESTED_FILES = ["--", ".", `:!${LEDGER_FOLDER}`];
 
+/** Concurrent jobs would share ports, images and volumes. Simulations use none of them. */
+function lockOf({ name }: Job): string {
+  return name.startsWith("simulate ") ? "simulations.lock" : "lock";
+}
+
 export class Qualification {
   readonly #options: QualificationOptions;
   readonly #ledger: string;
@@ -63,11 +68,13 @@ export class Qualification {
   async run(jobs: readonly Job[], { states, deadlineMs, signal }: Selection): Promise<void> {
     const { repository, logFolder, print } = this.#options;
     mkdirSync(logFolder, { recursive: true });
-    // Concurrent jobs would share ports, images and volumes.
-    const lockPath = join(logFolder, "lock");
-    if (!(await lock(lockPath, () => signal.aborted, "running a job"))) return;
     using cleanup = new DisposableStack();
-    cleanup.defer(() => unlock(lockPath));
+    // The fixed order prevents a deadlock.
+    for (const name of [...new Set(jobs.map(lockOf))].sort()) {
+      const path = join(logFolder, name);
+      if (!(await lock(path, () => signal.aborted, "running a job"))) return;
+      cleanup.defer(() => unlock(path));
+    }
     const due: Job[] = [];
     for (const job of jobs) {
       const isSelected = states.includes(this.status(job).state);

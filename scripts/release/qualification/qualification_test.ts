@@ -47,6 +47,7 @@ async function project(behaviour: string) {
   const open = () => new Qualification({ repository, version: "1.0.0-dev", logFolder, print });
   return {
     repository,
+    logFolder,
     commit,
     open,
     output: () => lines.join("\n"),
@@ -115,6 +116,19 @@ test("an interrupted job has not passed, although it exits with 0", async () => 
   assert.match(one.calls().join(), /^(seeded \d+),\1$/);
   assert.match(one.open().status(SEEDED).notes.join(), /^unfinished run .*,passed/);
   assert.is(one.open().status(SEEDED).state, "retried");
+});
+
+test("a simulation runs beside another job", async () => {
+  await using one = await project("hang");
+  const interrupted = new AbortController();
+  const jobs = [PLAIN, { name: "simulate --raft", needs: [] }];
+  const runs = jobs.map((job) => one.run([job], "missing", interrupted.signal));
+  await until(() => one.calls().length === 2);
+  const locks = globSync("*lock", { cwd: one.logFolder });
+  interrupted.abort();
+  await Promise.all(runs);
+  assert.equal(locks.sort(), ["lock", "simulations.lock"]);
+  assert.equal(globSync("*lock", { cwd: one.logFolder }), []);
 });
 
 test("a job that cannot run here is missing until it is waived", async () => {
