@@ -34,7 +34,7 @@ const SEEDS: Readonly<Record<string, SeedCounts>> = {
   client: { scheduled: 500, ci: 5 },
   starts: { scheduled: 200, ci: 4 },
   upkeep: { scheduled: 200, ci: 4 },
-  raft: { scheduled: 5000, ci: 100 },
+  raft: { scheduled: 5000, ci: 100, failed: [746534850] },
   ring: { scheduled: 2000, ci: 100 },
 };
 

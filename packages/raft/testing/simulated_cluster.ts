@@ -291,7 +291,9 @@ export class SimulatedCluster {
     }
     const { from, upTo } = response.result;
     const most = Math.min(upTo, this.node(id).endOffset, from + 1 + this.#random.below(8));
-    const records = disk.records.slice(from - disk.startOffset, most - disk.startOffset);
+    // A snapshot can remove the records while the fetch waits. The controller then sends none.
+    const start = from - disk.startOffset;
+    const records = start < 0 ? [] : disk.records.slice(start, most - disk.startOffset);
     const { prefixes, voters } = described(records, from);
     return [{ ...response, result: { is: "records", prefixes, voters } }, records];
   }
