@@ -47,21 +47,24 @@ export function decideInConsumerGroup(
 function sync(draft: DecisionDraft, group: ConsumerGroup, { request }: SyncGroupCommand): void {
   const { protocolType, protocolName } = request;
   const member = classicMember(group, request);
-  const [protocol] = member.classic?.protocols ?? [];
-  const isSame = (sent: string | null, own: string | undefined) => sent === null || sent === own;
-  if (!isSame(protocolType, CONSUMER_PROTOCOL_TYPE) || !isSame(protocolName, protocol?.name)) {
+  const protocols = member.classic?.protocols ?? [];
+  const isSame = (sent: string | null, own: string) => sent === null || sent === own;
+  const protocol = protocols.find(({ name }) => isSame(protocolName, name));
+  if (!isSame(protocolType, CONSUMER_PROTOCOL_TYPE) || protocol === undefined) {
     throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
   }
   const response = { protocolType: null, protocolName: null, assignment: NO_BYTES };
   // A member that is revoking needs its reduced assignment to know what to give up.
-  if (member.epoch < group.assignmentEpoch && member.state !== "unrevoked") {
+  const isBehind = member.epoch < group.assignmentEpoch && member.state !== "unrevoked";
+  // Only a classic group, before its upgrade, chooses a protocol other than the member's first.
+  if (isBehind || protocol !== protocols[0]) {
     awaitJoin(draft, group, member);
     return draft.reply(draft.call, { ...response, errorCode: errors.REBALANCE_IN_PROGRESS.code });
   }
   cancelMemberTimer(draft, { kind: "sync", groupId: group.id, memberId: member.id });
   renewMemberSession(draft, group.id, member);
   const assigned = member.assigned.entries().map(([id, epochs]) => [id, epochs.keys()] as const);
-  const assignment = encodeAssignment(assigned, protocol?.metadata ?? NO_BYTES, draft.image);
+  const assignment = encodeAssignment(assigned, protocol.metadata, draft.image);
   draft.reply(draft.call, { errorCode: errors.NONE.code, protocolType, protocolName, assignment });
 }
 

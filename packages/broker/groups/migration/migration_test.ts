@@ -33,6 +33,7 @@ class Classic {
   #call = 0;
   id = "";
   generation = -1;
+  protocolName: string | null = null;
   owned: number[] = [];
 
   constructor(bench: ConsumerGroupBench, joining: Joining = {}) {
@@ -59,8 +60,10 @@ class Classic {
     const answer = this.#bench.answers.get(this.#call);
     const body = answer?.body as GroupReplies["joinGroup"] | undefined;
     this.id = body?.memberId ?? this.id;
-    if (answer?.error === "NONE") this.generation = body?.generationId ?? -1;
-    return answer?.error;
+    if (answer?.error !== "NONE") return answer?.error;
+    this.generation = body?.generationId ?? -1;
+    this.protocolName = body?.protocolName ?? null;
+    return answer.error;
   }
 
   sync(assignments: Record<string, Uint8Array> = {}): string | undefined {
@@ -68,6 +71,7 @@ class Classic {
       this.#bench.syncCommand({
         memberId: this.id,
         generationId: this.generation,
+        protocolName: this.protocolName,
         assignments: Object.entries(assignments).map(([memberId, assignment]) => ({
           memberId,
           assignment,
@@ -171,6 +175,34 @@ test("a static member changes protocol in both directions without a rebalance", 
   member.rejoin();
   assert.equal([bench.group.state, member.generation, member.owned], ["Stable", 1, ALL]);
   assert.is(kafkaReplayProblem(bench.log), undefined);
+});
+
+test("a member rejoins if a downgrade changes its protocol before its SyncGroup", () => {
+  const bench = new ConsumerGroupBench();
+  const first = classicGroup(bench, { protocols: { other: "" } });
+  bench.joinAs("a", { instanceId: "one" });
+  const second = new Classic(bench, { instanceId: "one", protocols: { range: "", other: "" } });
+  assert.equal([second.join(), second.protocolName], ["NONE", "range"]);
+  assert.equal([bench.group.protocol, second.sync()], ["other", "REBALANCE_IN_PROGRESS"]);
+  second.join();
+  first.join();
+  assert.equal([second.joined(), second.protocolName], ["NONE", "other"]);
+  second.protocolName = "unknown";
+  assert.is(second.sync(), "INCONSISTENT_GROUP_PROTOCOL");
+});
+
+test("a member rejoins if an upgrade changes its protocol before its SyncGroup", () => {
+  const bench = new ConsumerGroupBench();
+  const first = classicGroup(bench, { protocols: { other: "" } });
+  const second = new Classic(bench, { protocols: { range: "", other: "" } });
+  second.join();
+  first.join();
+  assert.equal([second.joined(), second.protocolName], ["NONE", "other"]);
+  bench.joinAs("a");
+  assert.is(second.sync(), "REBALANCE_IN_PROGRESS");
+  second.rejoin();
+  second.protocolName = "unknown";
+  assert.is(second.sync(), "INCONSISTENT_GROUP_PROTOCOL");
 });
 
 test("an upgrade during a rebalance answers waiting members and keeps what they own", () => {

@@ -14,10 +14,15 @@ export function decideSyncGroup(draft: DecisionDraft, { request }: SyncGroupComm
   const group = draft.groupOf("classic", request.groupId);
   if (group === undefined || group.state === "Empty") throw new Refusal("UNKNOWN_MEMBER_ID");
   const member = memberOfGeneration(group, request);
-  if (
-    differs(request.protocolType, group.protocolType ?? null) ||
-    differs(request.protocolName, group.protocol)
-  ) throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
+  if (differs(request.protocolType, group.protocolType ?? null)) {
+    throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
+  }
+  if (differs(request.protocolName, group.protocol)) {
+    // A consumer group responds to JoinGroup with the member's first protocol, and a downgrade can
+    // then choose another. INCONSISTENT_GROUP_PROTOCOL would stop the client.
+    const mayBeOutdated = request.protocolName === member.protocols[0]?.name;
+    throw new Refusal(mayBeOutdated ? "REBALANCE_IN_PROGRESS" : "INCONSISTENT_GROUP_PROTOCOL");
+  }
   if (group.state === "PreparingRebalance") throw new Refusal("REBALANCE_IN_PROGRESS");
   const syncing = withSynced(draft, group, member.id);
   if (group.state === "Stable") {
