@@ -15,7 +15,7 @@ import type { Handling } from "./handling.ts";
 import type { HeldPartitions } from "./held_partitions.ts";
 import type { Membership } from "./membership.ts";
 import { MissingTopics } from "./missing_topics.ts";
-import { fetchOffsets } from "./offsets.ts";
+import { type CommittedOffset, fetchOffsets } from "./offsets.ts";
 
 /** How long leaving may take. */
 export const LEAVE_MS_MAX = 5000;
@@ -164,7 +164,7 @@ export class Rebalancing {
     await handling.handlers?.stop(partitions, "lost");
     for (const which of partitions) held.remove(which);
     try {
-      await this.#assign(partitions, signal);
+      this.#assign(partitions, await this.#fetchCommitted(partitions, signal));
     } finally {
       // After an error, the next join assigns them again.
       for (const which of partitions) if (held.get(which) === undefined) fetcher.unassign(which);
@@ -288,12 +288,17 @@ export class Rebalancing {
   }
 
   async #take(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
-    const { fetcher, held, handling } = this.#options;
+    const { fetcher, held, handling, membership } = this.#options;
     // No handler starts on the new partitions before the listener has returned.
     const keys = new Set(partitions.map(keyOf));
     const pause = fetcher.pause((which) => keys.has(keyOf(which)));
     try {
-      if (partitions.length > 0) await this.#assign(partitions, signal);
+      if (partitions.length > 0) {
+        const committed = await this.#fetchCommitted(partitions, signal);
+        // An open transaction can delay the offsets until other members own the partitions.
+        if (membership.isLost) return;
+        this.#assign(partitions, committed);
+      }
       held.forgetLost();
       await this.#tell("assigned", partitions);
       handling.handlers?.halt(this.#sought, "drain");
@@ -302,19 +307,21 @@ export class Rebalancing {
     }
   }
 
-  /** Starts to read partitions from their committed offsets. */
-  async #assign(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
-    const {
-      fetcher,
-      held,
-      membership: { coordinator },
-      commits,
-    } = this.#options;
+  #fetchCommitted(
+    partitions: readonly TopicPartition[],
+    signal: AbortSignal,
+  ): Promise<CommittedOffset[]> {
+    const { coordinator } = this.#options.membership;
     const fetching = coordinator.persist(
       () => fetchOffsets(coordinator, partitions, { requireStable: true }),
       { signal, timeoutMs: Number.POSITIVE_INFINITY },
     );
-    const committed = await unlessAborted(fetching, signal);
+    return unlessAborted(fetching, signal);
+  }
+
+  /** Starts to read partitions from their committed offsets. */
+  #assign(partitions: readonly TopicPartition[], committed: readonly CommittedOffset[]): void {
+    const { fetcher, held, commits } = this.#options;
     commits.restart();
     const offsets = new Map(committed.map((one) => [keyOf(one), one]));
     for (const which of partitions) {
