@@ -31,7 +31,7 @@ const SEEDS: Readonly<Record<string, SeedCounts>> = {
   controllers: { scheduled: 100, ci: 2, failed: [3, 9109, 9116, 9128, 20032] },
   streams: { scheduled: 200, ci: 4 },
   groups: { scheduled: 200, ci: 4 },
-  client: { scheduled: 500, ci: 5 },
+  client: { scheduled: 500, ci: 5, failed: [679776629, 679776655] },
   starts: { scheduled: 200, ci: 4 },
   upkeep: { scheduled: 200, ci: 4 },
   raft: { scheduled: 5000, ci: 100, failed: [746534850] },
