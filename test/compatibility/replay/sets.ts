@@ -35,7 +35,13 @@ const GENERAL = [
 ];
 
 export const SETS: readonly ScenarioSet[] = [
-  { name: "core", config: GENERAL, needsProcess: true },
+  // core/controller expects the first epoch, and core/configs makes Kafka's controller resign.
+  ...["core/controller", "core/!(controller)"].map((glob) => ({
+    name: "core",
+    glob,
+    config: GENERAL,
+    needsProcess: true,
+  })),
   ...["groups", "streams", "transactions"].map((name) => ({ name, config: GENERAL })),
   ...[1, 0].map((level) => ({
     name: `transactions_v${level}`,
