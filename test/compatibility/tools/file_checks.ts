@@ -4,6 +4,7 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
+import { errorsInLog } from "../../harness/health.ts";
 import { recordsIn } from "../../harness/log_files.ts";
 import { KAFKA } from "../../harness/software.ts";
 import { type Check, lines, WRITTEN } from "./check.ts";
@@ -98,14 +99,14 @@ export const FILE_CHECKS: readonly Check[] = [
     },
   },
   {
-    name: "Apache Kafka starts on the directory, finds nothing to mend and serves every record",
+    name: "Apache Kafka starts on the directory, logs no error or warning, and serves every record",
     run: async (bench) => {
       await bench.cluster.start(1, KAFKA);
       try {
         await checkServed(bench);
         const log = bench.cluster.outputOf(1);
-        const complaints = lines(log).filter((line) => COMPLAINT.test(line));
-        assert.equal(complaints.filter((line) => !NO_COMPLAINT.test(line)), []);
+        const warnings = lines(log).filter((line) => WARNING.test(line) && !USUAL.test(line));
+        assert.equal([...errorsInLog(log), ...warnings], []);
       } finally {
         await bench.cluster.stop(1);
       }
@@ -142,9 +143,9 @@ listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:1
 log.dirs=DIRECTORY
 `;
 
-const COMPLAINT = /^\[[^\]]+\] (?:ERROR|FATAL|WARN) /;
-/** With which every controller begins, and what a slow machine says of itself. */
-const NO_COMPLAINT = /Performing controller activation|EventPerformanceMonitor\)$/;
+const WARNING = /^\[[^\]]+\] WARN /;
+/** Kafka logs the first at every start, and the second on a slow machine. */
+const USUAL = /Performing controller activation|EventPerformanceMonitor\)$/;
 
 /** Records that are the quorum's own. */
 const CONTROL = /\b(?:LeaderChange|SnapshotHeader|SnapshotFooter|KRaftVersion|KRaftVoters):? \{/;
