@@ -8,20 +8,21 @@ const PREVIOUS_RELEASE = "579d9949";
 interface SeedCounts {
   /** New seeds per scheduled job. */
   readonly scheduled: number;
-  /** CI runs the seeds from 1 to this one. */
+  /** CI runs this many seeds, beginning with `from` or 1. */
   readonly ci: number;
+  readonly from?: number;
   /** Seeds that have failed before, which CI runs too. */
   readonly failed?: readonly number[];
 }
 
 /**
- * CI's seeds take about eight CPU minutes, and find only regressions and frequent failures.
+ * CI's seeds take about five CPU minutes, and find only regressions and frequent failures.
  * 100 scheduled seeds find a failure rate of 3 % with a probability of 95 %.
  */
 const SEEDS: Readonly<Record<string, SeedCounts>> = {
-  cluster: { scheduled: 100, ci: 1, failed: [61021] },
+  cluster: { scheduled: 100, ci: 1, from: 61021 },
   "cluster --focused": { scheduled: 300, ci: 2 },
-  "cluster --tiered": { scheduled: 300, ci: 1, failed: [31014] },
+  "cluster --tiered": { scheduled: 300, ci: 1, from: 31014 },
   "cluster --backup": { scheduled: 100, ci: 1 },
   mirroring: { scheduled: 100, ci: 2 },
   switches: { scheduled: 200, ci: 2 },
@@ -48,8 +49,8 @@ export const FAULT_TASKS: readonly Task[] = [
     smoke: {
       // Smoke runs are parallel already, and each further process would compile the code again.
       runs: Object.entries(SEEDS).map(
-        ([name, { ci, failed }]) =>
-          `--${name} --seeds ${ci} --jobs 1${failed ? ` --also ${failed}` : ""}`,
+        ([name, { ci, from = 1, failed }]) =>
+          `--${name} --seeds ${ci} --from ${from} --jobs 1${failed ? ` --also ${failed}` : ""}`,
       ),
       seconds: 150,
     },

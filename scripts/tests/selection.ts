@@ -5,12 +5,13 @@ import type { Source } from "../checks/sources.ts";
 /** The duration is optional. It makes a long suite start early, to keep all cores busy. */
 const SLOW_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs in test:full(?:, for about (\d+) s)?\.\n/;
 const LOAD_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs alone, as a load test\.\n/;
+const NIGHTLY_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs nightly\.\n/;
 const FLAGS = { slow: "--slow", noNightly: "--no-nightly" };
 
 export interface Selection {
   /** Selects the slow suites instead of the others. */
   readonly isSlow: boolean;
-  /** Omits the load tests, which CI runs only at night. */
+  /** Omits the load tests and the suites that are marked as nightly. */
   readonly omitsNightly: boolean;
   /** If there are any, they select the suites whose path contains one of them, slow or not. */
   readonly patterns: readonly string[];
@@ -39,7 +40,7 @@ export function selectSuites(suites: readonly Source[], selection: Selection): s
         ? patterns.some((pattern) => path.includes(pattern))
         : SLOW_MARKER.test(text) === isSlow,
     )
-    .filter((one) => !(omitsNightly && isLoadTest(one)))
+    .filter((one) => !(omitsNightly && (isLoadTest(one) || NIGHTLY_MARKER.test(one.text))))
     .sort((a, b) => seconds(b) - seconds(a) || b.path.localeCompare(a.path))
     .map(({ path }) => path);
 }

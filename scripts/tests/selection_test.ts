@@ -21,11 +21,12 @@ test("a pattern selects slow suites too", () => {
   assert.equal(select("fast", "slower"), ["slower", "fast"]);
 });
 
-test("load tests are omitted only on request", () => {
+test("load tests and nightly suites are omitted only on request", () => {
   const suites = [
     { path: "load", text: "// Runs in test:full.\n// Runs alone, as a load test.\n" },
+    { path: "exhaustive", text: "// Runs in test:full.\n// Runs nightly.\n" },
   ];
-  assert.equal(selectSuites(suites, parseSelection(["--slow"])), ["load"]);
+  assert.equal(selectSuites(suites, parseSelection(["--slow"])), ["load", "exhaustive"]);
   const omitting = parseSelection(["--slow", "--no-nightly"]);
   assert.equal(selectSuites([...suites, ...SUITES], omitting), ["slower", "slow"]);
 });

@@ -36,6 +36,7 @@ async function exceedRequestSize({ nodes }: Site): Promise<void> {
 export const CLIENT_SCENARIOS: readonly HealthScenario[] = [
   {
     name: "clients in trouble",
+    runsInCi: true,
     cluster: { nodes: 1, config: ["transaction.partition.verification.enable=false"] },
     async plant(site) {
       await site.nodes.startAll();

@@ -89,6 +89,7 @@ async function storeUnreadableLink(site: Site): Promise<void> {
 export const FEATURE_SCENARIOS: readonly HealthScenario[] = [
   {
     name: "a healthy cluster that uses every feature",
+    runsInCi: true,
     cluster: { nodes: 1 },
     plant: async (site) => void (await useFeatures(site)),
     expected: {},
@@ -112,6 +113,7 @@ export const FEATURE_SCENARIOS: readonly HealthScenario[] = [
   },
   {
     name: "broken features",
+    runsInCi: true,
     cluster: { nodes: 1 },
     async plant(site) {
       const { address } = await useFeatures(site);

@@ -56,6 +56,7 @@ async function expectStaleness(address: string, value: 0 | 1): Promise<void> {
 export const NODE_SCENARIOS: readonly HealthScenario[] = [
   {
     name: "three healthy nodes",
+    runsInCi: true,
     cluster: {},
     async plant(site) {
       await site.nodes.startAll();
@@ -65,6 +66,7 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
   },
   {
     name: "a stopped node and a failed disk",
+    runsInCi: true,
     cluster: {
       config: ["offsets.topic.replication.factor=4"],
       configOf: (id, folder) =>
@@ -148,6 +150,7 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
   },
   {
     name: "a badly set up machine that has crashed and lost a log",
+    runsInCi: true,
     cluster: {
       nodes: [
         {

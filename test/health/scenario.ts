@@ -6,6 +6,8 @@ import type { TOOLS } from "./tools.ts";
 
 export interface HealthScenario {
   readonly name: string;
+  /** The other scenarios run nightly. */
+  readonly runsInCi?: true;
   readonly cluster: ClusterOptions;
   /** Starts the nodes, and plants the states. */
   readonly plant: (site: Site) => Promise<void>;

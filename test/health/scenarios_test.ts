@@ -1,4 +1,4 @@
-// A new health rule needs a planted state. planted_test.ts runs the scenarios.
+// A new health rule needs a planted state. planted_suite.ts runs the scenarios.
 
 import { HEALTH_RULES } from "@odradek/operations/health/rules";
 import { suite } from "uvu";

@@ -1,5 +1,6 @@
 // odradek balance and topics --alter --replication-factor on four nodes under load.
 // Runs in test:full, for about 40 s.
+// Runs nightly.
 
 import { connect, Producer, unwrap } from "@odradek/client";
 import { striped } from "@odradek/metadata/testing/balancing";

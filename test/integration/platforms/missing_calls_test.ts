@@ -1,5 +1,6 @@
 // A node with three reactors whose optional system calls fail.
 // Runs in test:full.
+// Runs nightly.
 
 import { join } from "node:path";
 import { connect, Consumer } from "@odradek/client";

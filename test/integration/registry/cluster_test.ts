@@ -1,5 +1,6 @@
 // Three nodes register schemas concurrently while the leader of `_schemas` is killed, repeatedly.
 // Runs in test:full.
+// Runs nightly.
 
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, connect } from "@odradek/client";

@@ -1,5 +1,6 @@
 // A move between log directories survives a crash or a failing disk at each of its disk operations.
 // Runs in test:full, for about 60 s.
+// Runs nightly.
 
 import { suite } from "uvu";
 import { KB } from "./loaded_cluster.ts";

@@ -1,5 +1,6 @@
 // Short simulations of a cluster. `scripts/simulate.ts --cluster` runs long ones.
 // Runs in test:full, for about 40 s.
+// Runs nightly.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
