@@ -11,13 +11,6 @@ export interface Difference {
 
 export const DIFFERENCES: readonly Difference[] = [
   {
-    because: "we warn of partitions whose only replica is on the broker",
-    of: /^3 is unregistered$/,
-    from: /--- stderr\n/g,
-    to: "$&Warning: broker 3 has the only replica of single-0. These partitions are offline " +
-      "until it starts again with its data; if that is lost, delete and recreate their topics.\n",
-  },
-  {
     because: "our words say the same",
     of: /^unclean, without a replica$/,
     from: /Eligible topic partition leaders are not available\./g,
