@@ -71,6 +71,15 @@ async function sumOfEnds(isolationLevel: "read_committed" | "read_uncommitted"):
   return [...ends.values()].reduce((sum, end) => sum + unwrap(end).offset, 0);
 }
 
+/** Waits for the markers of all transactions, and returns the sum of the end offsets. */
+function untilStable(): Promise<number> {
+  return eventually(async () => {
+    const [stable, end] = [await sumOfEnds("read_committed"), await sumOfEnds("read_uncommitted")];
+    assert.is(stable, end, "The source has an open transaction");
+    return end;
+  }, TIMEOUT_MS);
+}
+
 async function consumeWithJava(address: string, protocol: string): Promise<string> {
   const args =
     `--bootstrap-server ${address} --topic lz4 --group ${protocol} --from-beginning ` +
@@ -89,14 +98,13 @@ await expect("mirror create --link scram512 --execute", /Done/);
 for (let i = 0; i < kills; i++) {
   const victim = i % 2 === 0 ? mirror : source;
   await produce(client);
+  // A restarted Kafka 4.4 can skip pending markers as those of deleted partitions, and the
+  // transaction then hangs.
+  if (victim === source && software.kind === "kafka") await untilStable();
   await victim.kill(1);
   await victim.start(1);
 }
-const total = await eventually(async () => {
-  const [stable, end] = [await sumOfEnds("read_committed"), await sumOfEnds("read_uncommitted")];
-  assert.is(stable, end, "The source has an open transaction");
-  return end;
-}, TIMEOUT_MS);
+const total = await untilStable();
 await expect("mirror verify --link scram512", RegExp(`offsets: ${total}\\s*$`));
 await expect("mirror status", /: ok\n.*zstd +1 +mirroring +0 /s);
 await eventually(async () => {
