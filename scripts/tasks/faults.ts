@@ -8,8 +8,9 @@ const PREVIOUS_RELEASE = "579d9949";
 interface SeedCounts {
   /** New seeds per scheduled job. */
   readonly scheduled: number;
-  /** CI runs this many seeds, beginning with `from` or 1. */
+  /** The number of consecutive seeds that CI runs. */
   readonly ci: number;
+  /** The first of them; default: 1. A slow simulation runs only a seed that has failed before. */
   readonly from?: number;
   /** Seeds that have failed before, which CI runs too. */
   readonly failed?: readonly number[];
