@@ -48,6 +48,16 @@ export interface WriteState extends SharePartitionRef {
   readonly stateBatches: readonly StateBatch[];
 }
 
+export interface DeleteState extends SharePartitionRef {
+  /** State with another version is kept. No state has version 0; -1 matches every version. */
+  readonly expectedVersion: number;
+}
+
+export interface DeletionResult {
+  /** The version of the state that was kept; -1: there is no state any longer. */
+  readonly keptVersion: number;
+}
+
 export interface StoredState {
   readonly stateEpoch: number;
   /** -1: not decided yet. */
@@ -87,10 +97,10 @@ export interface ShareStateClient {
   /** Resolves when the write is committed. Errors: those of `read`, and FENCED_STATE_EPOCH. */
   write(call: WriteState): Promise<CallOutcome<StateChanged>>;
   /**
-   * Succeeds if there is no state. No epoch fences it, so a caller that loses its role must abort
-   * `signal`. Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION.
+   * Succeeds if there is no state. Kafka and older releases ignore the version, so a caller that
+   * loses its role must abort `signal`. Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION.
    */
-  delete(call: SharePartitionRef, signal?: AbortSignal): Promise<CallOutcome<StateChanged>>;
+  delete(call: DeleteState, signal?: AbortSignal): Promise<CallOutcome<DeletionResult>>;
   /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION. */
   summary(call: SharePartitionRef): Promise<CallOutcome<StateSummary>>;
 }

@@ -6,6 +6,7 @@ import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/
 import { errors } from "@odradek/protocol/errors";
 import { DeleteShareGroupState } from "@odradek/protocol/messages/delete_share_group_state";
 import { InitializeShareGroupState } from "@odradek/protocol/messages/initialize_share_group_state";
+import { NO_STATE_VERSION } from "@odradek/protocol/messages/odradek/share_state_version";
 import { ReadShareGroupState } from "@odradek/protocol/messages/read_share_group_state";
 import { ReadShareGroupStateSummary } from "@odradek/protocol/messages/read_share_group_state_summary";
 import { WriteShareGroupState } from "@odradek/protocol/messages/write_share_group_state";
@@ -121,8 +122,12 @@ const WRITE = {
 
 const DELETE = {
   type: "delete" as const,
-  callOf: (ref: SharePartitionRef, _: StatePartition) => ref,
-  fieldsOf: noFields,
+  callOf: (ref: SharePartitionRef, data: DataOf<typeof DeleteShareGroupState>) => {
+    return { ...ref, expectedVersion: safeInteger(data.expectedVersion) };
+  },
+  fieldsOf: (result: ShareResults["delete"] | undefined) => ({
+    keptVersion: int64Of(result?.keptVersion ?? NO_STATE_VERSION),
+  }),
 };
 
 const SUMMARY = {

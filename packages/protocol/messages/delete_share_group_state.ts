@@ -11,6 +11,7 @@ import {
   string,
   uuid,
 } from "../schema/mod.ts";
+import { stateVersion } from "./odradek/share_state_version.ts";
 
 export const DeleteShareGroupState = api({
   key: 86,
@@ -21,7 +22,11 @@ export const DeleteShareGroupState = api({
     groupId: string,
     topics: array({
       topicId: uuid,
-      partitions: array({ partition: int32 }),
+      partitions: array({
+        partition: int32,
+        /** An extension of this project: state with another version is kept. */
+        expectedVersion: stateVersion,
+      }),
     }),
   },
   response: {
@@ -31,6 +36,8 @@ export const DeleteShareGroupState = api({
         partition: int32,
         errorCode: int16,
         errorMessage: string.nullable().default(null),
+        /** An extension of this project: the version of the state that was kept. */
+        keptVersion: stateVersion,
       }),
     }),
   },

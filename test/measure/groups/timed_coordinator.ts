@@ -80,7 +80,7 @@ export class TimedCoordinator {
     if (effect.type === "decideLater") return effect.command;
     if (effect.type === "changeShareState") {
       const { operation } = effect;
-      const result = { failures: new Map(), fencedBy: -1 };
+      const result = { failures: new Map(), fencedBy: -1, keptVersions: new Map() };
       return { type: "shareStateChanged", groupId: operation.groupId, operation, result };
     }
     return this.#inSlices(computeTargets(effect.job));

@@ -4,6 +4,8 @@ import { CONFIG_RESOURCE, topicNamed } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
 import { AlterShareGroupOffsets } from "@odradek/protocol/messages/alter_share_group_offsets";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
+import { DeleteShareGroupOffsets } from "@odradek/protocol/messages/delete_share_group_offsets";
+import { DeleteShareGroupState } from "@odradek/protocol/messages/delete_share_group_state";
 import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_share_group_offsets";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
@@ -49,7 +51,7 @@ async function startQueue() {
   const topics = [{ topicName: "t", partitions: [0, 1].map(atStart) }];
   const reset = await coordinator.ask(AlterShareGroupOffsets, 0, { groupId: "g", topics });
   assert.equal(errorsIn(reset), []);
-  return { first, second, admin, topicId };
+  return { first, second, admin, remote, coordinator, topicId };
 }
 
 /** The lag of t-0, or its error. */
@@ -74,6 +76,25 @@ test("the lag of another broker's partition needs Describe for the brokers", asy
   await allow(admin, "Allow User:ANONYMOUS Describe Topic t");
   await first.pass(2000);
   assert.is(await lagAt(admin), 1n);
+  await second.stop();
+  await first.stop();
+});
+
+test("the state of both brokers is deleted, but not by a request for another version", async () => {
+  const { first, second, admin, remote, coordinator, topicId } = await startQueue();
+  const countKept = async (): Promise<number> => {
+    const partitions = [0, 1].map((partition) => ({ partition, expectedVersion: 0n }));
+    const request = { groupId: "g", topics: [{ topicId, partitions }] };
+    const results = [];
+    for (const broker of [admin, remote]) {
+      results.push(...(await broker.ask(DeleteShareGroupState, 0, request)).results);
+    }
+    return results.flatMap((one) => one.partitions).filter((one) => one.keptVersion > 0n).length;
+  };
+  assert.equal([await countKept(), await countKept()], [2, 2]);
+  const request = { groupId: "g", topics: [{ topicName: "t" }] };
+  assert.equal(errorsIn(await coordinator.ask(DeleteShareGroupOffsets, 0, request)), []);
+  assert.is(await countKept(), 0);
   await second.stop();
   await first.stop();
 });

@@ -15,6 +15,8 @@ import { shareGroupSettings } from "../../groups/share/settings.ts";
 import { runStateOperation } from "../../groups/share/state/driver.ts";
 import type { CallOutcome } from "../../calls/refused.ts";
 import type {
+  DeleteState,
+  DeletionResult,
   InitializeState,
   SharePartitionRef,
   StateChanged,
@@ -42,6 +44,7 @@ export class MemoryShareState {
   readonly stored = new Map<string, StateSummary>();
   /** The partitions whose coordinator is unavailable. */
   readonly unavailable = new Set<string>();
+  readonly #versions = new Map<string, number>();
 
   /** The start offsets, as in `t0@5 t1@-1`. */
   get offsets(): string {
@@ -58,13 +61,18 @@ export class MemoryShareState {
     }
     const deliveryCompleteCount = startOffset === -1 ? -1 : 0;
     this.stored.set(name, { stateEpoch, leaderEpoch: 0, startOffset, deliveryCompleteCount });
+    this.#versions.set(name, (this.#versions.get(name) ?? 1) + 1);
     return {};
   }
 
-  async delete(call: SharePartitionRef): Promise<CallOutcome<StateChanged>> {
-    if (this.unavailable.has(nameOf(call))) return { refused: "COORDINATOR_NOT_AVAILABLE" };
-    this.stored.delete(nameOf(call));
-    return {};
+  async delete(call: DeleteState): Promise<CallOutcome<DeletionResult>> {
+    const name = nameOf(call);
+    if (this.unavailable.has(name)) return { refused: "COORDINATOR_NOT_AVAILABLE" };
+    const version = this.#versions.get(name) ?? 1;
+    const isKept = call.expectedVersion >= 0 && call.expectedVersion !== version;
+    if (isKept && this.stored.has(name)) return { keptVersion: version };
+    this.stored.delete(name);
+    return { keptVersion: -1 };
   }
 
   async summary(call: SharePartitionRef): Promise<CallOutcome<StateSummary>> {

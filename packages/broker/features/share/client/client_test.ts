@@ -182,7 +182,10 @@ test("no deletion is sent after its caller has cancelled it", async () => {
   for (const leader of [-1, 2]) {
     const bench = new Bench(leader);
     const term = new AbortController();
-    const deletion = bench.services.state.delete(writeOf(0), term.signal);
+    const deletion = bench.services.state.delete(
+      { ...writeOf(0), expectedVersion: 0 },
+      term.signal,
+    );
     term.abort();
     bench.image = imageWith(2);
     assert.equal(await bench.errorsOf(deletion), ["COORDINATOR_NOT_AVAILABLE"]);

@@ -60,12 +60,14 @@ export const EXCHANGES: { readonly [T in ShareCallType]: Exchange<T> } = {
     return outcomesOf(calls, await links.ask(nodeId, WriteShareGroupState, request), changed);
   },
   async delete({ links, nodeId, timeoutMs }, calls) {
-    const request = {
-      version: 0,
-      body: bodyOf(calls, ({ partition }) => ({ partition })),
-      timeoutMs,
-    };
-    return outcomesOf(calls, await links.ask(nodeId, DeleteShareGroupState, request), changed);
+    const body = bodyOf(calls, ({ partition, expectedVersion }) => {
+      return { partition, expectedVersion: int64Of(expectedVersion) };
+    });
+    const request = { version: 0, body, timeoutMs };
+    const response = await links.ask(nodeId, DeleteShareGroupState, request);
+    return outcomesOf(calls, response, (result) => ({
+      keptVersion: safeInteger(result.keptVersion),
+    }));
   },
   async summary({ links, nodeId, timeoutMs }, calls) {
     const body = bodyOf(calls, ({ partition }) => ({ partition, leaderEpoch: -1 }));

@@ -2,6 +2,7 @@
 
 import type { ClusterImage } from "@odradek/metadata";
 import { mirrorOf } from "@odradek/metadata/extensions/mirror_mark";
+import { NO_STATE_VERSION } from "@odradek/protocol/messages/odradek/share_state_version";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { DecisionContext } from "../../../coordinators/fold.ts";
 import type {
@@ -51,8 +52,7 @@ export function decideShareOperation(
     case "write":
       return { record: write(entry, operation, context), reply: CHANGED };
     case "delete":
-      checkExists(context.image, operation.call);
-      return { record: entry && tombstoneOf(operation.key, entry), reply: CHANGED };
+      return deleteState(entry, operation, context);
     case "summary": {
       checkExists(context.image, operation.call);
       const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = entry ?? NO_SUMMARY;
@@ -140,6 +140,21 @@ function write(
   const stateBatches = normalizeBatches(call.stateBatches, startOffset);
   const update = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
   return recordOf({ key, entry, update }, context);
+}
+
+/** The version is the offset after the last snapshot, so it survives failovers and is unique. */
+function deleteState(
+  entry: ShareEntry | undefined,
+  { key, call }: ShareOperation<"delete">,
+  { image }: Context,
+): ShareDecision {
+  checkExists(image, call);
+  const { expectedVersion } = call;
+  if (entry !== undefined && expectedVersion !== NO_STATE_VERSION) {
+    const version = entry.snapshotOffset + 1;
+    if (version !== expectedVersion) return { record: undefined, reply: { keptVersion: version } };
+  }
+  return { record: entry && tombstoneOf(key, entry), reply: { keptVersion: NO_STATE_VERSION } };
 }
 
 interface Change {

@@ -38,6 +38,7 @@ const DEFAULTS = {
   topicId: TOPIC_ID,
   partition: 1,
   stateEpoch: 2,
+  expectedVersion: -1,
   leaderEpoch: 0,
   startOffset: 0,
   deliveryCompleteCount: -1,
@@ -280,6 +281,20 @@ test("the snapshots are synced before the records they replace are deleted", asy
   await bench.pass(ROUND_MS + 1000);
   assert.is(log.logStartOffset > 0, true);
   assert.is(log.recoveryPoint > log.logStartOffset, true);
+});
+
+test("a conditional deletion keeps state of another version, also after a failover", async () => {
+  const bench = await Bench.open();
+  assert.equal(await bench.call("delete", { expectedVersion: 0 }), { keptVersion: -1 });
+  await bench.call("initialize");
+  assert.equal(await bench.call("delete", { expectedVersion: 0 }), { keptVersion: 1 });
+  await bench.load();
+  assert.equal(await bench.call("delete", { expectedVersion: 1 }), { keptVersion: -1 });
+  assert.is(await bench.call("read"), "INVALID_REQUEST");
+  await bench.call("initialize");
+  await bench.load();
+  assert.equal(await bench.call("delete", { expectedVersion: 1 }), { keptVersion: 3 });
+  assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: 0, stateBatches: [] });
 });
 
 test("deleting a topic deletes its state, also if no coordinator saw it happen", async () => {

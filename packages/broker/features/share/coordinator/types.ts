@@ -2,6 +2,8 @@
 
 import type { PersistentMap } from "@odradek/metadata";
 import type {
+  DeleteState,
+  DeletionResult,
   InitializeState,
   ReadState,
   SharePartitionRef,
@@ -16,7 +18,7 @@ export interface ShareCalls {
   initialize: InitializeState;
   read: ReadState;
   write: WriteState;
-  delete: SharePartitionRef;
+  delete: DeleteState;
   summary: SharePartitionRef;
 }
 
@@ -24,7 +26,7 @@ export interface ShareResults {
   initialize: StateChanged;
   read: StoredState;
   write: StateChanged;
-  delete: StateChanged;
+  delete: DeletionResult;
   summary: StateSummary;
 }
 

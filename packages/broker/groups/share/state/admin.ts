@@ -21,6 +21,7 @@ import type {
   ShareAdminCommand,
 } from "./operation.ts";
 import {
+  continueDeletion,
   endOperation,
   startDeletion,
   startDueOperation,
@@ -55,6 +56,7 @@ export function decideShareStateChanged(
 ): void {
   const work = draft.groupOf("share", groupId)?.work;
   if (work?.operation !== operation) return;
+  if (result.keptVersions.size > 0) return continueDeletion(draft, operation, result);
   updateStateWork(draft, groupId, { queue: [] });
   endOperation(draft, operation, result);
   const { requester, topics } = operation;

@@ -1,8 +1,8 @@
 // Carries out a state operation of a share group at the share coordinators.
 
 import type { Uuid } from "@odradek/base";
-import { isRefused, type Refused } from "../../../calls/refused.ts";
-import type { ShareStateClient } from "../../../coordinators/share_state.ts";
+import { isRefused } from "../../../calls/refused.ts";
+import type { SharePartitionRef, ShareStateClient } from "../../../coordinators/share_state.ts";
 import type { Slices } from "../../../calls/slices.ts";
 import type { OperationResult, OperationTopic, StateOperation } from "./operation.ts";
 
@@ -18,18 +18,28 @@ export async function runStateOperation(
   operation: StateOperation,
   { shareState, slices, signal }: OperationServices,
 ): Promise<OperationResult> {
-  const { kind, groupId, stateEpoch } = operation;
-  const failures = new Map<Uuid, Map<number, Refused>>();
+  const { kind, groupId, stateEpoch, previous } = operation;
+  const failures = new Map(previous?.failures.entries().map(([id, some]) => [id, new Map(some)]));
+  const keptVersions = new Map<Uuid, Map<number, number>>();
   let fencedBy = -1;
+  const deleteState = async (key: SharePartitionRef): Promise<void> => {
+    const expectedVersion = previous
+      ? previous.keptVersions.get(key.topicId)?.get(key.partition)
+      : UNKNOWN_VERSION;
+    if (expectedVersion === undefined) return;
+    const outcome = await shareState.delete({ ...key, expectedVersion }, signal);
+    if (isRefused(outcome)) put(failures, key, outcome);
+    else if (outcome.keptVersion >= 0) put(keptVersions, key, outcome.keptVersion);
+  };
   const change = async (topic: OperationTopic, index: number): Promise<void> => {
     const { id: topicId, partitions, startOffsets } = topic;
     const key = { groupId, topicId, partition: partitions[index] as number };
+    if (kind === "delete") return await deleteState(key);
     const startOffset = typeof startOffsets === "number" ? startOffsets : startOffsets[index];
-    const outcome = await (kind === "delete"
-      ? shareState.delete(key, signal)
-      : shareState.initialize({ ...key, stateEpoch, startOffset: startOffset as number }, signal));
+    const call = { ...key, stateEpoch, startOffset: startOffset as number };
+    const outcome = await shareState.initialize(call, signal);
     if (!isRefused(outcome)) return;
-    failures.set(topicId, (failures.get(topicId) ?? new Map()).set(key.partition, outcome));
+    put(failures, key, outcome);
     if (outcome.refused !== "FENCED_STATE_EPOCH") return;
     const stored = await shareState.summary(key);
     if (!isRefused(stored)) fencedBy = Math.max(fencedBy, stored.stateEpoch);
@@ -42,8 +52,15 @@ export async function runStateOperation(
     }
   }
   await Promise.all(calls);
-  return { failures, fencedBy };
+  return { failures, fencedBy, keptVersions };
 }
+
+function put<T>(map: Map<Uuid, Map<number, T>>, key: SharePartitionRef, value: T): void {
+  map.set(key.topicId, (map.get(key.topicId) ?? new Map()).set(key.partition, value));
+}
+
+/** No state has this version, so the first round of a deletion only learns the versions. */
+const UNKNOWN_VERSION = 0;
 
 /** The client sends the calls of a turn together, so their cost is not seen by the time slices. */
 const CALLS_PER_TURN = 50;

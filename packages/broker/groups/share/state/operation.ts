@@ -53,6 +53,8 @@ export interface StateOperation {
   readonly topics: readonly OperationTopic[];
   /** Undefined: the coordinator has started the operation by itself. */
   readonly requester: ShareAdminCall | undefined;
+  /** The result of a deletion's previous round. This round deletes only what that one kept. */
+  readonly previous?: OperationResult;
 }
 
 export interface OperationResult {
@@ -60,6 +62,8 @@ export interface OperationResult {
   readonly failures: ReadonlyMap<Uuid, ReadonlyMap<number, Refused>>;
   /** The highest stored state epoch that has fenced the operation; -1: none. */
   readonly fencedBy: number;
+  /** The versions of the state that a deletion has kept, by topic id and partition. */
+  readonly keptVersions: ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 }
 
 /** The part of a group that runs its operations, one at a time. Not in the log. */

@@ -4,6 +4,10 @@
 // then recorded as done. A group runs one operation at a time, so its own calls cannot overtake one
 // another. An initialization whose outcome is unknown may still arrive late and would erase
 // progress, so the next one uses a higher state epoch, which fences it.
+//
+// Epochs restart when a group is deleted, so they cannot fence a late deletion. A deletion instead
+// learns the versions of the state, commits a record, and then deletes only those versions. The
+// commit proves that no other coordinator had taken over when the versions were read.
 
 import type { Uuid } from "@odradek/base";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
@@ -145,6 +149,17 @@ export function startDeletion(draft: DecisionDraft, plan: OperationPlan): void {
   const next = { ...rest, deleting: rest.deleting.union(topicIds) };
   draft.write(statePartitionsRecord(plan.groupId, next));
   start(draft, { ...plan, kind: "delete", stateEpoch: epoch });
+}
+
+/** Starts the next round of a deletion. Its record changes nothing; only the commit matters. */
+export function continueDeletion(
+  draft: DecisionDraft,
+  operation: StateOperation,
+  previous: OperationResult,
+): void {
+  const { groupId } = operation;
+  draft.write(statePartitionsRecord(groupId, draft.latest("share", groupId).statePartitions));
+  start(draft, { ...operation, previous });
 }
 
 function start(draft: DecisionDraft, operation: StateOperation): void {

@@ -5,7 +5,7 @@ import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { TEST_GROUP as groupId } from "../../../testing/group_bench.ts";
-import { imageWith } from "../../../testing/groups/consumer_bench.ts";
+import { imageWith, topicIdOf } from "../../../testing/groups/consumer_bench.ts";
 import { ShareGroupBench } from "../../../testing/groups/share_bench.ts";
 import { groupsFold } from "../../fold.ts";
 import type { ShareReplies } from "../commands.ts";
@@ -224,6 +224,40 @@ test("DeleteGroups deletes the state first, then the records in Kafka's order", 
     ),
   );
   assert.is(bench.replayed().groups.size, 0);
+});
+
+test("a late deletion keeps the state of a new group with the same id and epoch", async () => {
+  for (const delayedRound of [1, 2]) {
+    const bench = await idle();
+    bench.ask(DELETE);
+    if (delayedRound === 2) await bench.runEffect();
+    const late = bench.effects.splice(0);
+    assert.is(late.length, 1);
+    bench.restart();
+    const call = bench.ask(DELETE);
+    await bench.settle();
+    assert.equal([errorsOf(bench, call), bench.shareState.offsets], ["NONE", ""]);
+    bench.joinAs("a", "u");
+    await bench.settle();
+    bench.effects.push(...late);
+    await bench.settle();
+    assert.equal([bench.shareState.offsets, epochOf(bench, "u0")], [UNDECIDED, 2]);
+  }
+});
+
+test("a deletion writes a record between reading versions and deleting them", async () => {
+  const bench = await idle();
+  const call = bench.ask(DELETE);
+  for (const stateEpoch of [8, 9]) {
+    const logged = bench.log.length;
+    await bench.runEffect();
+    assert.equal([bench.log.length, errorsOf(bench, call)], [logged + 1, undefined]);
+    // A new snapshot changes the version, which costs another round.
+    const key = { groupId, topicId: topicIdOf("u"), partition: 0 };
+    await bench.shareState.initialize({ ...key, stateEpoch, startOffset: 5 });
+  }
+  await bench.settle();
+  assert.equal([errorsOf(bench, call), bench.shareState.offsets], ["NONE", ""]);
 });
 
 test("a member that joins during a deletion keeps the group and gets new state", async () => {
