@@ -2,6 +2,7 @@
 // share the cluster and run in order.
 // Runs in its own process, which it exits.
 // Runs in test:full, for about 200 s.
+// Runs nightly.
 
 import { readFile } from "node:fs/promises";
 import { type Cluster, unwrap } from "@odradek/client";

@@ -1,6 +1,7 @@
 // No command or console route reports health or success that it could not verify. The rows of
 // outage_matrix.ts run on a secured cluster: first healthy, then in each outage.
 // Runs in test:full, for about 180 s.
+// Runs nightly.
 
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
