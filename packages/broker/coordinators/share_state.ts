@@ -19,8 +19,19 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
+/** A call that removes or replaces the state, if there is any. */
+export interface ConditionalChange extends SharePartitionRef {
+  /** State with another version is kept. No state has version 0; -1 matches every version. */
+  readonly expectedVersion: number;
+}
+
+export interface ConditionalResult {
+  /** The version of the state that was kept; -1: the call has taken effect. */
+  readonly keptVersion: number;
+}
+
 /** Replaces the state with one that has no batches. Repeating the same call changes nothing. */
-export interface InitializeState extends SharePartitionRef {
+export interface InitializeState extends ConditionalChange {
   /** The group epoch. Writes with a lower state epoch are fenced from now on. */
   readonly stateEpoch: number;
   /** -1: the partition's leader decides it. */
@@ -46,16 +57,6 @@ export interface WriteState extends SharePartitionRef {
    * higher delivery count wins, then the higher state. The caller must not modify them afterwards.
    */
   readonly stateBatches: readonly StateBatch[];
-}
-
-export interface DeleteState extends SharePartitionRef {
-  /** State with another version is kept. No state has version 0; -1 matches every version. */
-  readonly expectedVersion: number;
-}
-
-export interface DeletionResult {
-  /** The version of the state that was kept; -1: there is no state any longer. */
-  readonly keptVersion: number;
 }
 
 export interface StoredState {
@@ -91,7 +92,7 @@ export interface ShareStateClient {
    * No attempt begins after `signal` aborts. Errors: INVALID_REQUEST, FENCED_STATE_EPOCH,
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
-  initialize(call: InitializeState, signal?: AbortSignal): Promise<CallOutcome<StateChanged>>;
+  initialize(call: InitializeState, signal?: AbortSignal): Promise<CallOutcome<ConditionalResult>>;
   /** Errors: INVALID_REQUEST (not initialized), FENCED_LEADER_EPOCH, UNKNOWN_TOPIC_OR_PARTITION. */
   read(call: ReadState): Promise<CallOutcome<StoredState>>;
   /** Resolves when the write is committed. Errors: those of `read`, and FENCED_STATE_EPOCH. */
@@ -100,7 +101,7 @@ export interface ShareStateClient {
    * Succeeds if there is no state. Kafka and older releases ignore the version, so a caller that
    * loses its role must abort `signal`. Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION.
    */
-  delete(call: DeleteState, signal?: AbortSignal): Promise<CallOutcome<DeletionResult>>;
+  delete(call: ConditionalChange, signal?: AbortSignal): Promise<CallOutcome<ConditionalResult>>;
   /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION. */
   summary(call: SharePartitionRef): Promise<CallOutcome<StateSummary>>;
 }

@@ -22,7 +22,7 @@ import type {
   ShareResults,
 } from "../features/share/coordinator/types.ts";
 import { shareKeyOf } from "../features/share/key.ts";
-import type { SharePartitionRef } from "../coordinators/share_state.ts";
+import type { ConditionalResult, SharePartitionRef } from "../coordinators/share_state.ts";
 import { fromWireBatch, toWireBatch } from "../features/share/state_batches.ts";
 import { mapInSlices } from "../calls/long_lists.ts";
 import { perTopic } from "./per_partition.ts";
@@ -84,13 +84,19 @@ interface Mapping<Data, T extends ShareCallType, Fields> {
 type DataOf<A extends AnyApi> = Request<A> extends StateRequest<infer Data> ? Data : never;
 
 const noFields = (): Record<never, never> => ({});
+const keptFields = (result: ConditionalResult | undefined): { keptVersion: bigint } => ({
+  keptVersion: int64Of(result?.keptVersion ?? NO_STATE_VERSION),
+});
 
 const INITIALIZE = {
   type: "initialize" as const,
-  callOf: (ref: SharePartitionRef, data: DataOf<typeof InitializeShareGroupState>) => {
-    return { ...ref, stateEpoch: data.stateEpoch, startOffset: safeInteger(data.startOffset) };
-  },
-  fieldsOf: noFields,
+  callOf: (ref: SharePartitionRef, data: DataOf<typeof InitializeShareGroupState>) => ({
+    ...ref,
+    stateEpoch: data.stateEpoch,
+    startOffset: safeInteger(data.startOffset),
+    expectedVersion: safeInteger(data.expectedVersion),
+  }),
+  fieldsOf: keptFields,
 };
 
 const READ = {
@@ -125,9 +131,7 @@ const DELETE = {
   callOf: (ref: SharePartitionRef, data: DataOf<typeof DeleteShareGroupState>) => {
     return { ...ref, expectedVersion: safeInteger(data.expectedVersion) };
   },
-  fieldsOf: (result: ShareResults["delete"] | undefined) => ({
-    keptVersion: int64Of(result?.keptVersion ?? NO_STATE_VERSION),
-  }),
+  fieldsOf: keptFields,
 };
 
 const SUMMARY = {

@@ -12,6 +12,7 @@ import {
   string,
   uuid,
 } from "../schema/mod.ts";
+import { stateVersion } from "./odradek/share_state_version.ts";
 
 export const InitializeShareGroupState = api({
   key: 83,
@@ -28,6 +29,8 @@ export const InitializeShareGroupState = api({
         stateEpoch: int32,
         /** -1: decided later, by its leader. */
         startOffset: int64,
+        /** An extension of this project: state with another version is kept. */
+        expectedVersion: stateVersion,
       }),
     }),
   },
@@ -38,6 +41,8 @@ export const InitializeShareGroupState = api({
         partition: int32,
         errorCode: int16,
         errorMessage: string.nullable().default(null),
+        /** An extension of this project: the version of the state that was kept. */
+        keptVersion: stateVersion,
       }),
     }),
   },

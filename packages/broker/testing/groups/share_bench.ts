@@ -15,11 +15,10 @@ import { shareGroupSettings } from "../../groups/share/settings.ts";
 import { runStateOperation } from "../../groups/share/state/driver.ts";
 import type { CallOutcome } from "../../calls/refused.ts";
 import type {
-  DeleteState,
-  DeletionResult,
+  ConditionalChange,
+  ConditionalResult,
   InitializeState,
   SharePartitionRef,
-  StateChanged,
   StateSummary,
 } from "../../coordinators/share_state.ts";
 import { Slices } from "../../calls/slices.ts";
@@ -52,27 +51,33 @@ export class MemoryShareState {
     return all.sort().join(" ");
   }
 
-  async initialize(call: InitializeState): Promise<CallOutcome<StateChanged>> {
+  async initialize(call: InitializeState): Promise<CallOutcome<ConditionalResult>> {
     const { stateEpoch, startOffset } = call;
     const name = nameOf(call);
     if (this.unavailable.has(name)) return { refused: "COORDINATOR_NOT_AVAILABLE" };
     if (stateEpoch < (this.stored.get(name)?.stateEpoch ?? 0)) {
       return { refused: "FENCED_STATE_EPOCH" };
     }
+    const keptVersion = this.#keptVersion(call);
+    if (keptVersion >= 0) return { keptVersion };
     const deliveryCompleteCount = startOffset === -1 ? -1 : 0;
     this.stored.set(name, { stateEpoch, leaderEpoch: 0, startOffset, deliveryCompleteCount });
     this.#versions.set(name, (this.#versions.get(name) ?? 1) + 1);
-    return {};
+    return { keptVersion };
   }
 
-  async delete(call: DeleteState): Promise<CallOutcome<DeletionResult>> {
+  async delete(call: ConditionalChange): Promise<CallOutcome<ConditionalResult>> {
     const name = nameOf(call);
     if (this.unavailable.has(name)) return { refused: "COORDINATOR_NOT_AVAILABLE" };
-    const version = this.#versions.get(name) ?? 1;
-    const isKept = call.expectedVersion >= 0 && call.expectedVersion !== version;
-    if (isKept && this.stored.has(name)) return { keptVersion: version };
-    this.stored.delete(name);
-    return { keptVersion: -1 };
+    const keptVersion = this.#keptVersion(call);
+    if (keptVersion < 0) this.stored.delete(name);
+    return { keptVersion };
+  }
+
+  #keptVersion(call: ConditionalChange): number {
+    const version = this.#versions.get(nameOf(call)) ?? 1;
+    const isExpected = call.expectedVersion < 0 || call.expectedVersion === version;
+    return isExpected || !this.stored.has(nameOf(call)) ? -1 : version;
   }
 
   async summary(call: SharePartitionRef): Promise<CallOutcome<StateSummary>> {

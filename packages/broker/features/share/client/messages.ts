@@ -10,7 +10,7 @@ import { WriteShareGroupState } from "@odradek/protocol/messages/write_share_gro
 import type { BrokerLinks } from "../../../cluster/broker_links.ts";
 import type { CallOutcome } from "../../../calls/refused.ts";
 import type { ShareCalls, ShareCallType, ShareResults } from "../coordinator/types.ts";
-import type { SharePartitionRef } from "../../../coordinators/share_state.ts";
+import type { ConditionalResult, SharePartitionRef } from "../../../coordinators/share_state.ts";
 import { fromWireBatch, toWireBatch } from "../state_batches.ts";
 
 export interface CoordinatorRoute {
@@ -32,11 +32,14 @@ type Exchange<T extends ShareCallType> = (
 /** The versions are the newest of Kafka 4.2. */
 export const EXCHANGES: { readonly [T in ShareCallType]: Exchange<T> } = {
   async initialize({ links, nodeId, timeoutMs }, calls) {
-    const body = bodyOf(calls, ({ partition, stateEpoch, startOffset }) => {
-      return { partition, stateEpoch, startOffset: int64Of(startOffset) };
-    });
+    const body = bodyOf(calls, (call) => ({
+      partition: call.partition,
+      stateEpoch: call.stateEpoch,
+      startOffset: int64Of(call.startOffset),
+      expectedVersion: int64Of(call.expectedVersion),
+    }));
     const request = { version: 0, body, timeoutMs };
-    return outcomesOf(calls, await links.ask(nodeId, InitializeShareGroupState, request), changed);
+    return outcomesOf(calls, await links.ask(nodeId, InitializeShareGroupState, request), kept);
   },
   async read({ links, nodeId, timeoutMs }, calls) {
     const body = bodyOf(calls, ({ partition, leaderEpoch }) => ({ partition, leaderEpoch }));
@@ -64,10 +67,7 @@ export const EXCHANGES: { readonly [T in ShareCallType]: Exchange<T> } = {
       return { partition, expectedVersion: int64Of(expectedVersion) };
     });
     const request = { version: 0, body, timeoutMs };
-    const response = await links.ask(nodeId, DeleteShareGroupState, request);
-    return outcomesOf(calls, response, (result) => ({
-      keptVersion: safeInteger(result.keptVersion),
-    }));
+    return outcomesOf(calls, await links.ask(nodeId, DeleteShareGroupState, request), kept);
   },
   async summary({ links, nodeId, timeoutMs }, calls) {
     const body = bodyOf(calls, ({ partition }) => ({ partition, leaderEpoch: -1 }));
@@ -81,6 +81,10 @@ export const EXCHANGES: { readonly [T in ShareCallType]: Exchange<T> } = {
     }));
   },
 };
+
+function kept({ keptVersion }: { readonly keptVersion: bigint }): ConditionalResult {
+  return { keptVersion: safeInteger(keptVersion) };
+}
 
 function changed(): Record<never, never> {
   return {};

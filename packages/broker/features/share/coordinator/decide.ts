@@ -6,6 +6,8 @@ import { NO_STATE_VERSION } from "@odradek/protocol/messages/odradek/share_state
 import { Refusal } from "@odradek/protocol/refusal";
 import type { DecisionContext } from "../../../coordinators/fold.ts";
 import type {
+  ConditionalChange,
+  ConditionalResult,
   ReadState,
   SharePartitionRef,
   StateChanged,
@@ -30,6 +32,7 @@ export interface ShareDecision {
 }
 
 const CHANGED: StateChanged = {};
+const APPLIED: ConditionalResult = { keptVersion: NO_STATE_VERSION };
 const NO_SUMMARY: StateSummary = {
   stateEpoch: 0,
   leaderEpoch: 0,
@@ -46,13 +49,19 @@ export function decideShareOperation(
   checkNotNegative("partition", operation.call.partition);
   switch (operation.type) {
     case "initialize":
-      return { record: initialize(entry, operation, context), reply: CHANGED };
+      return initialize(entry, operation, context);
     case "read":
       return read(entry, operation, context);
     case "write":
       return { record: write(entry, operation, context), reply: CHANGED };
     case "delete":
-      return deleteState(entry, operation, context);
+      checkExists(context.image, operation.call);
+      return (
+        keepIfChanged(entry, operation.call) ?? {
+          record: entry && tombstoneOf(operation.key, entry),
+          reply: APPLIED,
+        }
+      );
     case "summary": {
       checkExists(context.image, operation.call);
       const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = entry ?? NO_SUMMARY;
@@ -75,7 +84,7 @@ function initialize(
   entry: ShareEntry | undefined,
   { key, call }: ShareOperation<"initialize">,
   { image, now }: Context,
-): ShareStateRecord | undefined {
+): ShareDecision {
   const { groupId, topicId, partition, stateEpoch, startOffset } = call;
   checkNotNegative("state epoch", stateEpoch);
   if (entry !== undefined) checkStateEpoch(entry, stateEpoch);
@@ -83,7 +92,9 @@ function initialize(
   // A late duplicate, as from a group coordinator that was paused, would erase acknowledgements.
   // Kafka applies it. A reset of offsets has a higher epoch.
   const isRepeated = startOffset === -1 || startOffset === entry?.initialStartOffset;
-  if (isRepeated && stateEpoch === entry?.stateEpoch) return undefined;
+  if (isRepeated && stateEpoch === entry?.stateEpoch) return { record: undefined, reply: APPLIED };
+  const kept = keepIfChanged(entry, call);
+  if (kept !== undefined) return kept;
   const value = {
     snapshotEpoch: entry === undefined ? 0 : nextSnapshotEpoch(entry),
     stateEpoch,
@@ -94,7 +105,8 @@ function initialize(
     createTimestamp: now,
     writeTimestamp: now,
   };
-  return { type: "snapshot", key, ref: { groupId, topicId, partition }, value };
+  const ref = { groupId, topicId, partition };
+  return { record: { type: "snapshot", key, ref, value }, reply: APPLIED };
 }
 
 /** In a mirror, the leader epoch shows its link that the group has moved here, so it is kept. */
@@ -142,19 +154,18 @@ function write(
   return recordOf({ key, entry, update }, context);
 }
 
-/** The version is the offset after the last snapshot, so it survives failovers and is unique. */
-function deleteState(
+/**
+ * Returns the decision to keep state that has an unexpected version. The version is the offset
+ * after the last snapshot, so it survives failovers and is unique.
+ */
+function keepIfChanged(
   entry: ShareEntry | undefined,
-  { key, call }: ShareOperation<"delete">,
-  { image }: Context,
-): ShareDecision {
-  checkExists(image, call);
-  const { expectedVersion } = call;
-  if (entry !== undefined && expectedVersion !== NO_STATE_VERSION) {
-    const version = entry.snapshotOffset + 1;
-    if (version !== expectedVersion) return { record: undefined, reply: { keptVersion: version } };
-  }
-  return { record: entry && tombstoneOf(key, entry), reply: { keptVersion: NO_STATE_VERSION } };
+  { expectedVersion }: ConditionalChange,
+): ShareDecision | undefined {
+  if (entry === undefined || expectedVersion === NO_STATE_VERSION) return undefined;
+  const keptVersion = entry.snapshotOffset + 1;
+  if (keptVersion === expectedVersion) return undefined;
+  return { record: undefined, reply: { keptVersion } };
 }
 
 interface Change {

@@ -195,7 +195,7 @@ test("a late duplicate of an initialization keeps the acknowledgements", async (
     await bench.call("initialize", { startOffset });
     await bench.call("write", { startOffset: 4, stateBatches: [accepted(6)] });
     await bench.load();
-    assert.equal(await bench.call("initialize", { startOffset }), {});
+    assert.equal(await bench.call("initialize", { startOffset }), { keptVersion: -1 });
     const state = { stateEpoch: 2, startOffset: 4, stateBatches: [accepted(6)] };
     assert.equal(await bench.call("read"), state);
     await bench.call("initialize", { startOffset, stateEpoch: 3 });
@@ -295,6 +295,20 @@ test("a conditional deletion keeps state of another version, also after a failov
   await bench.load();
   assert.equal(await bench.call("delete", { expectedVersion: 1 }), { keptVersion: 3 });
   assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: 0, stateBatches: [] });
+});
+
+test("a conditional initialization replaces only the expected version", async () => {
+  const bench = await Bench.open();
+  for (const _ of ["first", "repeated"]) {
+    assert.equal(await bench.call("initialize", { expectedVersion: 0 }), { keptVersion: -1 });
+  }
+  const reset = { stateEpoch: 3, startOffset: 900 };
+  assert.equal(await bench.call("initialize", { ...reset, expectedVersion: 0 }), {
+    keptVersion: 1,
+  });
+  assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: 0, stateBatches: [] });
+  await bench.call("initialize", { ...reset, expectedVersion: 1 });
+  assert.equal(await bench.call("read"), { ...reset, stateBatches: [] });
 });
 
 test("deleting a topic deletes its state, also if no coordinator saw it happen", async () => {

@@ -2,8 +2,8 @@
 
 import type { PersistentMap } from "@odradek/metadata";
 import type {
-  DeleteState,
-  DeletionResult,
+  ConditionalChange,
+  ConditionalResult,
   InitializeState,
   ReadState,
   SharePartitionRef,
@@ -18,15 +18,15 @@ export interface ShareCalls {
   initialize: InitializeState;
   read: ReadState;
   write: WriteState;
-  delete: DeleteState;
+  delete: ConditionalChange;
   summary: SharePartitionRef;
 }
 
 export interface ShareResults {
-  initialize: StateChanged;
+  initialize: ConditionalResult;
   read: StoredState;
   write: StateChanged;
-  delete: DeletionResult;
+  delete: ConditionalResult;
   summary: StateSummary;
 }
 

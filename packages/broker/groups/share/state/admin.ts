@@ -21,7 +21,7 @@ import type {
   ShareAdminCommand,
 } from "./operation.ts";
 import {
-  continueDeletion,
+  continueOperation,
   endOperation,
   startDeletion,
   startDueOperation,
@@ -56,7 +56,7 @@ export function decideShareStateChanged(
 ): void {
   const work = draft.groupOf("share", groupId)?.work;
   if (work?.operation !== operation) return;
-  if (result.keptVersions.size > 0) return continueDeletion(draft, operation, result);
+  if (result.keptVersions.size > 0) return continueOperation(draft, operation, result);
   updateStateWork(draft, groupId, { queue: [] });
   endOperation(draft, operation, result);
   const { requester, topics } = operation;

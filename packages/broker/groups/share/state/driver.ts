@@ -1,7 +1,7 @@
 // Carries out a state operation of a share group at the share coordinators.
 
 import type { Uuid } from "@odradek/base";
-import { isRefused } from "../../../calls/refused.ts";
+import { isRefused, type Refused } from "../../../calls/refused.ts";
 import type { SharePartitionRef, ShareStateClient } from "../../../coordinators/share_state.ts";
 import type { Slices } from "../../../calls/slices.ts";
 import type { OperationResult, OperationTopic, StateOperation } from "./operation.ts";
@@ -21,24 +21,27 @@ export async function runStateOperation(
   const { kind, groupId, stateEpoch, previous } = operation;
   const failures = new Map(previous?.failures.entries().map(([id, some]) => [id, new Map(some)]));
   const keptVersions = new Map<Uuid, Map<number, number>>();
-  let fencedBy = -1;
-  const deleteState = async (key: SharePartitionRef): Promise<void> => {
-    const expectedVersion = previous
-      ? previous.keptVersions.get(key.topicId)?.get(key.partition)
-      : UNKNOWN_VERSION;
-    if (expectedVersion === undefined) return;
-    const outcome = await shareState.delete({ ...key, expectedVersion }, signal);
-    if (isRefused(outcome)) put(failures, key, outcome);
-    else if (outcome.keptVersion >= 0) put(keptVersions, key, outcome.keptVersion);
-  };
+  const isLastRound = (previous?.round ?? 0) + 1 >= ROUNDS_MAX;
+  let fencedBy = previous?.fencedBy ?? -1;
   const change = async (topic: OperationTopic, index: number): Promise<void> => {
     const { id: topicId, partitions, startOffsets } = topic;
     const key = { groupId, topicId, partition: partitions[index] as number };
-    if (kind === "delete") return await deleteState(key);
-    const startOffset = typeof startOffsets === "number" ? startOffsets : startOffsets[index];
-    const call = { ...key, stateEpoch, startOffset: startOffset as number };
-    const outcome = await shareState.initialize(call, signal);
-    if (!isRefused(outcome)) return;
+    const expectedVersion = previous
+      ? previous.keptVersions.get(topicId)?.get(key.partition)
+      : UNKNOWN_VERSION;
+    if (expectedVersion === undefined) return;
+    const startOffset =
+      typeof startOffsets === "number" ? startOffsets : (startOffsets[index] as number);
+    const call = { ...key, expectedVersion };
+    const outcome = await (kind === "delete"
+      ? shareState.delete(call, signal)
+      : shareState.initialize({ ...call, stateEpoch, startOffset }, signal));
+    if (!isRefused(outcome)) {
+      if (outcome.keptVersion < 0) return;
+      return isLastRound
+        ? put(failures, key, KEEPS_CHANGING)
+        : put(keptVersions, key, outcome.keptVersion);
+    }
     put(failures, key, outcome);
     if (outcome.refused !== "FENCED_STATE_EPOCH") return;
     const stored = await shareState.summary(key);
@@ -59,8 +62,13 @@ function put<T>(map: Map<Uuid, Map<number, T>>, key: SharePartitionRef, value: T
   map.set(key.topicId, (map.get(key.topicId) ?? new Map()).set(key.partition, value));
 }
 
-/** No state has this version, so the first round of a deletion only learns the versions. */
+/** No state has this version, so the first round only learns the versions of existing state. */
 const UNKNOWN_VERSION = 0;
+const ROUNDS_MAX = 5;
+const KEEPS_CHANGING: Refused = {
+  refused: "COORDINATOR_NOT_AVAILABLE",
+  detail: "The state keeps changing: stop the group's remaining consumers and retry",
+};
 
 /** The client sends the calls of a turn together, so their cost is not seen by the time slices. */
 const CALLS_PER_TURN = 50;

@@ -53,8 +53,8 @@ export interface StateOperation {
   readonly topics: readonly OperationTopic[];
   /** Undefined: the coordinator has started the operation by itself. */
   readonly requester: ShareAdminCall | undefined;
-  /** The result of a deletion's previous round. This round deletes only what that one kept. */
-  readonly previous?: OperationResult;
+  /** The number and result of the previous round. This one changes only what that one kept. */
+  readonly previous?: OperationResult & { readonly round: number };
 }
 
 export interface OperationResult {
@@ -62,7 +62,7 @@ export interface OperationResult {
   readonly failures: ReadonlyMap<Uuid, ReadonlyMap<number, Refused>>;
   /** The highest stored state epoch that has fenced the operation; -1: none. */
   readonly fencedBy: number;
-  /** The versions of the state that a deletion has kept, by topic id and partition. */
+  /** The versions of the state that was kept, by topic id and partition. */
   readonly keptVersions: ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 }
 

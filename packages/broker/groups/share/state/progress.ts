@@ -5,9 +5,9 @@
 // another. An initialization whose outcome is unknown may still arrive late and would erase
 // progress, so the next one uses a higher state epoch, which fences it.
 //
-// Epochs restart when a group is deleted, so they cannot fence a late deletion. A deletion instead
-// learns the versions of the state, commits a record, and then deletes only those versions. The
-// commit proves that no other coordinator had taken over when the versions were read.
+// Epochs restart when a group is deleted, so they do not protect a new group with the same id. An
+// operation therefore learns the versions of existing state, commits a record, and then changes
+// only those versions. The commit proves that no other coordinator had taken over before it.
 
 import type { Uuid } from "@odradek/base";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
@@ -151,15 +151,16 @@ export function startDeletion(draft: DecisionDraft, plan: OperationPlan): void {
   start(draft, { ...plan, kind: "delete", stateEpoch: epoch });
 }
 
-/** Starts the next round of a deletion. Its record changes nothing; only the commit matters. */
-export function continueDeletion(
+/** Starts the next round of an operation. Its record changes nothing; only the commit matters. */
+export function continueOperation(
   draft: DecisionDraft,
   operation: StateOperation,
-  previous: OperationResult,
+  result: OperationResult,
 ): void {
   const { groupId } = operation;
   draft.write(statePartitionsRecord(groupId, draft.latest("share", groupId).statePartitions));
-  start(draft, { ...operation, previous });
+  const round = (operation.previous?.round ?? 0) + 1;
+  start(draft, { ...operation, previous: { ...result, round } });
 }
 
 function start(draft: DecisionDraft, operation: StateOperation): void {

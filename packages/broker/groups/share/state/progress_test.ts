@@ -45,6 +45,11 @@ function deleteOffsets(bench: ShareGroupBench, topics: string): number {
   return bench.ask({ type: "deleteShareOffsets", groupId, topicNames: [...topics] });
 }
 
+async function changeVersion({ shareState }: ShareGroupBench, stateEpoch: number): Promise<void> {
+  const key = { groupId, topicId: topicIdOf("u"), partition: 0 };
+  await shareState.initialize({ ...key, stateEpoch, startOffset: 5, expectedVersion: -1 });
+}
+
 test("a new topic starts undecided, and partitions added to it at offset 0", async () => {
   const bench = new ShareGroupBench();
   bench.joinAs("a", "uv");
@@ -253,11 +258,41 @@ test("a deletion writes a record between reading versions and deleting them", as
     await bench.runEffect();
     assert.equal([bench.log.length, errorsOf(bench, call)], [logged + 1, undefined]);
     // A new snapshot changes the version, which costs another round.
-    const key = { groupId, topicId: topicIdOf("u"), partition: 0 };
-    await bench.shareState.initialize({ ...key, stateEpoch, startOffset: 5 });
+    await changeVersion(bench, stateEpoch);
   }
   await bench.settle();
   assert.equal([errorsOf(bench, call), bench.shareState.offsets], ["NONE", ""]);
+});
+
+test("a late reset keeps the state of a new group with a lower epoch", async () => {
+  for (const delayedRound of [1, 2]) {
+    const bench = await idle();
+    bench.alter({ u0: 900 });
+    if (delayedRound === 2) await bench.runEffect();
+    const late = bench.effects.splice(0);
+    assert.is(late.length, 1);
+    bench.restart();
+    bench.ask(DELETE);
+    await bench.settle();
+    bench.joinAs("a", "u");
+    await bench.settle();
+    bench.effects.push(...late);
+    await bench.settle();
+    assert.equal([bench.shareState.offsets, epochOf(bench, "u0")], [UNDECIDED, 2]);
+  }
+});
+
+test("a deletion fails if the state changes in every round, and is retried later", async () => {
+  const bench = await idle();
+  const call = bench.ask(DELETE);
+  for (let round = 0; round < 5; round++) {
+    await changeVersion(bench, 8);
+    await bench.runEffect();
+  }
+  assert.equal([errorsOf(bench, call), bench.listed], ["COORDINATOR_NOT_AVAILABLE", "||u"]);
+  bench.pass(100);
+  await bench.settle();
+  assert.equal([bench.listed, bench.shareState.offsets], ["||", ""]);
 });
 
 test("a member that joins during a deletion keeps the group and gets new state", async () => {
