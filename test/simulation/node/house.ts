@@ -7,6 +7,7 @@ import { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 import type { AuditTrail } from "@odradek/network/audit/event";
 import { transcriptLogger } from "../world/log_lines.ts";
 import { Process } from "../world/process.ts";
+import { isSimulatedWriteSlow } from "../world/slow_writes.ts";
 import { World } from "../world/world.ts";
 import { type SimulatedNode, startNode } from "./composition.ts";
 import { CLIENT_PORT, HOST, propertiesText } from "./properties.ts";
@@ -39,8 +40,7 @@ export class House {
     this.name = options.name ?? HOST;
     const { clock } = this.world;
     this.disk = new SimulatedDisk({ clock, random: this.world.chance() });
-    // A third of the appends are staged, however small they are.
-    this.disk.isWriteSlow = (length) => length % 3 === 0;
+    this.disk.isWriteSlow = isSimulatedWriteSlow;
   }
 
   /** Another process over what is on the disk. */

@@ -7,5 +7,6 @@ export const tornTailKept: PlantedBug = {
   file: "packages/log/opening/recovery.ts",
   text: "await file.truncate(validBytes);",
   instead: "",
-  caughtBy: ["acknowledged_and_synced", "dense_offsets"],
+  // A consumer can fail on the torn batch's CRC before a checker reads the log.
+  caughtBy: ["acknowledged_and_synced", "dense_offsets", "no_bugs"],
 };

@@ -5,6 +5,7 @@ import { Fault, type FaultKind, type Random, reason } from "@odradek/base";
 import { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 import { Process } from "./process.ts";
 import { watchedFiles } from "./watched_files.ts";
+import { isSimulatedWriteSlow } from "./slow_writes.ts";
 import type { World } from "./world.ts";
 
 /** What runs on a machine. */
@@ -78,8 +79,7 @@ export class Machine<P extends Program> {
     this.#random = world.chance();
     this.name = name;
     this.disk = new SimulatedDisk({ clock: world.clock, random: world.chance() });
-    // A third of the appends are staged, however small they are.
-    this.disk.isWriteSlow = (length) => length % 3 === 0;
+    this.disk.isWriteSlow = isSimulatedWriteSlow;
   }
 
   /** The program, while it serves. */
