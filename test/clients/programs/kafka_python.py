@@ -65,6 +65,10 @@ def consume(group):
 
 def polled(consumer):
     """Since version 3, poll() raises where no broker is there, and says that it may be repeated."""
+    # Version 3 never completes a join that a metadata change has caused, if a poll() times out in it.
+    coordinator = consumer._coordinator
+    if coordinator.rejoining and not coordinator.need_rejoin():
+        coordinator.request_rejoin()
     try:
         return consumer.poll(timeout_ms=200)
     except KafkaError as error:
