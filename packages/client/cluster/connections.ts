@@ -19,6 +19,7 @@ import type { DraftFor, Link } from "./link.ts";
 import { type Lane, type LaneKind, Links } from "./links.ts";
 import { MetadataCache } from "./metadata_cache.ts";
 import { persist } from "./persist.ts";
+import { notInCluster, whileListed } from "./slow_connection.ts";
 import {
   type ClusterView,
   type NodeView,
@@ -197,7 +198,8 @@ export class Connections implements AsyncDisposable {
       return await (this.settings.ofControllers ? this.#activeLink() : this.#anyLink());
     }
     const id = "node" in target ? target.node : await this.#leaderOf(target.leaderOf);
-    return await this.#links.open(await this.#nodeAddress(id), target.lane);
+    const address = await this.#nodeAddress(id);
+    return this.#links.current(address, target.lane) ?? await this.#connect(address, target.lane);
   }
 
   /** Connects and authenticates to any node, without fetching metadata. Throws as `ask`. */
@@ -318,7 +320,19 @@ export class Connections implements AsyncDisposable {
     const known = this.view.nodes.get(id);
     if (known !== undefined) return known;
     this.#metadata.invalidate();
-    throw new Fault("network", `Cannot reach node ${id}: it is not in the cluster`);
+    throw notInCluster(id);
+  }
+
+  #connect(address: NodeView, lane: Lane | undefined): Promise<Link> {
+    const isListed = async (): Promise<boolean> => {
+      // This bypasses the cache, because all other calls would wait for its refresh.
+      const { brokers } = await this.#anyNode.askMetadata([]);
+      if (brokers.some(({ nodeId }) => nodeId === address.id)) return true;
+      this.#metadata.invalidate();
+      return false;
+    };
+    const options = { clock: this.clock, nodeId: address.id, isListed };
+    return whileListed(this.#links.open(address, lane), options);
   }
 
   async #activeLink(): Promise<Link> {
