@@ -25,7 +25,12 @@ class PageActions {
   }
 
   async sees(...texts: readonly (string | RegExp)[]): Promise<void> {
-    for (const text of texts) await this.page.getByText(text).first().waitFor();
+    try {
+      for (const text of texts) await this.page.getByText(text).first().waitFor();
+    } catch (cause) {
+      const shown = await this.page.locator("body").ariaSnapshot();
+      throw new Error(`${(cause as Error).message}\nThe page shows:\n${shown}`, { cause });
+    }
   }
 
   click(name: string): Promise<void> {
