@@ -131,6 +131,26 @@ test("a deletion of records names the groups that need them, and keeps later one
   await user.isAudited("odradek delete-records");
 });
 
+test("a dialog that opens right after a navigation stays open", async () => {
+  await user.visit("/groups");
+  const isOpen = await user.page.evaluate(async () => {
+    history.pushState(null, "", "/topics");
+    dispatchEvent(new Event("popstate"));
+    // The page is rendered in a microtask, and its deferred effects run after the next frame.
+    await Promise.resolve();
+    document.body.dispatchEvent(
+      new KeyboardEvent("keydown", { key: "k", ctrlKey: true, bubbles: true }),
+    );
+    await new Promise(requestAnimationFrame);
+    await new Promise(requestAnimationFrame);
+    await new Promise((resolve) => setTimeout(resolve));
+    return document.querySelector("dialog")?.open === true;
+  });
+  assert.ok(isOpen);
+  await user.page.keyboard.press("Escape");
+  await user.page.locator("dialog").waitFor({ state: "detached" });
+});
+
 test("durations and sizes are entered with units", async () => {
   await user.visit("/topics");
   await user.open("Create topic", {

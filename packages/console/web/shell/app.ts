@@ -1,7 +1,7 @@
 // The frame around every page: the sign-in, the navigation, dialogs and running tasks.
 
 import type { VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { badge, iconButton } from "../components/basics.ts";
 import { closeDialog, DialogHost } from "../components/dialog.ts";
 import { icon } from "../components/icons.ts";
@@ -127,7 +127,8 @@ function Shell(active: ActiveSession): VNode {
     return () => removeEventListener("keydown", onShortcut);
   }, []);
   // After a navigation, the keyboard and screen readers continue at the new page.
-  useEffect(
+  // A deferred effect could close a dialog that the user has already opened there.
+  useLayoutEffect(
     () => () => {
       closeDialog();
       scrollTo(0, 0);
