@@ -28,6 +28,7 @@ export async function checkStateClient(cluster: Cluster): Promise<void> {
         partition,
         stateEpoch: 2,
         leaderEpoch: 3,
+        expectedVersion: -1,
         ...fields,
       };
       return remote.send(nodeId(1), { type, key: shareKeyOf(call), call } as ShareOperation);
@@ -51,7 +52,9 @@ export async function checkStateClient(cluster: Cluster): Promise<void> {
       deliveryCompleteCount: startOffset,
       stateBatches: [accepted(at)],
     });
-  await expect(send("initialize", { startOffset: -1 }), {});
+  const applied = { keptVersion: -1 };
+  // Kafka must accept the tagged field with the version.
+  await expect(send("initialize", { startOffset: -1, expectedVersion: 0 }), applied);
   await expect(send("read"), { stateEpoch: 2, startOffset: -1, stateBatches: [] });
   await Promise.all([expect(write(9, 2), {}), expect(write(5, 1), {})]);
   await expect(send("read"), {
@@ -63,7 +66,7 @@ export async function checkStateClient(cluster: Cluster): Promise<void> {
   await expect(send("summary"), summary);
   const [fenced] = await send("initialize", { stateEpoch: 1, startOffset: 0 });
   deepStrictEqual({ ...fenced, detail: "" }, { refused: "FENCED_STATE_EPOCH", detail: "" });
-  await expect(send("delete"), {});
+  await expect(send("delete"), applied);
   const none = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 };
   await expect(send("summary"), none);
 }
