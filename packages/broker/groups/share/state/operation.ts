@@ -53,7 +53,7 @@ export interface StateOperation {
   readonly topics: readonly OperationTopic[];
   /** Undefined: the coordinator has started the operation by itself. */
   readonly requester: ShareAdminCall | undefined;
-  /** The number and result of the previous round. This one changes only what that one kept. */
+  /** The result of the previous round. This round changes only the partitions that it kept. */
   readonly previous?: OperationResult & { readonly round: number };
 }
 
