@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { mkdir, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { failLoopDevice } from "../../harness/faults/loop_device.ts";
 import { temporaryFolder } from "../../harness/folders.ts";
 import { SmallVolume } from "../single/clusters/small_volume.ts";
 
@@ -73,11 +74,9 @@ export class Volume implements AsyncDisposable {
     await run("fsfreeze", ["--unfreeze", this.#mountPoint]);
   }
 
-  /** Shrinks the device to zero sectors, so that all reads and writes of it fail with EIO. */
+  /** All reads and writes of the device then fail with EIO. */
   async failDevice(): Promise<void> {
-    const device = await this.#loopDevice();
-    await truncate(this.#image, 0);
-    await run("losetup", ["--set-capacity", device]);
+    await failLoopDevice(await this.#loopDevice(), this.#image);
   }
 
   /** Replaces the device with an empty one. No process may have files open on it. */

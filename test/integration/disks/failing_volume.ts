@@ -2,6 +2,7 @@
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, truncateSync, writeFileSync } from "node:fs";
+import { failLoopDevice } from "../../harness/faults/loop_device.ts";
 
 const IMAGE_BYTES = 256 << 20;
 
@@ -44,10 +45,9 @@ export class FailingVolume implements Disposable {
     return Number(run("fincore", "--bytes", "--noheadings", "--output", "RES", file)) <= position;
   }
 
-  /** Shrinks the device to nothing, so that each access that reaches it fails. */
-  fail(): void {
-    truncateSync(this.#image, 0);
-    run("losetup", "--set-capacity", this.#device);
+  /** Each access that reaches the device then fails. */
+  fail(): Promise<void> {
+    return failLoopDevice(this.#device, this.#image);
   }
 
   [Symbol.dispose](): void {

@@ -59,7 +59,7 @@ for (const [name, { suffix, position, restarts }] of Object.entries(CASES)) {
     const victim = readdirSync(failing).includes("t-0") ? 0 : 1;
     const file = join(failing, `t-${victim}`, `${"0".repeat(20)}.${suffix}`);
     await until(`the eviction of ${file}`, () => volume.evict(file, position));
-    volume.fail();
+    await volume.fail();
 
     const cluster = cleanup.adopt(connect(node.address), (one) => one.close());
     const stop = new AbortController();
