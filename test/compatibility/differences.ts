@@ -54,6 +54,17 @@ export const DIFFERENT: readonly DifferentCase[] = [
   },
   {
     scenario: "share/offsets",
+    case: "a member of a deleted group acknowledges after the group was recreated",
+    because: "Kafka applies the acknowledgement to the new group, which then skips the record",
+    differences: [
+      `${PARTITION}.currentLeader.leaderId: 1, Kafka empty`,
+      `${PARTITION}.errorCode: 6, Kafka empty`,
+      '.nodeEndpoints: [{"nodeId":1,"host":"<host>","port":"<port>","rack":null}], Kafka empty',
+      '.groups[0].topics[0].partitions[0].lag: "1", Kafka empty',
+    ],
+  },
+  {
+    scenario: "share/offsets",
     case: "a consumer leaves an idle queue and returns",
     because: "Kafka has not stored the start offset, so it skips the records written meanwhile",
     differences: [

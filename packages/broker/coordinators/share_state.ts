@@ -38,12 +38,21 @@ export interface InitializeState extends ConditionalChange {
   readonly startOffset: number;
 }
 
-export interface ReadState extends SharePartitionRef {
+/** A call of a partition's leader, which keeps the state in memory. */
+export interface LeaderCall extends SharePartitionRef {
+  /**
+   * The version that the leader has loaded; 0: none yet. If the state was deleted and created again
+   * since then, the call is fenced. Epochs cannot show that, because they restart. -1: no check.
+   */
+  readonly loadedVersion?: number;
+}
+
+export interface ReadState extends LeaderCall {
   /** The caller's leader epoch. Calls with a lower one are fenced from now on. */
   readonly leaderEpoch: number;
 }
 
-export interface WriteState extends SharePartitionRef {
+export interface WriteState extends LeaderCall {
   /** The state epoch that `read` returned. */
   readonly stateEpoch: number;
   /** The leader epoch of that `read`. A write checks the epochs but does not store them. */
@@ -65,6 +74,8 @@ export interface StoredState {
   readonly startOffset: number;
   /** Sorted and disjoint, none below `startOffset`. There can be holes between them. */
   readonly stateBatches: readonly StateBatch[];
+  /** Absent if the call had no `loadedVersion`, or the coordinator does not support it. */
+  readonly version?: number;
 }
 
 /** Without stored state, the epochs are 0, and the start offset and the count are -1. */
@@ -93,9 +104,12 @@ export interface ShareStateClient {
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
   initialize(call: InitializeState, signal?: AbortSignal): Promise<CallOutcome<ConditionalResult>>;
-  /** Errors: INVALID_REQUEST (not initialized), FENCED_LEADER_EPOCH, UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Errors: INVALID_REQUEST (not initialized), FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH,
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   read(call: ReadState): Promise<CallOutcome<StoredState>>;
-  /** Resolves when the write is committed. Errors: those of `read`, and FENCED_STATE_EPOCH. */
+  /** Resolves when the write is committed. Errors: those of `read`. */
   write(call: WriteState): Promise<CallOutcome<StateChanged>>;
   /**
    * Succeeds if there is no state. Kafka and older releases ignore the version, so a caller that

@@ -101,13 +101,15 @@ const INITIALIZE = {
 
 const READ = {
   type: "read" as const,
-  callOf: (ref: SharePartitionRef, { leaderEpoch }: DataOf<typeof ReadShareGroupState>) => {
-    return { ...ref, leaderEpoch };
+  callOf: (ref: SharePartitionRef, data: DataOf<typeof ReadShareGroupState>) => {
+    const { leaderEpoch, loadedVersion } = data;
+    return { ...ref, leaderEpoch, loadedVersion: safeInteger(loadedVersion) };
   },
   fieldsOf: (state: ShareResults["read"] | undefined) => ({
     stateEpoch: state?.stateEpoch ?? 0,
     startOffset: int64Of(state?.startOffset ?? 0),
     stateBatches: state?.stateBatches.map(toWireBatch) ?? [],
+    version: int64Of(state?.version ?? NO_STATE_VERSION),
   }),
 };
 
@@ -122,6 +124,7 @@ const WRITE = {
     startOffset: safeInteger(data.startOffset),
     deliveryCompleteCount: data.deliveryCompleteCount,
     stateBatches: data.stateBatches.map(fromWireBatch),
+    loadedVersion: safeInteger(data.loadedVersion),
   }),
   fieldsOf: noFields,
 };

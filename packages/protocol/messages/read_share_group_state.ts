@@ -12,6 +12,7 @@ import {
   string,
   uuid,
 } from "../schema/mod.ts";
+import { stateVersion } from "./odradek/share_state_version.ts";
 
 const partitionResult = {
   partition: int32,
@@ -29,6 +30,8 @@ const partitionResult = {
     /** How often they were handed out. */
     deliveryCount: int16,
   }),
+  /** Set only if the request has `loadedVersion`. */
+  version: stateVersion,
 };
 
 export const ReadShareGroupState = api({
@@ -44,6 +47,8 @@ export const ReadShareGroupState = api({
         partition: int32,
         /** Of the requester; older ones are fenced from here on. */
         leaderEpoch: int32,
+        /** As in WriteShareGroupState; 0: the requester has not loaded the state yet. */
+        loadedVersion: stateVersion,
       }),
     }),
   },

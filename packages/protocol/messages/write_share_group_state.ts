@@ -12,6 +12,7 @@ import {
   string,
   uuid,
 } from "../schema/mod.ts";
+import { stateVersion } from "./odradek/share_state_version.ts";
 
 const partitionState = {
   partition: int32,
@@ -31,6 +32,8 @@ const partitionState = {
     deliveryState: int8,
     deliveryCount: int16,
   }),
+  /** State that was created after this version is not the requester's: FENCED_STATE_EPOCH. */
+  loadedVersion: stateVersion,
 };
 
 export const WriteShareGroupState = api({

@@ -12,6 +12,10 @@ import { shareKeyOf } from "@odradek/broker/features/share/key";
 import type { Cluster } from "@odradek/client";
 import { PARTITIONS, TOPIC } from "./scripted_group.ts";
 
+function accepted(at: number): object {
+  return { firstOffset: at, lastOffset: at, deliveryState: 2, deliveryCount: 1 };
+}
+
 export async function checkStateClient(cluster: Cluster): Promise<void> {
   const link = await cluster.link("any");
   const links: BrokerLinks = {
@@ -40,22 +44,19 @@ export async function checkStateClient(cluster: Cluster): Promise<void> {
       await outcomes,
       PARTITIONS.map(() => each),
     );
-  const accepted = (at: number) => ({
-    firstOffset: at,
-    lastOffset: at,
-    deliveryState: 2,
-    deliveryCount: 1,
-  });
   const write = (at: number, startOffset: number): Promise<object[]> =>
     send("write", {
       startOffset,
       deliveryCompleteCount: startOffset,
       stateBatches: [accepted(at)],
+      loadedVersion: Number.MAX_SAFE_INTEGER,
     });
   const applied = { keptVersion: -1 };
-  // Kafka must accept the tagged field with the version.
+  // Kafka must accept the tagged fields with the versions.
   await expect(send("initialize", { startOffset: -1, expectedVersion: 0 }), applied);
   await expect(send("read"), { stateEpoch: 2, startOffset: -1, stateBatches: [] });
+  const [loaded] = await send("read", { loadedVersion: 0 });
+  deepStrictEqual(Object.hasOwn(loaded ?? {}, "stateBatches"), true);
   await Promise.all([expect(write(9, 2), {}), expect(write(5, 1), {})]);
   await expect(send("read"), {
     stateEpoch: 2,

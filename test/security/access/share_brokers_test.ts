@@ -4,6 +4,7 @@ import { CONFIG_RESOURCE, topicNamed } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
 import { AlterShareGroupOffsets } from "@odradek/protocol/messages/alter_share_group_offsets";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
+import { DeleteGroups } from "@odradek/protocol/messages/delete_groups";
 import { DeleteShareGroupOffsets } from "@odradek/protocol/messages/delete_share_group_offsets";
 import { DeleteShareGroupState } from "@odradek/protocol/messages/delete_share_group_state";
 import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_share_group_offsets";
@@ -20,6 +21,7 @@ import { Client, errorsIn } from "./client.ts";
 
 const test = suite("access control of brokers for share groups");
 
+const ACCEPT = 1;
 const REJECT = 3;
 /** Longer than the backoff between two attempts to write a dead letter. */
 const RETRY_MS = 12_000;
@@ -49,9 +51,12 @@ async function startQueue() {
   const found = await admin.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ["g"] });
   const coordinator = found.coordinators[0]?.host === SECOND ? remote : admin;
   const topics = [{ topicName: "t", partitions: [0, 1].map(atStart) }];
-  const reset = await coordinator.ask(AlterShareGroupOffsets, 0, { groupId: "g", topics });
-  assert.equal(errorsIn(reset), []);
-  return { first, second, admin, remote, coordinator, topicId };
+  const createGroup = async (): Promise<void> => {
+    const reset = await coordinator.ask(AlterShareGroupOffsets, 0, { groupId: "g", topics });
+    assert.equal(errorsIn(reset), []);
+  };
+  await createGroup();
+  return { first, second, admin, remote, coordinator, topicId, createGroup };
 }
 
 /** The lag of t-0, or its error. */
@@ -95,6 +100,36 @@ test("the state of both brokers is deleted, but not by a request for another ver
   const request = { groupId: "g", topics: [{ topicName: "t" }] };
   assert.equal(errorsIn(await coordinator.ask(DeleteShareGroupOffsets, 0, request)), []);
   assert.is(await countKept(), 0);
+  await second.stop();
+  await first.stop();
+});
+
+test("a member of a deleted group cannot acknowledge for a new one with the same id", async () => {
+  const { first, second, coordinator, topicId, createGroup } = await startQueue();
+  const connect = (house: House) => Client.connect({ house, port: CLIENTS, user: "alice" });
+  const leaders = [await connect(second), await connect(first)];
+  const accepted = [{ firstOffset: 0n, lastOffset: 0n, acknowledgeTypes: [ACCEPT] }];
+  /** Per partition: the error of the acknowledgement, and the number of acquired ranges. */
+  const fetch = async (memberId: string, shareSessionEpoch: 0 | 1): Promise<string[]> => {
+    const acknowledgementBatches = shareSessionEpoch === 0 ? [] : accepted;
+    const results = [];
+    for (const [partitionIndex, leader] of leaders.entries()) {
+      const response = await leader.ask(ShareFetch, 1, {
+        ...{ groupId: "g", memberId, shareSessionEpoch, forgottenTopicsData: [] },
+        ...{ maxWaitMs: 1000, minBytes: 1, maxRecords: 1 - shareSessionEpoch, batchSize: 1 },
+        topics: [{ topicId, partitions: [{ partitionIndex, acknowledgementBatches }] }],
+      });
+      const { acknowledgeErrorCode = 0, acquiredRecords = [] } =
+        response.responses[0]?.partitions[0] ?? {};
+      results.push(`${errorName(acknowledgeErrorCode)} ${acquiredRecords.length}`);
+    }
+    return results;
+  };
+  assert.equal(await fetch("old", 0), ["NONE 1", "NONE 1"]);
+  assert.equal(errorsIn(await coordinator.ask(DeleteGroups, 2, { groupsNames: ["g"] })), []);
+  await createGroup();
+  assert.equal(await fetch("old", 1), Array(2).fill("NOT_LEADER_OR_FOLLOWER 0"));
+  assert.equal(await fetch("new", 0), ["NONE 1", "NONE 1"]);
   await second.stop();
   await first.stop();
 });

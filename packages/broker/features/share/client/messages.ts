@@ -4,6 +4,7 @@ import { int64Of, type NodeId, safeInteger, type Uuid } from "@odradek/base";
 import { errorName } from "@odradek/protocol/errors";
 import { DeleteShareGroupState } from "@odradek/protocol/messages/delete_share_group_state";
 import { InitializeShareGroupState } from "@odradek/protocol/messages/initialize_share_group_state";
+import { NO_STATE_VERSION } from "@odradek/protocol/messages/odradek/share_state_version";
 import { ReadShareGroupState } from "@odradek/protocol/messages/read_share_group_state";
 import { ReadShareGroupStateSummary } from "@odradek/protocol/messages/read_share_group_state_summary";
 import { WriteShareGroupState } from "@odradek/protocol/messages/write_share_group_state";
@@ -42,12 +43,15 @@ export const EXCHANGES: { readonly [T in ShareCallType]: Exchange<T> } = {
     return outcomesOf(calls, await links.ask(nodeId, InitializeShareGroupState, request), kept);
   },
   async read({ links, nodeId, timeoutMs }, calls) {
-    const body = bodyOf(calls, ({ partition, leaderEpoch }) => ({ partition, leaderEpoch }));
+    const body = bodyOf(calls, ({ partition, leaderEpoch, loadedVersion = NO_STATE_VERSION }) => {
+      return { partition, leaderEpoch, loadedVersion: int64Of(loadedVersion) };
+    });
     const response = await links.ask(nodeId, ReadShareGroupState, { version: 0, body, timeoutMs });
-    return outcomesOf(calls, response, ({ stateEpoch, startOffset, stateBatches }) => ({
+    return outcomesOf(calls, response, ({ stateEpoch, startOffset, stateBatches, version }) => ({
       stateEpoch,
       startOffset: safeInteger(startOffset),
       stateBatches: stateBatches.map(fromWireBatch),
+      ...(version > 0n && { version: safeInteger(version) }),
     }));
   },
   async write({ links, nodeId, timeoutMs }, calls) {
@@ -58,6 +62,7 @@ export const EXCHANGES: { readonly [T in ShareCallType]: Exchange<T> } = {
       startOffset: int64Of(call.startOffset),
       deliveryCompleteCount: call.deliveryCompleteCount,
       stateBatches: call.stateBatches.map(toWireBatch),
+      loadedVersion: int64Of(call.loadedVersion ?? NO_STATE_VERSION),
     }));
     const request = { version: 1, body, timeoutMs };
     return outcomesOf(calls, await links.ask(nodeId, WriteShareGroupState, request), changed);

@@ -132,11 +132,12 @@ function takeRequest(lane: Lane): QueuedOperation[] {
   return [...taken.values()];
 }
 
-/** Adds a write to an earlier one with the same epochs. Returns false for other operations. */
+/** Adds a write to an earlier one of the same loaded state. Returns false for other operations. */
 function coalesce(earlier: QueuedOperation, { operation, callers }: QueuedOperation): boolean {
   if (earlier.operation.type !== "write" || operation.type !== "write") return false;
   const [a, b] = [earlier.operation.call, operation.call];
   if (a.stateEpoch !== b.stateEpoch || a.leaderEpoch !== b.leaderEpoch) return false;
+  if (a.loadedVersion !== b.loadedVersion) return false;
   const { startOffset, deliveryCompleteCount } = furthest(a, b);
   const stateBatches = a.stateBatches.concat(b.stateBatches);
   const call: WriteState = { ...a, startOffset, deliveryCompleteCount, stateBatches };

@@ -75,7 +75,7 @@ export function tombstoneOf(key: string, { ref }: ShareEntry): ShareStateRecord 
   return { type: "tombstone", key, ref };
 }
 
-/** The epoch is an int32 that nothing compares, so it may wrap around. */
+/** The epoch is an int32. Only 0 in a key's first snapshot has a meaning, so it may wrap around. */
 export function nextSnapshotEpoch({ snapshotEpoch }: ShareEntry): number {
   return (snapshotEpoch + 1) | 0;
 }
@@ -125,7 +125,9 @@ function read(
   const entry = entryForLeader(known, call);
   checkExists(context.image, call);
   const { snapshotEpoch, stateEpoch, startOffset, deliveryCompleteCount, stateBatches } = entry;
-  const reply = { stateEpoch, startOffset, stateBatches };
+  const hasVersion = (call.loadedVersion ?? NO_STATE_VERSION) !== NO_STATE_VERSION;
+  const version = hasVersion && { version: versionOf(entry) };
+  const reply = { stateEpoch, startOffset, stateBatches, ...version };
   if (leaderEpoch === entry.fencingLeaderEpoch) return { record: undefined, reply };
   const update = {
     snapshotEpoch,
@@ -154,16 +156,18 @@ function write(
   return recordOf({ key, entry, update }, context);
 }
 
-/**
- * Returns the decision to keep state that has an unexpected version. The version is the offset
- * after the last snapshot, so it survives failovers and is unique.
- */
+/** The offset after the last snapshot: it survives failovers, and never repeats or decreases. */
+function versionOf({ snapshotOffset }: ShareEntry): number {
+  return snapshotOffset + 1;
+}
+
+/** Returns the decision to keep state that has an unexpected version. */
 function keepIfChanged(
   entry: ShareEntry | undefined,
   { expectedVersion }: ConditionalChange,
 ): ShareDecision | undefined {
   if (entry === undefined || expectedVersion === NO_STATE_VERSION) return undefined;
-  const keptVersion = entry.snapshotOffset + 1;
+  const keptVersion = versionOf(entry);
   if (keptVersion === expectedVersion) return undefined;
   return { record: undefined, reply: { keptVersion } };
 }
@@ -194,6 +198,10 @@ function entryForLeader(entry: ShareEntry | undefined, call: ReadState): ShareEn
     throw new Refusal("INVALID_REQUEST", `${what} is not initialized for group ${call.groupId}`);
   }
   if (call.leaderEpoch < entry.fencingLeaderEpoch) throw new Refusal("FENCED_LEADER_EPOCH");
+  const { loadedVersion = NO_STATE_VERSION } = call;
+  if (loadedVersion > 0 && entry.createdOffset >= loadedVersion) {
+    throw new Refusal("FENCED_STATE_EPOCH", "The group's offsets were deleted and created again");
+  }
   return entry;
 }
 

@@ -39,6 +39,7 @@ const DEFAULTS = {
   partition: 1,
   stateEpoch: 2,
   expectedVersion: -1,
+  loadedVersion: -1,
   leaderEpoch: 0,
   startOffset: 0,
   deliveryCompleteCount: -1,
@@ -295,6 +296,40 @@ test("a conditional deletion keeps state of another version, also after a failov
   await bench.load();
   assert.equal(await bench.call("delete", { expectedVersion: 1 }), { keptVersion: 3 });
   assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: 0, stateBatches: [] });
+});
+
+test("a leader is fenced by recreated state, also after snapshots and a failover", async () => {
+  const bench = await Bench.open();
+  bench.updatesPerSnapshot = 0;
+  const load = async () => {
+    const { version } = (await bench.call("read", { loadedVersion: 0 })) as { version: number };
+    return { loadedVersion: version };
+  };
+  await bench.call("initialize");
+  const former = await load();
+  await bench.call("delete");
+  await bench.call("initialize");
+  const current = await load();
+  for (const startOffset of [1, 2, 3]) {
+    assert.is(await bench.call("write", { ...former, startOffset: 9 }), "FENCED_STATE_EPOCH");
+    assert.is(await bench.call("read", former), "FENCED_STATE_EPOCH");
+    assert.equal(await bench.call("write", { ...current, startOffset }), {});
+    await bench.load();
+  }
+  assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: 3, stateBatches: [] });
+});
+
+test("a leader is not fenced after the snapshot that it loaded was pruned", async () => {
+  for (const offset of [1, 2]) {
+    const bench = await Bench.open();
+    bench.updatesPerSnapshot = 1;
+    await bench.call("initialize");
+    for (const startOffset of [1, 2]) await bench.call("write", { startOffset });
+    assert.is(await bench.types(), "snapshot update snapshot");
+    deleteRecordsBefore(bench.partition, offset);
+    await bench.load();
+    assert.equal(await bench.call("write", { loadedVersion: 1, startOffset: 3 }), {});
+  }
 });
 
 test("a conditional initialization replaces only the expected version", async () => {

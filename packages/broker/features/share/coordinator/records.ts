@@ -92,7 +92,7 @@ export function applyShareStateRecord(
   } else if (known === undefined) {
     // Pruning has removed the snapshot that this update belongs to. A newer one follows.
     const value = { ...record.value, stateEpoch: 0, createTimestamp: 0, writeTimestamp: 0 };
-    entry = fromSnapshot({ ref: record.ref, value }, offset, undefined);
+    entry = { ...fromSnapshot({ ref: record.ref, value }, offset, undefined), createdOffset: -1 };
   } else {
     entry = withUpdate(known, record.value);
   }
@@ -116,6 +116,7 @@ function fromSnapshot(
     writeTimestamp: value.writeTimestamp,
     fencingLeaderEpoch: Math.max(value.leaderEpoch, known?.fencingLeaderEpoch ?? 0),
     initialStartOffset: mayBeInitial(value, known) ? value.startOffset : known?.initialStartOffset,
+    createdOffset: known?.createdOffset ?? (value.snapshotEpoch === 0 ? snapshotOffset : -1),
     snapshotOffset,
     updates: 0,
   };
@@ -142,6 +143,7 @@ export function withUpdate(entry: ShareEntry, update: ShareStateUpdate): ShareEn
     writeTimestamp: entry.writeTimestamp,
     fencingLeaderEpoch: Math.max(update.leaderEpoch, entry.fencingLeaderEpoch),
     initialStartOffset: entry.initialStartOffset,
+    createdOffset: entry.createdOffset,
     snapshotOffset: entry.snapshotOffset,
     updates: entry.updates + 1,
   };

@@ -86,6 +86,8 @@ export interface ShareEntry extends ShareStateSnapshot {
   readonly fencingLeaderEpoch: number;
   /** The start offset that the state epoch began with, as far as the log shows it. */
   readonly initialStartOffset: number | undefined;
+  /** The offset of the snapshot that created the state; -1 if it was pruned before the load. */
+  readonly createdOffset: number;
   /** The offset of the last snapshot in the coordinator's log. */
   readonly snapshotOffset: number;
   /** The number of updates since that snapshot. */

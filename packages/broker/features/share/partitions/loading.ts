@@ -1,5 +1,6 @@
 // Loads a share partition from the share coordinator, and decides its start offset if it has none.
 
+import { NO_STATE_VERSION } from "@odradek/protocol/messages/odradek/share_state_version";
 import type { ShareOffsetReset } from "../../../groups/share/config.ts";
 import type { SharePartitionRef } from "../../../coordinators/share_state.ts";
 import type { Replica } from "../../../replica/replica.ts";
@@ -10,10 +11,11 @@ import type { ShareContext } from "./context.ts";
 import { InFlightRecords } from "./state/in_flight.ts";
 import type { OffsetSpan } from "./state/ranges.ts";
 
-/** The epochs that every write of a share partition carries. */
+/** What every write of a share partition carries, so that the coordinator can fence it. */
 export interface WriteEpochs {
   readonly stateEpoch: number;
   readonly leaderEpoch: number;
+  readonly loadedVersion: number;
 }
 
 export interface LoadedShareState {
@@ -44,7 +46,7 @@ export async function loadState(
   // `latest` means the time of the first fetch, however long the coordinator takes.
   const knownEnd = partition.isHighWatermarkKnown ? partition.highWatermark : undefined;
   const { endOffset } = partition.log;
-  const stored = await stateClient.read({ ...ref, leaderEpoch });
+  const stored = await stateClient.read({ ...ref, leaderEpoch, loadedVersion: 0 });
   if (isRefused(stored)) return clientErrorOf(stored);
   const storedEnd = Math.max(
     stored.startOffset,
@@ -54,7 +56,8 @@ export async function loadState(
     const span = { firstOffset: endOffset, lastOffset: storedEnd - 1 };
     reportBeyondLogEnd(`${ref.groupId} on ${partition.topic}-${ref.partition}`, span, context);
   }
-  const epochs = { stateEpoch: stored.stateEpoch, leaderEpoch };
+  const loadedVersion = stored.version ?? NO_STATE_VERSION;
+  const epochs = { stateEpoch: stored.stateEpoch, leaderEpoch, loadedVersion };
   const { offsetReset, deliveryCountLimit } = configOf(ref.groupId);
   let { startOffset } = stored;
   if (startOffset < 0) {

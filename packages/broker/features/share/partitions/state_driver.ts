@@ -143,11 +143,11 @@ export class StateDriver {
 
   async #verify(): Promise<void> {
     const { context, ref, fenced } = this.#options;
-    const { leaderEpoch, stateEpoch } = this.epochs;
+    const { leaderEpoch, stateEpoch, loadedVersion } = this.epochs;
     const { confirmed } = this;
-    const stored = await context.stateClient.read({ ...ref, leaderEpoch });
+    const stored = await context.stateClient.read({ ...ref, leaderEpoch, loadedVersion });
     this.#verifying = undefined;
-    // The epochs of a recreated group start again, so its state can have the same one.
+    // A recreated group can have the same epoch, and Kafka and older releases ignore the version.
     const isStale = isRefused(stored)
       ? FENCING.has(stored.refused)
       : stored.stateEpoch !== stateEpoch || !includesProgress(stored, confirmed);
@@ -217,6 +217,7 @@ export class StateDriver {
       partition: ref.partition,
       stateEpoch: this.epochs.stateEpoch,
       leaderEpoch: this.epochs.leaderEpoch,
+      loadedVersion: this.epochs.loadedVersion,
       startOffset: changes.startOffset,
       deliveryCompleteCount: changes.deliveryCompleteCount,
       stateBatches: changes.stateBatches,
