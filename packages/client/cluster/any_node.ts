@@ -46,16 +46,16 @@ export class AnyNode {
     this.#bootstrap = typeof bootstrap === "function" ? [] : bootstrap;
   }
 
-  /** An open connection, else the first that succeeds. */
-  async link(): Promise<Link> {
+  /** An open connection, else the first that succeeds. `avoided` is used only if it is alone. */
+  async link(avoided?: Address): Promise<Link> {
     const { clock, links, nodes, bootstrap } = this.#options;
-    const open = [...nodes(), ...this.#bootstrap]
+    const open = without(avoided, [...nodes(), ...this.#bootstrap])
       .map((address) => links.current(address))
       .filter((link) => link !== undefined)
       .sort((a, b) => a.askedCount - b.askedCount)[0];
     if (open !== undefined) return open;
     if (typeof bootstrap === "function") this.#bootstrap = await askedFor(bootstrap);
-    const ways = this.#candidates().map((address) => () => links.open(address));
+    const ways = without(avoided, this.#candidates()).map((address) => () => links.open(address));
     // The others would refuse the same login, and may lock out who tries too often.
     return await firstOf(clock, ways, isTurnedAway);
   }
@@ -64,10 +64,11 @@ export class AnyNode {
   async askMetadata(
     topics: readonly { name: string }[] | null,
     allowAutoTopicCreation = false,
+    avoided?: Address,
   ): Promise<MetadataAnswer> {
     this.#failingSinceMs ??= this.#options.clock.monotonic();
     try {
-      const link = await this.link();
+      const link = await this.link(avoided);
       const answer = await this.#ask(link, topics, allowAutoTopicCreation);
       if (this.#options.identity.observe(link, answer.clusterId)) this.#startOver();
       this.#failingSinceMs = undefined;
@@ -134,6 +135,12 @@ async function askedFor(bootstrap: () => Promise<readonly Address[]>): Promise<r
   } catch (cause) {
     throw new Fault("network", `Cannot get the bootstrap servers: ${reason(cause)}`, { cause });
   }
+}
+
+function without(avoided: Address | undefined, addresses: Address[]): Address[] {
+  if (avoided === undefined) return addresses;
+  const others = addresses.filter((address) => addressText(address) !== addressText(avoided));
+  return others.length > 0 ? others : addresses;
 }
 
 function shuffled<T>(items: readonly T[], random: Random): T[] {

@@ -19,7 +19,7 @@ import type { DraftFor, Link } from "./link.ts";
 import { type Lane, type LaneKind, Links } from "./links.ts";
 import { MetadataCache } from "./metadata_cache.ts";
 import { persist } from "./persist.ts";
-import { notInCluster, whileListed } from "./slow_connection.ts";
+import { notInCluster, SlowConnections } from "./slow_connection.ts";
 import {
   type ClusterView,
   type NodeView,
@@ -92,6 +92,7 @@ export class Connections implements AsyncDisposable {
   readonly #links: Links;
   readonly #anyNode: AnyNode;
   readonly #metadata: MetadataCache;
+  readonly #slowConnections: SlowConnections;
   #laneCount = 0;
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -132,6 +133,7 @@ export class Connections implements AsyncDisposable {
       ask: (names, makesTopics) =>
         this.#anyNode.askMetadata(names.map((name) => ({ name })), makesTopics),
     });
+    this.#slowConnections = new SlowConnections(clock, (node) => this.#isListed(node));
     this.#anyNode = new AnyNode({
       clock,
       random,
@@ -324,15 +326,15 @@ export class Connections implements AsyncDisposable {
   }
 
   #connect(address: NodeView, lane: Lane | undefined): Promise<Link> {
-    const isListed = async (): Promise<boolean> => {
-      // This bypasses the cache, because all other calls would wait for its refresh.
-      const { brokers } = await this.#anyNode.askMetadata([]);
-      if (brokers.some(({ nodeId }) => nodeId === address.id)) return true;
-      this.#metadata.invalidate();
-      return false;
-    };
-    const options = { clock: this.clock, nodeId: address.id, isListed };
-    return whileListed(this.#links.open(address, lane), options);
+    return this.#slowConnections.whileListed(address, this.#links.open(address, lane));
+  }
+
+  async #isListed(node: NodeView): Promise<boolean> {
+    // This bypasses the cache, because all other calls would wait for its refresh.
+    const { brokers } = await this.#anyNode.askMetadata([], false, node);
+    if (brokers.some(({ nodeId }) => nodeId === node.id)) return true;
+    this.#metadata.invalidate();
+    return false;
   }
 
   async #activeLink(): Promise<Link> {
