@@ -21,7 +21,7 @@ export interface StateBatch {
 
 /** A call that removes or replaces the state, if there is any. */
 export interface ConditionalChange extends SharePartitionRef {
-  /** State with another version is kept. No state has version 0; -1 matches every version. */
+  /** State with another version is kept. Absent state has version 0; -1 matches every version. */
   readonly expectedVersion: number;
 }
 

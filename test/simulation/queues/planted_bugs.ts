@@ -104,7 +104,7 @@ const OTHER_BUGS: readonly PlantedBug[] = [
   {
     name: "snapshot_omits_its_write",
     file: "packages/broker/features/share/coordinator/decide.ts",
-    text: "...withUpdate(entry, update),",
+    text: "...withUpdate(entry, update, entry.version),",
     instead: "...entry,",
     caughtBy: ["history", "liveness"],
   },

@@ -69,15 +69,14 @@ export class MemoryShareState {
   async delete(call: ConditionalChange): Promise<CallOutcome<ConditionalResult>> {
     const name = nameOf(call);
     if (this.unavailable.has(name)) return { refused: "COORDINATOR_NOT_AVAILABLE" };
-    const keptVersion = this.#keptVersion(call);
+    const keptVersion = this.stored.has(name) ? this.#keptVersion(call) : -1;
     if (keptVersion < 0) this.stored.delete(name);
     return { keptVersion };
   }
 
   #keptVersion(call: ConditionalChange): number {
-    const version = this.#versions.get(nameOf(call)) ?? 1;
-    const isExpected = call.expectedVersion < 0 || call.expectedVersion === version;
-    return isExpected || !this.stored.has(nameOf(call)) ? -1 : version;
+    const version = this.stored.has(nameOf(call)) ? (this.#versions.get(nameOf(call)) ?? 1) : 0;
+    return call.expectedVersion < 0 || call.expectedVersion === version ? -1 : version;
   }
 
   async summary(call: SharePartitionRef): Promise<CallOutcome<StateSummary>> {

@@ -56,9 +56,10 @@ export function decideShareOperation(
       return { record: write(entry, operation, context), reply: CHANGED };
     case "delete":
       checkExists(context.image, operation.call);
+      if (entry === undefined) return { record: undefined, reply: APPLIED };
       return (
         keepIfChanged(entry, operation.call) ?? {
-          record: entry && tombstoneOf(operation.key, entry),
+          record: tombstoneOf(operation.key, entry),
           reply: APPLIED,
         }
       );
@@ -91,7 +92,10 @@ function initialize(
   checkExists(image, call);
   // A late duplicate, as from a group coordinator that was paused, would erase acknowledgements.
   // Kafka applies it. A reset of offsets has a higher epoch.
-  const isRepeated = startOffset === -1 || startOffset === entry?.initialStartOffset;
+  // With a version, a mismatch is safe, and the state can be the remains of a deleted group.
+  const isRepeated =
+    startOffset === entry?.initialStartOffset ||
+    (startOffset === -1 && call.expectedVersion === NO_STATE_VERSION);
   if (isRepeated && stateEpoch === entry?.stateEpoch) return { record: undefined, reply: APPLIED };
   const kept = keepIfChanged(entry, call);
   if (kept !== undefined) return kept;
@@ -126,7 +130,7 @@ function read(
   checkExists(context.image, call);
   const { snapshotEpoch, stateEpoch, startOffset, deliveryCompleteCount, stateBatches } = entry;
   const hasVersion = (call.loadedVersion ?? NO_STATE_VERSION) !== NO_STATE_VERSION;
-  const version = hasVersion && { version: versionOf(entry) };
+  const version = hasVersion && { version: entry.version };
   const reply = { stateEpoch, startOffset, stateBatches, ...version };
   if (leaderEpoch === entry.fencingLeaderEpoch) return { record: undefined, reply };
   const update = {
@@ -156,19 +160,13 @@ function write(
   return recordOf({ key, entry, update }, context);
 }
 
-/** The offset after the last snapshot: it survives failovers, and never repeats or decreases. */
-function versionOf({ snapshotOffset }: ShareEntry): number {
-  return snapshotOffset + 1;
-}
-
-/** Returns the decision to keep state that has an unexpected version. */
+/** Decides to keep state that has an unexpected version. Absent state has version 0. */
 function keepIfChanged(
   entry: ShareEntry | undefined,
   { expectedVersion }: ConditionalChange,
 ): ShareDecision | undefined {
-  if (entry === undefined || expectedVersion === NO_STATE_VERSION) return undefined;
-  const keptVersion = versionOf(entry);
-  if (keptVersion === expectedVersion) return undefined;
+  const keptVersion = entry?.version ?? 0;
+  if (expectedVersion === NO_STATE_VERSION || expectedVersion === keptVersion) return undefined;
   return { record: undefined, reply: { keptVersion } };
 }
 
@@ -184,7 +182,7 @@ function recordOf({ key, entry, update }: Change, { settings, now }: Context): S
   if (entry.updates < settings.updatesPerSnapshot)
     return { type: "update", key, ref, value: update };
   const value = {
-    ...withUpdate(entry, update),
+    ...withUpdate(entry, update, entry.version),
     snapshotEpoch: nextSnapshotEpoch(entry),
     createTimestamp: now,
     writeTimestamp: now,

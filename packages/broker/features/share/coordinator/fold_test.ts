@@ -298,6 +298,26 @@ test("a conditional deletion keeps state of another version, also after a failov
   assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: 0, stateBatches: [] });
 });
 
+test("a delayed reset neither recreates deleted state nor replaces later progress", async () => {
+  const bench = await Bench.open();
+  const delayed = { stateEpoch: 3, startOffset: 900, expectedVersion: 1 };
+  await bench.call("initialize");
+  await bench.call("write", { startOffset: 40 });
+  assert.equal(await bench.call("initialize", delayed), { keptVersion: 2 });
+  await bench.call("delete");
+  assert.equal(await bench.call("initialize", delayed), { keptVersion: 0 });
+  assert.is(await bench.call("read"), "INVALID_REQUEST");
+});
+
+test("a new group does not adopt what a delayed initialization of a deleted one left", async () => {
+  const bench = await Bench.open();
+  await bench.call("initialize", { startOffset: 900, expectedVersion: 0 });
+  const first = { startOffset: -1, expectedVersion: 0 };
+  assert.equal(await bench.call("initialize", first), { keptVersion: 1 });
+  await bench.call("initialize", { ...first, expectedVersion: 1 });
+  assert.equal(await bench.call("read"), { stateEpoch: 2, startOffset: -1, stateBatches: [] });
+});
+
 test("a leader is fenced by recreated state, also after snapshots and a failover", async () => {
   const bench = await Bench.open();
   bench.updatesPerSnapshot = 0;

@@ -94,7 +94,7 @@ export function applyShareStateRecord(
     const value = { ...record.value, stateEpoch: 0, createTimestamp: 0, writeTimestamp: 0 };
     entry = { ...fromSnapshot({ ref: record.ref, value }, offset, undefined), createdOffset: -1 };
   } else {
-    entry = withUpdate(known, record.value);
+    entry = withUpdate(known, record.value, endOffset);
   }
   return { entries: entries.with(key, entry, edit), endOffset };
 }
@@ -118,6 +118,7 @@ function fromSnapshot(
     initialStartOffset: mayBeInitial(value, known) ? value.startOffset : known?.initialStartOffset,
     createdOffset: known?.createdOffset ?? (value.snapshotEpoch === 0 ? snapshotOffset : -1),
     snapshotOffset,
+    version: snapshotOffset + 1,
     updates: 0,
   };
 }
@@ -129,7 +130,11 @@ function mayBeInitial(snapshot: ShareStateSnapshot, known: ShareEntry | undefine
   return isNew && stateBatches.length === 0 && createTimestamp === writeTimestamp;
 }
 
-export function withUpdate(entry: ShareEntry, update: ShareStateUpdate): ShareEntry {
+export function withUpdate(
+  entry: ShareEntry,
+  update: ShareStateUpdate,
+  version: number,
+): ShareEntry {
   const startOffset = update.startOffset === UNCHANGED ? entry.startOffset : update.startOffset;
   return {
     ref: entry.ref,
@@ -145,6 +150,7 @@ export function withUpdate(entry: ShareEntry, update: ShareStateUpdate): ShareEn
     initialStartOffset: entry.initialStartOffset,
     createdOffset: entry.createdOffset,
     snapshotOffset: entry.snapshotOffset,
+    version,
     updates: entry.updates + 1,
   };
 }

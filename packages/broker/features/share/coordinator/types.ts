@@ -90,7 +90,9 @@ export interface ShareEntry extends ShareStateSnapshot {
   readonly createdOffset: number;
   /** The offset of the last snapshot in the coordinator's log. */
   readonly snapshotOffset: number;
-  /** The number of updates since that snapshot. */
+  /** The offset after its last record. It survives failovers, and never repeats or decreases. */
+  readonly version: number;
+  /** The number of updates since the last snapshot. */
   readonly updates: number;
 }
 

@@ -163,6 +163,7 @@ export class SharePartition implements Watcher, Waitable {
       else this.#members.delete(memberId);
     }
     this.#changed();
+    if (!this.#isClosed) this.#driver?.sweep();
   }
 
   /** It must be movable, and have no write pending. Undefined if it is not loaded. */

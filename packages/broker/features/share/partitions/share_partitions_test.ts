@@ -210,6 +210,18 @@ test("a new member notices a recreated group, whose state epoch is the same", as
   assert.is(await b.fetch(WAIT), "0-2");
 });
 
+test("an idle share partition notices a recreated group, although no member is new", async () => {
+  const { bench, a } = await acquired(3);
+  await a.acknowledge("accept 0-2");
+  bench.store.initialize(FIRST_PARTITION);
+  const fetched = [];
+  for (let minute = 0; minute < 5; minute++) {
+    await bench.pass(55_000);
+    fetched.push(await a.fetch({ maxWaitMs: 1000 }));
+  }
+  assert.ok(fetched.includes("0-2"), fetched.join());
+});
+
 test("a late dead letter does not move the start offset of a recreated group", async () => {
   const bench = await ShareBench.open({ deadLetters: DEAD_LETTERS });
   const a = bench.member("a");

@@ -76,6 +76,7 @@ export class StateDriver {
   /** When a write last failed or timed out, in monotonic ms. */
   #failedMs = Number.NEGATIVE_INFINITY;
   #verifying: Promise<void> | undefined;
+  #hasWrittenSinceSweep = false;
   #deadLetterWrites = 0;
   /** One timer serves all locks. Acknowledging leaves it set, since that is cheaper. */
   #timer: Timer | undefined;
@@ -139,6 +140,15 @@ export class StateDriver {
   /** Checks that the group's offsets were not reset or deleted since the load. Never rejects. */
   verify(): Promise<void> {
     return (this.#verifying ??= this.#verify());
+  }
+
+  /**
+   * Verifies state that has had no write since the last call. The coordinator can fence it only
+   * until the record that recreated it is pruned, which takes a cold snapshot interval.
+   */
+  sweep(): void {
+    if (!this.#hasWrittenSinceSweep) void this.verify();
+    this.#hasWrittenSinceSweep = false;
   }
 
   async #verify(): Promise<void> {
@@ -239,6 +249,7 @@ export class StateDriver {
       this.#setTimer(this.#failedMs + RETRY_BACKOFF_MS);
     } else {
       this.confirmed = changes;
+      this.#hasWrittenSinceSweep = true;
       const event = this.#event();
       for (const range of this.records.commitWrite(event)) void this.#writeDeadLetters(range);
       if (event.config.backoffMs > 0) this.#setTimer(this.records.nextDueMs);
