@@ -207,7 +207,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/broker/coordinators/runtime/versions.ts",
     text: "state, replies: [...replies], effects: [...effects] });\n",
     instead: "state, replies: [], effects: [] });\n      return decided;\n",
-    caughtBy: ["history"],
+    caughtBy: ["history", "exactly_once"],
   },
   {
     // A new coordinator has read what it does not know to be committed.
