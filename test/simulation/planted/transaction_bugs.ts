@@ -143,7 +143,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     name: "aborted_not_listed",
     file: PRODUCERS,
     text: "  if (marker.isCommit || firstOffset < 0) return undefined;\n",
-    instead: "  if (marker.isCommit || firstOffset >= 0) return undefined;\n",
+    instead: "  if (marker.isCommit || firstOffset < Infinity) return undefined;\n",
     caughtBy: WHOLE,
   },
   {
