@@ -384,6 +384,12 @@ export class PartitionLog {
     return this.#core.durability.flush();
   }
 
+  /** Makes the removal of staged bytes durable, which `flush` can skip. A failure fails the log. */
+  syncActiveSegment(): Promise<void> {
+    const { durability, list } = this.#core;
+    return durability.exclusively(() => list.active.sync());
+  }
+
   /**
    * Closes the log cleanly: completes the files, so that the next start need not recover them.
    * Returns the result of a survey of the directory, which the next start can reuse; undefined: it

@@ -20,12 +20,15 @@ export async function whenStaged<T>(
   append: () => T,
 ): Promise<T> {
   if (log.failure !== undefined) throw log.failure;
+  const { endOffset } = log;
   const file = activeFile(log);
   await file.stage(batches.map((batch) => batch.bytes));
   try {
     return append();
   } finally {
     file.unstage();
+    // Otherwise a power loss could bring them back, in place of later records that were committed.
+    if (log.endOffset === endOffset) await log.syncActiveSegment();
   }
 }
 

@@ -85,6 +85,7 @@ for (const isCoordinator of [false, true]) {
     const error = await failureOf(result);
     assert.is(error instanceof Refusal && error.error, "NOT_LEADER_OR_FOLLOWER");
     assert.equal([partition.log.endOffset, file().size], [0, 0]);
+    assert.is(file().unsynced.length, 0, "a power loss cannot bring it back");
   });
 }
 
@@ -178,6 +179,7 @@ for (const isElected of [false, true]) {
       partition.follow(partitionImage({ replicas: [2, 1], leader: 1, leaderEpoch: 6 }));
     await world.settle(taken);
     assert.equal([partition.highWatermark, file().size], isElected ? [0, 0] : [1, records.length]);
+    assert.is(file().unsynced.length, isElected ? 0 : 1);
   });
 }
 
