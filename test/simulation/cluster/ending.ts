@@ -12,6 +12,7 @@ import {
 import { originOf, originText, valueText } from "../truth/stored.ts";
 import { Reader } from "./clients/consumers.ts";
 import { type ClientSurroundings, clusterOf, GROUP } from "./surroundings.ts";
+import { TERMS } from "./terms.ts";
 import { INPUTS, inputText, OUTPUTS, workToEnds } from "./clients/workers.ts";
 
 const NAME = "survivor";
@@ -29,7 +30,8 @@ export async function checkAll(surroundings: ClientSurroundings): Promise<string
   // No transaction is open any more: else nobody would get to the ends.
   const inputs = await readAll(surroundings, { cluster, isolation: "read_committed" }, ends);
   note("has read what is committed");
-  await checkOutputs(surroundings, cluster, inputs);
+  // An unclean election reuses the offsets by which the inputs are identified.
+  if (!TERMS.isUncleanAllowed) await checkOutputs(surroundings, cluster, inputs);
   note("has read all outputs");
   await allInSync(surroundings, cluster);
   note("all in sync");
