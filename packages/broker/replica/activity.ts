@@ -13,6 +13,8 @@ export class Activity {
   flush: FlushPolicy | undefined;
   /** The requests that keep the replica on its reactor. */
   requests = 0;
+  /** While it is set, an elected replica does not lead. */
+  isTruncating = false;
   /** When a consumer last read from this follower, in whole monotonic seconds. */
   readAtS: number | undefined;
 

@@ -233,7 +233,7 @@ export class Replica {
     this.#context.features.roleChanged(this);
   }
 
-  /** Makes an elected replica the leader, unless a feature still holds it back. */
+  /** Makes an elected replica the leader, unless a truncation or a feature still holds it back. */
   tryToLead(): void {
     if (this.mayLead) this.follow(this.#image as PartitionImage);
   }
@@ -257,7 +257,9 @@ export class Replica {
   }
 
   private get mayLead(): boolean {
-    return this.#role === "elected" && this.#context.features.mayLead(this);
+    // A leader would replicate and commit the records that are about to be truncated.
+    if (this.#role !== "elected" || this.#activity?.isTruncating === true) return false;
+    return this.#context.features.mayLead(this);
   }
 
   private become(role: ReplicaRole, leadership?: Leadership): void {
@@ -472,17 +474,17 @@ export class Replica {
     this.wake();
   }
 
-  /** Lowers the high watermark before the log is truncated, so that fetches skip what goes. */
-  beforeCut(offset: number): void {
+  /** Lowers the high watermark before the log is truncated, so that fetches skip those records. */
+  beforeTruncation(offset: number): void {
+    this.activity.isTruncating = true;
     this.#highWatermark = Math.min(this.#highWatermark, offset);
   }
 
-  /** Adjusts high watermark and leadership to the new end of a truncated log. */
-  afterCut(): void {
+  /** Adjusts the high watermark to the new end of the log, even if the truncation has failed. */
+  afterTruncation(): void {
+    this.activity.isTruncating = false;
     const { localStartOffset, endOffset } = this.log;
     this.#highWatermark = Math.max(localStartOffset, Math.min(this.#highWatermark, endOffset));
-    // If this replica became the leader meanwhile, its epoch starts at the new end.
-    if (this.isLeader) this.becomeLeader();
   }
 
   // Requests in flight

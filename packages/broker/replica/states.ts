@@ -22,7 +22,7 @@ export type ReplicaRole =
   | "leaderless"
   /** It replicates the log of another broker. */
   | "follower"
-  /** The metadata names it as the leader, but a feature must first check its log. */
+  /** The metadata names it as the leader, but a truncation or a feature's check comes first. */
   | "elected"
   | "leader"
   /** It is no longer used. This role is final. */

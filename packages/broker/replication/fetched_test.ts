@@ -256,6 +256,24 @@ test("cutDiverging does nothing where this broker has come to lead", async () =>
   assert.is(partition.log.endOffset, 3);
 });
 
+test("a replica that is elected during a truncation leads only after it", async () => {
+  const { partition, world } = await followerOf([
+    [1, 2],
+    [2, 1],
+  ]);
+  const { log } = partition;
+  world.disk.faults.evictPages();
+  const resume = world.disk.faults.hang(log.directory, ["read", "write"]);
+  const cut = cutDiverging(partition, EPOCH, { epoch: 1, endOffset: 2 });
+  await world.clock.runUntil(world.clock.monotonic() + 100);
+  partition.follow(partitionImage({ leaderEpoch: EPOCH + 1 }));
+  assert.equal([partition.role, partition.highWatermark <= 2], ["elected", true]);
+  resume();
+  await world.settle(cut);
+  assert.equal([partition.role, partition.highWatermark, log.endOffset], ["leader", 2, 2]);
+  assert.equal(log.epochs.entries.at(-1), { epoch: EPOCH + 1, startOffset: 2 });
+});
+
 /** Steps by which epochs grow, and records of each. */
 const history = fc.array(
   fc.tuple(fc.integer({ min: 0, max: 4 }), fc.integer({ min: 1, max: 4 })),

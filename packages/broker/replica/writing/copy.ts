@@ -96,15 +96,18 @@ async function truncate(replica: Replica, wanted: LogCut): Promise<void> {
   const cutIfFollower = async (): Promise<void> => {
     // This replica may have become the leader while it waited for writes and tasks.
     if (replica.isLeader || !isToBe()) return;
-    replica.beforeCut(offset);
-    await cut();
-    replica.afterCut();
+    replica.beforeTruncation(offset);
+    await cut().finally(() => replica.afterTruncation());
   };
   const { log } = replica;
-  await replica.activity.writes.take(() =>
-    offset === log.endOffset
-      ? cutIfFollower()
-      : log.tasks.interrupt("the log is being truncated", cutIfFollower),
-  );
+  try {
+    await replica.activity.writes.take(() =>
+      offset === log.endOffset
+        ? cutIfFollower()
+        : log.tasks.interrupt("the log is being truncated", cutIfFollower),
+    );
+  } finally {
+    replica.tryToLead();
+  }
   replica.wakeAll();
 }
