@@ -23,7 +23,7 @@ const NONE: readonly string[] = [];
  * After a failed sync the page cache may hold records that the disk does not, so the log cannot be
  * reopened safely. That makes a sync without free space a failure of the disk.
  */
-function throwLostWrite(error: unknown): never {
+export function throwLostWrite(error: unknown): never {
   const isFull = error instanceof Fault && error.kind === "disk full";
   throw isFull ? new Fault("disk", error.message, { cause: error }) : error;
 }

@@ -14,6 +14,7 @@ import {
 } from "./compaction/compact.ts";
 import type { CompactionRange, DirtyPart } from "./compaction/range.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
+import { throwLostWrite } from "./durability.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type EvictionRequest, evictOffsets } from "./eviction.ts";
 import { LogCopy } from "./moving/log_copy.ts";
@@ -33,7 +34,7 @@ import { handOver, type LogHandover } from "./opening/handover.ts";
 import type { Survey } from "./opening/survey.ts";
 import { abandonLog, closeLog } from "./tasks/closing.ts";
 import type { LogTasks } from "./tasks/log_tasks.ts";
-import { truncateFully, truncateTo } from "./truncation.ts";
+import { removeUnusedSegment, truncateFully, truncateTo } from "./truncation.ts";
 
 export type { LogConfig, LogState };
 
@@ -163,6 +164,7 @@ export class PartitionLog {
    */
   mustRoll(batches: readonly Batch[], ahead?: Ahead): boolean {
     const { config, list, clock } = this.#core;
+    if (list.active.baseOffset > this.endOffset) return true;
     return mustRoll(list.active, batches, { config, now: clock.now(), ahead });
   }
 
@@ -209,7 +211,11 @@ export class PartitionLog {
    * Nothing may be appended until it resolves.
    */
   roll(baseOffset: number = this.endOffset): Promise<void> {
-    return this.tasks.run("roll", () => roll(this.#core, baseOffset));
+    const core = this.#core;
+    return this.tasks.run("roll", async () => {
+      if (core.list.active.baseOffset > core.endOffset) await removeUnusedSegment(core);
+      await roll(core, baseOffset);
+    });
   }
 
   /**
@@ -387,7 +393,7 @@ export class PartitionLog {
   /** Makes the removal of staged bytes durable, which `flush` can skip. A failure fails the log. */
   syncActiveSegment(): Promise<void> {
     const { durability, list } = this.#core;
-    return durability.exclusively(() => list.active.sync());
+    return durability.exclusively(() => list.active.sync().catch(throwLostWrite));
   }
 
   /**

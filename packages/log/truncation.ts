@@ -9,6 +9,7 @@
 // 5. The checkpoint files are lowered to the new end. If that fails, the log has failed.
 
 import type { LogCore } from "./core.ts";
+import { throwLostWrite } from "./durability.ts";
 import { loadProducers } from "./producers/load.ts";
 import { ProducerStates } from "./producers/producers.ts";
 import { removeSnapshots } from "./producers/snapshot_files.ts";
@@ -23,6 +24,16 @@ export async function truncateTo(core: LogCore, offset: number): Promise<void> {
 /** As `PartitionLog.truncateFully`. */
 export function truncateFully(core: LogCore, offset: number): Promise<void> {
   return asTruncation(core, () => restartAt(core, offset));
+}
+
+/** Removes the empty segment that was created after a gap, if a leader change skipped its batch. */
+export function removeUnusedSegment(core: LogCore): Promise<void> {
+  const { directory, durability, endOffset, files, list } = core;
+  return durability.exclusively(async () => {
+    await discard(core, list.removeFrom(endOffset + 1));
+    durability.hasNewNames();
+    await removeSnapshots(files, directory, (offset) => offset > endOffset);
+  });
 }
 
 export function asTruncation({ tasks }: LogCore, change: () => Promise<void>): Promise<void> {
@@ -51,7 +62,7 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
     await list.active.truncate(endOffset);
     core.isBeingCut = false;
     // Else what went would be back after a loss of power, behind what was written since.
-    await list.active.sync();
+    await list.active.sync().catch(throwLostWrite);
     durability.cutTo(endOffset);
     await forget(core, endOffset);
     core.producers = await loadProducers(core.files, {

@@ -12,7 +12,7 @@ import {
   isFullFor,
 } from "../directories/free_space.ts";
 import type { Replica } from "../replica/replica.ts";
-import { appendAll } from "../replica/writing/copied_batches.ts";
+import { appendAll, restartWithin } from "../replica/writing/copied_batches.ts";
 import { asFollower, truncateTo } from "../replica/writing/copy.ts";
 import { isAppendSlow, whenStaged } from "../replica/writing/staging.ts";
 import { adoptLeaderOffsets } from "./leader_offsets.ts";
@@ -57,8 +57,12 @@ function store(partition: Replica, fetched: FetchedRecords): Promise<void> | und
   return asFollower(partition, leaderEpoch, (log) => {
     // What was cut meanwhile is fetched again from where the log ends now.
     if (log.endOffset !== fetchOffset) return undefined;
-    const goesOn = batches[0] !== undefined && batches[0].baseOffset >= fetchOffset;
-    if (!goesOn || log.mustRoll(batches)) {
+    const [first] = batches;
+    if (first === undefined) return undefined;
+    if (first.baseOffset < fetchOffset) {
+      return restartWithin(partition, batches, () => partition.isFollowerIn(leaderEpoch));
+    }
+    if (log.mustRoll(batches)) {
       return appendAll(log, batches, () => partition.isFollowerIn(leaderEpoch));
     }
     if (isAppendSlow(log, fetched.records.length)) {

@@ -274,6 +274,45 @@ test("a replica that is elected during a truncation leads only after it", async 
   assert.equal(log.epochs.entries.at(-1), { epoch: EPOCH + 1, startOffset: 2 });
 });
 
+test("a replica that is elected while it restarts within a batch leads afterwards", async () => {
+  const { partition, world } = await followerOf([]);
+  await world.settle(truncateFully(partition, 2, EPOCH));
+  const { bytes: records } = batchOf(["a", "b", "c", "d"], { leaderEpoch: 1 });
+  const offsets = { fetchOffset: 2, highWatermark: 4, logStartOffset: 2 };
+  const taken = takeFetched(partition, { ...offsets, leaderEpoch: EPOCH, records });
+  partition.follow(partitionImage({ leaderEpoch: EPOCH + 1 }));
+  await world.settle(taken);
+  assert.is((await world.settle(appendTo(partition, batchOf(["new"]), 1))).baseOffset, 0);
+  assert.is(partition.highWatermark, 1);
+  assert.equal(partition.log.epochs.entries, [{ epoch: EPOCH + 1, startOffset: 0 }]);
+});
+
+test("a replica that is elected while it rolls for a gap continues at its log end", async () => {
+  const { partition, world } = await followerOf([[1, 2]]);
+  const { log } = partition;
+  const { bytes: records } = batchOf(["far"], { baseOffset: 2 ** 32, leaderEpoch: 1 });
+  const offsets = { fetchOffset: 2, highWatermark: 2, logStartOffset: 0 };
+  const taken = takeFetched(partition, { ...offsets, leaderEpoch: EPOCH, records });
+  partition.follow(partitionImage({ leaderEpoch: EPOCH + 1 }));
+  await world.settle(taken);
+  await world.settle(appendTo(partition, batchOf(["new"]), 1));
+  assert.equal(
+    log.segments.map(({ baseOffset }) => baseOffset),
+    [0, 2],
+  );
+  assert.equal(await valuesIn(world, log), ["1 0", "1 1", "new"]);
+});
+
+test("a sync without free space fails the disk, also after a truncation", async () => {
+  for (const step of ["truncateTo", "syncActiveSegment"] as const) {
+    const { partition, world } = await followerOf([[1, 1], [2, 1]]);
+    const { log } = partition;
+    for (const one of log.segments) one.sync = () => Promise.reject(new Fault("disk full", "full"));
+    await world.settle(log[step](1).catch(() => undefined));
+    assert.is(log.failure instanceof Fault && log.failure.kind, "disk");
+  }
+});
+
 /** Steps by which epochs grow, and records of each. */
 const history = fc.array(
   fc.tuple(fc.integer({ min: 0, max: 4 }), fc.integer({ min: 1, max: 4 })),

@@ -38,13 +38,12 @@ export function checkUploads({ tiering }: Replica): void {
   throw new Refusal("THROTTLING_QUOTA_EXCEEDED", `Waiting for tiered storage: ${cause}`);
 }
 
-/** Appends batches that need a new segment or another log start first. */
+/** Appends batches that need a new segment first. */
 export async function appendAll(
   log: PartitionLog,
   batches: readonly Batch[],
   mayGoOn: () => boolean,
 ): Promise<void> {
-  await startWithin(log, batches);
   for (const batch of batches) {
     // A gap in the leader's log goes inside the new segment if it fits. Between segments, recovery
     // would take it for a lost write if the topic is no longer compacted.
@@ -56,15 +55,28 @@ export async function appendAll(
   }
 }
 
-/** Starts an empty log with the leader's first batch, even if the leader's log starts within it. */
-async function startWithin(log: PartitionLog, [first]: readonly Batch[]): Promise<void> {
-  if (first === undefined || first.baseOffset >= log.endOffset) return;
+/** Like `appendAll`, for an empty follower whose leader's log starts within the first batch. */
+export async function restartWithin(
+  replica: Replica,
+  batches: readonly Batch[],
+  mayGoOn: () => boolean,
+): Promise<void> {
+  const { log } = replica;
+  const { baseOffset } = batches[0] as Batch;
   if (log.localStartOffset < log.endOffset) {
-    const place = `${first.baseOffset} for "${log.directory}"`;
+    const place = `${baseOffset} for "${log.directory}"`;
     throw new Fault(
       "corrupt",
       `The leader sent batch ${place}, below its end offset ${log.endOffset}`,
     );
   }
-  await log.truncateFully(first.baseOffset);
+  // The high watermark stays, unless the append is skipped.
+  replica.beforeTruncation(replica.highWatermark);
+  try {
+    await log.truncateFully(baseOffset);
+    await appendAll(log, batches, mayGoOn);
+  } finally {
+    replica.afterTruncation();
+    replica.tryToLead();
+  }
 }

@@ -2,7 +2,7 @@
 // sleep when too many are dirty. The bytes are first staged behind the end of the segment, where
 // readers do not look. The append itself is then the usual synchronous one, without the write.
 
-import type { DataFile } from "@odradek/base";
+import { type DataFile, Fault } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
 import type { Batch } from "@odradek/protocol/records/batch";
 
@@ -22,7 +22,14 @@ export async function whenStaged<T>(
   if (log.failure !== undefined) throw log.failure;
   const { endOffset } = log;
   const file = activeFile(log);
-  await file.stage(batches.map((batch) => batch.bytes));
+  try {
+    await file.stage(batches.map((batch) => batch.bytes));
+  } catch (error) {
+    // The first batches may have been complete before the file was truncated again.
+    const isFull = error instanceof Fault && error.kind === "disk full";
+    if (isFull && batches.length > 1) await log.syncActiveSegment();
+    throw error;
+  }
   try {
     return append();
   } finally {

@@ -124,6 +124,19 @@ test("a full disk fails the append, and the next one gets its offset", async () 
   assert.is((await world.settle(appendTo(partition, batchOf([LARGE]), 1))).baseOffset, 0);
 });
 
+test("a follower syncs the removal of batches that did not all fit on the disk", async () => {
+  const { world, partition, file, failureOf } = await opened({ image: FOLLOWED });
+  const at = (baseOffset: number, value: string) => batchOf([value], { baseOffset }).bytes;
+  const fetched = { highWatermark: 0, logStartOffset: 0, leaderEpoch: 5 };
+  await takeFetched(partition, { ...fetched, fetchOffset: 0, records: at(0, "a") });
+  const records = Buffer.concat([at(1, "b"), at(2, LARGE)]);
+  const taken = takeFetched(partition, { ...fetched, fetchOffset: 1, records });
+  world.disk.isFull = true;
+  const error = await failureOf(taken);
+  assert.is(error instanceof Fault && error.kind, "disk full");
+  assert.equal([file().unsynced.length, partition.log.failure], [0, undefined]);
+});
+
 test("queued appends do not wait for the sync of the one before", async () => {
   const { world, partition } = await opened({ fsync: { kind: "always" } });
   const resume = world.disk.faults.hang(FILE, ["sync"]);
