@@ -33,6 +33,8 @@ async function whenLoaded(groupId: string, describe: () => Promise<unknown>): Pr
   if (/"errorCode":[^0]/.test(text)) throw new Error(`Cannot describe ${groupId}: ${text}`);
   return JSON.parse(text, (key, value: unknown) => {
     if (key === "errorMessage") return undefined;
+    // The default of Odradek's tagged field, which is not on the wire.
+    if (key === "version" && value === -1) return undefined;
     // The brokers list partitions in different orders.
     const isUnordered = Array.isArray(value) && key !== "stateBatches";
     return isUnordered
