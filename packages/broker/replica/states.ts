@@ -6,7 +6,7 @@
 // | the metadata names no leader                    | leaderless                            |
 // | the metadata names another broker               | follower                              |
 // | the metadata names this broker, in a new epoch  | elected                               |
-// | it is elected, and every feature lets it lead   | leader; usually in the same turn      |
+// | elected, and no truncation or feature delays it | leader; usually in the same turn      |
 // | it is deleted, fails, moves or the broker stops | gone; reopening creates a new replica |
 //
 // The origin changes from restoring or mirror to promoted. A partition that a restore adds has no

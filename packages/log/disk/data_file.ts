@@ -120,11 +120,30 @@ export class DiskFile implements DataFile, Reopenable {
       try {
         onDisk("write", this.path, () => writeAll(fd, parts, position));
       } catch (error) {
+        const isFull = error instanceof Fault && error.kind === "disk full";
+        const hasWholePart = isFull && currentSize(fd) >= position + (parts[0]?.length ?? 0);
         this.#truncateToSize(fd);
+        if (hasWholePart && parts.length > 1) this.#syncRollback(fd);
         throw error;
       }
     }
     this.#size = Math.max(this.#size, position + length);
+  }
+
+  /**
+   * Keeps a power loss from restoring a valid batch of a failed write. It blocks this thread,
+   * because the next write reuses the position. The free space reserve makes it rare.
+   */
+  #syncRollback(fd: number): void {
+    const { clock, synced } = this.#context;
+    const beganMs = clock.monotonic();
+    try {
+      syncContentNow(fd);
+    } catch (cause) {
+      this.#lose("sync", cause);
+    }
+    if (this.#lostWrite !== undefined) throw this.#lostWrite;
+    synced(this.path, clock.monotonic() - beganMs);
   }
 
   /** Throws Fault "process", as for any other shortage of descriptors. */

@@ -65,4 +65,22 @@ rootTest("a staged write that runs out of space leaves the file unchanged", asyn
   file.write([Buffer.from("new")], 3);
 });
 
+rootTest("a write that runs out of space after a whole part syncs its rollback", async () => {
+  await using cleanup = new AsyncDisposableStack();
+  const root = cleanup.adopt(await temporaryFolder("rollback"), removeFolder);
+  const volume = cleanup.use(new FailingVolume(join(root, "volume")));
+  const { bavail, bsize } = statfsSync(volume.path);
+  execFileSync("fallocate", ["-l", String(bavail * bsize - MIB), join(volume.path, "filler")]);
+  let syncs = 0;
+  const files = diskFiles({ clock: systemClock, synced: () => void syncs++ });
+  const file = await files.open(join(volume.path, "file"), { create: true });
+  cleanup.defer(() => file.close());
+  const [small, large] = [Buffer.from("whole"), new Uint8Array(32 * MIB)];
+  const isFull = (error: unknown) => error instanceof Fault && error.kind === "disk full";
+  assert.throws(() => file.write([large, small], 0), isFull);
+  assert.is(syncs, 0);
+  assert.throws(() => file.write([small, large], 0), isFull);
+  assert.equal([syncs, statSync(file.path).size], [1, 0]);
+});
+
 test.run();

@@ -92,7 +92,7 @@ function initialize(
   checkExists(image, call);
   // A late duplicate, as from a group coordinator that was paused, would erase acknowledgements.
   // Kafka applies it. A reset of offsets has a higher epoch.
-  // With a version, a mismatch is safe, and the state can be the remains of a deleted group.
+  // A conditional call needs the same start offset: a deleted group may have left this state.
   const isRepeated =
     startOffset === entry?.initialStartOffset ||
     (startOffset === -1 && call.expectedVersion === NO_STATE_VERSION);
