@@ -56,6 +56,8 @@ export class Rebalancing {
   #givingWay: Promise<void> | undefined;
   /** Partitions go back to their committed offsets before the next record. */
   #mustGoBack = false;
+  /** Whether the partitions wait for their committed offsets. `held` does not list them meanwhile. */
+  #isRewinding = false;
   /** Where the program wants partitions to be read on, before the next record. */
   #sought: readonly SoughtPosition[] = [];
   /** Monotonic ms when the program last asked for a record before the member left. */
@@ -117,7 +119,7 @@ export class Rebalancing {
   lost(why: string): void {
     const { held, handling, events } = this.#options;
     const partitions = held.all;
-    if (partitions.length === 0) return;
+    if (partitions.length === 0 && !this.#isRewinding) return;
     handling.handlers?.halt(partitions, "lost");
     const effect = "Records that were not committed may be processed again";
     events.warn("ODRADEK_PARTITIONS_LOST", `Lost all assigned partitions: ${why}. ${effect}`);
@@ -163,9 +165,11 @@ export class Rebalancing {
     this.#mustGoBack = false;
     await handling.handlers?.stop(partitions, "lost");
     for (const which of partitions) held.remove(which);
+    this.#isRewinding = partitions.length > 0;
     try {
       this.#assign(partitions, await this.#fetchCommitted(partitions, signal));
     } finally {
+      this.#isRewinding = false;
       // After an error, the next join assigns them again.
       for (const which of partitions) if (held.get(which) === undefined) fetcher.unassign(which);
     }

@@ -114,6 +114,27 @@ test("a failed transaction does not rewind an unrelated consumer", async () => {
   assert.equal(seen, VALUES);
 });
 
+test("a consumer that the group removes during a rewind warns of its lost partitions", async () => {
+  const { bench, kafka } = await start();
+  const reader = kafka.consumer("g", { autoCommitMs: false, heartbeatMs: 200 });
+  const producer = kafka.producer({ transactionalId: "id" });
+  bench.fake.plan("InitProducerId", "CLUSTER_AUTHORIZATION_FAILED");
+  void (async () => {
+    for await (const batch of reader.batches(INPUT)) {
+      const values = Array.from(batch, ({ value }) => value);
+      await copy(producer, reader, values).catch(() => {
+        bench.fake.plan("OffsetFetch", "COORDINATOR_LOAD_IN_PROGRESS", 1000);
+      });
+    }
+  })();
+  await bench.pass(2000);
+  const group = bench.fake.group("g");
+  assert.equal([group.members.size, reader.assigned], [1, []]);
+  for (const id of group.members.keys()) group.leave(id);
+  await bench.pass(2000);
+  assert.is(bench.warned("ODRADEK_PARTITIONS_LOST").length, 1);
+});
+
 test("a nested transaction is rejected immediately", async () => {
   const { fake, producer, run, committed } = committedBench(2);
   const p = producer();
