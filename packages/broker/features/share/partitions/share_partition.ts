@@ -163,7 +163,11 @@ export class SharePartition implements Watcher, Waitable {
       else this.#members.delete(memberId);
     }
     this.#changed();
-    if (!this.#isClosed) this.#driver?.sweep();
+  }
+
+  /** As `StateDriver.verifyIfIdle`. */
+  async verifyIfIdle(): Promise<void> {
+    if (!this.#isClosed) await this.#driver?.verifyIfIdle();
   }
 
   /** It must be movable, and have no write pending. Undefined if it is not loaded. */

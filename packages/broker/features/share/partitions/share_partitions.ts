@@ -11,6 +11,7 @@ import type { ReplicaFeature } from "../../../replica/feature.ts";
 import type { Replica } from "../../../replica/replica.ts";
 import { allows } from "../../../replica/states.ts";
 import type { ShareContext, ShareCounts } from "./context.ts";
+import { IdleChecks } from "./idle_checks.ts";
 import { NOT_LEADER } from "./loading.ts";
 import {
   type AcknowledgeCall,
@@ -47,6 +48,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
   readonly #table = new Map<Replica, Map<string, SharePartition>>();
   readonly #trimmer = new BatchTrimmer();
   readonly #pauses: PauseDetector;
+  readonly #idleChecks: IdleChecks;
   #sweep: Timer | undefined;
   #configs: ClusterImage["configs"] | undefined;
   #waiting = 0;
@@ -57,6 +59,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
     this.#access = new PartitionAccess(partitions);
     this.#context = context;
     this.#pauses = new PauseDetector(context.clock);
+    this.#idleChecks = new IdleChecks(context.clock);
   }
 
   acquire(
@@ -265,7 +268,10 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
     this.#sweep = this.#context.clock.schedule(SWEEP_INTERVAL_MS, () => {
       this.#sweepLater();
       this.#trimmer.clear();
-      for (const share of this.#all()) share.sweep();
+      for (const share of this.#all()) {
+        share.sweep();
+        this.#idleChecks.add(share);
+      }
     });
   }
 }

@@ -12,6 +12,7 @@ import {
   TOPIC_ID,
 } from "../../../testing/share/share_bench.ts";
 import { markerOf } from "../../../testing/world.ts";
+import { CONCURRENT_CHECKS_MAX } from "./idle_checks.ts";
 
 const test = suite("partitions/share/share_partitions");
 
@@ -220,6 +221,25 @@ test("an idle share partition notices a recreated group, although no member is n
     fetched.push(await a.fetch({ maxWaitMs: 1000 }));
   }
   assert.ok(fetched.includes("0-2"), fetched.join());
+});
+
+test("idle share partitions verify their state a limited number at a time", async () => {
+  const partitions = Array.from({ length: CONCURRENT_CHECKS_MAX + 44 }, (_, i) => i);
+  const bench = await ShareBench.open({}, partitions.length);
+  const a = bench.member("a", partitions);
+  await a.fetch({ maxWaitMs: 1000 });
+  const read = bench.store.read.bind(bench.store);
+  const verified = [];
+  bench.store.read = (call) => {
+    verified.push(call.partition);
+    return read(call);
+  };
+  bench.store.pause();
+  await bench.pass(125_000);
+  assert.is(verified.length, CONCURRENT_CHECKS_MAX);
+  bench.store.resume();
+  await bench.pass(1000);
+  assert.equal(verified, partitions);
 });
 
 test("a late dead letter does not move the start offset of a recreated group", async () => {

@@ -146,9 +146,10 @@ export class StateDriver {
    * Verifies state that has had no write since the last call. The coordinator can fence it only
    * until the record that recreated it is pruned, which takes a cold snapshot interval.
    */
-  sweep(): void {
-    if (!this.#hasWrittenSinceSweep) void this.verify();
+  async verifyIfIdle(): Promise<void> {
+    const isDue = !this.#hasWrittenSinceSweep && this.#verifying === undefined;
     this.#hasWrittenSinceSweep = false;
+    if (isDue) await this.verify();
   }
 
   async #verify(): Promise<void> {
