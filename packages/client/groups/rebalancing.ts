@@ -56,7 +56,7 @@ export class Rebalancing {
   #givingWay: Promise<void> | undefined;
   /** Partitions go back to their committed offsets before the next record. */
   #mustGoBack = false;
-  /** Whether the partitions wait for their committed offsets. `held` does not list them meanwhile. */
+  /** Whether the partitions wait for their committed offsets, and `held` does not list them. */
   #isRewinding = false;
   /** Where the program wants partitions to be read on, before the next record. */
   #sought: readonly SoughtPosition[] = [];

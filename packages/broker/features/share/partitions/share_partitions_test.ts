@@ -229,7 +229,7 @@ test("idle share partitions verify their state a limited number at a time", asyn
   const a = bench.member("a", partitions);
   await a.fetch({ maxWaitMs: 1000 });
   const read = bench.store.read.bind(bench.store);
-  const verified = [];
+  const verified: number[] = [];
   bench.store.read = (call) => {
     verified.push(call.partition);
     return read(call);
