@@ -77,9 +77,9 @@ function checkProducers(log: PartitionLog, model: LogModel): void {
   // Compaction takes the data first, the marker later: the log may tell of more.
   const own = log.segments.flatMap(({ transactions }) => transactions.entries);
   for (const { producerId, firstOffset: begun, lastOffset } of aborted) {
-    // The log may forget the batches that lie entirely below its start.
+    // The log may forget the batches that lie entirely below its start, or that compaction emptied.
     const [first] = model.from(Math.max(begun, model.startOffset))
-      .filter((batch) => batch.producerId === producerId);
+      .filter((batch) => batch.producerId === producerId && batch.recordCount > 0);
     const firstOffset = first?.baseOffset ?? lastOffset;
     if (firstOffset >= lastOffset) continue;
     const told = own.find((one) => one.lastOffset === lastOffset)?.firstOffset ?? Infinity;
