@@ -156,9 +156,14 @@ export async function removeLeftovers(
   const own = names.filter((name) => OWN_FILE.test(name));
   const covered = await coveredBy(files, directory, finished);
   await remove(own.filter((name) => covered(offsetOf(name))));
-  hasChanged ||= finished.length > 0;
-  for (const name of finished) {
-    await files.rename(`${directory}/${name}`, `${directory}/${name.slice(0, -SWAP.length)}`);
+  if (finished.length > 0) {
+    hasChanged = true;
+    // Once a swap has its final name, nothing would remove a replaced segment that came back.
+    await files.syncDirectory(directory);
+    for (const name of finished) {
+      await files.rename(`${directory}/${name}`, `${directory}/${name.slice(0, -SWAP.length)}`);
+    }
+    await files.syncDirectory(directory);
   }
   const logs = new Set(
     [...own, ...finished].filter((name) => /\.log(\.swap)?$/.test(name)).map(offsetOf),

@@ -22,4 +22,7 @@ test("a producer snapshot above the end of a reopened log is not used", () =>
 test("a copied gap between segments survives a crash under cleanup.policy=delete", () =>
   fuzzLog({ seed: 5133, steps: 150 }));
 
+test("a segment that recovery has replaced does not return after a power loss", () =>
+  fuzzLog({ seed: 293930955, steps: 150 }));
+
 test.run();
