@@ -35,8 +35,6 @@ export interface LogConfig extends RollConfig {
   readonly deleteDelayMs: number;
   /** Whether bytes that were loaded for one sequential reader are evicted behind it. */
   readonly evictsScans?: boolean;
-  /** Whether appended batches may skip offsets although compaction is off. */
-  readonly receivesGaps?: boolean;
   /** Present if the topic is tiered. `retention` is then undefined. */
   readonly tiering?: TierConfig | undefined;
 }
@@ -68,6 +66,8 @@ export interface LogState {
   /** The offset at which the last round of compaction ended; undefined: there was none. */
   readonly compactedTo: number | undefined;
   readonly tombstones?: TombstoneExpiry | undefined;
+  /** As `LogCore.gaplessFrom`. */
+  readonly gaplessFrom?: number | undefined;
   /** Whether the log was closed cleanly and is unchanged since. */
   readonly isAsClosed: boolean;
   /** As `LogCore.startOffsetMin`. Default: `localStartOffset`. */
@@ -97,6 +97,8 @@ export class LogCore {
   tier: TierState | undefined;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
   compactedTo: number | undefined;
+  /** The base offset in the log's gapless mark (`gapless_mark.ts`); undefined if it has none. */
+  gaplessFrom: number | undefined;
   /** Where the next round begins to map keys after one has skipped a group; otherwise 0. */
   mappedTo = 0;
   /** Undefined until compaction first checks the log. */
@@ -134,6 +136,7 @@ export class LogCore {
     if (state.hasLeftovers === true) this.doomedFiles = 1;
     this.#endOffset = state.endOffset;
     this.compactedTo = state.compactedTo;
+    this.gaplessFrom = state.gaplessFrom;
     this.tombstones = state.tombstones;
     this.isAsClosed = state.isAsClosed;
     this.lowerCheckpoints = state.lowerCheckpoints;
@@ -271,6 +274,7 @@ export class LogCore {
     this.delayedDeletions = undefined;
     this.doomedFiles = 0;
     this.hasCleaned = false;
+    this.gaplessFrom = undefined;
     this.durability.relocated();
   }
 

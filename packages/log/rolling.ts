@@ -3,6 +3,7 @@
 
 import { markCompacted } from "./compaction/mark.ts";
 import type { LogCore } from "./core.ts";
+import { writeGaplessMark } from "./opening/gapless_mark.ts";
 import { removeRollMarks, type RollMark, writeRollMark } from "./opening/roll_marks.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
 import type { Segment } from "./segments/segment.ts";
@@ -14,8 +15,6 @@ export async function roll(core: LogCore, baseOffset: number): Promise<void> {
   const old = list.active;
   if (old.sizeBytes === 0 && old.baseOffset === baseOffset) return;
   if (baseOffset > core.endOffset && core.compactedTo === undefined) {
-    // From now on recovery accepts gaps, and the marks of earlier rolls may not be on disk.
-    await files.syncDirectory(directory);
     await markCompacted(core, () => core.lowerCheckpoints?.("current"));
   }
   old.finishIndexes();
@@ -45,10 +44,12 @@ async function makeSuccessor(
   const { directory, durability, files } = core;
   try {
     for (const mark of marks) await writeRollMark(files, directory, mark);
-    // Other logs do not wait for the disk: recovery also detects their lost writes by the gap.
-    const { compaction, receivesGaps } = core.config;
-    const mayHaveGaps = receivesGaps || compaction !== undefined || core.compactedTo !== undefined;
-    if (mayHaveGaps && marks.length > 0) await files.syncDirectory(directory);
+    const mayHaveGaps = core.config.compaction !== undefined || core.compactedTo !== undefined;
+    const isGapless = !mayHaveGaps && core.list.active.baseOffset >= (core.gaplessFrom ?? Infinity);
+    if (marks.length > 0 && !isGapless) {
+      if (!mayHaveGaps) await writeGaplessMark(core, baseOffset);
+      await files.syncDirectory(directory);
+    }
     return await makeSegment(core, baseOffset);
   } catch (error) {
     await removeRollMarks(files, directory, marks).catch((left: unknown) => {

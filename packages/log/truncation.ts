@@ -10,6 +10,7 @@
 
 import type { LogCore } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
+import { removeGaplessMark } from "./opening/gapless_mark.ts";
 import { loadProducers } from "./producers/load.ts";
 import { ProducerStates } from "./producers/producers.ts";
 import { removeSnapshots } from "./producers/snapshot_files.ts";
@@ -97,6 +98,8 @@ export async function restartAt(core: LogCore, offset: number): Promise<void> {
 /** Leader epochs and producer snapshots from an offset on. */
 async function forget(core: LogCore, endOffset: number): Promise<void> {
   core.truncations++;
+  // The log may now end within a gap, or below the mark's offset.
+  await removeGaplessMark(core);
   if (core.compactedTo !== undefined && core.compactedTo > core.endOffset) {
     core.compactedTo = core.endOffset;
   }

@@ -97,7 +97,6 @@ function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): Lo
     retention: isExpired ? { ms: topic.retentionMs, bytes: topic.retentionBytes } : undefined,
     deleteDelayMs: topic.deleteDelayMs,
     evictsScans: node.value("odradek.log.cache.eviction.enable"),
-    receivesGaps: topic.isCopying || topic.isMirror || topic.isFenced,
     compaction: isCompacted
       ? {
           dirtyRatioMin: topic.cleanableRatioMin,

@@ -44,6 +44,7 @@ export function handOver(core: LogCore): LogHandover {
     endOffset: core.endOffset,
     recoveryPoint: durability.recoveryPoint,
     compactedTo: core.compactedTo,
+    gaplessFrom: core.gaplessFrom,
     tombstones: core.tombstones,
     isAsClosed: core.isAsClosed,
     hasLeftovers: core.doomedFiles > 0 || core.hasCleaned,

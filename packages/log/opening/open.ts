@@ -64,6 +64,7 @@ export async function surveyDirectory(
     logStartOffset,
     indexIntervalBytes: config.indexIntervalBytes,
     mayHaveGaps: config.compaction !== undefined || request.compactedTo !== undefined,
+    hasCleanerOffset: request.compactedTo !== undefined,
     topicId: request.topicId,
     isTiered: config.tiering !== undefined,
   };

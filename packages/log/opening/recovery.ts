@@ -11,6 +11,7 @@ import { loadEpochs } from "../epoch_file.ts";
 import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
+import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { rollMarksAmong } from "./roll_marks.ts";
 import { scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
@@ -27,6 +28,8 @@ export interface RecoveryRequest {
   readonly indexIntervalBytes: number;
   /** Whether compaction may have left gaps between segments. If so, see `roll_marks.ts`. */
   readonly mayHaveGaps: boolean;
+  /** Whether a cleaner offset is checkpointed. A gapless mark is then outdated. */
+  readonly hasCleanerOffset: boolean;
   /** What lies in the directory. */
   readonly entries: readonly DirectoryEntry[];
 }
@@ -59,6 +62,8 @@ class Recovery {
   #bytesTruncated = 0;
   /** By base offset: the sizes of the segments that had rolled and were not synced yet. */
   readonly #marks: ReadonlyMap<number, number>;
+  /** Segments with a higher base offset were created without a gap before them. */
+  readonly #gaplessFrom: number;
 
   constructor(request: RecoveryRequest, files: Files) {
     this.#request = request;
@@ -67,6 +72,8 @@ class Recovery {
     this.#mayHaveGaps = request.mayHaveGaps;
     const marks = rollMarksAmong(request.entries);
     this.#marks = new Map(marks.map(({ baseOffset, sizeBytes }) => [baseOffset, sizeBytes]));
+    const gapless = request.hasCleanerOffset ? [] : gaplessMarksAmong(request.entries);
+    this.#gaplessFrom = Math.min(...gapless);
   }
 
   async run(): Promise<Recovered> {
@@ -160,11 +167,11 @@ class Recovery {
     else if (this.#request.entries.some((one) => one.name === name)) await files.remove(path);
   }
 
-  /** Whether a segment goes on where the one before has ended. */
+  /** Whether a segment follows the previous one without a lost write between them. */
   #mayFollow(baseOffset: number): boolean {
-    return baseOffset === this.#endOffset ||
-      (baseOffset > this.#endOffset &&
-        (this.#mayHaveGaps || baseOffset <= this.#request.recoveryPoint));
+    if (baseOffset <= this.#endOffset) return baseOffset === this.#endOffset;
+    if (baseOffset <= this.#request.recoveryPoint) return true;
+    return this.#mayHaveGaps && baseOffset <= this.#gaplessFrom;
   }
 
   #take(batch: Batch): void {

@@ -12,6 +12,7 @@ import type { ProducerState } from "../producers/producer_state.ts";
 import { removeSnapshots, snapshotOffsetsAmong } from "../producers/snapshot_files.ts";
 import { repairTransactions } from "../producers/transaction_repair.ts";
 import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts";
+import { gaplessMarksAmong, removeGaplessMarks } from "./gapless_mark.ts";
 import { removeRollMarks, rollMarksAmong } from "./roll_marks.ts";
 import { repairIndexes } from "../segments/index_repair.ts";
 import { segmentFileName } from "../segments/parts.ts";
@@ -169,6 +170,7 @@ async function complete(
   files: Files,
   { entries, segments: { states, endOffset: lastEnd }, recovered }: Whole,
 ): Promise<Survey> {
+  await removeGaplessMarks(files, directory, gaplessMarksAmong(entries));
   await removeRollMarks(files, directory, rollMarksAmong(entries));
   let endOffset = recovered?.endOffset ?? lastEnd ?? 0;
   let segments = states;

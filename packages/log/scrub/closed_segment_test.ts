@@ -49,6 +49,8 @@ async function filled(config = SMALL_LOG) {
     await house.append(log, [batch]);
   }
   await house.settle(log.flush());
+  // The last roll removes its mark in the background.
+  await house.clock.runUntil(house.clock.monotonic() + 100);
   const context = {
     jobs: inlineJobs(house.files, house.clock),
     signal: new AbortController().signal,

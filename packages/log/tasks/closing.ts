@@ -3,6 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import type { LogCore } from "../core.ts";
+import { removeGaplessMark } from "../opening/gapless_mark.ts";
 import type { Survey } from "../opening/survey.ts";
 import { writeSnapshot } from "../producers/snapshot_files.ts";
 
@@ -37,6 +38,7 @@ async function completeFiles(core: LogCore): Promise<ClosedSurvey> {
     durability.hasNewNames();
     await durability.flush();
   }
+  await removeGaplessMark(core);
   const segments = core.segments.map((segment) => segment.state);
   for (const segment of core.segments) {
     // An earlier flush may have been in progress, without the latest index entries.

@@ -25,4 +25,7 @@ test("a copied gap between segments survives a crash under cleanup.policy=delete
 test("a segment that recovery has replaced does not return after a power loss", () =>
   fuzzLog({ seed: 293930955, steps: 150 }));
 
+test("a power loss leaves no hole in a log that has become compacted since a roll", () =>
+  fuzzLog({ seed: 293930988, steps: 150 }));
+
 test.run();
