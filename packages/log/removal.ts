@@ -103,11 +103,14 @@ export function removeFirst(core: LogCore, segments: readonly Segment[]): readon
   return removed;
 }
 
-/** Closes and deletes segments that have left the log. No sync may be in progress. */
+/**
+ * Closes and deletes segments that have left the end of the log. The last one goes first, so that a
+ * crash leaves a shorter log instead of a hole. No sync may be in progress.
+ */
 export async function discard(core: LogCore, segments: readonly Segment[]): Promise<void> {
   let doomed: readonly string[] = [];
   try {
-    doomed = await doom(core, segments);
+    doomed = await doom(core, segments.toReversed());
   } finally {
     await close(core, segments, doomed);
   }

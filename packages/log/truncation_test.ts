@@ -234,4 +234,25 @@ test("truncateTo remembers a transaction below a start offset that a crash can u
   assert.is(log.producers.get(7)?.transactionFirstOffset, 0);
 });
 
+test("a kill at any step of a truncation leaves no hole", async () => {
+  const ends = new Set<number>();
+  for (let syncs = 1; syncs <= 4; syncs++) {
+    const { world, log } = await filled();
+    await world.settle(log.flush());
+    await world.clock.runUntil(world.clock.monotonic() + 100);
+    const syncDirectory = world.files.syncDirectory.bind(world.files);
+    let left = syncs;
+    world.files.syncDirectory = (path) =>
+      --left > 0 ? syncDirectory(path) : new Promise(() => undefined);
+    void log.truncateTo(4);
+    await world.clock.runUntil(world.clock.monotonic() + 100);
+    world.crash();
+    const reopened = await world.open({ recoveryPoint: COUNT });
+    const { endOffset } = reopened;
+    assert.equal(await offsetsOf(world, reopened), [...Array(endOffset).keys()]);
+    ends.add(endOffset);
+  }
+  assert.ok(ends.size > 2, "the kills interrupt the removal of segments");
+});
+
 test.run();
