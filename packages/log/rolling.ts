@@ -3,7 +3,7 @@
 
 import { markCompacted } from "./compaction/mark.ts";
 import type { LogCore } from "./core.ts";
-import { writeGaplessMark } from "./opening/gapless_mark.ts";
+import { removeGaplessMark, writeGaplessMark } from "./opening/gapless_mark.ts";
 import { removeRollMarks, type RollMark, writeRollMark } from "./opening/roll_marks.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
 import type { Segment } from "./segments/segment.ts";
@@ -44,12 +44,7 @@ async function makeSuccessor(
   const { directory, durability, files } = core;
   try {
     for (const mark of marks) await writeRollMark(files, directory, mark);
-    const mayHaveGaps = core.config.compaction !== undefined || core.compactedTo !== undefined;
-    const isGapless = !mayHaveGaps && core.list.active.baseOffset >= (core.gaplessFrom ?? Infinity);
-    if (marks.length > 0 && !isGapless) {
-      if (!mayHaveGaps) await writeGaplessMark(core, baseOffset);
-      await files.syncDirectory(directory);
-    }
+    if (marks.length > 0) await secureRoll(core, baseOffset);
     return await makeSegment(core, baseOffset);
   } catch (error) {
     await removeRollMarks(files, directory, marks).catch((left: unknown) => {
@@ -57,6 +52,21 @@ async function makeSuccessor(
     });
     throw error;
   }
+}
+
+/** Ensures that recovery detects a lost write before the segment that begins at `baseOffset`. */
+async function secureRoll(core: LogCore, baseOffset: number): Promise<void> {
+  if (!mayHaveGaps(core)) {
+    if (core.list.active.baseOffset >= (core.gaplessFrom ?? Infinity)) return;
+    await writeGaplessMark(core, baseOffset);
+  }
+  await core.files.syncDirectory(core.directory);
+  // The topic may have become compacted while the mark was written.
+  if (mayHaveGaps(core)) await removeGaplessMark(core);
+}
+
+function mayHaveGaps(core: LogCore): boolean {
+  return core.config.compaction !== undefined || core.compactedTo !== undefined;
 }
 
 /** Nothing is left of one that could not be made: the next may begin at another offset. */

@@ -33,9 +33,10 @@ async function marksIn(world: SimulatedLog) {
   return [...(await world.contents()).keys()].filter((name) => name.startsWith(".odradek"));
 }
 
-for (const [name, offsets, config] of [
-  ["that becomes compacted", [1, 2, 3, 4], compacted],
-  ["with batches from a compacted log", [1, 3, 4], SMALL_LOG],
+for (const [name, offsets, request] of [
+  ["that becomes compacted", [1, 2, 3, 4], { config: compacted }],
+  ["with batches from a compacted log", [1, 3, 4], {}],
+  ["that was restored from a stray directory", [1, 2, 3, 4], { compactedTo: 0 }],
 ] as const) {
   test(`a power loss just after a roll leaves no hole in a log ${name}`, async () => {
     const ends = new Set();
@@ -48,7 +49,7 @@ for (const [name, offsets, config] of [
       await world.settle(log.roll());
       append(log, 5);
       world.crash({ losesPower: true });
-      const { sizeBytes, endOffset } = await world.open({ config });
+      const { sizeBytes, endOffset } = await world.open(request);
       const kept = [0, ...offsets, 5].filter((offset) => offset < endOffset);
       assert.is(sizeBytes, kept.length * batchBytes, `seed ${seed}`);
       ends.add(endOffset);
@@ -74,6 +75,22 @@ test("a gap that a truncation leaves at the end of a segment survives a crash", 
   append(log, 6);
   world.crash();
   assert.is((await world.open()).endOffset, 7);
+});
+
+test("a roll leaves no mark if the topic becomes compacted during it", async () => {
+  const world = new SimulatedLog();
+  await world.format();
+  const log = await world.open();
+  const writeWhole = world.files.writeWhole.bind(world.files);
+  world.files.writeWhole = async (path, ...rest) => {
+    if (path.includes("gapless")) await log.configure(compacted);
+    await writeWhole(path, ...rest);
+  };
+  append(log, 0);
+  await world.settle(log.roll());
+  await world.clock.runUntil(world.clock.monotonic() + 100);
+  assert.ok(log.config.compaction);
+  assert.equal(await marksIn(world), []);
 });
 
 test("neither a clean shutdown nor recovery leaves the mark", async () => {

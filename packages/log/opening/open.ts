@@ -64,7 +64,7 @@ export async function surveyDirectory(
     logStartOffset,
     indexIntervalBytes: config.indexIntervalBytes,
     mayHaveGaps: config.compaction !== undefined || request.compactedTo !== undefined,
-    hasCleanerOffset: request.compactedTo !== undefined,
+    wasCompacted: (request.compactedTo ?? 0) > 0,
     topicId: request.topicId,
     isTiered: config.tiering !== undefined,
   };

@@ -28,8 +28,8 @@ export interface RecoveryRequest {
   readonly indexIntervalBytes: number;
   /** Whether compaction may have left gaps between segments. If so, see `roll_marks.ts`. */
   readonly mayHaveGaps: boolean;
-  /** Whether a cleaner offset is checkpointed. A gapless mark is then outdated. */
-  readonly hasCleanerOffset: boolean;
+  /** Whether a checkpoint shows a finished compaction. A gapless mark is then outdated. */
+  readonly wasCompacted: boolean;
   /** What lies in the directory. */
   readonly entries: readonly DirectoryEntry[];
 }
@@ -72,7 +72,7 @@ class Recovery {
     this.#mayHaveGaps = request.mayHaveGaps;
     const marks = rollMarksAmong(request.entries);
     this.#marks = new Map(marks.map(({ baseOffset, sizeBytes }) => [baseOffset, sizeBytes]));
-    const gapless = request.hasCleanerOffset ? [] : gaplessMarksAmong(request.entries);
+    const gapless = request.wasCompacted ? [] : gaplessMarksAmong(request.entries);
     this.#gaplessFrom = Math.min(...gapless);
   }
 

@@ -4,9 +4,9 @@
 //
 //   .odradek_rolled_<base offset>_<bytes>
 //
-// Recovery ends the log at a segment that is shorter than its mark. It never cuts a compacted log
-// because of a gap alone: Kafka and earlier releases write no marks (and ignore them), and their
-// checkpoints can lag behind compaction.
+// Recovery ends the log at a segment that is shorter than its mark. It cuts a compacted log at a
+// gap only if `gapless_mark.ts` excludes that gap: Kafka and earlier releases write no marks (and
+// ignore them), and their checkpoints can lag behind compaction.
 
 import type { DirectoryEntry, Files } from "@odradek/base";
 
