@@ -1,7 +1,7 @@
 // What a stop in order writes down of the logs that it has closed, in a file of ours beside Kafka's
 // `.kafka_cleanshutdown`: the next start need not look into every directory for it.
 //
-//   {"version":0,"brokerEpoch":17,"crc":2061718324}
+//   {"version":1,"brokerEpoch":17,"crc":2061718324}
 //   orders-0 {"survey":{…},"modifiedMs":[…]}
 //
 // A line holds as long as nobody has changed the log's files, which `closed_log.ts` finds out: also
@@ -14,13 +14,8 @@ import { crc32c } from "@odradek/protocol/wire/crc32c";
 import { readText, replaceFile } from "./checkpoints.ts";
 
 const FILE = ".odradek_closed_logs";
-const VERSION = 0;
-
-/**
- * Follows the name of a log that has aborted transactions, of which its line has only the count.
- * Older releases expect a list. They find no line under this name, and inspect the directory.
- */
-export const WITH_ABORTED = "/aborted";
+/** Releases up to 0.4.0 write 0. They leave the marks of a crash, which an inspection removes. */
+const VERSION = 1;
 
 /** The saved state of each closed log, by the name of its directory. */
 export type ClosedLogs = Map<string, string>;
@@ -66,7 +61,7 @@ export async function readClosedLogs(
   }
   return new Map(lines.split("\n").filter((line) => line !== "").map((line) => {
     const space = line.indexOf(" ");
-    return [line.slice(0, space).replace(WITH_ABORTED, ""), line.slice(space + 1)];
+    return [line.slice(0, space), line.slice(space + 1)];
   }));
 }
 

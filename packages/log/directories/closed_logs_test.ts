@@ -53,6 +53,17 @@ test("readClosedLogs gives nothing of a file that is damaged", async () => {
   }
 });
 
+test("readClosedLogs ignores the file of a release that leaves the marks of a crash", async () => {
+  const { disk, clock } = world();
+  const files = disk.mount();
+  await clock.runFor(files.makeDirectory("/data"));
+  await clock.runFor(writeClosedLogs(files, "/data", { brokerEpoch: 17, lines: LINES }));
+  const text = new TextDecoder().decode(await clock.runFor(files.readWhole(PATH)));
+  const older = text.replace(/"version":\d+/, '"version":0');
+  await clock.runFor(files.writeWhole(PATH, new TextEncoder().encode(older)));
+  assert.is((await clock.runFor(readClosedLogs(files, "/data", LAST))).size, 0);
+});
+
 test("writeClosedLogs leaves nothing behind where there is no room", async () => {
   const { disk, clock } = world();
   const files = disk.mount();

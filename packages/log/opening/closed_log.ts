@@ -4,19 +4,12 @@
 
 import type { Files } from "@odradek/base";
 import { LEADER_EPOCH_FILE } from "../directories/checkpoints.ts";
-import { type ClosedLogs, WITH_ABORTED } from "../directories/closed_logs.ts";
+import type { ClosedLogs } from "../directories/closed_logs.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
-import type { SegmentState } from "../segments/segment.ts";
 import type { Survey } from "./survey.ts";
 
-interface StoredSegment extends Omit<SegmentState, "abortedCount"> {
-  /** Absent in a line of an older release, which lists the transactions in `aborted`. */
-  readonly abortedCount?: number;
-  readonly aborted: readonly unknown[];
-}
-
 interface ClosedLog {
-  readonly survey: Omit<Survey, "segments"> & { readonly segments: readonly StoredSegment[] };
+  readonly survey: Survey;
   /** Of `placesOf`, in their order; wall clock ms, null: there is no such file. */
   readonly modifiedMs: readonly (number | null)[];
 }
@@ -27,11 +20,8 @@ const CHARS_MAX = 8192;
 /** Returns a line for `writeClosedLogs`; empty if the next startup must inspect the directory. */
 export function closedLogLine(files: Files, directory: string, survey: Survey): string {
   const modifiedMs = placesOf(directory, survey).map((path) => files.modifiedMs(path) ?? null);
-  const hasAborted = survey.segments.some(({ abortedCount }) => abortedCount > 0);
-  const segments = survey.segments.map((state) => ({ ...state, aborted: [] }));
-  const text = JSON.stringify({ survey: { ...survey, segments }, modifiedMs } satisfies ClosedLog);
-  const name = nameOf(directory) + (hasAborted ? WITH_ABORTED : "");
-  return text.length > CHARS_MAX ? "" : `${name} ${text}\n`;
+  const text = JSON.stringify({ survey, modifiedMs } satisfies ClosedLog);
+  return text.length > CHARS_MAX ? "" : `${nameOf(directory)} ${text}\n`;
 }
 
 /** Returns a log's saved state; undefined if there is none or the files have changed since. */
@@ -42,12 +32,7 @@ export function closedLog(
 ): Survey | undefined {
   const text = logs.get(nameOf(directory));
   if (text === undefined) return undefined;
-  const { survey: stored, modifiedMs } = JSON.parse(text) as ClosedLog;
-  const segments = stored.segments.map(({ aborted, ...state }) => ({
-    abortedCount: aborted.length,
-    ...state,
-  }));
-  const survey = { ...stored, segments };
+  const { survey, modifiedMs } = JSON.parse(text) as ClosedLog;
   const isSame = placesOf(directory, survey)
     .every((path, i) => (files.modifiedMs(path) ?? null) === modifiedMs[i]);
   return isSame ? survey : undefined;

@@ -164,25 +164,17 @@ test("closedLogLine of a log with very many segments is empty", async () => {
   assert.is(closedLogLine(world.files, world.directory, { ...told, topicId: TOPIC_ID }), "");
 });
 
-test("closedLogLine of a log with aborted transactions is hidden from older releases", async () => {
+test("closedLogLine keeps the number of aborted transactions", async () => {
   const world = new SimulatedLog();
   await world.format();
   const log = await world.open();
   await abort(world, log);
-  const aborted = log.segments[0]?.transactions.entries;
   const survey = { ...await world.settle(log.close()) as Survey, topicId: TOPIC_ID };
   const { files, directory } = world;
   const lines = closedLogLine(files, directory, survey);
-  assert.not(lines.startsWith("t-0 "));
   await world.settle(writeClosedLogs(files, "/data", { brokerEpoch: 1, lines }));
   const last = { brokerEpoch: 1, wasClean: true };
   const logs = await world.settle(readClosedLogs(files, "/data", last));
-  assert.is(closedLog(files, directory, logs)?.segments[0]?.abortedCount, 1);
-
-  const older = JSON.parse(logs.get("t-0") ?? "");
-  delete older.survey.segments[0].abortedCount;
-  older.survey.segments[0].aborted = aborted;
-  logs.set("t-0", JSON.stringify(older));
   assert.is(closedLog(files, directory, logs)?.segments[0]?.abortedCount, 1);
 });
 
