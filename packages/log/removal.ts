@@ -103,14 +103,11 @@ export function removeFirst(core: LogCore, segments: readonly Segment[]): readon
   return removed;
 }
 
-/**
- * Closes and deletes segments that have left the end of the log. The last one goes first, so that a
- * crash leaves a shorter log instead of a hole. No sync may be in progress.
- */
+/** Closes and deletes removed segments, durably and in this order. No sync may be in progress. */
 export async function discard(core: LogCore, segments: readonly Segment[]): Promise<void> {
   let doomed: readonly string[] = [];
   try {
-    doomed = await doom(core, segments.toReversed());
+    doomed = await doom(core, segments);
   } finally {
     await close(core, segments, doomed);
   }

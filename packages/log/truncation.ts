@@ -10,6 +10,7 @@
 
 import type { LogCore } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
+import { withEmptyingMark } from "./opening/emptying_mark.ts";
 import { removeGaplessMark } from "./opening/gapless_mark.ts";
 import { loadProducers } from "./producers/load.ts";
 import { ProducerStates } from "./producers/producers.ts";
@@ -20,6 +21,20 @@ import { makeSegment } from "./rolling.ts";
 /** As `PartitionLog.truncateTo`. */
 export async function truncateTo(core: LogCore, offset: number): Promise<void> {
   if (offset < core.endOffset) await asTruncation(core, () => removeFrom(core, offset));
+}
+
+/** As `PartitionLog.truncateCompacted`. */
+export function truncateCompacted(core: LogCore, offset: number, usedTo: number): Promise<void> {
+  return asTruncation(core, async () => {
+    // Decided before any change, because a crash after a truncation would hide the reason.
+    let stableOffset = offset;
+    await core.durability.exclusively(async () => {
+      if (usedTo > offset) return;
+      stableOffset = (await producersAt(core, offset)).oldestOpenOffset ?? offset;
+    });
+    if (usedTo > stableOffset) await restartAt(core, 0);
+    else if (offset < core.endOffset) await removeFrom(core, offset);
+  });
 }
 
 /** As `PartitionLog.truncateFully`. */
@@ -58,22 +73,26 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
     core.tier.uploadedEndOffset = Math.min(core.tier.uploadedEndOffset, endOffset);
   }
   await durability.exclusively(async () => {
-    const removed = list.removeFrom(endOffset);
-    await discard(core, removed);
+    // From last to first, so that a crash leaves a shorter log instead of a hole.
+    await discard(core, list.removeFrom(endOffset).toReversed());
     await list.active.truncate(endOffset);
     core.isBeingCut = false;
     // Else what went would be back after a loss of power, behind what was written since.
     await list.active.sync().catch(throwLostWrite);
     durability.cutTo(endOffset);
     await forget(core, endOffset);
-    core.producers = await loadProducers(core.files, {
-      directory: core.directory,
-      segments: core.segments.map(({ baseOffset }) => baseOffset),
-      logStartOffset: core.snapshotFloor,
-      offset: endOffset,
-      epochs: core.epochs,
-    });
+    core.producers = await producersAt(core, endOffset);
     await core.lowerCheckpoints?.(endOffset);
+  });
+}
+
+function producersAt(core: LogCore, offset: number): Promise<ProducerStates> {
+  return loadProducers(core.files, {
+    directory: core.directory,
+    segments: core.segments.map(({ baseOffset }) => baseOffset),
+    logStartOffset: core.snapshotFloor,
+    offset,
+    epochs: core.epochs,
   });
 }
 
@@ -85,7 +104,7 @@ export async function restartAt(core: LogCore, offset: number): Promise<void> {
   await durability.exclusively(async () => {
     const removed = core.segments;
     for (const segment of removed) segment.part();
-    await discard(core, removed);
+    await withEmptyingMark(core, () => discard(core, removed));
     list.replaceAll([await makeSegment(core, offset)]);
     durability.hasNewNames();
     durability.cutTo(offset);

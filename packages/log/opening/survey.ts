@@ -12,6 +12,7 @@ import type { ProducerState } from "../producers/producer_state.ts";
 import { removeSnapshots, snapshotOffsetsAmong } from "../producers/snapshot_files.ts";
 import { repairTransactions } from "../producers/transaction_repair.ts";
 import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts";
+import { completeEmptying } from "./emptying_mark.ts";
 import { gaplessMarksAmong, removeGaplessMarks } from "./gapless_mark.ts";
 import { removeRollMarks, rollMarksAmong } from "./roll_marks.ts";
 import { repairIndexes } from "../segments/index_repair.ts";
@@ -96,7 +97,7 @@ async function surveyUnless<Declined>(
   if (request.topicId !== undefined && topicId !== undefined && topicId !== request.topicId) {
     return { ...EMPTY_SURVEY, topicId };
   }
-  const entries = await removeLeftovers(files, directory);
+  const entries = await completeEmptying(files, request, await removeLeftovers(files, directory));
   if (entries.length === 0 && await files.list(directory) === undefined) return undefined;
   const declined = decline(entries, request);
   if (declined !== undefined) return declined;

@@ -54,10 +54,8 @@ async function cutTail(replica: Replica, offset: number, isCommitted: boolean): 
   // An unfinished round has used keys beyond `log.compactedTo`, of any closed, committed segment.
   const mayBeUsed = isCommitted && config.cleanup.compact && log.compactedTo !== undefined;
   const closedEnd = mayBeUsed ? (log.segments.at(-1)?.baseOffset ?? 0) : 0;
-  const compactedTo = Math.max(closedEnd, log.compactedTo ?? 0);
-  if (compactedTo > offset) return await log.truncateFully(0);
-  await log.truncateTo(offset);
-  if (compactedTo > (log.producers.oldestOpenOffset ?? Infinity)) await log.truncateFully(0);
+  const usedTo = Math.max(closedEnd, log.compactedTo ?? 0);
+  await (usedTo === 0 ? log.truncateTo(offset) : log.truncateCompacted(offset, usedTo));
 }
 
 /** Empties a follower's log, because the leader's log starts only after its end. */

@@ -1,0 +1,52 @@
+// Emptying a log removes one segment at a time, and no part of it may survive a crash. The last
+// segments alone lack older records. The first ones alone lack the keys that compaction removed in
+// favour of later records. So an empty file records the decision, and the next start completes it:
+//
+//   .odradek_emptying_<base offset of the last segment>_<its bytes>
+//
+// Kafka and earlier releases ignore the file. It does not apply once they have appended.
+
+import type { DirectoryEntry, Files } from "@odradek/base";
+import type { LogCore } from "../core.ts";
+import { segmentFileName } from "../segments/parts.ts";
+import { doomSegments, removeLeftovers, segmentOffsetsAmong } from "../segments/segment_files.ts";
+
+const NAME = /^\.odradek_emptying_(\d+)_(\d+)$/;
+
+/** `remove` must remove all segments durably, and the active one last. */
+export async function withEmptyingMark(core: LogCore, remove: () => Promise<void>): Promise<void> {
+  if (core.segments.length === 1) return await remove();
+  const { directory, files, list } = core;
+  const path = `${directory}/.odradek_emptying_${list.active.baseOffset}_${list.active.sizeBytes}`;
+  await files.writeWhole(path, new Uint8Array(0), { isSynced: false });
+  await files.syncDirectory(directory);
+  await remove();
+  await files.remove(path);
+  await files.syncDirectory(directory);
+}
+
+/** Completes an interrupted emptying. Returns the directory's entries after that. */
+export async function completeEmptying(
+  files: Files,
+  { directory, wasClean }: { readonly directory: string; readonly wasClean: boolean },
+  entries: readonly DirectoryEntry[],
+): Promise<readonly DirectoryEntry[]> {
+  const marks = entries.filter(({ name }) => NAME.test(name));
+  if (marks.length === 0) return entries;
+  // After a kill, the mark or the last removal may not be durable yet.
+  await files.syncDirectory(directory);
+  if (!wasClean && marks.some(({ name }) => describes(name, entries))) {
+    await doomSegments(files, directory, { baseOffsets: segmentOffsetsAmong(entries) });
+  }
+  for (const { name } of marks) await files.remove(`${directory}/${name}`);
+  await files.syncDirectory(directory);
+  return await removeLeftovers(files, directory);
+}
+
+function describes(mark: string, entries: readonly DirectoryEntry[]): boolean {
+  const [, baseOffset = 0, sizeBytes = 0] = (NAME.exec(mark) ?? []).map(Number);
+  if (segmentOffsetsAmong(entries).at(-1) !== baseOffset) return false;
+  // A power loss can have shortened the segment.
+  const last = segmentFileName(baseOffset, "log");
+  return entries.some(({ name, size }) => name === last && size <= sizeBytes);
+}
