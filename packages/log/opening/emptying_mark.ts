@@ -6,7 +6,7 @@
 //
 // Kafka and earlier releases ignore the file. It does not apply once they have appended.
 
-import type { DirectoryEntry, Files } from "@odradek/base";
+import { type DirectoryEntry, Fault, type Files } from "@odradek/base";
 import type { LogCore } from "../core.ts";
 import { segmentFileName } from "../segments/parts.ts";
 import { doomSegments, removeLeftovers, segmentOffsetsAmong } from "../segments/segment_files.ts";
@@ -18,7 +18,12 @@ export async function withEmptyingMark(core: LogCore, remove: () => Promise<void
   if (core.segments.length === 1) return await remove();
   const { directory, files, list } = core;
   const path = `${directory}/.odradek_emptying_${list.active.baseOffset}_${list.active.sizeBytes}`;
-  await files.writeWhole(path, new Uint8Array(0), { isSynced: false });
+  try {
+    await files.writeWhole(path, new Uint8Array(0), { isSynced: false });
+  } catch (error) {
+    // The removal may be the only way to free space.
+    if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+  }
   await files.syncDirectory(directory);
   await remove();
   await files.remove(path);

@@ -1,5 +1,6 @@
 // A crash while a log is emptied leaves all of it or nothing.
 
+import { Fault } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -77,6 +78,18 @@ test("a truncation that keeps all compacted records and their markers keeps the 
   const { world, log } = await filled(1);
   await world.settle(log.truncateCompacted(25, 2));
   assert.is(range(log), "0-25");
+});
+
+test("a log is emptied although the disk has no space for the mark", async () => {
+  const { world, log } = await filled(1);
+  const writeWhole = world.files.writeWhole.bind(world.files);
+  world.files.writeWhole = (path, ...rest) =>
+    path.includes("emptying")
+      ? Promise.reject(new Fault("disk full", "No space left"))
+      : writeWhole(path, ...rest);
+  await world.settle(log.truncateFully(0));
+  world.crash();
+  assert.is(range(await world.open()), "0-0");
 });
 
 test("a mark does not apply after an append, a roll or a clean shutdown", async () => {
