@@ -29,7 +29,8 @@ export function asFollower(
  * leader of the given epoch no longer leads. Fault if the disk fails.
  */
 export function truncateTo(replica: Replica, offset: number, leaderEpoch?: number): Promise<void> {
-  const isCommitted = offset < replica.highWatermark;
+  // An interrupted attempt of a switch has already lowered the high watermark.
+  const isCommitted = offset < replica.highWatermark || replica.origin === "truncated";
   const cut = (): Promise<void> => cutTail(replica, offset, isCommitted);
   return truncate(replica, { offset, leaderEpoch, cut });
 }
