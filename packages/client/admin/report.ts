@@ -5,7 +5,7 @@ import { addressText, type Clock, Fault, type Timer } from "@odradek/base";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { NodeReport, type ReportSection } from "@odradek/protocol/messages/odradek/node_report";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
-import type { Link } from "../cluster/link.ts";
+import type { Link, LinkAskOptions } from "../cluster/link.ts";
 import { BrokerRefused, throwIfRefused } from "../refused.ts";
 
 export type { ReportSection };
@@ -43,6 +43,8 @@ export async function* readReport(
     const seconds = Math.round(timeoutMs / 100) / 10;
     return `${addressText(link.address)} did not return its ${section} within ${seconds} s`;
   });
+  // A heap snapshot pauses the reactor of this connection, for longer than a request may take.
+  const options = section === "heap" ? { timeoutMs } : {};
   let reportId = 0;
   let isComplete = false;
   try {
@@ -50,7 +52,8 @@ export async function* readReport(
     let begun: Uint8Array[] = [];
     while (!isComplete) {
       signal?.throwIfAborted();
-      const answer = await time.limit(ask(link, { section, partition, windowMs, reportId }));
+      const request = { section, partition, windowMs, reportId };
+      const answer = await time.limit(ask(link, request, options));
       throwIfRefused(answer.errorCode, answer.errorMessage);
       ({ reportId, isComplete } = answer);
       for (const { name, content, hasMore } of answer.parts) {
@@ -99,9 +102,10 @@ async function checkAnswers(link: Link): Promise<void> {
 async function ask(
   link: Link,
   request: RequestDraft<typeof NodeReport>,
+  options: LinkAskOptions = {},
 ): Promise<Response<typeof NodeReport>> {
   try {
-    return await link.ask(NodeReport, request, { isUnlisted: true });
+    return await link.ask(NodeReport, request, { ...options, isUnlisted: true });
   } catch (error) {
     if (request.reportId !== 0 || !(error instanceof Fault && / has ended\b/.test(error.message))) {
       throw error;

@@ -19,6 +19,8 @@ const ANSWER_MS_MAX = 1000;
 const GATHER_MS = 50;
 /** Callers that have gone away end their report by silence. */
 const SILENT_MS = 30_000;
+/** A heap snapshot can pause the reactor that relays the requests for a minute. */
+const HEAP_SILENT_MS = 90_000;
 /** Sections at a time: two callers may read all of them. */
 const REPORTS_MAX = 16;
 
@@ -124,7 +126,8 @@ class Report {
       return await this.#gather();
     } finally {
       this.isBusy = false;
-      this.#silence = this.#clock.schedule(SILENT_MS, () => this.onSilence());
+      const silentMs = this.section === "heap" ? HEAP_SILENT_MS : SILENT_MS;
+      this.#silence = this.#clock.schedule(silentMs, () => this.onSilence());
     }
   }
 

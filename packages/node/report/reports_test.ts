@@ -1,5 +1,6 @@
 // Reports as callers get them: in pieces, with failures at their place, and not for ever.
 
+import { sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
@@ -107,6 +108,20 @@ test("a report cannot be continued or ended under the name of another resource",
   assert.equal((await send({ reportId, partition: "b-0" })).parts, []);
   await send({ reportId, section: "log", isEnd: true });
   assert.is((await send({ reportId })).parts.length, 1);
+});
+
+test("a heap report outlasts the pause of the reactor that relays its requests", async () => {
+  const clock = new SimulatedClock();
+  const open = async function* () {
+    await sleep(clock, 60_000);
+    yield textFile("reactor-0", "snapshot");
+  };
+  const reports = new Reports({ clock, open });
+  const request = { ...LOG, section: "heap", isEnd: false };
+  const { reportId = 0 } = await clock.runFor(reports.tell({ ...request, reportId: 0 }), 10_000);
+  await clock.runUntil(clock.monotonic() + 60_000);
+  const { parts } = await clock.runFor(reports.tell({ ...request, reportId }), 10_000);
+  assert.is(parts[0]?.name, "reactor-0");
 });
 
 test.run();
