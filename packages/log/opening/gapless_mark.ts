@@ -9,6 +9,7 @@
 
 import type { DirectoryEntry, Files } from "@odradek/base";
 import type { LogCore } from "../core.ts";
+import { rollMarksAmong } from "./roll_marks.ts";
 
 const NAME = /^\.odradek_gapless_(\d+)$/;
 
@@ -41,15 +42,19 @@ export function gaplessMarksAmong(entries: readonly DirectoryEntry[]): number[] 
   });
 }
 
-/** Removes the marks that a crash has left, after recovery has used them. */
+/**
+ * Removes the marks that a crash has left, after recovery has used them. Most logs have one, so the
+ * removal is synced only by the log's next flush or compaction. No new gap is durable before that.
+ */
 export async function removeGaplessMarks(
   files: Files,
   directory: string,
-  baseOffsets: readonly number[],
+  entries: readonly DirectoryEntry[],
 ): Promise<void> {
-  if (baseOffsets.length === 0) return;
-  // After a kill, the names of the segments that the marks protect may not be durable yet.
-  await files.syncDirectory(directory);
+  const baseOffsets = gaplessMarksAmong(entries);
+  // After a kill during a roll, the names of the protected segments may not be durable yet.
+  if (baseOffsets.length > 0 && rollMarksAmong(entries).length > 0) {
+    await files.syncDirectory(directory);
+  }
   for (const baseOffset of baseOffsets) await files.remove(pathOf(directory, baseOffset));
-  await files.syncDirectory(directory);
 }

@@ -105,4 +105,28 @@ test("neither a clean shutdown nor recovery leaves the mark", async () => {
   assert.equal(await marksIn(world), []);
 });
 
+test("recovery of an idle log with a mark does not sync its directory", async () => {
+  const { world } = await rolledOnce();
+  world.crash();
+  const synced: string[] = [];
+  world.files.syncDirectory = async (path) => void synced.push(path);
+  await world.open({ recoveryPoint: 1 });
+  assert.equal(synced, []);
+});
+
+test("a synced gap survives a power loss after the recovery that removed the mark", async () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const { world } = await rolledOnce(seed);
+    world.crash();
+    const request = { config: compacted, compactedTo: 0 };
+    const log = await world.open(request);
+    append(log, 1);
+    await world.settle(log.roll(7));
+    append(log, 7);
+    await world.settle(log.flush());
+    world.crash({ losesPower: true });
+    assert.is((await world.open(request)).endOffset, 8, `seed ${seed}`);
+  }
+});
+
 test.run();

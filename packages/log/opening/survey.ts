@@ -13,7 +13,7 @@ import { removeSnapshots, snapshotOffsetsAmong } from "../producers/snapshot_fil
 import { repairTransactions } from "../producers/transaction_repair.ts";
 import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts";
 import { completeEmptying } from "./emptying_mark.ts";
-import { gaplessMarksAmong, removeGaplessMarks } from "./gapless_mark.ts";
+import { removeGaplessMarks } from "./gapless_mark.ts";
 import { removeRollMarks, rollMarksAmong } from "./roll_marks.ts";
 import { repairIndexes } from "../segments/index_repair.ts";
 import { segmentFileName } from "../segments/parts.ts";
@@ -171,7 +171,7 @@ async function complete(
   files: Files,
   { entries, segments: { states, endOffset: lastEnd }, recovered }: Whole,
 ): Promise<Survey> {
-  await removeGaplessMarks(files, directory, gaplessMarksAmong(entries));
+  await removeGaplessMarks(files, directory, entries);
   await removeRollMarks(files, directory, rollMarksAmong(entries));
   let endOffset = recovered?.endOffset ?? lastEnd ?? 0;
   let segments = states;
