@@ -632,21 +632,6 @@ test("Partition.truncateTo cuts a follower's log, and its high watermark with it
   assert.equal([partition.log.logStartOffset, partition.highWatermark], [9, 9]);
 });
 
-test("the retried truncation of a switch empties a log that compaction may have used", async () => {
-  const settings = { ...SMALL_SEGMENTS, "cleanup.policy": "compact" };
-  const { world, partition } = await bench({ settings });
-  const record = { key: text("k"), value: text("v") };
-  for (let i = 0; i < 6; i++) await world.settle(appendTo(partition, batchOf([record, record]), 1));
-  partition.follow(partitionImage({ replicas: [1, 2], leader: 2, leaderEpoch: 1 }));
-  Object.defineProperty(partition, "origin", { value: "truncated" });
-  Object.defineProperty(partition.log, "compactedTo", { value: 0 });
-  // An interrupted attempt has lowered the high watermark.
-  partition.beforeTruncation(2);
-  partition.afterTruncation();
-  await world.settle(truncateTo(partition, 2));
-  assert.is(partition.log.endOffset, 0);
-});
-
 test("Partition.truncateTo is a bug where this broker leads", async () => {
   const world = simulatedWorld();
   const partition = await openPartition(world);

@@ -1,6 +1,6 @@
 // Emptying a log removes one segment at a time, and no part of it may survive a crash. The last
 // segments alone lack older records. The first ones alone lack the keys that compaction removed in
-// favour of later records. So an empty file records the decision, and the next start completes it:
+// favour of later records. So a file's name records the decision, and the next start completes it:
 //
 //   .odradek_emptying_<base offset of the last segment>_<its bytes>
 //
@@ -13,21 +13,35 @@ import { doomSegments, removeLeftovers, segmentOffsetsAmong } from "../segments/
 
 const NAME = /^\.odradek_emptying_(\d+)_(\d+)$/;
 
-/** `remove` must remove all segments durably, and the active one last. */
-export async function withEmptyingMark(core: LogCore, remove: () => Promise<void>): Promise<void> {
-  if (core.segments.length === 1) return await remove();
+/** Records the decision durably, unless the log has one segment. No sync may be in progress. */
+export async function writeEmptyingMark(core: LogCore): Promise<void> {
   const { directory, files, list } = core;
-  const path = `${directory}/.odradek_emptying_${list.active.baseOffset}_${list.active.sizeBytes}`;
+  if (core.segments.length === 1) return;
+  const path = pathOf(core);
+  if ((await files.readWhole(path)) !== undefined) return;
   try {
     await files.writeWhole(path, new Uint8Array(0), { isSynced: false });
   } catch (error) {
-    // The removal may be the only way to free space.
     if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+    // The removal may be the only way to free space. A rename needs no new inode, and a start
+    // rebuilds a missing index.
+    await files.rename(`${directory}/${segmentFileName(list.startOffset, "timeindex")}`, path);
   }
   await files.syncDirectory(directory);
+}
+
+/** `remove` must remove all segments durably, and the active one last. */
+export async function withEmptyingMark(core: LogCore, remove: () => Promise<void>): Promise<void> {
+  if (core.segments.length === 1) return await remove();
+  const path = pathOf(core);
+  await writeEmptyingMark(core);
   await remove();
-  await files.remove(path);
-  await files.syncDirectory(directory);
+  await core.files.remove(path);
+  await core.files.syncDirectory(core.directory);
+}
+
+function pathOf({ directory, list: { active } }: LogCore): string {
+  return `${directory}/.odradek_emptying_${active.baseOffset}_${active.sizeBytes}`;
 }
 
 /** Completes an interrupted emptying. Returns the directory's entries after that. */

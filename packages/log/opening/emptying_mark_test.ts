@@ -52,19 +52,34 @@ function range(log: PartitionLog): string {
   return `${log.localStartOffset}-${log.endOffset}`;
 }
 
+function fillDisk(world: SimulatedLog) {
+  const writeWhole = world.files.writeWhole.bind(world.files);
+  world.files.writeWhole = (path, ...rest) =>
+    path.includes("emptying")
+      ? Promise.reject(new Fault("disk full", "No space left"))
+      : writeWhole(path, ...rest);
+}
+
 const EMPTYINGS = {
   truncateFully: (log: PartitionLog) => log.truncateFully(0),
-  "a truncation of compacted records": (log: PartitionLog) => log.truncateCompacted(4, 20),
-  "a truncation of their marker": (log: PartitionLog) => log.truncateCompacted(25, 20),
+  "a truncation of compacted records": (log: PartitionLog) =>
+    log.truncateCompacted(4, { usedTo: 20 }),
+  "a truncation of their marker": (log: PartitionLog) => log.truncateCompacted(25, { usedTo: 20 }),
+  "an emptying on a full disk": (log: PartitionLog, world: SimulatedLog) => {
+    fillDisk(world);
+    return log.truncateCompacted(4, { usedTo: 20 });
+  },
 };
 
 for (const [name, empty] of Object.entries(EMPTYINGS)) {
   test(`a crash at any step of ${name} leaves the whole log or none`, async () => {
     const ranges = new Set<string>();
-    for (let seed = 0; seed < 4 * STEPS; seed++) {
+    for (let seed = 0; seed < 5 * STEPS; seed++) {
       const { world, log } = await filled(seed);
       const crash = () => world.crash({ losesPower: seed >= STEPS });
-      await interrupt(world, 1 + (seed % STEPS), () => empty(log));
+      // Only a power loss at the first step can keep the log, so that step gets more seeds.
+      const step = seed < 4 * STEPS ? 1 + (seed % STEPS) : 1;
+      await interrupt(world, step, () => empty(log, world));
       crash();
       await interrupt(world, 1 + (seed % 5), () => reopen(world));
       crash();
@@ -76,17 +91,13 @@ for (const [name, empty] of Object.entries(EMPTYINGS)) {
 
 test("a truncation that keeps all compacted records and their markers keeps the log", async () => {
   const { world, log } = await filled(1);
-  await world.settle(log.truncateCompacted(25, 2));
+  await world.settle(log.truncateCompacted(25, { usedTo: 2 }));
   assert.is(range(log), "0-25");
 });
 
 test("a log is emptied although the disk has no space for the mark", async () => {
   const { world, log } = await filled(1);
-  const writeWhole = world.files.writeWhole.bind(world.files);
-  world.files.writeWhole = (path, ...rest) =>
-    path.includes("emptying")
-      ? Promise.reject(new Fault("disk full", "No space left"))
-      : writeWhole(path, ...rest);
+  fillDisk(world);
   await world.settle(log.truncateFully(0));
   world.crash();
   assert.is(range(await world.open()), "0-0");

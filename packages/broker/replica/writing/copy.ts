@@ -29,10 +29,18 @@ export function asFollower(
  * leader of the given epoch no longer leads. Fault if the disk fails.
  */
 export function truncateTo(replica: Replica, offset: number, leaderEpoch?: number): Promise<void> {
-  // An interrupted attempt of a switch has already lowered the high watermark.
-  const isCommitted = offset < replica.highWatermark || replica.origin === "truncated";
-  const cut = (): Promise<void> => cutTail(replica, offset, isCommitted);
+  const cut = (): Promise<void> => cutTail(replica, offset, mayBeCommitted(replica, offset));
   return truncate(replica, { offset, leaderEpoch, cut });
+}
+
+/**
+ * After a crash, the checkpoint of the high watermark can be below records that compaction has
+ * used. Such a follower is neither in sync nor eligible to lead, so it can safely copy them again.
+ */
+function mayBeCommitted(replica: Replica, offset: number): boolean {
+  const { highWatermark, image, isInSync, nodeId, origin } = replica;
+  const isElectable = isInSync || image?.eligibleLeaderReplicas.includes(nodeId) === true;
+  return offset < highWatermark || origin === "truncated" || !isElectable;
 }
 
 /** Like `truncateTo`, for a replica that does not lead yet. Does nothing in a later epoch. */
@@ -51,12 +59,16 @@ export function truncateElected(replica: Replica, offset: number): Promise<void>
  */
 async function cutTail(replica: Replica, offset: number, isCommitted: boolean): Promise<void> {
   const { log, origin, config } = replica;
-  if (origin === "local" || offset >= log.endOffset) return await log.truncateTo(offset);
+  const onDecided = (): void => replica.beforeTruncation(offset);
+  if (origin === "local" || offset >= log.endOffset || log.compactedTo === undefined) {
+    onDecided();
+    return await log.truncateTo(offset);
+  }
   // An unfinished round has used keys beyond `log.compactedTo`, of any closed, committed segment.
-  const mayBeUsed = isCommitted && config.cleanup.compact && log.compactedTo !== undefined;
+  const mayBeUsed = isCommitted && config.cleanup.compact;
   const closedEnd = mayBeUsed ? (log.segments.at(-1)?.baseOffset ?? 0) : 0;
-  const usedTo = Math.max(closedEnd, log.compactedTo ?? 0);
-  await (usedTo === 0 ? log.truncateTo(offset) : log.truncateCompacted(offset, usedTo));
+  // The high watermark is lowered only after the decision, so that a retry reaches the same one.
+  await log.truncateCompacted(offset, { usedTo: Math.max(closedEnd, log.compactedTo), onDecided });
 }
 
 /** Empties a follower's log, because the leader's log starts only after its end. */
@@ -65,15 +77,23 @@ export function truncateFully(
   offset: number,
   leaderEpoch?: number,
 ): Promise<void> {
-  return truncate(replica, { offset, leaderEpoch, cut: () => replica.log.truncateFully(offset) });
+  const cut = (): Promise<void> => {
+    replica.beforeTruncation(offset);
+    return replica.log.truncateFully(offset);
+  };
+  return truncate(replica, { offset, leaderEpoch, cut });
 }
 
-/** Like `truncateFully`, with a `cut` that replaces the whole log. */
+/** Like `truncateFully`, with a function that replaces the whole log. */
 export function replaceLog(
   replica: Replica,
-  cut: () => Promise<void>,
+  replace: () => Promise<void>,
   leaderEpoch?: number,
 ): Promise<void> {
+  const cut = (): Promise<void> => {
+    replica.beforeTruncation(0);
+    return replace();
+  };
   return truncate(replica, { offset: 0, leaderEpoch, cut });
 }
 
@@ -82,7 +102,7 @@ interface LogCut {
   readonly offset: number;
   /** The epoch of the leader whose log differs. Undefined: the current leader. */
   readonly leaderEpoch: number | undefined;
-  /** Cuts the log. */
+  /** Lowers the high watermark, and then cuts the log. */
   readonly cut: () => Promise<void>;
 }
 
@@ -95,7 +115,7 @@ async function truncate(replica: Replica, wanted: LogCut): Promise<void> {
   const cutIfFollower = async (): Promise<void> => {
     // This replica may have become the leader while it waited for writes and tasks.
     if (replica.isLeader || !isToBe()) return;
-    replica.beforeTruncation(offset);
+    replica.beforeTruncation(replica.highWatermark);
     await cut().finally(() => replica.afterTruncation());
   };
   const { log } = replica;
