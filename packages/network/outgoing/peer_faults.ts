@@ -18,7 +18,7 @@ export class RequestTimeout extends Fault {
   readonly address: Address;
 
   constructor(address: Address, timeoutMs: number) {
-    super("network", `No response from ${addressText(address)} within ${timeoutMs} ms`);
+    super("network", `No response from ${addressText(address)} within ${Math.round(timeoutMs)} ms`);
     this.address = address;
   }
 }
