@@ -53,6 +53,8 @@ const NOT_FETCHED = nothingAcquired("read");
 const UNKNOWN_PARTITIONS_MAX = 1000;
 /** About the size of a partition's fields in a response, for quotas. */
 const PARTITION_BYTES = 60;
+/** A request can overtake the end of a connection whose session still counts toward the limit. */
+const SECOND_ATTEMPT_MS = 100;
 
 export function shareFetchEndpoint(all: ShareServices): Endpoint {
   const services = forDataPath(all);
@@ -136,10 +138,14 @@ async function openSession(
   if (hasAcknowledgements) {
     throw new Refusal("INVALID_REQUEST", "A request that opens a share session cannot acknowledge");
   }
-  const session = await services.shareSessions.open(member, listed, context.connection);
-  if (session !== undefined) return session;
-  // The client retries at once, so the wait is its backoff. It ends early if the client leaves.
-  await sleep(services.clock, request.maxWaitMs, context.signal).catch(() => undefined);
+  // The client retries at once, so the waits are its backoff. They end early if the client leaves.
+  const firstMs = Math.min(request.maxWaitMs, SECOND_ATTEMPT_MS);
+  for (const waitMs of [firstMs, request.maxWaitMs - firstMs]) {
+    const session = await services.shareSessions.open(member, listed, context.connection);
+    if (session !== undefined) return session;
+    await sleep(services.clock, waitMs, context.signal).catch(() => undefined);
+    if (context.signal.aborted) break;
+  }
   const detail = "The broker has reached group.share.max.share.sessions";
   throw new Refusal("SHARE_SESSION_LIMIT_REACHED", detail);
 }

@@ -116,4 +116,22 @@ test("a request that lists too many partitions is rejected", async () => {
   assert.is(await bench.member("a").fetch({ forgottenTopicsData }), "INVALID_REQUEST");
 });
 
+test("a fetch at the session limit gets the slot of a connection that is ending", async () => {
+  const bench = await ShareBench.open();
+  bench.sessionsMax = 1;
+  const a = bench.member("a");
+  await a.fetch();
+  await bench.produce(1);
+  const startMs = bench.nowMs;
+  assert.is(await bench.member("b").fetch(WAIT), "SHARE_SESSION_LIMIT_REACHED");
+  assert.is(Math.round(bench.nowMs - startMs), WAIT.maxWaitMs);
+
+  const [gone, c] = [bench.member("gone"), bench.member("c")];
+  const [abandoned, waiting] = [gone.send(WAIT), c.send(WAIT)];
+  await a.disconnect();
+  await gone.disconnect();
+  assert.is(summaryOf(await bench.settle(abandoned)), "SHARE_SESSION_LIMIT_REACHED");
+  assert.is(summaryOf(await bench.settle(waiting)), "0");
+});
+
 test.run();

@@ -41,6 +41,7 @@ export class ShareBench {
   /** A test may replace its fields. */
   readonly services: { -readonly [Key in keyof ShareServices]: ShareServices[Key] };
   config: ShareGroupConfig;
+  sessionsMax = 2000;
   #image = EMPTY_IMAGE;
   #connections = 0;
 
@@ -64,7 +65,7 @@ export class ShareBench {
       reactor: 0,
       all: () => this.sessions,
       shares: () => this.shares,
-      sessionsMax: () => 2000,
+      sessionsMax: () => this.sessionsMax,
     });
     const { shares, sessions: shareSessions } = this;
     const image = () => this.#image;
