@@ -34,13 +34,7 @@ import { handOver, type LogHandover } from "./opening/handover.ts";
 import type { Survey } from "./opening/survey.ts";
 import { abandonLog, closeLog } from "./tasks/closing.ts";
 import type { LogTasks } from "./tasks/log_tasks.ts";
-import {
-  type CompactedCut,
-  removeUnusedSegment,
-  truncateCompacted,
-  truncateFully,
-  truncateTo,
-} from "./truncation.ts";
+import { removeUnusedSegment, truncateFully, truncateTo } from "./truncation.ts";
 
 export type { LogConfig, LogState };
 
@@ -381,14 +375,6 @@ export class PartitionLog {
    */
   truncateTo(offset: number): Promise<void> {
     return truncateTo(this.#core, offset);
-  }
-
-  /**
-   * Like `truncateTo`, if compaction has used the records below `usedTo`. Empties the log instead
-   * if the truncation would remove one of them, or the marker of its transaction.
-   */
-  truncateCompacted(offset: number, cut: CompactedCut): Promise<void> {
-    return truncateCompacted(this.#core, offset, cut);
   }
 
   /** Removes everything, and starts the log again at an offset. Rejects as `truncateTo`. */

@@ -10,7 +10,7 @@
 
 import type { LogCore } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
-import { withEmptyingMark, writeEmptyingMark } from "./opening/emptying_mark.ts";
+import { withEmptyingMark } from "./opening/emptying_mark.ts";
 import { removeGaplessMark } from "./opening/gapless_mark.ts";
 import { loadProducers } from "./producers/load.ts";
 import { ProducerStates } from "./producers/producers.ts";
@@ -18,37 +18,9 @@ import { removeSnapshots } from "./producers/snapshot_files.ts";
 import { discard } from "./removal.ts";
 import { makeSegment } from "./rolling.ts";
 
-export interface CompactedCut {
-  /** Compaction may have removed records in favour of those below this offset. */
-  readonly usedTo: number;
-  /** Runs before the log changes, when a failure or a crash can no longer undo the decision. */
-  readonly onDecided?: () => void;
-}
-
 /** As `PartitionLog.truncateTo`. */
 export async function truncateTo(core: LogCore, offset: number): Promise<void> {
   if (offset < core.endOffset) await asTruncation(core, () => removeFrom(core, offset));
-}
-
-/** As `PartitionLog.truncateCompacted`. */
-export function truncateCompacted(
-  core: LogCore,
-  offset: number,
-  { usedTo, onDecided }: CompactedCut,
-): Promise<void> {
-  return asTruncation(core, async () => {
-    // Decided before any change, because a crash after a truncation would hide the reason.
-    let stableOffset = offset;
-    await core.durability.exclusively(async () => {
-      if (usedTo <= offset) {
-        stableOffset = (await producersAt(core, offset)).oldestOpenOffset ?? offset;
-      }
-      if (usedTo > stableOffset) await writeEmptyingMark(core);
-    });
-    onDecided?.();
-    if (usedTo > stableOffset) await restartAt(core, 0);
-    else if (offset < core.endOffset) await removeFrom(core, offset);
-  });
 }
 
 /** As `PartitionLog.truncateFully`. */

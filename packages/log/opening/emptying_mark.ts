@@ -13,12 +13,9 @@ import { doomSegments, removeLeftovers, segmentOffsetsAmong } from "../segments/
 
 const NAME = /^\.odradek_emptying_(\d+)_(\d+)$/;
 
-/** Records the decision durably, unless the log has one segment. No sync may be in progress. */
-export async function writeEmptyingMark(core: LogCore): Promise<void> {
+/** Records the decision durably. No sync may be in progress. */
+async function writeEmptyingMark(core: LogCore, path: string): Promise<void> {
   const { directory, files, list } = core;
-  if (core.segments.length === 1) return;
-  const path = pathOf(core);
-  if ((await files.readWhole(path)) !== undefined) return;
   try {
     await files.writeWhole(path, new Uint8Array(0), { isSynced: false });
   } catch (error) {
@@ -34,7 +31,7 @@ export async function writeEmptyingMark(core: LogCore): Promise<void> {
 export async function withEmptyingMark(core: LogCore, remove: () => Promise<void>): Promise<void> {
   if (core.segments.length === 1) return await remove();
   const path = pathOf(core);
-  await writeEmptyingMark(core);
+  await writeEmptyingMark(core, path);
   await remove();
   await core.files.remove(path);
   await core.files.syncDirectory(core.directory);

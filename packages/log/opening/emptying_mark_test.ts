@@ -62,12 +62,9 @@ function fillDisk(world: SimulatedLog) {
 
 const EMPTYINGS = {
   truncateFully: (log: PartitionLog) => log.truncateFully(0),
-  "a truncation of compacted records": (log: PartitionLog) =>
-    log.truncateCompacted(4, { usedTo: 20 }),
-  "a truncation of their marker": (log: PartitionLog) => log.truncateCompacted(25, { usedTo: 20 }),
   "an emptying on a full disk": (log: PartitionLog, world: SimulatedLog) => {
     fillDisk(world);
-    return log.truncateCompacted(4, { usedTo: 20 });
+    return log.truncateFully(0);
   },
 };
 
@@ -88,12 +85,6 @@ for (const [name, empty] of Object.entries(EMPTYINGS)) {
     assert.equal([...ranges].sort(), ["0-0", `0-${END}`]);
   });
 }
-
-test("a truncation that keeps all compacted records and their markers keeps the log", async () => {
-  const { world, log } = await filled(1);
-  await world.settle(log.truncateCompacted(25, { usedTo: 2 }));
-  assert.is(range(log), "0-25");
-});
 
 test("a log is emptied although the disk has no space for the mark", async () => {
   const { world, log } = await filled(1);

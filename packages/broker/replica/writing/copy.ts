@@ -29,18 +29,7 @@ export function asFollower(
  * leader of the given epoch no longer leads. Fault if the disk fails.
  */
 export function truncateTo(replica: Replica, offset: number, leaderEpoch?: number): Promise<void> {
-  const cut = (): Promise<void> => cutTail(replica, offset, mayBeCommitted(replica, offset));
-  return truncate(replica, { offset, leaderEpoch, cut });
-}
-
-/**
- * After a crash, the checkpoint of the high watermark can be below records that compaction has
- * used. Such a follower is neither in sync nor eligible to lead, so it can safely copy them again.
- */
-function mayBeCommitted(replica: Replica, offset: number): boolean {
-  const { highWatermark, image, isInSync, nodeId, origin } = replica;
-  const isElectable = isInSync || image?.eligibleLeaderReplicas.includes(nodeId) === true;
-  return offset < highWatermark || origin === "truncated" || !isElectable;
+  return truncate(replica, { offset, leaderEpoch, cut: () => replica.log.truncateTo(offset) });
 }
 
 /** Like `truncateTo`, for a replica that does not lead yet. Does nothing in a later epoch. */
@@ -48,27 +37,9 @@ export function truncateElected(replica: Replica, offset: number): Promise<void>
   const { leaderEpoch } = replica;
   const cut = async (): Promise<void> => {
     if (replica.role === "elected" && replica.leaderEpoch === leaderEpoch)
-      await cutTail(replica, offset, true);
+      await replica.log.truncateTo(offset);
   };
   return truncate(replica, { offset, leaderEpoch: undefined, cut });
-}
-
-/**
- * A switch truncates committed records and markers. If compaction has removed earlier records in
- * their favour, the rest of the log lacks keys, and is fetched again.
- */
-async function cutTail(replica: Replica, offset: number, isCommitted: boolean): Promise<void> {
-  const { log, origin, config } = replica;
-  const onDecided = (): void => replica.beforeTruncation(offset);
-  if (origin === "local" || offset >= log.endOffset || log.compactedTo === undefined) {
-    onDecided();
-    return await log.truncateTo(offset);
-  }
-  // An unfinished round has used keys beyond `log.compactedTo`, of any closed, committed segment.
-  const mayBeUsed = isCommitted && config.cleanup.compact;
-  const closedEnd = mayBeUsed ? (log.segments.at(-1)?.baseOffset ?? 0) : 0;
-  // The high watermark is lowered only after the decision, so that a retry reaches the same one.
-  await log.truncateCompacted(offset, { usedTo: Math.max(closedEnd, log.compactedTo), onDecided });
 }
 
 /** Empties a follower's log, because the leader's log starts only after its end. */
@@ -77,11 +48,7 @@ export function truncateFully(
   offset: number,
   leaderEpoch?: number,
 ): Promise<void> {
-  const cut = (): Promise<void> => {
-    replica.beforeTruncation(offset);
-    return replica.log.truncateFully(offset);
-  };
-  return truncate(replica, { offset, leaderEpoch, cut });
+  return truncate(replica, { offset, leaderEpoch, cut: () => replica.log.truncateFully(offset) });
 }
 
 /** Like `truncateFully`, with a function that replaces the whole log. */
@@ -90,11 +57,7 @@ export function replaceLog(
   replace: () => Promise<void>,
   leaderEpoch?: number,
 ): Promise<void> {
-  const cut = (): Promise<void> => {
-    replica.beforeTruncation(0);
-    return replace();
-  };
-  return truncate(replica, { offset: 0, leaderEpoch, cut });
+  return truncate(replica, { offset: 0, leaderEpoch, cut: replace });
 }
 
 interface LogCut {
@@ -102,7 +65,7 @@ interface LogCut {
   readonly offset: number;
   /** The epoch of the leader whose log differs. Undefined: the current leader. */
   readonly leaderEpoch: number | undefined;
-  /** Lowers the high watermark, and then cuts the log. */
+  /** Truncates the log. */
   readonly cut: () => Promise<void>;
 }
 
@@ -115,7 +78,7 @@ async function truncate(replica: Replica, wanted: LogCut): Promise<void> {
   const cutIfFollower = async (): Promise<void> => {
     // This replica may have become the leader while it waited for writes and tasks.
     if (replica.isLeader || !isToBe()) return;
-    replica.beforeTruncation(replica.highWatermark);
+    replica.beforeTruncation(offset);
     await cut().finally(() => replica.afterTruncation());
   };
   const { log } = replica;

@@ -64,10 +64,7 @@ export function differenceOf(
       from: Math.max(log.startOffset, log.divergingOffset),
       to: log.endOffset,
     };
-    const hasTail = tail.from < tail.to;
-    // A replica that has compacted its diverged records drops its whole log.
-    const mayDropAll = recopyCause !== undefined || (hasTail && isCompacted(source));
-    if (!mayDropAll) return hasTail ? [tail] : [];
+    if (recopyCause === undefined) return tail.from < tail.to ? [tail] : [];
     return unsharedRanges({ ...log, divergingOffset: tail.from }, partition);
   });
   const truncations = logs.flatMap(({ divergingOffset, endOffset }, partition) =>
@@ -121,6 +118,11 @@ function contentProblem(
   const sharesOffsets = divergingOffset > Math.max(log.startOffset, log.sourceStartOffset);
   if (isCompacted(source) && sharesOffsets && !log.isProven && !isDrained) {
     return "compaction has removed the batch that would prove a common history";
+  }
+  // Each replica compacts by itself, or copies a compacted log, so the leader's log proves nothing.
+  const isSplit = log.startOffset < divergingOffset && divergingOffset < endOffset;
+  if (isSplit && (log.isCompacted || isCompacted(source))) {
+    return "compaction may have removed shared records in favour of diverged ones";
   }
   // The other half of the time remains for catching up.
   const isStale = apartMs > Number(configOf(source, "delete.retention.ms")) / 2;

@@ -5,7 +5,6 @@ import { ReviewMirrorGroups } from "@odradek/protocol/messages/odradek/mirror_sy
 import { waitUntil } from "../../operation.ts";
 import { counted } from "../../texts.ts";
 import { sendToAll } from "../requests.ts";
-import { isCompacted } from "./difference.ts";
 import type { ComparedTopic, Reversal } from "./state.ts";
 
 /** Twice the default session timeout, after which a crashed member is no longer listed. */
@@ -18,18 +17,13 @@ export async function resetDivergedGroups(
 ): Promise<void> {
   const ends = topics
     .filter(({ recopyCause }) => recopyCause === undefined)
-    .flatMap(({ name: topic, logs, source }) =>
-      logs.flatMap(({ divergingOffset, endOffset }, partition) =>
-        // A compacted log that was dropped gets its shared records back.
-        endOffset === 0 && isCompacted(source)
-          ? []
-          : {
-              topic,
-              partition,
-              offset: Math.min(divergingOffset, endOffset),
-              isTruncated: divergingOffset < endOffset,
-            },
-      ),
+    .flatMap(({ name: topic, logs }) =>
+      logs.map(({ divergingOffset, endOffset }, partition) => ({
+        topic,
+        partition,
+        offset: Math.min(divergingOffset, endOffset),
+        isTruncated: divergingOffset < endOffset,
+      })),
     );
   if (ends.length === 0) return;
   let left: string[] = [];

@@ -123,18 +123,21 @@ const COMPACTED = {
   "min.cleanable.dirty.ratio": "0",
 };
 
-for (const configs of [{}, { "cleanup.policy": "compact" }]) {
+for (const [policy, step, endOffset] of [
+  ["delete", /Truncated/, 5],
+  ["compact", /Saved/, 8],
+] as const) {
   scenario(
-    `a split transaction is saved whole, with ${JSON.stringify(configs)}`,
-    { configs },
+    `a split transaction is saved whole, with the policy ${policy}`,
+    { configs: { "cleanup.policy": policy } },
     async (a, b) => {
       const [end] = [await beginTransaction(a, "x"), await beginTransaction(a, "!")];
       await link(a, b);
       await split(b, () => end("y"));
-      await assertFails(b.reverse(a, SAVE, interruptedAt(b, /Truncated/)), /Interrupted/);
+      await assertFails(b.reverse(a, SAVE, interruptedAt(b, step)), /Interrupted/);
       await a.pass(70_000);
-      assert.is(a.leader().log.endOffset, 5);
-      await b.reverse(a);
+      assert.is(a.leader().log.endOffset, endOffset);
+      await b.reverse(a, { saveDiverged: policy === "compact" });
       await assertIdentical(b, a);
       const saved = (await b.admin.listTopics()).find(({ name }) => name.includes(".diverged-"));
       assert.equal([await a.readCommitted(), await b.readCommitted(saved?.name)], ["abc", "xy"]);
@@ -154,19 +157,47 @@ scenario(
       );
     });
     await b.produce("d");
-    await a.restart(3, async () => assert.equal(await failBack(a, b), ["axy", true]));
+    await a.restart(3, async () => assert.equal(await failBack(a, b), ["axy", false]));
     await a.inSync();
     await assertIdentical(b, a);
   },
 );
 
+for (const atNewPrimary of ["compact", "delete"]) {
+  scenario(
+    `keys return to a replica that copied a compacted log; the new primary has ${atNewPrimary}`,
+    { a: THREE, configs: COMPACTED },
+    async (a, b) => {
+      await link(a, b);
+      await split(b, async () => {
+        const assign = async (replicas: number[]) => {
+          await a.admin.alterReassignments([{ topic: TOPIC, partition: 0, replicas }]);
+          await a.eventually(() => assert.is(a.replicas().length, replicas.length));
+        };
+        await assign([1, 2]);
+        for (const value of "axy") await a.pass(2000).then(() => a.produce(value));
+        await a.eventually(async () => assert.is(await a.readCommitted(), "bcaxy"));
+        // The new replica gets one segment, so its own cleaner never runs.
+        await a.configure({ "segment.ms": "86400000" });
+        await assign([1, 2, 3]);
+        await a.inSync();
+      });
+      await b.configure({ "cleanup.policy": atNewPrimary, "retention.ms": "-1" });
+      await b.produce("d");
+      await a.restart(3, async () => assert.is((await failBack(a, b))[0], "axy"));
+      await a.inSync();
+      await assertIdentical(b, a);
+    },
+  );
+}
+
 const BRIEF = { configs: { ...COMPACTED, "delete.retention.ms": "60000" } };
 scenario("a compacted topic that may miss tombstones is copied again", BRIEF, async (a, b) => {
   await link(a, b);
-  await split(b, () => a.produce("x"));
+  await split(b, async () => {});
   await b.produce("d");
   await b.pass(60_000);
-  assert.equal(await failBack(a, b), ["x", false]);
+  assert.equal(await failBack(a, b), ["", false]);
 });
 
 const TIERED = {

@@ -87,6 +87,7 @@ function describeLog(replica: Replica): LogComparison {
     uploadedEndOffset: uploadedEndOf(replica) ?? 0,
     // With enough in-sync replicas, no other one is eligible to lead.
     isSettled: isFinal && inSyncCount >= inSyncMin && hasIsrFetched(replica),
+    isCompacted: replica.config.cleanup.compact || (log.compactedTo ?? 0) > log.logStartOffset,
     sourceEpoch: -1,
     sourceStartOffset: -1,
     sourceEndOffset: -1,
