@@ -52,6 +52,8 @@ export interface DetachedTopic {
   /** The sum of the end offsets at the cutover; -1 if unknown. */
   readonly endOffsetSum: number;
   readonly cutoverMs?: number | undefined;
+  /** Set if the topic was compacted at the cutover. */
+  readonly wasCompacted?: boolean | undefined;
 }
 
 /** A group whose offsets its link cannot copy. */
@@ -125,6 +127,7 @@ export const DETACHED_TOPIC_CODEC: ValueCodec<DetachedTopic> = jsonCodec(
     sourceTopicId: uuid,
     endOffsetSum: number,
     cutoverMs: matching((value) => value === undefined || typeof value === "number"),
+    wasCompacted: matching((value) => value === undefined || typeof value === "boolean"),
   }),
 );
 

@@ -55,6 +55,7 @@ export function* describeSwitch(
       fenceId: fence === undefined ? null : fence.ok ? fence.value.id : "",
       isPromoted,
       cutoverMs,
+      wasCompacted: detached.get(name)?.wasCompacted ?? false,
       endOffsetSum,
     };
   });

@@ -8,6 +8,7 @@ import {
   type ClusterImage,
   CONFIG_RESOURCE,
   type TopicImage,
+  storedTopicConfigs,
   topicNamed,
 } from "@odradek/metadata";
 import { COPY_EPOCH_GAP } from "@odradek/metadata/copies";
@@ -147,11 +148,13 @@ export function detachTopic(
     throw new Refusal("INVALID_REQUEST", message);
   }
   const { sourceTopicId } = mirror;
+  const policy = storedTopicConfigs(image, name)?.get("cleanup.policy");
   const detached = detachedRecord(context, name, {
     isPromoted: true,
     sourceTopicId,
     endOffsetSum,
     cutoverMs: context.now,
+    wasCompacted: policy?.includes("compact") || undefined,
   });
   return atomic([mirrorRecord(image, name, null), detached, ...newEpochRecords(image, name)]);
 }

@@ -29,7 +29,9 @@ export async function assessDeletedOffsets(
     .filter(([key, groupId]) => !isSelected(groupId) || !theirs.groupIds.has(key))
     .map(([, groupId]) => groupId);
   const losses = lost.length > 0 ? [lostOffsetsText(lost)] : [];
-  if (!own.isComplete) losses.push("An outage or ACLs hide the offsets of some groups");
+  if (!own.isComplete || (lost.length > 0 && !theirs.isComplete)) {
+    losses.push("An outage or ACLs hide the offsets of some groups");
+  }
   if (losses.length === 0) return [];
   const cause = `The old primary deletes the group offsets of ${counted("topic", [...topics])}`;
   return [{ kind: "data-loss", needsOverride: true, message: [cause, ...losses].join(". ") }];

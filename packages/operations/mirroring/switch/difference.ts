@@ -28,6 +28,8 @@ interface Cutover {
   readonly apartMs: number;
   /** The sum of its end offsets then; -1 if unknown. */
   readonly endOffsetSum: number;
+  /** Whether the topic was compacted then. */
+  readonly wasCompacted: boolean;
   /** Whether it is known to have copied the fenced logs to their ends, which proves them equal. */
   readonly isDrained: boolean;
 }
@@ -108,7 +110,7 @@ function historyProblem(log: LogComparison, exceedsCutover: boolean): string | u
 function contentProblem(
   source: SourceTopic,
   log: LogComparison,
-  { apartMs, isDrained }: Cutover,
+  { apartMs, wasCompacted, isDrained }: Cutover,
 ): string | undefined {
   const { divergingOffset, endOffset, sourceEndOffset, uploadedEndOffset } = log;
   if (uploadedEndOffset > divergingOffset) return "its diverged records are in tiered storage";
@@ -121,7 +123,7 @@ function contentProblem(
   }
   // Each replica compacts by itself, or copies a compacted log, so the leader's log proves nothing.
   const isSplit = log.startOffset < divergingOffset && divergingOffset < endOffset;
-  if (isSplit && (log.isCompacted || isCompacted(source))) {
+  if (isSplit && (wasCompacted || log.isCompacted || isCompacted(source))) {
     return "compaction may have removed shared records in favour of diverged ones";
   }
   // The other half of the time remains for catching up.

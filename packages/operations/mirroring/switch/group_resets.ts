@@ -15,16 +15,15 @@ export async function resetDivergedGroups(
   { old, sourceLink: link }: Reversal,
   topics: readonly ComparedTopic[],
 ): Promise<void> {
-  const ends = topics
-    .filter(({ recopyCause }) => recopyCause === undefined)
-    .flatMap(({ name: topic, logs }) =>
-      logs.map(({ divergingOffset, endOffset }, partition) => ({
-        topic,
-        partition,
-        offset: Math.min(divergingOffset, endOffset),
-        isTruncated: divergingOffset < endOffset,
-      })),
-    );
+  const ends = topics.flatMap(({ name: topic, logs, recopyCause }) =>
+    logs.map(({ divergingOffset, endOffset }, partition) => ({
+      topic,
+      partition,
+      // A replaced topic's offsets need no reset, but a member could commit its position again.
+      offset: recopyCause === undefined ? Math.min(divergingOffset, endOffset) : -1,
+      isTruncated: recopyCause !== undefined || divergingOffset < endOffset,
+    })),
+  );
   if (ends.length === 0) return;
   let left: string[] = [];
   const attempt = async (): Promise<true | undefined> => {

@@ -3,9 +3,14 @@
 import { isCopiedEpoch } from "@odradek/metadata/copies";
 import type { SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
 import { assessChange } from "../../assessment/assess.ts";
-import { type Consequence, judgeConsequences } from "../../assessment/change.ts";
+import {
+  type ChangeFindings,
+  type Consequence,
+  judgeConsequences,
+} from "../../assessment/change.ts";
 import { recordsText } from "../../assessment/expiry.ts";
 import { permissionObstacles } from "../../assessment/permissions.ts";
+import { assessProtection } from "../../assessment/protected_topics.ts";
 import { unlessRejected } from "../../assessment/reads.ts";
 import type { OperationContext, OperationPlan } from "../../operation.ts";
 import { readMinIsr } from "../../snapshot/read.ts";
@@ -70,14 +75,17 @@ export async function planReversal(
   }
   const sourceOf = await readSources(reversal, state);
   const deleted = new Set<string>();
+  const truncated: string[] = [];
   for (const pair of promoted) {
     context.showActivity?.(`Comparing topic ${pair.name}`);
     const source = sourceOf(pair.name);
     if (pair.old === undefined) continue;
     const topic = await comparePair(reversal, { ...pair, old: pair.old }, source);
     if (topic.recopyCause !== undefined) deleted.add(topic.name);
+    if (topic.truncations.length > 0) truncated.push(topic.name);
     await planDifference(reversal, topic, draft);
   }
+  draft.warnings.push(...(await policyWarnings(old, [...deleted], truncated)));
   addLosses(reversal, await assessDeletedOffsets(reversal, settings, deleted), draft);
   await assessConfigs(
     reversal,
@@ -210,6 +218,17 @@ async function planDifference(
         `and copy it again, because ${recopyCause}`,
     );
   }
+}
+
+async function policyWarnings(
+  { cluster }: OperationContext,
+  deleted: readonly string[],
+  truncated: readonly string[],
+): Promise<string[]> {
+  const findings: ChangeFindings = { consequences: [], inherited: [], unknown: [] };
+  await assessProtection(cluster, { kind: "delete", topics: deleted }, findings);
+  await assessProtection(cluster, { kind: "deleteRecords", topics: truncated }, findings);
+  return findings.consequences.map(({ message }) => `At the old primary: ${message}`);
 }
 
 /** The old primary's topics get the new one's retention, which may be shorter. */

@@ -199,7 +199,8 @@ export async function comparePair(
     sourceClusterId: cluster.view.clusterId ?? "",
   });
   const apartMs = cluster.clock.now() - pair.next.cutoverMs;
-  const { endOffsetSum } = pair.next;
-  const cutover = { apartMs, endOffsetSum, isDrained: drained.has(pair.old.topicId) };
+  const { endOffsetSum, wasCompacted } = pair.next;
+  const isDrained = drained.has(pair.old.topicId);
+  const cutover = { apartMs, endOffsetSum, wasCompacted, isDrained };
   return { ...pair, source, logs, ...differenceOf(source, logs, cutover) };
 }

@@ -163,34 +163,6 @@ scenario(
   },
 );
 
-for (const atNewPrimary of ["compact", "delete"]) {
-  scenario(
-    `keys return to a replica that copied a compacted log; the new primary has ${atNewPrimary}`,
-    { a: THREE, configs: COMPACTED },
-    async (a, b) => {
-      await link(a, b);
-      await split(b, async () => {
-        const assign = async (replicas: number[]) => {
-          await a.admin.alterReassignments([{ topic: TOPIC, partition: 0, replicas }]);
-          await a.eventually(() => assert.is(a.replicas().length, replicas.length));
-        };
-        await assign([1, 2]);
-        for (const value of "axy") await a.pass(2000).then(() => a.produce(value));
-        await a.eventually(async () => assert.is(await a.readCommitted(), "bcaxy"));
-        // The new replica gets one segment, so its own cleaner never runs.
-        await a.configure({ "segment.ms": "86400000" });
-        await assign([1, 2, 3]);
-        await a.inSync();
-      });
-      await b.configure({ "cleanup.policy": atNewPrimary, "retention.ms": "-1" });
-      await b.produce("d");
-      await a.restart(3, async () => assert.is((await failBack(a, b))[0], "axy"));
-      await a.inSync();
-      await assertIdentical(b, a);
-    },
-  );
-}
-
 const BRIEF = { configs: { ...COMPACTED, "delete.retention.ms": "60000" } };
 scenario("a compacted topic that may miss tombstones is copied again", BRIEF, async (a, b) => {
   await link(a, b);

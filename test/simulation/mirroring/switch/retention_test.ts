@@ -97,18 +97,6 @@ scenario("a topic that is copied again needs a flag to lose offsets", {}, async 
 const COMPACTED = {
   configs: { "cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0" },
 };
-scenario("keys return that an unfinished compaction has removed", COMPACTED, async (a, b) => {
-  await link(a, b);
-  await split(b, async () => {
-    for (const value of "axy") await a.pass(2000).then(() => a.produce(value));
-    await a.eventually(async () => assert.is(await a.readCommitted(), "bcaxy"));
-  });
-  // A round that is cancelled after its first segment leaves this offset.
-  Object.defineProperty(a.leader().log, "compactedTo", { value: 3 });
-  await b.reverse(a, SAVE);
-  await assertIdentical(b, a);
-});
-
 scenario("a compacted partition without its proof is saved whole", COMPACTED, async (a, b) => {
   await link(a, b);
   await split(b, () => a.produce("x"));

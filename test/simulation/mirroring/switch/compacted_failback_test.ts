@@ -1,0 +1,113 @@
+// A failback replaces a compacted topic that has diverged, because any replica may lack keys.
+// Runs in test:full.
+
+import { unwrap } from "@odradek/client";
+import { planReversal } from "@odradek/operations/mirroring/switch/plan";
+import { JoinGroup } from "@odradek/protocol/messages/join_group";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
+import { PARTITION, type Site } from "../site.ts";
+import { commit, committed, link, SAVE, split, THREE } from "./steps.ts";
+
+const test = suite("failback of a compacted topic");
+const scenario = scenariosOf(test);
+
+const configs = {
+  "cleanup.policy": "compact",
+  "segment.ms": "1000",
+  "min.cleanable.dirty.ratio": "0",
+  "retention.ms": "-1",
+};
+const DELETE = { "cleanup.policy": "delete" };
+
+async function assign(site: Site, replicas: number[]) {
+  (await site.admin.alterReassignments([{ ...PARTITION, replicas }])).forEach(unwrap);
+  await site.eventually(() => assert.is(site.replicas().length, replicas.length));
+}
+
+/** Compacts the shared key "a" away. Broker 3 copies the result, and never runs its own cleaner. */
+async function divergeAndCopy(site: Site) {
+  await assign(site, [1, 2]);
+  for (const value of "axy") await site.pass(2000).then(() => site.produce(value));
+  await site.eventually(async () => assert.is(await site.readCommitted(), "bcaxy"));
+  await site.configure({ "segment.ms": "86400000" });
+  await assign(site, [3, 1, 2]);
+  await site.inSync();
+}
+
+async function configureBrokers({ admin }: Site, set: Record<string, string>) {
+  (await admin.alterConfigs([{ type: "broker", name: "", set }])).forEach(unwrap);
+}
+
+for (const policy of ["compact", "delete"]) {
+  scenario(
+    `keys return to a replica that is down; the new primary's policy is ${policy}`,
+    { a: THREE, configs: { ...configs, "cleanup.policy": policy } },
+    async (a, b) => {
+      await link(a, b);
+      await split(b, async () => {});
+      await a.configure(configs);
+      await divergeAndCopy(a);
+      await b.produce("d");
+      await a.restart(3, async () => {
+        const [saved] = (await b.reverse(a, SAVE)).saved;
+        assert.is(saved && (await b.readCommitted(saved.savedTopic)), "axy");
+        await a.catchUp(b);
+      });
+      await a.inSync();
+      await assertIdentical(b, a);
+    },
+  );
+}
+
+scenario(
+  "keys return if neither cluster compacts any more",
+  { a: THREE, configs },
+  async (a, b) => {
+    await link(a, b);
+    await split(b, () => divergeAndCopy(a));
+    for (const site of [a, b]) await site.configure(DELETE);
+    await a.restart(a.leader().nodeId);
+    await a.inSync();
+    assert.is(a.leader().log.compactedTo, undefined);
+    await b.reverse(a, SAVE);
+    await assertIdentical(b, a);
+  },
+);
+
+scenario("the replacement waits for a group's members to leave", { configs }, async (a, b) => {
+  await link(a, b);
+  await commit(a, "app", 2);
+  await b.eventually(async () => assert.is(await committed(b, "app"), 2));
+  await split(b, () => a.produce("XY").then(() => commit(a, "app", 5)));
+  const member = { groupId: "app", memberId: "", groupInstanceId: "i", protocolType: "consumer" };
+  const timeouts = { sessionTimeoutMs: 120_000, rebalanceTimeoutMs: 120_000 };
+  const protocols = [{ name: "range", metadata: new Uint8Array(10) }];
+  await a.client.ask({ node: 1 }, JoinGroup, { ...member, ...timeouts, protocols });
+  await assertFails(b.reverse(a, SAVE), /\(app\).*stop their consumers/);
+  assert.is(await a.readCommitted(), "abcXY");
+  await b.reverse(a, SAVE);
+  await assertIdentical(b, a);
+  await a.eventually(async () => assert.is(await committed(a, "app"), 2));
+});
+
+for (const [policy, rule] of Object.entries({ compact: "deletion", delete: "record.deletion" })) {
+  scenario(
+    `the plan warns of the rule ${rule}, and an exemption completes the failback`,
+    { configs: { "cleanup.policy": policy } },
+    async (a, b) => {
+      await link(a, b);
+      await configureBrokers(a, { "odradek.topic.policies": `orders:${rule}=deny` });
+      await split(b, () => a.produce("x"));
+      const { warnings } = await planReversal(b.context, b.reversalOf(a));
+      assert.match(warnings.join(), /old primary.*protects.*orders.*odradek.guards.exempt/);
+      await assertFails(b.reverse(a, SAVE), /protected from deletion/);
+      await configureBrokers(a, { "odradek.guards.exempt": "orders" });
+      await b.reverse(a, SAVE);
+      await assertIdentical(b, a);
+    },
+  );
+}
+
+test.run();
