@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { lock, unlock } from "../../launch/lock.mjs";
 import { argumentsOf, type Job, newSeed } from "../../tasks/jobs.ts";
 import { INTERRUPTED } from "../../tasks/process_group.ts";
+import type { Requirement } from "../../tasks/task.ts";
 import { Clone } from "./clone.ts";
 import { type Entry, LEDGER_FOLDER, readLedger, record } from "./ledger.ts";
 import { unmetNeeds } from "./requirements.ts";
@@ -28,9 +29,16 @@ export interface Selection {
 
 const TESTED_FILES = ["--", ".", `:!${LEDGER_FOLDER}`];
 
-/** Concurrent jobs would share ports, images and volumes. Simulations use none of them. */
-function lockOf({ name }: Job): string {
-  return name.startsWith("simulate ") ? "simulations.lock" : "lock";
+/** Jobs with these needs share fixed ports, images and volumes. */
+const EXCLUSIVE_NEEDS: readonly Requirement[] = ["Docker", "Kubernetes", "root"];
+
+function fileNameOf({ name }: Job): string {
+  return name.replaceAll(/[^\w.]+/g, "-");
+}
+
+function lockOf(job: Job): string {
+  const isExclusive = job.needs.some((need) => EXCLUSIVE_NEEDS.includes(need));
+  return isExclusive ? "lock" : `${fileNameOf(job)}.lock`;
 }
 
 export class Qualification {
@@ -87,8 +95,7 @@ export class Qualification {
       if (signal.aborted || performance.now() > deadlineMs) return;
       const seed = this.status(job).seed ?? newSeed();
       const seeded = job.name.includes("{seed}") ? { seed } : {};
-      const slug = job.name.replaceAll(/[^\w.]+/g, "-");
-      const dir = join(logFolder, this.#commit.slice(0, 8), slug);
+      const dir = join(logFolder, this.#commit.slice(0, 8), fileNameOf(job));
       mkdirSync(dir, { recursive: true });
       const logPath = join(dir, "output.log");
       const args = argumentsOf(job, seed, dir);

@@ -118,16 +118,17 @@ test("an interrupted job has not passed, although it exits with 0", async () => 
   assert.is(one.open().status(SEEDED).state, "retried");
 });
 
-test("a simulation runs beside another job", async () => {
+test("different jobs run concurrently, and those that need root share a lock", async () => {
   await using one = await project("hang");
   const interrupted = new AbortController();
-  const jobs = [PLAIN, { name: "simulate --raft", needs: [] }];
-  const runs = jobs.map((job) => one.run([job], "missing", interrupted.signal));
+  const asRoot = ["a", "b"].map((name): Job => ({ name, needs: ["root"] }));
+  const selections = [[PLAIN], [SEEDED, ...asRoot]];
+  const runs = selections.map((jobs) => one.run(jobs, "missing", interrupted.signal));
   await until(() => one.calls().length === 2);
   const locks = globSync("*lock", { cwd: one.logFolder });
   interrupted.abort();
   await Promise.all(runs);
-  assert.equal(locks.sort(), ["lock", "simulations.lock"]);
+  assert.equal(locks.sort(), ["lock", "plain-KAFKA_VERSION-3.9.1.lock", "seeded-seed-.lock"]);
   assert.equal(globSync("*lock", { cwd: one.logFolder }), []);
 });
 
