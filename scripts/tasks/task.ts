@@ -35,7 +35,7 @@ export type Smoke =
       /** It saturates two cores, so it runs alone. */
       readonly isLoadTest?: boolean;
     }
-  /** The suite or script that already runs the task's main code in CI. */
+  /** The suite or script that already runs the task's main code, in CI or nightly. */
   | { readonly coveredBy: string };
 
 export interface Task {

@@ -1,5 +1,6 @@
 // odradek perf workload at tiny rates, against a broker in this process.
 // Runs in test:full.
+// Runs nightly.
 
 import type { WorkloadResult } from "@odradek/cli/perf/workload/result";
 import { run } from "@odradek/cli/program";

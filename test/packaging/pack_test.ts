@@ -1,6 +1,7 @@
 // The packages as users get them: packed, installed in a folder that knows nothing of this
 // repository, and a node started from there.
 // Runs in test:full, for about 300 s.
+// Runs nightly.
 
 import { spawn, spawnSync } from "node:child_process";
 import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";

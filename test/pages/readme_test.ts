@@ -1,6 +1,7 @@
 // The examples in the packages' READMEs and on the client's pages: they compile, and they run to
 // their end.
 // Runs in test:full.
+// Runs nightly.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

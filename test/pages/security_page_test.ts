@@ -1,6 +1,7 @@
 // Runs the recipes of docs/secure/security.md and docs/secure/tls.md as written, each in an empty
 // directory.
 // Runs in test:full.
+// Runs nightly.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

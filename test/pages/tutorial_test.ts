@@ -1,5 +1,6 @@
 // Runs the commands of the tutorial in order, and checks what its text says about the cluster.
 // Runs in test:full, for about 30 s.
+// Runs nightly.
 
 import { connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";

@@ -1,6 +1,7 @@
 // odradek report beside real nodes: a healthy cluster is called healthy, and its secrets stay
 // there; a node that hangs and one that was killed are named. scripts/run.ts report tries more.
 // Runs in test:full.
+// Runs nightly.
 
 import { openReport, type ReportContent } from "@odradek/cli/report/content";
 import { connect, Producer } from "@odradek/client";

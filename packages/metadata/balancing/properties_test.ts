@@ -1,5 +1,6 @@
 // Properties of the planner on seeded random clusters. ODRADEK_BALANCE_SEEDS sets their number.
 // Runs in test:full.
+// Runs nightly.
 
 import { type Random, reason, seededRandom } from "@odradek/base";
 import { suite } from "uvu";

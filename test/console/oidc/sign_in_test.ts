@@ -1,5 +1,6 @@
 // Single sign-on in Chromium, with the oidc-provider package and the console under a subpath.
 // Runs in test:full.
+// Runs nightly.
 
 import { connect } from "@odradek/client";
 import type { Browser, Page } from "playwright-core";

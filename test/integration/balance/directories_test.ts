@@ -1,5 +1,6 @@
 // Moves between log directories on real files, under load, with the internal topics.
 // Runs in test:full.
+// Runs nightly.
 
 import { readdir, writeFile } from "node:fs/promises";
 import { connect, Producer, unwrap } from "@odradek/client";

@@ -1,5 +1,6 @@
 // top, the lag metric, apply, export and consume on three nodes under load, and with one node down.
 // Runs in test:full.
+// Runs nightly.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

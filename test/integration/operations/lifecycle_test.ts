@@ -1,5 +1,6 @@
 // The operational commands, as an operator types them, through the life of a real cluster.
 // Runs in test:full, for about 40 s.
+// Runs nightly.
 
 import { rm, writeFile } from "node:fs/promises";
 import { connect, topic } from "@odradek/client";

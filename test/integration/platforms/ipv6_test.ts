@@ -1,5 +1,6 @@
 // Runs `ipv6_cluster.ts` in a network namespace of its own.
 // Runs in test:full.
+// Runs nightly.
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 // A node with the chart's memory limit on a large host. Node.js only reports these resources, so
 // the test measures the node's peak memory instead of relying on the OOM killer.
 // Runs in test:full.
+// Runs nightly.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Continuous balancing on simulated nodes under load. `metadata_audit.ts` checks every assignment.
 // Runs in test:full, for about 40 s.
+// Runs nightly.
 
 import { unwrap } from "@odradek/client";
 import { CONFIG_RESOURCE, configKey, type PartitionImage, topicNamed } from "@odradek/metadata";

@@ -1,6 +1,7 @@
 // Partitions keep moving between the reactors of a healthy cluster, and clients notice nothing. The
 // clients here neither retry nor use sequence numbers, so they would see each error and reordering.
 // Runs in test:full.
+// Runs nightly.
 
 import { sleep } from "@odradek/base";
 import { Admin, unwrap } from "@odradek/client";

@@ -1,5 +1,6 @@
 // Some seeds of the simulation of mistaken starts, and that its planted bugs still fit the code.
 // Runs in test:full.
+// Runs nightly.
 
 import { readFileSync } from "node:fs";
 import { suite } from "uvu";
