@@ -58,7 +58,10 @@ export class Rebalancing {
   #mustGoBack = false;
   /** Whether the partitions wait for their committed offsets, and `held` does not list them. */
   #isRewinding = false;
-  /** Where the program wants partitions to be read on, before the next record. */
+  /**
+   * The seeks to apply before the next record. Losing the partitions cancels them: after a later
+   * assignment they would undo the commits of another member.
+   */
   #sought: readonly SoughtPosition[] = [];
   /** Monotonic ms when the program last asked for a record before the member left. */
   #silentSinceMs = 0;
@@ -119,6 +122,7 @@ export class Rebalancing {
   lost(why: string): void {
     const { held, handling, events } = this.#options;
     const partitions = held.all;
+    this.#sought = [];
     if (partitions.length === 0 && !this.#isRewinding) return;
     handling.handlers?.halt(partitions, "lost");
     const effect = "Records that were not committed may be processed again";
@@ -276,6 +280,7 @@ export class Rebalancing {
 
   async #lose(partitions: readonly TopicPartition[]): Promise<void> {
     await this.#options.handling.handlers?.stop(partitions, "lost");
+    this.#sought = [];
     this.#drop(partitions);
     await this.#tell("lost", partitions);
   }
