@@ -21,6 +21,7 @@ import { assessBackfills } from "./backfills.ts";
 import { forEachTopic } from "./each_topic.ts";
 import { assessGroups, type GroupFinding, resetGroups } from "./groups.ts";
 import { failoverRemedy, partitionProblems, resyncRemedy, topicSummaries } from "./health.ts";
+import { waitForLeaders } from "./leader_wait.ts";
 import { missingNewRecords, missingOldRecords } from "./missing_records.ts";
 import { alterLink, describeLink, findingsOf, sendToAll } from "./requests.ts";
 
@@ -309,6 +310,7 @@ async function detach(
     done += own.length;
     context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
   });
+  await waitForLeaders(context, partitions);
 }
 
 function selected({ partitions }: LinkStatus, { topics }: CutoverRequest): Partitions {

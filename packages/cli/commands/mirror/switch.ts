@@ -1,7 +1,7 @@
 // The subcommands of odradek mirror that turn local topics into mirrors, or clean up after that.
 
 import { abortSwitch } from "@odradek/operations/mirroring/switch/abort";
-import { planUnfence, unfenceTopics } from "@odradek/operations/mirroring/switch/fences";
+import { planUnfence, unfence } from "@odradek/operations/mirroring/switch/fences";
 import { planAbort, planReversal } from "@odradek/operations/mirroring/switch/plan";
 import { planReplay, replay } from "@odradek/operations/mirroring/switch/replay";
 import {
@@ -56,7 +56,7 @@ export function addSwitchCommands(program: Command, terminal: Terminal): void {
     .action((flags) =>
       runOperation(flags, terminal, {
         plan: (context) => planUnfence(context, flags),
-        execute: ({ topics }, context) => unfenceTopics(context, topics),
+        execute: (plan, context) => unfence(context, plan),
       }),
     );
   planned("replay", "append the records that reverse has saved to their topic")

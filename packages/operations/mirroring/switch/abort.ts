@@ -4,7 +4,7 @@
 import type { SwitchTopic } from "@odradek/protocol/messages/odradek/switches";
 import { type OperationContext, OperationFailed } from "../../operation.ts";
 import { forEachTopic } from "../each_topic.ts";
-import { fenceTopics, unfenceTopics } from "./fences.ts";
+import { fenceTopics, unfenceTopics, waitUntilUnfenced } from "./fences.ts";
 import { lateAbortObstacle } from "./plan.ts";
 import { readSwitchTopics, sendStep } from "./requests.ts";
 import { type Reversal, reversalOf, type ReversalRequest } from "./state.ts";
@@ -25,6 +25,7 @@ export async function abortSwitch(
     await fenceTopics(reversal.old, writable);
   }
   if (promoted.length > 0) throw new OperationFailed(lateAbortObstacle(promoted));
+  await waitUntilUnfenced(reversal.old, topics);
 }
 
 /** Returns the topics for which it was too late. */

@@ -7,6 +7,7 @@ import { type OperationContext, type OperationPlan, waitUntil } from "../../oper
 import { listExtensionState } from "../../snapshot/extension_state.ts";
 import { counted } from "../../texts.ts";
 import { forEachTopic } from "../each_topic.ts";
+import { waitForLeaders } from "../leader_wait.ts";
 import { compareTopic, failureOf, NO_SOURCE, readSwitchTopics, sendStep } from "./requests.ts";
 
 export interface UnfencePlan extends OperationPlan {
@@ -50,6 +51,22 @@ export async function unfenceTopics(
   await forEachTopic(topics, (topic) => sendStep(context, { action: "unfence" }, topic));
   if (topics.length > 0)
     context.report({ type: "step", message: `Lifted the fence of ${topicNames(topics)}` });
+}
+
+/** `topics` have the leader epochs from before their fences were lifted. */
+export function waitUntilUnfenced(
+  context: OperationContext,
+  topics: readonly SwitchTopic[],
+): Promise<void> {
+  const partitions = topics.flatMap(({ name: topic, leaderEpochs }) =>
+    leaderEpochs.map((leaderEpoch, partition) => ({ topic, partition, leaderEpoch })),
+  );
+  return waitForLeaders(context, partitions);
+}
+
+export async function unfence(context: OperationContext, { topics }: UnfencePlan): Promise<void> {
+  await unfenceTopics(context, topics);
+  await waitUntilUnfenced(context, topics);
 }
 
 /** Waits until the fenced topics have committed all records, and ends their open transactions. */

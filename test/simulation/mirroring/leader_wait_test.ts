@@ -1,0 +1,95 @@
+// Commands that make a topic writable return only when its leaders accept records.
+// Runs in test:full.
+
+import { unwrap } from "@odradek/client";
+import { failOver } from "@odradek/operations/mirroring/cutover";
+import { waitForLeaders } from "@odradek/operations/mirroring/leader_wait";
+import { abortSwitch } from "@odradek/operations/mirroring/switch/abort";
+import { planUnfence, unfence } from "@odradek/operations/mirroring/switch/fences";
+import type { OperationContext } from "@odradek/operations/operation";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { assertFails, scenariosOf } from "./scenario.ts";
+import { PARTITION, type Site, TOPIC } from "./site.ts";
+import { interruptedAt, link, THREE } from "./switch/steps.ts";
+
+const test = suite("mirror leader wait");
+const scenario = scenariosOf(test);
+const PARTITIONS = 3;
+
+function recording(site: Site, warnings: string[]): OperationContext {
+  return { ...site.context, report: (one) => one.type === "warning" && warnings.push(one.message) };
+}
+
+/** Every broker gets a leader, so that two of them learn of a change after the controller. */
+async function linkAllBrokers(a: Site, b: Site): Promise<void> {
+  (await a.admin.createPartitions([{ name: TOPIC, partitions: PARTITIONS }])).forEach(unwrap);
+  await link(a, b);
+}
+
+function assertWritable(site: Site): void {
+  for (let i = 0; i < PARTITIONS; i++) site.leader(TOPIC, i).check("write");
+}
+
+scenario("a failover waits for the leaders", { b: THREE }, async (a, b) => {
+  const warnings: string[] = [];
+  await linkAllBrokers(a, b);
+  await failOver(recording(b, warnings), { link: a.name });
+  assertWritable(b);
+  assert.equal(warnings, []);
+});
+
+scenario("a promotion waits for the leaders", { b: THREE }, async (a, b) => {
+  await linkAllBrokers(a, b);
+  await b.promote([TOPIC]);
+  assertWritable(b);
+});
+
+for (const command of ["unfence", "abort"]) {
+  scenario(`an ${command} waits for the leaders`, { a: THREE }, async (a, b) => {
+    await linkAllBrokers(a, b);
+    for (const lagging of ["a-1", "a-2", "a-3"]) {
+      await assertFails(b.reverse(a, {}, interruptedAt(b, /Fenced/)), /Interrupted/);
+      const plan = await planUnfence(a.context);
+      await a.pass(1000);
+      a.world.network.sever((from, to) => from.startsWith("a-") && to.startsWith(lagging));
+      const healed = a.pass(1000).then(() => a.world.network.sever(() => false));
+      if (command === "unfence") await unfence(a.context, plan);
+      else await abortSwitch(b.context, b.reversalOf(a), plan.topics);
+      assertWritable(a);
+      await healed;
+      await b.catchUp(a);
+    }
+  });
+}
+
+scenario("the wait ends when a dead leader is replaced", { a: THREE }, async (a) => {
+  const warnings: string[] = [];
+  await a.produce("a");
+  const { leaderId, leaderEpoch } = a.leader();
+  a.nodes.machines[leaderId - 1]?.unsupervise();
+  a.nodes.machines[leaderId - 1]?.crash("kill");
+  await waitForLeaders(recording(a, warnings), [{ ...PARTITION, leaderEpoch }]);
+  assert.equal(warnings, []);
+  assert.ok(a.replicas().some((one) => one.isLeader && one.leaderEpoch > leaderEpoch));
+});
+
+scenario("the wait is limited if no broker responds", {}, async (a) => {
+  const warnings: string[] = [];
+  await a.produce("a");
+  const startMs = a.world.clock.monotonic();
+  a.world.network.sever(() => true);
+  await waitForLeaders(recording(a, warnings), [{ ...PARTITION, leaderEpoch: 0 }]);
+  assert.match(warnings.join(), /orders-0.* may still fail/);
+  assert.ok(a.world.clock.monotonic() - startMs < 20_000);
+});
+
+scenario("an unconfirmed change and a hidden topic cause warnings", {}, async (a) => {
+  const warnings: string[] = [];
+  await a.produce("a");
+  for (const topic of [TOPIC, "hidden"])
+    await waitForLeaders(recording(a, warnings), [{ topic, partition: 0, leaderEpoch: 0 }]);
+  assert.match(warnings.join("\n"), /orders-0.* may still fail.*health\n.*hidden-0.*Describe/);
+});
+
+test.run();
