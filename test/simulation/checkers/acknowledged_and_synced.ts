@@ -86,7 +86,10 @@ export class AcknowledgedAndSynced implements MachineWatcher {
   }
 
   #checkAll(when: string): void {
+    // A reactor may delete a topic on request before its process reports that it serves.
+    const existing = new Set(this.#logs());
     for (const [truth, left] of this.#left) {
+      if (!existing.has(truth)) continue;
       truth.log.reread();
       this.#checkKept(truth, left, when);
     }
