@@ -8,7 +8,6 @@ import { readFile, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { DATA_DIRS } from "../../packages/cli/launcher/container/images.mjs";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
 import { ODRADEK_COMMAND } from "../harness/processes.ts";
@@ -94,13 +93,9 @@ class Place {
 }
 
 function startNode(name: string, place: Place): ChildProcess {
-  const child = spawn(process.execPath, [join(launchers, "container.mjs")], {
-    env: {
-      PATH: process.env["PATH"],
-      // This machine may have Kafka's data at a default path.
-      ODRADEK_IGNORE_DATA_DIRS: DATA_DIRS.join(),
-      ...place.environmentOf(name),
-    },
+  const root = join(place.folder, "containers", name);
+  const child = spawn(process.execPath, [join(import.meta.dirname, "container_process.ts"), root], {
+    env: { PATH: process.env["PATH"], ...place.environmentOf(name) },
     stdio: ["ignore", "pipe", "inherit"],
   });
   child.stdout.on("data", (chunk: Buffer) => process.stdout.write(chunk));

@@ -68,7 +68,7 @@ async function main(given) {
 }
 
 /** @param {import("./container/images.mjs").Start} start */
-async function startNode({ args, env, notes, files }) {
+export async function startNode({ args, env, notes, files }) {
   for (const note of notes) console.error(`odradek: ${note}`);
   for (const [path, text] of Object.entries(files)) writeFileSync(path, text, { mode: 0o600 });
   for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name];
