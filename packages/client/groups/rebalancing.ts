@@ -122,7 +122,8 @@ export class Rebalancing {
   lost(why: string): void {
     const { held, handling, events } = this.#options;
     const partitions = held.all;
-    this.#sought = [];
+    // An eager rebalance has revoked its partitions already. `#drop` cancels the other seeks.
+    this.#cancelUnassignedSeeks();
     if (partitions.length === 0 && !this.#isRewinding) return;
     handling.handlers?.halt(partitions, "lost");
     const effect = "Records that were not committed may be processed again";
@@ -280,7 +281,6 @@ export class Rebalancing {
 
   async #lose(partitions: readonly TopicPartition[]): Promise<void> {
     await this.#options.handling.handlers?.stop(partitions, "lost");
-    this.#sought = [];
     this.#drop(partitions);
     await this.#tell("lost", partitions);
   }
@@ -289,11 +289,18 @@ export class Rebalancing {
     const { fetcher, held, membership, autoCommitMs } = this.#options;
     // Without automatic commits, only the program knows which records are processed.
     const isKeptInMind = membership.isLost && autoCommitMs !== false;
+    // The position before a seek may be past unprocessed records, so it is never resumed.
+    const sought = new Set(this.#sought.map(keyOf));
     for (const which of partitions) {
       fetcher.unassign(which);
-      if (isKeptInMind) held.lose(which);
+      if (isKeptInMind && !sought.has(keyOf(which))) held.lose(which);
       else held.remove(which);
     }
+    if (membership.isLost) this.#cancelUnassignedSeeks();
+  }
+
+  #cancelUnassignedSeeks(): void {
+    this.#sought = this.#sought.filter((which) => this.#options.held.get(which) !== undefined);
   }
 
   async #take(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<void> {

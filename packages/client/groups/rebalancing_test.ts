@@ -31,37 +31,66 @@ test("partitions that are lost while their offsets are pending are not reported"
   await fake.clock.runFor(Promise.all([consumer.close(), records]));
 });
 
+/** A consumer of a topic with four records, whose group has committed offset 0. */
+async function setUp() {
+  const fake = new FakeCluster();
+  fake.addTopic("t", 1);
+  const cluster = fake.cluster({ onWarning: () => {} });
+  const producer = cluster.producer();
+  for (const value of "abcd") await fake.clock.runFor(producer.send({ topic: "t", value }));
+  await fake.clock.runFor(producer.close());
+  const group = fake.group("g");
+  group.offsets.set("t 0", 0);
+  return {
+    fake,
+    consumer: new GroupConsumer(cluster, { groupId: "g", heartbeatMs: 500 }),
+    pass: (ms: number) => fake.clock.runUntil(fake.clock.monotonic() + ms),
+    removeMember: () => group.leave([...group.members.keys()][0] as string),
+  };
+}
+
 for (const isSeekFirst of [true, false]) {
   const when = isSeekFirst ? "before" : "after";
   test(`a seek ${when} the loss of a partition does not undo another member's commit`, async () => {
-    const fake = new FakeCluster();
-    fake.addTopic("t", 1);
-    const pass = (ms: number) => fake.clock.runUntil(fake.clock.monotonic() + ms);
-    const cluster = fake.cluster({ onWarning: () => {} });
-    const producer = cluster.producer();
-    for (const value of "abcd") await fake.clock.runFor(producer.send({ topic: "t", value }));
-    const consumer = new GroupConsumer(cluster, {
-      groupId: "g",
-      heartbeatMs: 500,
-      reset: "earliest",
-    });
+    const { fake, consumer, pass, removeMember } = await setUp();
     const [offsets, slow] = [[] as number[], Promise.withResolvers<void>()];
     const running = consumer.run(topic("t"), async ({ offset }) => {
       offsets.push(offset);
       if (offset === 1) await slow.promise;
     });
     await pass(1000);
-    const [memberId] = fake.group("g").members.keys();
     if (isSeekFirst) consumer.seek({ offset: 0 });
-    fake.group("g").leave(memberId as string);
+    removeMember();
     fake.group("g").offsets.set("t 0", 3);
     await pass(1000);
     if (!isSeekFirst) consumer.seek({ offset: 0 });
     slow.resolve();
     await pass(5000);
     assert.equal(offsets, [0, 1, 3]);
-    await fake.clock.runFor(Promise.all([consumer.close(), producer.close(), running]));
+    await fake.clock.runFor(Promise.all([consumer.close(), running]));
   });
+
+  for (const target of [0, "earliest", new Date(0)] as const) {
+    test(`a seek to ${JSON.stringify(target)} ${when} the loss skips no batch`, async () => {
+      const { fake, consumer, pass, removeMember } = await setUp();
+      const [offsets, slow] = [[] as number[], Promise.withResolvers<void>()];
+      const running = (async () => {
+        for await (const batch of consumer.batches(topic("t"), { maxRecords: 1 })) {
+          for (const { offset } of batch) offsets.push(offset);
+          if (offsets.length === 2) await slow.promise;
+        }
+      })();
+      await pass(1000);
+      if (isSeekFirst) consumer.seek({ offset: target });
+      removeMember();
+      await pass(1000);
+      if (!isSeekFirst) consumer.seek({ offset: target });
+      slow.resolve();
+      await pass(5000);
+      assert.equal(offsets, [0, 1, 0, 1, 2, 3]);
+      await fake.clock.runFor(Promise.all([consumer.close(), running]));
+    });
+  }
 }
 
 test.run();
