@@ -310,7 +310,10 @@ async function detach(
     done += own.length;
     context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
   });
-  await waitForLeaders(context, partitions);
+  await waitForLeaders(
+    context,
+    partitions.map(({ topic }) => topic),
+  );
 }
 
 function selected({ partitions }: LinkStatus, { topics }: CutoverRequest): Partitions {

@@ -3,19 +3,18 @@
 
 import { keyOf, reason, type TopicPartition } from "@odradek/base";
 import { withTimeout } from "@odradek/base/async/deadline";
-import { BrokerRefused } from "@odradek/client";
 import { errorName } from "@odradek/protocol/errors";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
-import { type OperationContext, waitUntil } from "../operation.ts";
-import { counted, placeName } from "../texts.ts";
+import { type OperationContext, OperationFailed, waitUntil } from "../operation.ts";
+import { counted } from "../texts.ts";
+import { readSwitchTopics } from "./switch/requests.ts";
 
-export interface ChangedPartition extends TopicPartition {
-  /** The leader epoch before the change, which increments it. */
+interface PendingPartition extends TopicPartition {
+  /** The controller's leader epoch after the change, which has incremented it. */
   readonly leaderEpoch: number;
 }
 
-type Cluster = OperationContext["cluster"];
-type Pending = Map<string, ChangedPartition>;
+type Pending = Map<string, PendingPartition>;
 
 /** Longer than the default `broker.session.timeout.ms`, after which a dead leader is replaced. */
 const TIMEOUT_MS = 15_000;
@@ -25,51 +24,63 @@ const POLL_MS = 50;
 /** The change is already committed, so a failure to confirm it is only a warning. */
 export async function waitForLeaders(
   context: OperationContext,
-  partitions: readonly ChangedPartition[],
+  topics: readonly string[],
 ): Promise<void> {
-  if (partitions.length === 0) return;
-  const { cluster, signal, report } = context;
-  const pending: Pending = new Map(partitions.map((one) => [keyOf(one), one]));
+  if (topics.length === 0) return;
+  const { clock } = context.cluster;
+  const ended = new AbortController();
+  const own = { ...context, signal: AbortSignal.any([context.signal, ended.signal]) };
+  const pending: Pending = new Map();
   const check = async (): Promise<true | undefined> => {
-    const limit = { clock: cluster.clock, timeoutMs: ATTEMPT_TIMEOUT_MS };
-    await withTimeout(pollLeaders(cluster, pending), limit);
+    await withTimeout(pollLeaders(own, pending), { clock, timeoutMs: ATTEMPT_TIMEOUT_MS });
     return pending.size === 0 || undefined;
   };
+  const wait = async (): Promise<void> => {
+    for (const one of await readLeaderEpochs(own, topics)) pending.set(keyOf(one), one);
+    await waitUntil(own, check, { everyMs: POLL_MS });
+  };
   try {
-    const timeoutMessage = "the leaders have not confirmed the change. Run odradek health";
-    await waitUntil(context, check, { timeoutMs: TIMEOUT_MS, everyMs: POLL_MS, timeoutMessage });
+    await withTimeout(wait(), { clock, timeoutMs: TIMEOUT_MS, orElse: throwTimeout });
   } catch (error) {
-    signal.throwIfAborted();
-    const names = counted("partition", [...pending.values()].map(placeName));
-    report({ type: "warning", message: `Writes to ${names} may still fail: ${reason(error)}` });
+    context.signal.throwIfAborted();
+    warn(context, pending.size > 0 ? topicsOf(pending.values()) : topics, reason(error));
+  } finally {
+    ended.abort();
   }
 }
 
-async function pollLeaders(cluster: Cluster, pending: Pending): Promise<void> {
-  const topics = new Map((await cluster.topics()).map((one) => [one.name, one.partitions]));
-  const byLeader = Map.groupBy(
-    pending.values(),
-    ({ topic, partition }) => topics.get(topic)?.[partition]?.leader,
-  );
-  const leaderless = byLeader.get(undefined) ?? [];
-  if (leaderless.some(({ topic }) => !topics.has(topic))) {
-    const message = "waiting for the leaders needs Describe on the topics";
-    throw new BrokerRefused("TOPIC_AUTHORIZATION_FAILED", message);
-  }
-  // A leader that is elected later applies the change first.
-  for (const one of leaderless) pending.delete(keyOf(one));
-  const polls = [...byLeader].map(async ([node, partitions]) => {
-    if (node === undefined) return;
-    for (const one of await confirmedBy(cluster, node, partitions)) pending.delete(keyOf(one));
+/** Omits the topics that were deleted meanwhile. */
+async function readLeaderEpochs(
+  context: OperationContext,
+  topics: readonly string[],
+): Promise<PendingPartition[]> {
+  const all = await readSwitchTopics(context, "");
+  return [...new Set(topics)].flatMap((topic) => {
+    const epochs = all.get(topic)?.leaderEpochs ?? [];
+    return epochs.map((leaderEpoch, partition) => ({ topic, partition, leaderEpoch }));
+  });
+}
+
+async function pollLeaders(context: OperationContext, pending: Pending): Promise<void> {
+  const topics = new Map((await context.cluster.topics()).map((one) => [one.name, one.partitions]));
+  context.signal.throwIfAborted();
+  const byLeaderOrCause = Map.groupBy(pending.values(), ({ topic, partition }) => {
+    if (!topics.has(topic)) return "Waiting for the leaders needs Describe on the topics";
+    return topics.get(topic)?.[partition]?.leader ?? "A partition has no leader: start its brokers";
+  });
+  const polls = [...byLeaderOrCause].map(async ([key, partitions]) => {
+    if (typeof key === "string") warn(context, topicsOf(partitions), key);
+    const done = typeof key === "string" ? partitions : await confirmedBy(context, key, partitions);
+    for (const one of done) pending.delete(keyOf(one));
   });
   await Promise.all(polls);
 }
 
-/** A replica has applied the change if it rejects the earlier leader epoch. */
+/** Returns the partitions for which the broker has the expected leader epoch, or a later one. */
 async function confirmedBy(
-  cluster: Cluster,
+  { cluster }: OperationContext,
   node: number,
-  partitions: readonly ChangedPartition[],
+  partitions: readonly PendingPartition[],
 ): Promise<TopicPartition[]> {
   const topics = [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, own]) => ({
     topic,
@@ -80,7 +91,20 @@ async function confirmedBy(
   const response = await cluster.ask({ node }, OffsetForLeaderEpoch, { replicaId: -1, topics });
   return response.topics.flatMap(({ topic, partitions: results }) =>
     results
-      .filter(({ errorCode }) => errorName(errorCode) === "FENCED_LEADER_EPOCH")
+      .filter(({ errorCode }) => errorCode === 0 || errorName(errorCode) === "FENCED_LEADER_EPOCH")
       .map(({ partition }) => ({ topic, partition })),
   );
+}
+
+function topicsOf(partitions: Iterable<TopicPartition>): string[] {
+  return Array.from(partitions, ({ topic }) => topic);
+}
+
+function warn({ report }: OperationContext, topics: readonly string[], cause: string): void {
+  const names = counted("topic", [...new Set(topics)]);
+  report({ type: "warning", message: `Writes to ${names} may still fail. ${cause}` });
+}
+
+function throwTimeout(): never {
+  throw new OperationFailed("The leaders have not confirmed the change: run odradek health");
 }

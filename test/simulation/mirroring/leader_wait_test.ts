@@ -10,7 +10,7 @@ import type { OperationContext } from "@odradek/operations/operation";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, scenariosOf } from "./scenario.ts";
-import { PARTITION, type Site, TOPIC } from "./site.ts";
+import { type Site, TOPIC } from "./site.ts";
 import { interruptedAt, link, THREE } from "./switch/steps.ts";
 
 const test = suite("mirror leader wait");
@@ -51,7 +51,8 @@ for (const command of ["unfence", "abort"]) {
     for (const lagging of ["a-1", "a-2", "a-3"]) {
       await assertFails(b.reverse(a, {}, interruptedAt(b, /Fenced/)), /Interrupted/);
       const plan = await planUnfence(a.context);
-      await a.pass(1000);
+      // Elections outdate the leader epochs of the plan.
+      for (const id of [1, 2, 3]) await a.restart(id).then(() => a.inSync());
       a.world.network.sever((from, to) => from.startsWith("a-") && to.startsWith(lagging));
       const healed = a.pass(1000).then(() => a.world.network.sever(() => false));
       if (command === "unfence") await unfence(a.context, plan);
@@ -69,7 +70,7 @@ scenario("the wait ends when a dead leader is replaced", { a: THREE }, async (a)
   const { leaderId, leaderEpoch } = a.leader();
   a.nodes.machines[leaderId - 1]?.unsupervise();
   a.nodes.machines[leaderId - 1]?.crash("kill");
-  await waitForLeaders(recording(a, warnings), [{ ...PARTITION, leaderEpoch }]);
+  await waitForLeaders(recording(a, warnings), [TOPIC]);
   assert.equal(warnings, []);
   assert.ok(a.replicas().some((one) => one.isLeader && one.leaderEpoch > leaderEpoch));
 });
@@ -79,17 +80,18 @@ scenario("the wait is limited if no broker responds", {}, async (a) => {
   await a.produce("a");
   const startMs = a.world.clock.monotonic();
   a.world.network.sever(() => true);
-  await waitForLeaders(recording(a, warnings), [{ ...PARTITION, leaderEpoch: 0 }]);
-  assert.match(warnings.join(), /orders-0.* may still fail/);
+  await waitForLeaders(recording(a, warnings), [TOPIC]);
+  assert.match(warnings.join(), /orders.* may still fail.*health/);
   assert.ok(a.world.clock.monotonic() - startMs < 20_000);
 });
 
-scenario("an unconfirmed change and a hidden topic cause warnings", {}, async (a) => {
+scenario("a leaderless topic causes a warning; a deleted one none", { a: THREE }, async (a) => {
   const warnings: string[] = [];
-  await a.produce("a");
-  for (const topic of [TOPIC, "hidden"])
-    await waitForLeaders(recording(a, warnings), [{ topic, partition: 0, leaderEpoch: 0 }]);
-  assert.match(warnings.join("\n"), /orders-0.* may still fail.*health\n.*hidden-0.*Describe/);
+  const single = { name: "single", partitions: PARTITIONS, replicationFactor: 1 };
+  (await a.admin.createTopics([single])).forEach(unwrap);
+  await a.restart(3, () => waitForLeaders(recording(a, warnings), [TOPIC, "single", "deleted"]));
+  assert.is(warnings.length, 1);
+  assert.match(warnings.join(), /1 topic \(single\) may still fail.*no leader/);
 });
 
 test.run();

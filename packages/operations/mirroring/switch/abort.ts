@@ -4,7 +4,8 @@
 import type { SwitchTopic } from "@odradek/protocol/messages/odradek/switches";
 import { type OperationContext, OperationFailed } from "../../operation.ts";
 import { forEachTopic } from "../each_topic.ts";
-import { fenceTopics, unfenceTopics, waitUntilUnfenced } from "./fences.ts";
+import { waitForLeaders } from "../leader_wait.ts";
+import { fenceTopics, unfenceTopics } from "./fences.ts";
 import { lateAbortObstacle } from "./plan.ts";
 import { readSwitchTopics, sendStep } from "./requests.ts";
 import { type Reversal, reversalOf, type ReversalRequest } from "./state.ts";
@@ -25,7 +26,10 @@ export async function abortSwitch(
     await fenceTopics(reversal.old, writable);
   }
   if (promoted.length > 0) throw new OperationFailed(lateAbortObstacle(promoted));
-  await waitUntilUnfenced(reversal.old, topics);
+  await waitForLeaders(
+    reversal.old,
+    topics.map(({ name }) => name),
+  );
 }
 
 /** Returns the topics for which it was too late. */

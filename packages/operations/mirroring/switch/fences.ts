@@ -53,20 +53,12 @@ export async function unfenceTopics(
     context.report({ type: "step", message: `Lifted the fence of ${topicNames(topics)}` });
 }
 
-/** `topics` have the leader epochs from before their fences were lifted. */
-export function waitUntilUnfenced(
-  context: OperationContext,
-  topics: readonly SwitchTopic[],
-): Promise<void> {
-  const partitions = topics.flatMap(({ name: topic, leaderEpochs }) =>
-    leaderEpochs.map((leaderEpoch, partition) => ({ topic, partition, leaderEpoch })),
-  );
-  return waitForLeaders(context, partitions);
-}
-
 export async function unfence(context: OperationContext, { topics }: UnfencePlan): Promise<void> {
   await unfenceTopics(context, topics);
-  await waitUntilUnfenced(context, topics);
+  await waitForLeaders(
+    context,
+    topics.map(({ name }) => name),
+  );
 }
 
 /** Waits until the fenced topics have committed all records, and ends their open transactions. */

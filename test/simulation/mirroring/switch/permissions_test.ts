@@ -2,6 +2,7 @@
 // Runs in test:full.
 
 import { Cluster, unwrap } from "@odradek/client";
+import { failOver } from "@odradek/operations/mirroring/cutover";
 import type { OperationContext } from "@odradek/operations/operation";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -85,6 +86,19 @@ scenario("a failback saves, truncates and resets", SECURED, async (a, b) => {
   const [saved] = (await b.reverse(a, request, context)).saved;
   await assertIdentical(b, a);
   assert.equal([await b.readCommitted(saved?.savedTopic), await committed(a, "local")], ["xy", 3]);
+});
+
+scenario("a failover warns only of the topics that it cannot describe", SECURED, async (a, b) => {
+  const warnings: string[] = [];
+  await a.createTopic("hidden");
+  await link(a, b);
+  const report: OperationContext["report"] = (event) => {
+    if (event.type === "warning") warnings.push(event.message);
+  };
+  await failOver({ ...(await operatorAt(b)), report }, { link: a.name });
+  assert.is(warnings.length, 1);
+  assert.match(warnings.join(), /1 topic \(hidden\) may still fail.*Describe/);
+  assert.is(await b.produce("d"), 3);
 });
 
 test.run();
