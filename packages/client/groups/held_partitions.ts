@@ -100,11 +100,12 @@ export class HeldPartitions {
     this.#uncommitted.delete(held);
   }
 
-  /** As `remove`, but keeps the offset in mind until `forgetLost`. */
+  /** Like `remove`, but remembers a known position until `forgetLost`. */
   lose(which: TopicPartition): void {
     const held = this.get(which);
     this.remove(which);
-    if (held?.committed !== undefined) this.#lost.set(keyOf(held), held);
+    if (held?.committed !== undefined && held.offset !== undefined)
+      this.#lost.set(keyOf(held), held);
   }
 
   /** Forgets lost partitions, after the next rebalance. */

@@ -63,6 +63,8 @@ export class Rebalancing {
    * assignment they would undo the commits of another member.
    */
   #sought: readonly SoughtPosition[] = [];
+  /** Until the next assignment, these replace `reset` for partitions without a committed offset. */
+  readonly #cancelledSeeks = new Map<string, StartOffset>();
   /** Monotonic ms when the program last asked for a record before the member left. */
   #silentSinceMs = 0;
 
@@ -300,7 +302,10 @@ export class Rebalancing {
   }
 
   #cancelUnassignedSeeks(): void {
-    this.#sought = this.#sought.filter((which) => this.#options.held.get(which) !== undefined);
+    const isHeld = (which: TopicPartition): boolean => this.#options.held.get(which) !== undefined;
+    for (const one of this.#sought)
+      if (!isHeld(one)) this.#cancelledSeeks.set(keyOf(one), one.offset);
+    this.#sought = this.#sought.filter(isHeld);
   }
 
   async #take(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
@@ -316,6 +321,7 @@ export class Rebalancing {
         this.#assign(partitions, committed);
       }
       held.forgetLost();
+      this.#cancelledSeeks.clear();
       await this.#tell("assigned", partitions);
       handling.handlers?.halt(this.#sought, "drain");
     } finally {
@@ -350,6 +356,8 @@ export class Rebalancing {
 
   #startOf({ topic, partition }: TopicPartition): StartOffset {
     const { reset, groupId } = this.#options;
+    const sought = this.#cancelledSeeks.get(keyOf({ topic, partition }));
+    if (sought !== undefined) return sought;
     if (reset === "latest" && this.#added.has({ topic, partition })) return "earliest";
     if (reset !== "fail") return reset;
     const what = `Cannot start consuming ${topic}-${partition}`;

@@ -32,7 +32,7 @@ test("partitions that are lost while their offsets are pending are not reported"
 });
 
 /** A consumer of a topic with four records, whose group has committed offset 0. */
-async function setUp() {
+async function setUp(options = {}) {
   const fake = new FakeCluster();
   fake.addTopic("t", 1);
   const cluster = fake.cluster({ onWarning: () => {} });
@@ -43,7 +43,7 @@ async function setUp() {
   group.offsets.set("t 0", 0);
   return {
     fake,
-    consumer: new GroupConsumer(cluster, { groupId: "g", heartbeatMs: 500 }),
+    consumer: new GroupConsumer(cluster, { groupId: "g", heartbeatMs: 500, ...options }),
     pass: (ms: number) => fake.clock.runUntil(fake.clock.monotonic() + ms),
     removeMember: () => group.leave([...group.members.keys()][0] as string),
   };
@@ -92,5 +92,48 @@ for (const isSeekFirst of [true, false]) {
     });
   }
 }
+
+test("a seek outlasts the loss of a partition that has no committed offset", async () => {
+  const { fake, consumer, pass, removeMember } = await setUp({
+    reset: "latest",
+    autoCommitMs: false,
+  });
+  const [offsets, slow] = [[] as number[], Promise.withResolvers<void>()];
+  const running = consumer.run(topic("t"), async ({ offset }) => {
+    offsets.push(offset);
+    await slow.promise;
+  });
+  await pass(1000);
+  fake.group("g").offsets.clear();
+  removeMember();
+  await pass(1000);
+  consumer.seek({ offset: 0 });
+  slow.resolve();
+  await pass(5000);
+  assert.equal(offsets, [0, 0, 1, 2, 3]);
+  await fake.clock.runFor(Promise.all([consumer.close(), running]));
+});
+
+test("a partition that is lost before a seek has an offset resumes at its commit", async () => {
+  const { fake, consumer, pass, removeMember } = await setUp({ reset: "latest" });
+  const offsets: number[] = [];
+  let pause: Disposable | undefined;
+  const running = (async () => {
+    for await (const batch of consumer.batches(topic("t"), { maxRecords: 1 })) {
+      for (const { offset } of batch) offsets.push(offset);
+      if (offsets.length !== 2) continue;
+      void consumer.commit();
+      pause = consumer.pause();
+      consumer.seek({ offset: "earliest" });
+    }
+  })();
+  await pass(1000);
+  removeMember();
+  await pass(5000);
+  pause?.[Symbol.dispose]();
+  await pass(5000);
+  assert.equal(offsets, [0, 1, 2, 3]);
+  await fake.clock.runFor(Promise.all([consumer.close(), running]));
+});
 
 test.run();
