@@ -21,7 +21,7 @@ import { assessBackfills } from "./backfills.ts";
 import { forEachTopic } from "./each_topic.ts";
 import { assessGroups, type GroupFinding, resetGroups } from "./groups.ts";
 import { failoverRemedy, partitionProblems, resyncRemedy, topicSummaries } from "./health.ts";
-import { waitForLeaders } from "./leader_wait.ts";
+import { topicsOf, waitForLeaders } from "./leader_wait.ts";
 import { missingNewRecords, missingOldRecords } from "./missing_records.ts";
 import { alterLink, describeLink, findingsOf, sendToAll } from "./requests.ts";
 
@@ -92,8 +92,9 @@ export async function promote(
   const partitions = await confirmedPartitions(context, plan);
   await confirm?.(partitions);
   await detach(context, plan.link, { partitions, isFenced: true });
-  if (plan.topics !== undefined) return partitions;
-  const { partitions: left } = await close(context, plan.link);
+  const left = plan.topics === undefined ? (await close(context, plan.link)).partitions : [];
+  // A switch must check its fences first, and waits at its end.
+  if (!plan.isSwitch) await waitForLeaders(context, topicsOf(partitions));
   if (left.length === 0) return partitions;
   throw new OperationFailed(`The link has added ${named(left)} meanwhile: repeat the promotion`);
 }
@@ -194,6 +195,7 @@ export async function failOver(
     selected(await read(context, link), request),
   );
   await detach(context, link, { partitions, isFenced: false });
+  await waitForLeaders(context, topicsOf(partitions));
   return partitions;
 }
 
@@ -310,10 +312,6 @@ async function detach(
     done += own.length;
     context.report({ type: "progress", unit: "partitions", done, total: partitions.length });
   });
-  await waitForLeaders(
-    context,
-    partitions.map(({ topic }) => topic),
-  );
 }
 
 function selected({ partitions }: LinkStatus, { topics }: CutoverRequest): Partitions {

@@ -42,8 +42,8 @@ export async function waitForLeaders(
   try {
     await withTimeout(wait(), { clock, timeoutMs: TIMEOUT_MS, orElse: throwTimeout });
   } catch (error) {
-    context.signal.throwIfAborted();
     warn(context, pending.size > 0 ? topicsOf(pending.values()) : topics, reason(error));
+    context.signal.throwIfAborted();
   } finally {
     ended.abort();
   }
@@ -96,7 +96,7 @@ async function confirmedBy(
   );
 }
 
-function topicsOf(partitions: Iterable<TopicPartition>): string[] {
+export function topicsOf(partitions: Iterable<TopicPartition>): string[] {
   return Array.from(partitions, ({ topic }) => topic);
 }
 

@@ -85,6 +85,16 @@ scenario("the wait is limited if no broker responds", {}, async (a) => {
   assert.ok(a.world.clock.monotonic() - startMs < 20_000);
 });
 
+scenario("an interrupted wait causes a warning", {}, async (a) => {
+  const warnings: string[] = [];
+  const context = {
+    ...recording(a, warnings),
+    signal: AbortSignal.abort(new Error("Interrupted")),
+  };
+  await assertFails(waitForLeaders(context, [TOPIC]), /Interrupted/);
+  assert.match(warnings.join(), /orders.* may still fail/);
+});
+
 scenario("a leaderless topic causes a warning; a deleted one none", { a: THREE }, async (a) => {
   const warnings: string[] = [];
   const single = { name: "single", partitions: PARTITIONS, replicationFactor: 1 };

@@ -9,6 +9,7 @@ import { recordsText } from "../../assessment/expiry.ts";
 import { type OperationContext, OperationFailed } from "../../operation.ts";
 import { planPromotion, promote } from "../cutover.ts";
 import { forEachTopic } from "../each_topic.ts";
+import { waitForLeaders } from "../leader_wait.ts";
 import { alterLink } from "../requests.ts";
 import { abortSwitch } from "./abort.ts";
 import { assessDeletedOffsets } from "./deleted_offsets.ts";
@@ -77,6 +78,10 @@ export async function reverseLink(
   // A link that was paused before its failover would stay unhealthy.
   if (status.isPaused) await alterLink(next, { link, action: "resume" });
   await sendStep(next, { action: "finish", link });
+  await waitForLeaders(
+    next,
+    promoted.map(({ name }) => name),
+  );
   const lost = Array.from(totals.lost, ([topic, offsets]) => ({ topic, offsets }));
   return { saved: [...totals.saved.values()], lost };
 }
