@@ -52,6 +52,10 @@ export class RunningCluster {
 
   async start(node: number): Promise<void> {
     const log = join(this.#folder, `node-${node}`, "log");
+    // "a+" creates the file, which the shell may open only after the first poll.
+    const before = (await readFile(log, { encoding: "utf8", flag: "a+" })).split(
+      " ready in ",
+    ).length;
     const child = spawn(
       "sh",
       ["-c", `exec "$0" start "$1" >> "$2" 2>&1`, odradekIn(this.#folder), this.fileOf(node), log],
@@ -61,7 +65,6 @@ export class RunningCluster {
     process.once("exit", end);
     child.once("exit", () => process.off("exit", end));
     this.#nodes.set(node, child);
-    const before = (await readFile(log, "utf8").catch(() => "")).split(" ready in ").length;
     await until(`node ${node} is ready`, async () => {
       if (child.exitCode !== null) throw new Error(await readFile(log, "utf8"));
       return (await readFile(log, "utf8")).split(" ready in ").length > before;
