@@ -146,16 +146,17 @@ async function resolveBatch(
       return unwrap(outcome).offset;
     });
   };
+  const starts = await lookUp(() => OFFSET_TIMES.earliest);
+  const ends = await lookUp(() => OFFSET_TIMES.latest);
+  // The search comes last: a later end offset could skip a record that the search did not see.
   // ListOffsets gives negative timestamps special meanings.
   const byTime = await lookUp(({ to }) =>
     typeof to === "object" ? Math.max(0, to.timestamp) : undefined,
   );
-  const starts = await lookUp(() => OFFSET_TIMES.earliest);
-  const ends = await lookUp(() => OFFSET_TIMES.latest);
   return requests.map(({ topic, partition, to }, i): ResolvedReset => {
     const [earliest = 0, latest = 0, atTime = -1] = [starts[i], ends[i], byTime[i]];
     let requested: number | null;
-    if (typeof to === "object") requested = atTime < 0 ? null : atTime;
+    if (typeof to === "object") requested = atTime < 0 ? null : Math.min(atTime, latest);
     else requested = typeof to === "number" ? to : { earliest, latest }[to];
     const offset = Math.min(Math.max(requested ?? latest, earliest), latest);
     return { topic, partition, offset, requested, endOffset: latest };

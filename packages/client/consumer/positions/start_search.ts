@@ -11,32 +11,45 @@ export interface StartSearchOptions {
   readonly failed: (one: PartitionCursor, error: unknown) => void;
 }
 
-/** Sets the offsets of these partitions. */
+/** Sets the offsets of these partitions. A time after the last record means the log end. */
 export async function findStarts(
   cluster: Connections,
   some: readonly PartitionCursor[],
   { isolationLevel, failed }: StartSearchOptions,
 ): Promise<void> {
-  const queries = some.map((one) => {
-    const { topic, partition, position } = one;
-    return { topic, partition, timestamp: timeOf(position), one };
-  });
-  try {
+  const list = async (cursors: readonly PartitionCursor[], at?: StartOffset) => {
+    const offsets = new Map<PartitionCursor, number>();
+    const queries = cursors.map((one) => {
+      const { topic, partition, position } = one;
+      return { topic, partition, timestamp: timeOf(at ?? position), one };
+    });
     const found = await askLeadersApart(cluster, queries, (leader, led) =>
       askLeaderForOffsets(cluster, led, { leader, isolationLevel }),
     );
-    for (const [{ one }, offset] of found) {
-      if (offset instanceof Error) failed(one, offset);
-      // No record is so new: the next one will be.
-      else if (offset.offset < 0) one.position = "latest";
+    for (const [{ one }, result] of found) {
+      if (result instanceof Error) failed(one, result);
+      else offsets.set(one, result.offset);
+    }
+    return offsets;
+  };
+  try {
+    // In the other order, a record that is written between the two requests would be skipped.
+    const ends = some.some(isTimed) ? await list(some.filter(isTimed), "latest") : undefined;
+    for (const [one, found] of await list(some.filter((one) => !isTimed(one) || ends?.has(one)))) {
+      const offset = found < 0 ? (ends?.get(one) ?? -1) : found;
+      if (offset < 0) one.position = "latest";
       else {
-        one.position = offset.offset;
-        one.start ??= offset.offset;
+        one.position = offset;
+        one.start ??= offset;
       }
     }
   } catch (error) {
     for (const one of some) failed(one, error);
   }
+}
+
+function isTimed({ position }: PartitionCursor): boolean {
+  return position instanceof Date;
 }
 
 /** The time that ListOffsets takes for a position without an offset. */
