@@ -27,7 +27,7 @@ const SEEDS: Readonly<Record<string, SeedCounts>> = {
   "cluster --backup": { scheduled: 100, ci: 1 },
   mirroring: { scheduled: 100, ci: 2 },
   switches: { scheduled: 200, ci: 2 },
-  histories: { scheduled: 100, ci: 2, failed: [162097059] },
+  histories: { scheduled: 100, ci: 2, failed: [162097059, 987958540] },
   node: { scheduled: 200, ci: 2, failed: [31023, 323731553] },
   queues: { scheduled: 200, ci: 2, failed: [4411, 9102, 9134] },
   controllers: { scheduled: 100, ci: 2, failed: [3, 9109, 9116, 9128, 20032] },

@@ -240,7 +240,9 @@ export class ManifestWriter {
     const compared = this.#compared?.endOffset === state.endOffset ? this.#compared : undefined;
     const found = compared?.contradiction ?? divergence(log, state);
     const isProven = found === undefined && compared?.lastSharedBatch === "same";
-    this.#contradiction = isProven ? undefined : (this.#contradiction ?? state.haltReason ?? found);
+    // After a second rollback the stored reason is outdated, and the repair needs the store's end.
+    const cause = log.endOffset < state.endOffset ? found : (state.haltReason ?? found);
+    this.#contradiction = isProven ? undefined : (this.#contradiction ?? cause);
     this.conflict = this.#contradiction ?? missingRange(log, state);
     if (this.conflict !== undefined || state.endOffset < log.localStartOffset) {
       tier.revoke();
