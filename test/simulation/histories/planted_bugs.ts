@@ -14,7 +14,7 @@ export const HISTORY_BUGS: readonly PlantedBug[] = [
   {
     name: "restart_ends_halt",
     file: "packages/broker/features/tiering/manifest_writer.ts",
-    text: "this.#contradiction ?? state.haltReason ?? found",
+    text: "this.#contradiction ?? cause",
     instead: "this.#contradiction ?? found",
     more: [
       {
