@@ -65,6 +65,8 @@ export class Rebalancing {
   #sought: readonly SoughtPosition[] = [];
   /** Until the next assignment, these replace `reset` for partitions without a committed offset. */
   readonly #cancelledSeeks = new Map<string, StartOffset>();
+  /** Until the next assignment, these positions of dropped partitions replace `reset: "latest"`. */
+  readonly #lastPositions = new Map<string, number | undefined>();
   /** Monotonic ms when the program last asked for a record before the member left. */
   #silentSinceMs = 0;
 
@@ -288,12 +290,14 @@ export class Rebalancing {
   }
 
   #drop(partitions: readonly TopicPartition[]): void {
-    const { fetcher, held, membership, autoCommitMs } = this.#options;
+    const { fetcher, held, membership, autoCommitMs, reset } = this.#options;
     // Without automatic commits, only the program knows which records are processed.
     const isKeptInMind = membership.isLost && autoCommitMs !== false;
     // The position before a seek may be past unprocessed records, so it is never resumed.
     const sought = new Set(this.#sought.map(keyOf));
     for (const which of partitions) {
+      const position = held.get(which)?.offset ?? fetcher.startOf(which);
+      if (reset === "latest") this.#lastPositions.set(keyOf(which), position);
       fetcher.unassign(which);
       if (isKeptInMind && !sought.has(keyOf(which))) held.lose(which);
       else held.remove(which);
@@ -322,6 +326,7 @@ export class Rebalancing {
       }
       held.forgetLost();
       this.#cancelledSeeks.clear();
+      this.#lastPositions.clear();
       await this.#tell("assigned", partitions);
       handling.handlers?.halt(this.#sought, "drain");
     } finally {
@@ -356,10 +361,11 @@ export class Rebalancing {
 
   #startOf({ topic, partition }: TopicPartition): StartOffset {
     const { reset, groupId } = this.#options;
-    const sought = this.#cancelledSeeks.get(keyOf({ topic, partition }));
+    const key = keyOf({ topic, partition });
+    const sought = this.#cancelledSeeks.get(key);
     if (sought !== undefined) return sought;
     if (reset === "latest" && this.#added.has({ topic, partition })) return "earliest";
-    if (reset !== "fail") return reset;
+    if (reset !== "fail") return this.#lastPositions.get(key) ?? reset;
     const what = `Cannot start consuming ${topic}-${partition}`;
     throw new Fault("configuration", `${what}: group "${groupId}" has no committed offset for it`);
   }

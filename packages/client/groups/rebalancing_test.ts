@@ -136,4 +136,35 @@ test("a partition that is lost before a seek has an offset resumes at its commit
   await fake.clock.runFor(Promise.all([consumer.close(), running]));
 });
 
+for (const [event, options] of [
+  ["the loss of its partition", { autoCommitMs: 60_000 }],
+  ["the loss of its partition", { autoCommitMs: false }],
+  ["an eager rebalance", { autoCommitMs: false, assignors: ["range"] }],
+] as const) {
+  for (const before of ["", "e"]) {
+    const when = `${event}, with ${before.length} records read and ${JSON.stringify(options)}`;
+    test(`reset "latest" skips no record after ${when}`, async () => {
+      const { fake, consumer, pass, removeMember } = await setUp({ ...options, reset: "latest" });
+      fake.group("g").offsets.clear();
+      const producer = fake.cluster().producer();
+      const offsets: number[] = [];
+      const running = (async () => {
+        for await (const { offset } of consumer.consume({ topic: "t" })) offsets.push(offset);
+      })();
+      await pass(1000);
+      for (const value of before) await fake.clock.runFor(producer.send({ topic: "t", value }));
+      await pass(1000);
+      const pause = consumer.pause();
+      await fake.clock.runFor(producer.send({ topic: "t", value: "f" }));
+      if ("assignors" in options) fake.group("g").state = "Joining";
+      else removeMember();
+      await pass(5000);
+      pause[Symbol.dispose]();
+      await pass(5000);
+      assert.equal([offsets, fake.group("g").offsets.size], [before === "" ? [4] : [4, 5], 0]);
+      await fake.clock.runFor(Promise.all([consumer.close(), producer.close(), running]));
+    });
+  }
+}
+
 test.run();
