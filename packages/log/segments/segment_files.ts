@@ -8,6 +8,7 @@ import { scan } from "./scan.ts";
 import { segmentFileName, type SegmentSuffix } from "./parts.ts";
 import { Segment, type SegmentState } from "./segment.ts";
 import { decodeTimeEntry, TIME_ENTRY_BYTES } from "./time_index.ts";
+import { renamedTransactionIndexes } from "./swap_indexes.ts";
 import { TRANSACTION_ENTRY_BYTES } from "./transaction_index.ts";
 
 /** Base offsets of all segments, ascending. */
@@ -155,7 +156,8 @@ export async function removeLeftovers(
   await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
   const own = names.filter((name) => OWN_FILE.test(name));
   const covered = await coveredBy(files, directory, finished);
-  await remove(own.filter((name) => covered(offsetOf(name))));
+  const renamed = await renamedTransactionIndexes(files, directory, { own, finished });
+  await remove(own.filter((name) => covered(offsetOf(name)) && !renamed.includes(name)));
   if (finished.length > 0) {
     hasChanged = true;
     // Once a swap has its final name, nothing would remove a replaced segment that came back.
@@ -193,6 +195,8 @@ async function coveredBy(
     const file = await files.open(`${directory}/${name}`);
     try {
       from = Math.min(from, offsetOf(name));
+      // An empty swap also replaces the files that have its base offset.
+      to = Math.max(to, offsetOf(name) + 1);
       for await (const { batch } of scan(file)) to = Math.max(to, batch.nextOffset);
     } finally {
       await file.close();

@@ -3,7 +3,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textBatch } from "../testing/batches.ts";
+import { markerBatch, textBatch } from "../testing/batches.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { segmentFileName } from "./parts.ts";
 import {
@@ -12,6 +12,7 @@ import {
   removeSegmentFiles,
   segmentOffsets,
 } from "./segment_files.ts";
+import { encodeAborted } from "./transaction_index.ts";
 
 const test = suite("segment files");
 
@@ -80,6 +81,21 @@ test("removeSegmentFiles takes one segment's files and no others", async () => {
 const batches = (from: number, to: number): Uint8Array =>
   textBatch(Array.from({ length: to - from }, () => "x"), { baseOffset: from }).bytes;
 
+/** A segment that ends with an abort marker at offset 8. */
+const aborting = new Uint8Array([
+  ...batches(0, 8),
+  ...markerBatch({ baseOffset: 8, producerId: 7, producerEpoch: 0, isCommit: false }).bytes,
+]);
+const abortedAt = (...markers: number[]): Uint8Array =>
+  encodeAborted(
+    markers.map((lastOffset) => ({
+      producerId: 7,
+      firstOffset: lastOffset - 1,
+      lastOffset,
+      lastStableOffset: lastOffset + 1,
+    })),
+  );
+
 interface Case {
   readonly what: string;
   readonly names: readonly string[];
@@ -127,6 +143,24 @@ const CASES: readonly Case[] = [
     names: [at(0, ".log.deleted"), at(0, ".log.swap"), at(0, ".timeindex.swap"), at(8, ".log")],
     contents: { [at(0, ".log.swap")]: batches(0, 8) },
     left: [at(0, ".log"), at(0, ".timeindex"), at(8, ".log")],
+  },
+  {
+    what: "a swap whose transaction index already has its final name",
+    names: [at(0, ".log.swap"), at(0, ".txnindex"), at(9, ".log")],
+    contents: { [at(0, ".log.swap")]: aborting, [at(0, ".txnindex")]: abortedAt(8) },
+    left: [at(0, ".log"), at(0, ".txnindex"), at(9, ".log")],
+  },
+  {
+    what: "a swap beside the transaction index of the replaced segment",
+    names: [at(0, ".log.deleted"), at(0, ".log.swap"), at(0, ".txnindex"), at(9, ".log")],
+    contents: { [at(0, ".log.swap")]: aborting, [at(0, ".txnindex")]: abortedAt(3, 8) },
+    left: [at(0, ".log"), at(9, ".log")],
+  },
+  {
+    what: "a swap that has removed all batches and their markers",
+    names: [at(0, ".log"), at(0, ".log.swap"), at(0, ".txnindex"), at(9, ".log")],
+    contents: { [at(0, ".log.swap")]: new Uint8Array(), [at(0, ".txnindex")]: abortedAt(8) },
+    left: [at(0, ".log"), at(9, ".log")],
   },
   {
     what: "a round of which one segment was not finished",
