@@ -51,6 +51,7 @@ import { checkAlterable, decideRepair } from "./extensions/repairs.ts";
 import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
+import { compactionMarks } from "./mirroring/compaction_marks.ts";
 import { checkTieringDefaults } from "./tiering/settings.ts";
 import { decideTiering, withSweeps } from "./tiering/transitions.ts";
 
@@ -101,7 +102,8 @@ export function* decideAlterConfigs(
       const altered = yield* alterOne(next, resource, { command, circumstances });
       const made = keepsEligible(next) ? [...altered, ...inSyncMinChanged(altered)] : altered;
       const repairs = altered.flatMap((record) => decideRepair(next, record));
-      if (!command.validateOnly) records.push(...made, ...repairs);
+      const marks = altered.flatMap((record) => compactionMarks(next, record));
+      if (!command.validateOnly) records.push(...made, ...repairs, ...marks);
       reply.push(outcome(resource, errors.NONE.code, null));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;

@@ -52,7 +52,7 @@ export interface DetachedTopic {
   /** The sum of the end offsets at the cutover; -1 if unknown. */
   readonly endOffsetSum: number;
   readonly cutoverMs?: number | undefined;
-  /** Set if the topic was compacted at the cutover. */
+  /** Set if the topic was compacted at the cutover, or at any time since. */
   readonly wasCompacted?: boolean | undefined;
 }
 

@@ -28,7 +28,7 @@ interface Cutover {
   readonly apartMs: number;
   /** The sum of its end offsets then; -1 if unknown. */
   readonly endOffsetSum: number;
-  /** Whether the topic was compacted then. */
+  /** Whether the source was compacted then, or at any time since. */
   readonly wasCompacted: boolean;
   /** Whether it is known to have copied the fenced logs to their ends, which proves them equal. */
   readonly isDrained: boolean;
@@ -38,8 +38,9 @@ export function offsetCount(ranges: readonly RecordSpan[]): number {
   return ranges.reduce((sum, { from, to }) => sum + to - from, 0);
 }
 
-export function isCompacted(source: SourceTopic): boolean {
-  return configOf(source, "cleanup.policy").includes("compact");
+/** The effects of compaction outlast the policy. */
+export function mayBeCompacted(source: SourceTopic, wasCompacted: boolean): boolean {
+  return wasCompacted || configOf(source, "cleanup.policy").includes("compact");
 }
 
 /** The offsets that the source is not proven to have: before its log start, and diverged ones. */
@@ -118,18 +119,19 @@ function contentProblem(
     return "the registry has loaded its diverged schemas";
   }
   const sharesOffsets = divergingOffset > Math.max(log.startOffset, log.sourceStartOffset);
-  if (isCompacted(source) && sharesOffsets && !log.isProven && !isDrained) {
+  const isCompacted = log.isCompacted || mayBeCompacted(source, wasCompacted);
+  if (isCompacted && sharesOffsets && !log.isProven && !isDrained) {
     return "compaction has removed the batch that would prove a common history";
   }
   // Each replica compacts by itself, or copies a compacted log, so the leader's log proves nothing.
   const isSplit = log.startOffset < divergingOffset && divergingOffset < endOffset;
-  if (isSplit && (wasCompacted || log.isCompacted || isCompacted(source))) {
+  if (isSplit && isCompacted) {
     return "compaction may have removed shared records in favour of diverged ones";
   }
   // The other half of the time remains for catching up.
   const isStale = apartMs > Number(configOf(source, "delete.retention.ms")) / 2;
-  const mayMissTombstones =
-    isCompacted(source) && isStale && divergingOffset > 0 && sourceEndOffset > divergingOffset;
+  const hasNewRecords = divergingOffset > 0 && sourceEndOffset > divergingOffset;
+  const mayMissTombstones = mayBeCompacted(source, wasCompacted) && isStale && hasNewRecords;
   return mayMissTombstones ? "the new primary may have removed tombstones since" : undefined;
 }
 

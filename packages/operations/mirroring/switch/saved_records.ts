@@ -9,7 +9,7 @@ import { type LogRecord, readRecords } from "@odradek/protocol/records/record";
 import { readLogOffsets } from "../../groups/log_offsets.ts";
 import { type OperationContext, OperationFailed } from "../../operation.ts";
 import { committedBatches, firstAbortedOffset } from "./committed_batches.ts";
-import { isCompacted, type RecordSpan } from "./difference.ts";
+import { mayBeCompacted, type RecordSpan } from "./difference.ts";
 import type { ComparedTopic, Reversal } from "./state.ts";
 
 export interface SavedRecords {
@@ -175,14 +175,14 @@ async function* unsharedRecords(
  */
 async function splitTransactions(
   { old, next }: Reversal,
-  { name: topic, logs, source }: ComparedTopic,
+  { name: topic, logs, source, next: { wasCompacted } }: ComparedTopic,
   { partition, from: offset }: RecordSpan,
 ): Promise<Map<number, number>> {
   const { startOffset } = logs[partition] as LogComparison;
   const open = new Map<number, number>();
   if (offset <= startOffset) return open;
   // Compaction forgets aborted transactions.
-  const first = isCompacted(source)
+  const first = mayBeCompacted(source, wasCompacted)
     ? 0
     : await firstAbortedOffset(next, { topic, partition, offset });
   const before = { partition, from: Math.max(first, startOffset), to: offset };

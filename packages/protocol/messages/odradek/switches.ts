@@ -38,7 +38,7 @@ export const DescribeSwitch = api({
       isPromoted: boolean,
       /** When that was; -1 if unknown. */
       cutoverMs: float64,
-      /** Whether it was compacted then; false if unknown. */
+      /** Whether it was compacted then, or at any time since; false if unknown. */
       wasCompacted: boolean,
       /** The sum of its end offsets then; -1 if unknown, or once the switch is finished. */
       endOffsetSum: float64,

@@ -76,6 +76,55 @@ scenario(
   },
 );
 
+for (const policy of ["compact", "delete"]) {
+  const initial = { ...configs, "cleanup.policy": policy, "delete.retention.ms": "10000" };
+  const when = `the new primary compacts for a while; the policy was ${policy} at the failover`;
+
+  scenario(
+    `diverged records are saved if ${when}`,
+    { b: THREE, configs: initial },
+    async (a, b) => {
+      await link(a, b);
+      await assign(b, [1, 2]);
+      await b.inSync();
+      await split(b, () => a.produce("XY"));
+      await a.configure(DELETE);
+      await b.configure({ ...configs, "delete.retention.ms": "86400000" });
+      await using producer = b.client.producer();
+      for (const value of "dddef") {
+        await b.pass(2000);
+        await producer.send({ ...PARTITION, key: value, value });
+      }
+      await b.eventually(async () => assert.is(await b.readCommitted(), "abcdef"));
+      await b.configure(DELETE);
+      // Broker 3 copies a log that lacks the first offsets of the new primary's leader epoch.
+      await assign(b, [3, 1, 2]);
+      await b.inSync();
+      await b.restart(b.leader().nodeId);
+      await b.inSync();
+      assert.is(b.leader().nodeId, 3);
+      const [saved] = (await b.reverse(a, SAVE)).saved;
+      assert.is(saved && (await b.readCommitted(saved.savedTopic)), "abcXY");
+      await a.eventually(async () => assert.is(await a.readCommitted(), "abcdef"));
+    },
+  );
+
+  scenario(`a deleted key stays deleted if ${when}`, { configs: initial }, async (a, b) => {
+    await link(a, b);
+    await split(b, async () => {});
+    await a.configure(DELETE);
+    await b.configure(configs);
+    await b.pass(2000);
+    await using producer = b.client.producer();
+    await producer.send({ ...PARTITION, key: "a", value: null });
+    for (const value of "defg") await b.pass(10_000).then(() => b.produce(value));
+    await b.eventually(async () => assert.is(await b.readCommitted(), "bcdefg"));
+    await b.configure(DELETE);
+    await b.reverse(a, SAVE);
+    await a.eventually(async () => assert.is(await a.readCommitted(), "bcdefg"));
+  });
+}
+
 scenario("the replacement waits for a group's members to leave", { configs }, async (a, b) => {
   await link(a, b);
   await commit(a, "app", 2);
