@@ -296,7 +296,8 @@ export class Rebalancing {
     // The position before a seek may be past unprocessed records, so it is never resumed.
     const sought = new Set(this.#sought.map(keyOf));
     for (const which of partitions) {
-      const position = held.get(which)?.offset ?? fetcher.startOf(which);
+      const processed = autoCommitMs === false ? undefined : held.get(which)?.offset;
+      const position = processed ?? fetcher.startOf(which);
       if (reset === "latest") this.#lastPositions.set(keyOf(which), position);
       fetcher.unassign(which);
       if (isKeptInMind && !sought.has(keyOf(which))) held.lose(which);

@@ -161,7 +161,10 @@ for (const [event, options] of [
       await pass(5000);
       pause[Symbol.dispose]();
       await pass(5000);
-      assert.equal([offsets, fake.group("g").offsets.size], [before === "" ? [4] : [4, 5], 0]);
+      // With manual commits, the application may not have processed the record that it received.
+      const repeated = options.autoCommitMs === false ? [4] : [];
+      assert.equal(offsets, before === "" ? [4] : [4, ...repeated, 5]);
+      assert.is(fake.group("g").offsets.size, 0);
       await fake.clock.runFor(Promise.all([consumer.close(), producer.close(), running]));
     });
   }
