@@ -102,7 +102,7 @@ export function* decideAlterConfigs(
       const altered = yield* alterOne(next, resource, { command, circumstances });
       const made = keepsEligible(next) ? [...altered, ...inSyncMinChanged(altered)] : altered;
       const repairs = altered.flatMap((record) => decideRepair(next, record));
-      const marks = altered.flatMap((record) => compactionMarks(next, record));
+      const marks = compactionMarks(next, altered);
       if (!command.validateOnly) records.push(...made, ...repairs, ...marks);
       reply.push(outcome(resource, errors.NONE.code, null));
     } catch (error) {

@@ -54,6 +54,8 @@ export interface DetachedTopic {
   readonly cutoverMs?: number | undefined;
   /** Set if the topic was compacted at the cutover, or at any time since. */
   readonly wasCompacted?: boolean | undefined;
+  /** The lowest `delete.retention.ms` that was replaced since the cutover. */
+  readonly deleteRetentionMsMin?: number | undefined;
 }
 
 /** A group whose offsets its link cannot copy. */
@@ -128,6 +130,7 @@ export const DETACHED_TOPIC_CODEC: ValueCodec<DetachedTopic> = jsonCodec(
     endOffsetSum: number,
     cutoverMs: matching((value) => value === undefined || typeof value === "number"),
     wasCompacted: matching((value) => value === undefined || typeof value === "boolean"),
+    deleteRetentionMsMin: matching((value) => value === undefined || typeof value === "number"),
   }),
 );
 

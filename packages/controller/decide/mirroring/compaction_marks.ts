@@ -1,27 +1,51 @@
-// Records that a promoted topic was compacted. A failback needs to know that even if the policy has
-// changed back, because removed records can hide where the two logs diverge.
+// Records how a promoted topic was compacted. A failback needs that even if the configs have
+// changed back, because removed records can hide a deleted key, or where the two logs diverge.
 
 import { type ClusterImage, CONFIG_RESOURCE } from "@odradek/metadata";
+import type { DetachedTopic } from "@odradek/metadata/extensions/formats";
 import { readState, stateRecord } from "@odradek/metadata/extensions/stored";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { linksOf } from "@odradek/metadata/mirroring/state";
+import { storedTopicConfigs } from "@odradek/metadata/tiering/topic_tiering";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 
 type ConfigRecordDraft = Extract<MetadataRecordDraft, { readonly type: "ConfigRecord" }>;
 
-/** The records to write together with a config change. */
+const [POLICY, DELETE_RETENTION] = ["cleanup.policy", "delete.retention.ms"];
+
+/** The records to write together with the changes of one resource. */
 export function compactionMarks(
   image: ClusterImage,
-  { resourceType, resourceName, name: key, value }: ConfigRecordDraft,
+  changes: readonly ConfigRecordDraft[],
 ): ConfigRecordDraft[] {
-  if (resourceType !== CONFIG_RESOURCE.topic || key !== "cleanup.policy") return [];
-  // Without a value, the topic follows each broker's default, which the controller cannot know.
-  if (typeof value === "string" && !value.includes("compact")) return [];
+  const relevant = changes.filter(
+    ({ resourceType, name }) =>
+      resourceType === CONFIG_RESOURCE.topic && (name === POLICY || name === DELETE_RETENTION),
+  );
+  const topic = relevant[0]?.resourceName;
+  if (topic === undefined) return [];
   const kind = EXTENSION_STATE.detachedTopic;
   return linksOf(image).flatMap((link) => {
-    const name = `${link.name}.${resourceName}`;
+    const name = `${link.name}.${topic}`;
     const state = readState(image, kind, name);
-    if (state?.ok !== true || state.value.wasCompacted === true) return [];
-    return [stateRecord(image, kind, { name, value: { ...state.value, wasCompacted: true } })];
+    if (state?.ok !== true) return [];
+    const value = relevant.reduce((one, change) => marked(image, one, change), state.value);
+    return [stateRecord(image, kind, { name, value })];
   });
+}
+
+/** An unset config follows each broker's default, so this assumes the worst value for it. */
+function marked(
+  image: ClusterImage,
+  topic: DetachedTopic,
+  { resourceName, name, value }: ConfigRecordDraft,
+): DetachedTopic {
+  if (name === POLICY) {
+    return (value ?? "compact").includes("compact") ? { ...topic, wasCompacted: true } : topic;
+  }
+  const formerMs = Number(storedTopicConfigs(image, resourceName)?.get(name) ?? 0);
+  return {
+    ...topic,
+    deleteRetentionMsMin: Math.min(formerMs, topic.deleteRetentionMsMin ?? Infinity),
+  };
 }

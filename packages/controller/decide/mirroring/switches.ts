@@ -56,6 +56,7 @@ export function* describeSwitch(
       isPromoted,
       cutoverMs,
       wasCompacted: detached.get(name)?.wasCompacted ?? false,
+      deleteRetentionMsMin: detached.get(name)?.deleteRetentionMsMin ?? Infinity,
       endOffsetSum,
     };
   });

@@ -30,6 +30,8 @@ interface Cutover {
   readonly endOffsetSum: number;
   /** Whether the source was compacted then, or at any time since. */
   readonly wasCompacted: boolean;
+  /** The lowest of its former values of `delete.retention.ms` since then. */
+  readonly deleteRetentionMsMin: number;
   /** Whether it is known to have copied the fenced logs to their ends, which proves them equal. */
   readonly isDrained: boolean;
 }
@@ -111,7 +113,7 @@ function historyProblem(log: LogComparison, exceedsCutover: boolean): string | u
 function contentProblem(
   source: SourceTopic,
   log: LogComparison,
-  { apartMs, wasCompacted, isDrained }: Cutover,
+  { apartMs, wasCompacted, deleteRetentionMsMin, isDrained }: Cutover,
 ): string | undefined {
   const { divergingOffset, endOffset, sourceEndOffset, uploadedEndOffset } = log;
   if (uploadedEndOffset > divergingOffset) return "its diverged records are in tiered storage";
@@ -128,8 +130,9 @@ function contentProblem(
   if (isSplit && isCompacted) {
     return "compaction may have removed shared records in favour of diverged ones";
   }
+  const deleteRetentionMs = Number(configOf(source, "delete.retention.ms"));
   // The other half of the time remains for catching up.
-  const isStale = apartMs > Number(configOf(source, "delete.retention.ms")) / 2;
+  const isStale = apartMs > Math.min(deleteRetentionMs, deleteRetentionMsMin) / 2;
   const hasNewRecords = divergingOffset > 0 && sourceEndOffset > divergingOffset;
   const mayMissTombstones = mayBeCompacted(source, wasCompacted) && isStale && hasNewRecords;
   return mayMissTombstones ? "the new primary may have removed tombstones since" : undefined;

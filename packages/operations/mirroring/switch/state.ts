@@ -199,8 +199,8 @@ export async function comparePair(
     sourceClusterId: cluster.view.clusterId ?? "",
   });
   const apartMs = cluster.clock.now() - pair.next.cutoverMs;
-  const { endOffsetSum, wasCompacted } = pair.next;
+  const { endOffsetSum, wasCompacted, deleteRetentionMsMin } = pair.next;
   const isDrained = drained.has(pair.old.topicId);
-  const cutover = { apartMs, endOffsetSum, wasCompacted, isDrained };
+  const cutover = { apartMs, endOffsetSum, wasCompacted, deleteRetentionMsMin, isDrained };
   return { ...pair, source, logs, ...differenceOf(source, logs, cutover) };
 }

@@ -40,6 +40,8 @@ export const DescribeSwitch = api({
       cutoverMs: float64,
       /** Whether it was compacted then, or at any time since; false if unknown. */
       wasCompacted: boolean,
+      /** The lowest `delete.retention.ms` that was replaced since then; Infinity if none was. */
+      deleteRetentionMsMin: float64,
       /** The sum of its end offsets then; -1 if unknown, or once the switch is finished. */
       endOffsetSum: float64,
     }),

@@ -36,6 +36,15 @@ async function divergeAndCopy(site: Site) {
   await site.inSync();
 }
 
+/** Deletes the key "a", and waits until compaction has removed its tombstone. */
+async function deleteFirstKey(site: Site) {
+  await site.pass(2000);
+  await using producer = site.client.producer();
+  await producer.send({ ...PARTITION, key: "a", value: null });
+  for (const value of "defg") await site.pass(10_000).then(() => site.produce(value));
+  await site.eventually(async () => assert.is(await site.readCommitted(), "bcdefg"));
+}
+
 async function configureBrokers({ admin }: Site, set: Record<string, string>) {
   (await admin.alterConfigs([{ type: "broker", name: "", set }])).forEach(unwrap);
 }
@@ -114,16 +123,23 @@ for (const policy of ["compact", "delete"]) {
     await split(b, async () => {});
     await a.configure(DELETE);
     await b.configure(configs);
-    await b.pass(2000);
-    await using producer = b.client.producer();
-    await producer.send({ ...PARTITION, key: "a", value: null });
-    for (const value of "defg") await b.pass(10_000).then(() => b.produce(value));
-    await b.eventually(async () => assert.is(await b.readCommitted(), "bcdefg"));
+    await deleteFirstKey(b);
     await b.configure(DELETE);
     await b.reverse(a, SAVE);
     await a.eventually(async () => assert.is(await a.readCommitted(), "bcdefg"));
   });
 }
+
+scenario("a key stays deleted after a purge with short tombstones", { configs }, async (a, b) => {
+  await link(a, b);
+  await split(b, async () => {});
+  await b.configure({ "delete.retention.ms": "10000" });
+  await deleteFirstKey(b);
+  await b.configure({ "delete.retention.ms": "86400000" });
+  await b.configure({ "delete.retention.ms": "172800000" });
+  await b.reverse(a, SAVE);
+  await a.eventually(async () => assert.is(await a.readCommitted(), "bcdefg"));
+});
 
 scenario("the replacement waits for a group's members to leave", { configs }, async (a, b) => {
   await link(a, b);
