@@ -255,4 +255,28 @@ test("a kill at any step of a truncation leaves no hole", async () => {
   assert.ok(ends.size > 2, "the kills interrupt the removal of segments");
 });
 
+test("a producer snapshot above a truncation does not return after a power loss", async () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const world = new SimulatedLog(seed);
+    await world.format();
+    const write = (log: PartitionLog, producerId: number, baseSequence: number) => {
+      const header = { baseOffset: log.endOffset, producerId, producerEpoch: 0, baseSequence };
+      return world.append(log, [textBatch(["x"], header)]);
+    };
+    const first = await world.open();
+    for (const sequence of [0, 1]) await write(first, 1, sequence);
+    await world.settle(first.close());
+    const log = await world.open({ wasClean: true, recoveryPoint: 2 });
+    await world.settle(log.flush());
+    await world.settle(log.truncateTo(1));
+    for (const sequence of [0, 1]) await write(log, 2, sequence);
+    await world.settle(log.flush());
+    world.crash({ losesPower: true });
+    const again = await world.open({ recoveryPoint: 3 });
+    await world.settle(again.truncateTo(2));
+    const sequences = [1, 2].map((id) => again.producers.get(id)?.batches.at(-1)?.lastSequence);
+    assert.equal(sequences, [0, 0], `seed ${seed}`);
+  }
+});
+
 test.run();

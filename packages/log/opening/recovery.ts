@@ -202,16 +202,13 @@ class Recovery {
   }
 
   /**
-   * What lies beyond the end goes from the files beside the segments too. That of the epochs is
-   * written with the next sync: until then another recovery makes them of the same batches.
+   * The leader epochs are written with the next sync: until then, another recovery derives them
+   * from the same batches. The survey removes the producer snapshots above the end.
    */
   async #finish(): Promise<void> {
-    const { directory, entries } = this.#request;
+    const { directory } = this.#request;
     const endOffset = this.#endOffset;
     this.#epochs.truncateFromEnd(endOffset);
-    for (const offset of snapshotOffsetsAmong(entries)) {
-      if (offset > endOffset) await this.#files.remove(this.#path(offset, "snapshot"));
-    }
     const producers = this.#producers.all();
     // Who would read it finds none of them in the batches either.
     if (producers.length === 0) return;

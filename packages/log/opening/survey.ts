@@ -182,10 +182,9 @@ async function complete(
     segments = [];
     endOffset = logStartOffset;
   } else if (snapshotOffsetsAmong(entries).some((offset) => offset > endOffset)) {
-    // A log that was truncated into a gap left by compaction reopens at its last batch. Its offsets
-    // from there on are used again, so a later truncation must not load these snapshots.
+    // The log has lost writes, or was truncated into a gap left by compaction. Its offsets from the
+    // end on are used again, so a later truncation must not load these snapshots.
     await removeSnapshots(files, directory, (offset) => offset > endOffset);
-    await files.syncDirectory(directory);
   }
   const { fromOffset = Number.POSITIVE_INFINITY } = recovered ?? {};
   const epochs = recovered === undefined

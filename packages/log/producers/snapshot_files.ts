@@ -67,15 +67,18 @@ export async function writeSnapshot(
   await files.writeWhole(snapshotPath(directory, offset), content, { isSynced });
 }
 
-/** Removes those of which `isDoomed` holds. */
+/**
+ * Removes those of which `isDoomed` holds, durably. Their offsets are written again, so one that
+ * returned after a power loss would describe other batches.
+ */
 export async function removeSnapshots(
   files: Files,
   directory: string,
   isDoomed: (offset: number) => boolean,
 ): Promise<void> {
-  for (const offset of await snapshotOffsets(files, directory)) {
-    if (isDoomed(offset)) await files.remove(snapshotPath(directory, offset));
-  }
+  const doomed = (await snapshotOffsets(files, directory)).filter(isDoomed);
+  for (const offset of doomed) await files.remove(snapshotPath(directory, offset));
+  if (doomed.length > 0) await files.syncDirectory(directory);
 }
 
 function snapshotPath(directory: string, offset: number): string {

@@ -28,4 +28,7 @@ test("a segment that recovery has replaced does not return after a power loss", 
 test("a power loss leaves no hole in a log that has become compacted since a roll", () =>
   fuzzLog({ seed: 293930988, steps: 150 }));
 
+test("a producer snapshot that recovery has removed does not return after a power loss", () =>
+  fuzzLog({ seed: 323775007, steps: 150 }));
+
 test.run();
