@@ -208,9 +208,14 @@ export class LogCopy {
     for (const name of new Set([...this.#snapshots.keys(), ...versions.keys()])) {
       const version = versions.get(name);
       if (version === this.#snapshots.get(name)) continue;
-      await this.#copyFile(name);
-      if (version === undefined) this.#snapshots.delete(name);
-      else this.#snapshots.set(name, version);
+      if (version === undefined) {
+        // The log may have created it again since the listing, and that copy would not be tracked.
+        await files.remove(`${this.#path}/${name}`);
+        this.#snapshots.delete(name);
+      } else {
+        await this.#copyFile(name);
+        this.#snapshots.set(name, version);
+      }
     }
   }
 
