@@ -253,6 +253,11 @@ export class Durability {
       if (!segment.isGone) await segment.sync().catch(throwLostWrite);
       if (!segment.isGone && segment.hasUnsyncedIndexes) await segment.syncIndexes();
     }
+    // A segment that retention has removed meanwhile was skipped, so it must not be able to return.
+    if (this.#ahead !== undefined) {
+      await this.#ahead;
+      this.check();
+    }
     this.#recoveryPoint = Math.max(this.#recoveryPoint, offset);
   }
 

@@ -3,6 +3,7 @@
 
 import { markCompacted } from "./compaction/mark.ts";
 import type { LogCore } from "./core.ts";
+import { throwLostWrite } from "./durability.ts";
 import { removeGaplessMark, writeGaplessMark } from "./opening/gapless_mark.ts";
 import { removeRollMarks, type RollMark, writeRollMark } from "./opening/roll_marks.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
@@ -30,7 +31,11 @@ export async function roll(core: LogCore, baseOffset: number): Promise<void> {
     // Unless the segment has gone again: its snapshot would stay behind.
     const isThere = baseOffset >= list.startOffset;
     if (isThere) await writeSnapshot(files, directory, { offset: baseOffset, producers });
-    await durability.flushTo(Math.min(baseOffset, core.endOffset));
+    const endOffset = Math.min(baseOffset, core.endOffset);
+    await durability.flushTo(endOffset);
+    // A truncation has lowered the end, but a crash can still prevent it from removing the segment.
+    const isSkipped = marks.length > 0 && old.baseOffset >= endOffset && !old.isGone;
+    if (isSkipped) await old.sync().catch(throwLostWrite);
     await removeRollMarks(files, directory, marks);
   });
 }

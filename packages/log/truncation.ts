@@ -8,6 +8,7 @@
 // 4. Indexes, leader epochs, producers and the recovery point follow.
 // 5. The checkpoint files are lowered to the new end. If that fails, the log has failed.
 
+import { markCompacted } from "./compaction/mark.ts";
 import type { LogCore } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
 import { withEmptyingMark } from "./opening/emptying_mark.ts";
@@ -52,6 +53,10 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
   }
   const [holder] = core.segments.slice(list.indexOf(offset - 1));
   const endOffset = Math.min(offset, await holder?.startOf(offset) ?? offset);
+  // The next segment may begin at the new end, and recovery must then accept the gap before it.
+  if (core.compactedTo === undefined && (await followsGap(core, endOffset))) {
+    await markCompacted(core, () => core.lowerCheckpoints?.("current"));
+  }
   core.isBeingCut = true;
   core.publish({ localStartOffset: Math.min(core.localStartOffset, endOffset), endOffset });
   if (core.tier !== undefined) {
@@ -70,6 +75,13 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
     core.producers = await producersAt(core, endOffset);
     await core.lowerCheckpoints?.(endOffset);
   });
+}
+
+/** Whether compaction has removed the batch that held the previous offset. */
+async function followsGap({ list, segments }: LogCore, offset: number): Promise<boolean> {
+  if (offset <= list.startOffset) return false;
+  const start = await segments[list.indexOf(offset - 1)]?.startOf(offset - 1);
+  return start === undefined || start >= offset;
 }
 
 function producersAt(core: LogCore, offset: number): Promise<ProducerStates> {

@@ -15,7 +15,7 @@ import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { rollMarksAmong } from "./roll_marks.ts";
 import { scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
-import { removeSegmentFiles, segmentOffsetsAmong } from "../segments/segment_files.ts";
+import { doomSegments, removeSegmentFiles, segmentOffsetsAmong } from "../segments/segment_files.ts";
 import { snapshotOffsetsAmong, writeSnapshot } from "../producers/snapshot_files.ts";
 import { type AbortedTransaction, encodeAborted } from "../segments/transaction_index.ts";
 
@@ -85,6 +85,9 @@ class Recovery {
     // What lies below the log's start may be back, in parts: nobody wants it.
     const from = Math.max(recoveryPoint, logStartOffset);
     const first = segments.findLast((base) => base <= from) ?? segments[0] ?? 0;
+    const skipped = segments.filter((baseOffset) => baseOffset < first);
+    // The skipped segments may have lost writes, and a truncation to the log start would read them.
+    if (first > recoveryPoint) await this.#deleteSegments(skipped);
     // What the file says from there on may be older than a truncation: the batches tell better.
     this.#epochs.truncateFromEnd(first);
     this.#producers = await loadProducers(this.#files, {
@@ -187,6 +190,12 @@ class Recovery {
       if (aborted !== undefined) this.#aborted.push(aborted);
     }
     this.#endOffset = batch.nextOffset;
+  }
+
+  async #deleteSegments(baseOffsets: readonly number[]): Promise<void> {
+    if (baseOffsets.length === 0) return;
+    const paths = await doomSegments(this.#files, this.#request.directory, { baseOffsets });
+    for (const path of paths) await this.#files.remove(path);
   }
 
   /** For good: after a loss of power they must not be back behind what is written from here on. */

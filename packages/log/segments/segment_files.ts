@@ -117,14 +117,21 @@ export async function doomSegments(
   const entries = await files.list(directory) ?? [];
   const own = entries.map(({ name }) => name).filter((name) => OWN_FILE.test(name));
   const paths: string[] = [];
-  for (const baseOffset of baseOffsets) {
-    for (const name of own.filter((one) => offsetOf(one) === baseOffset)) {
-      if (name.endsWith(".snapshot") && baseOffset === keepSnapshotOf) continue;
+  const doom = async (names: readonly string[]): Promise<void> => {
+    for (const name of names) {
       const path = `${directory}/${name}${DELETED}`;
       await files.rename(`${directory}/${name}`, path);
       paths.push(path);
     }
     await files.syncDirectory(directory);
+  };
+  for (const baseOffset of baseOffsets) {
+    const kept = baseOffset === keepSnapshotOf ? segmentFileName(baseOffset, "snapshot") : "";
+    const names = own.filter((name) => offsetOf(name) === baseOffset && name !== kept);
+    // The transaction index is last: a segment that returned without it would show aborted records.
+    const last = segmentFileName(baseOffset, "txnindex");
+    await doom(names.filter((name) => name !== last));
+    if (names.includes(last)) await doom([last]);
   }
   return paths;
 }

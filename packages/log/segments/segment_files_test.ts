@@ -7,6 +7,7 @@ import { markerBatch, textBatch } from "../testing/batches.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { segmentFileName } from "./parts.ts";
 import {
+  doomSegments,
   openSegment,
   removeLeftovers,
   removeSegmentFiles,
@@ -76,6 +77,30 @@ test("removeSegmentFiles takes one segment's files and no others", async () => {
   await log.settle(removeSegmentFiles(log.files, log.directory, 5));
   assert.equal(await namesIn(log), [at(5, ".snapshot"), at(50, ".log")]);
   await log.settle(removeSegmentFiles(log.files, log.directory, 5));
+});
+
+test("a deleted segment does not return without its transaction index", async () => {
+  const names = [at(5, ".log"), at(5, ".txnindex")];
+  for (let seed = 1; seed <= 20; seed++) {
+    const log = new SimulatedLog(seed);
+    const { directory, disk, files } = log;
+    await log.format();
+    await log.settle(files.makeDirectory(directory));
+    for (const name of names) await log.put(name, Uint8Array.of(1));
+    for (const path of ["/data", directory]) await log.settle(files.syncDirectory(path));
+    const rename = disk.tree.rename.bind(disk.tree);
+    const crashed = Promise.withResolvers<void>();
+    disk.tree.rename = (from, to) => {
+      rename(from, to);
+      if (!from.endsWith(".txnindex")) return;
+      log.crash({ losesPower: true });
+      crashed.resolve();
+    };
+    void doomSegments(files, directory, { baseOffsets: [5] });
+    await log.settle(crashed.promise);
+    const left = await namesIn(log);
+    assert.ok(left.includes(at(5, ".txnindex")) || !left.includes(at(5, ".log")), `seed ${seed}`);
+  }
 });
 
 const batches = (from: number, to: number): Uint8Array =>

@@ -8,7 +8,9 @@ import type { FuzzOptions } from "./operations.ts";
 /** Loads the code under test only now, after a bug may have been planted in it. */
 async function fuzzLog(options: FuzzOptions): Promise<void> {
   await (await import("./administered.ts")).fuzzAdministration(options);
-  await (await import("./operations.ts")).fuzzLog(options);
+  const operations = await import("./operations.ts");
+  await operations.fuzzLog(options);
+  await operations.fuzzLog({ ...options, interrupts: true });
 }
 
 async function main(): Promise<number> {

@@ -1,21 +1,24 @@
-// Operations on a log in any order, and crashes between them, against the model: whatever happened,
-// reads, lookups and what is known of producers are what they must be. Repeats exactly for a seed.
+// Runs random operations on a log, with crashes between and inside them, and compares its reads,
+// lookups and producer state with the model. A seed repeats exactly.
 // It takes only steps that a broker takes, and writes checkpoint files with the broker's code.
 
 import { type Lease, type Random, seededRandom } from "@odradek/base";
 import { appendAll } from "@odradek/broker/replica/writing/copied_batches";
-import { type LogConfig, type PartitionLog, TaskCancelled } from "@odradek/log";
+import { type LogConfig, openLog, type PartitionLog, TaskCancelled } from "@odradek/log";
 import { markerBatch } from "@odradek/log/testing/batches";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { FuzzedCheckpoints } from "./checkpoints.ts";
 import { checkCompacted, checkHoles, checkLog, checkScrub } from "./checks.ts";
+import { runUntilCrashPoint, writeBack } from "./crash_point.ts";
 import { LogModel } from "./model.ts";
 
 export interface FuzzOptions {
   readonly seed: number;
   readonly steps: number;
+  /** Also crashes between the file operations of truncations, rolls, repairs and recoveries. */
+  readonly interrupts?: boolean;
   /** Hears of every operation. */
   readonly print?: (line: string) => void;
 }
@@ -32,6 +35,8 @@ interface Held {
   readonly lease: Lease;
   readonly bytes: Uint8Array;
 }
+
+type Choice = readonly [weight: number, name: string, operate: () => Promise<void>];
 
 const KEYS = 8;
 const PRODUCERS = 3;
@@ -78,7 +83,7 @@ class Run {
   }
 
   #choose(): readonly [string, () => Promise<void>] {
-    const choices: (readonly [number, string, () => Promise<void>])[] = [
+    const choices: Choice[] = [
       [40, "append", () => this.#append()],
       [4, "append to a full disk", () => this.#appendToFullDisk()],
       [4, "roll", () => this.#world.settle(this.#log.roll())],
@@ -99,12 +104,63 @@ class Run {
       [this.#isCompacted ? 8 : 0, "interrupt a compaction", () => this.#interruptCompaction()],
       [this.#isReverted ? 20 : 0, "change the policy", () => this.#setPolicy("compact")],
       [this.#isCompacted ? 4 : 0, "copy from a compacted leader", () => this.#copyWithGap()],
+      ...(this.#options.interrupts === true ? this.#interruptions() : []),
     ];
     let at = this.#random.below(choices.reduce((sum, [weight]) => sum + weight, 0));
     for (const [weight, name, operate] of choices) {
       if ((at -= weight) < 0) return [name, operate];
     }
     throw new Error("Weights add up");
+  }
+
+  #interruptions(): Choice[] {
+    const [log, random] = [this.#log, this.#random];
+    const rebuild = async (): Promise<unknown> => {
+      const segment = log.closedSegment(log.segments[random.below(log.segments.length)]?.baseOffset ?? 0);
+      return await segment?.rebuildIndexes(["timeindex"], this.#world.taskContext);
+    };
+    return [
+      [2, "interrupt a roll", () => this.#interrupt(12, () => log.roll())],
+      [1, "interrupt a flush", () => this.#interrupt(12, () => log.flush())],
+      [1, "interrupt a shutdown", () => this.#interrupt(20, () => log.close())],
+      [3, "interrupt an index repair", () => this.#interrupt(50, rebuild)],
+      [4, "interrupt a truncation", () => this.#interruptTruncation()],
+      [1, "interrupt a full truncation", () => this.#interruptFullTruncation()],
+      [2, "interrupt retention", () => this.#retain().then(() => this.#interrupt(25, async () => {}))],
+      [4, "interrupt a recovery", () => this.#interruptRecovery()],
+    ];
+  }
+
+  /** Crashes after fewer than `countMax` file operations. */
+  async #interrupt(countMax: number, action: () => Promise<unknown>, cutOffset = Infinity): Promise<void> {
+    this.#letGo();
+    await runUntilCrashPoint(this.#world, this.#random.below(countMax), action);
+    await this.#crash(this.#random.below(2) === 0, undefined, cutOffset);
+    // A second crash could undo a truncation that was killed before its sync. A follower repeats it
+    // then, but the model has forgotten the batches.
+    if (cutOffset < Infinity) await writeBack(this.#world);
+  }
+
+  #interruptTruncation(): Promise<void> {
+    const { logStartOffset: startOffset, endOffset } = this.#log;
+    const offset = startOffset + this.#random.below(endOffset - startOffset + 1);
+    return this.#interrupt(40, () => this.#log.truncateTo(offset), offset);
+  }
+
+  #interruptFullTruncation(): Promise<void> {
+    const offset = this.#log.endOffset + this.#random.below(50);
+    return this.#interrupt(50, () => this.#log.truncateFully(offset), 0);
+  }
+
+  async #interruptRecovery(): Promise<void> {
+    const [world, random] = [this.#world, this.#random];
+    const losesPower = random.below(2) === 0;
+    world.crash({ losesPower });
+    const { atStart } = await FuzzedCheckpoints.read(world);
+    const request = { directory: world.directory, wasClean: false, config: this.#config(), ...atStart };
+    const context = { ...world.taskContext, files: world.files, clock: world.clock };
+    await runUntilCrashPoint(world, random.below(60), () => openLog(request, context));
+    await this.#crash(random.below(2) === 0, undefined, losesPower ? this.#log.recoveryPoint : Infinity);
   }
 
   #config(): LogConfig {
@@ -277,14 +333,15 @@ class Run {
     }
   }
 
-  async #crash(losesPower: boolean, restarted?: () => Promise<void>): Promise<void> {
+  /** The log may have lost the batches from `cutOffset` on for another reason than this crash. */
+  async #crash(losesPower: boolean, restarted?: () => Promise<void>, cutOffset = Infinity): Promise<void> {
     this.#held = [];
     const { recoveryPoint } = this.#log;
     this.#world.crash({ losesPower });
     await this.#start(false);
     await restarted?.();
     const { logStartOffset: startOffset, endOffset } = this.#log;
-    const least = this.#model.endBelow(losesPower ? recoveryPoint : this.#model.endOffset);
+    const least = this.#model.endBelow(Math.min(cutOffset, losesPower ? recoveryPoint : this.#model.endOffset));
     if (endOffset < least) throw new Error(`It ends at ${endOffset}, ${least} was on disk`);
     // What is left may lie below the start: then nothing is.
     const isEmpty = this.#log.sizeBytes === 0 && startOffset === endOffset;

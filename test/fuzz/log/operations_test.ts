@@ -11,6 +11,11 @@ for (let seed = 1; seed <= 24; seed++) {
   test(`fuzzLog finds nothing wrong (${seed})`, () => fuzzLog({ seed, steps: 60 }));
 }
 
+for (let seed = 1; seed <= 12; seed++) {
+  test(`crashes inside operations lose nothing (${seed})`, () =>
+    fuzzLog({ seed, steps: 60, interrupts: true }));
+}
+
 for (let seed = 1; seed <= 3; seed++) {
   test(`fuzzAdministration finds nothing wrong (${seed})`, () =>
     fuzzAdministration({ seed, steps: 40 }));
@@ -30,5 +35,20 @@ test("a power loss leaves no hole in a log that has become compacted since a rol
 
 test("a producer snapshot that recovery has removed does not return after a power loss", () =>
   fuzzLog({ seed: 323775007, steps: 150 }));
+
+test("a power loss at the start of a truncation leaves no hole in a compacted log", () =>
+  fuzzLog({ seed: 735, steps: 40, interrupts: true }));
+
+test("a segment whose deletion was interrupted does not return with a hole", () =>
+  fuzzLog({ seed: 1194, steps: 25, interrupts: true }));
+
+test("a segment that begins where a truncation has ended in a gap survives a kill", () =>
+  fuzzLog({ seed: 2421, steps: 25, interrupts: true }));
+
+test("a truncation to the log start does not read a torn segment below it", () =>
+  fuzzLog({ seed: 5685, steps: 105, interrupts: true }));
+
+test("a flush waits for a deletion that began during it", () =>
+  fuzzLog({ seed: 8523, steps: 95, interrupts: true }));
 
 test.run();
