@@ -30,7 +30,7 @@ export interface CheckpointEntry {
   readonly key: string;
   /** For `forget`: lower the replica's offsets to this one instead of removing them. */
   readonly above?: number;
-  /** For `forget`: replace the offsets with those that the reactors report now. */
+  /** For `forget`: replace the directory's offsets with those that the reactors report now. */
   readonly isRefresh?: true;
   /** For `Broker.forget`: keep the offsets, and only claim the directory from `StraySweep`. */
   readonly isClaimOnly?: true;
@@ -75,6 +75,8 @@ export class CheckpointFiles {
   #round: Promise<void> = Promise.resolve();
   /** By directory: the round that will lower offsets and has not started yet. */
   readonly #lowerings = new Map<Uuid, Lowering>();
+  /** By directory: the round that will refresh it and has not started yet. */
+  readonly #refreshes = new Map<Uuid, Promise<void>>();
 
   constructor(options: CheckpointFilesOptions) {
     this.#options = options;
@@ -109,11 +111,22 @@ export class CheckpointFiles {
    * nothing if that is so already. Rejects as `write`.
    */
   async forget(entry: CheckpointEntry): Promise<void> {
-    if (entry.isRefresh) return await this.write();
+    if (entry.isRefresh) return await this.#refresh(entry.directory);
     await this.#gathering;
     if (!this.#hasOffsets(entry)) return;
     if (entry.above === undefined) await this.#next(() => this.#writeUnlessForgotten(entry));
     else await this.#lower(entry, entry.above);
+  }
+
+  /** Writes only this directory: the caller would take the fault of another one for its own. */
+  #refresh(id: Uuid): Promise<void> {
+    const round = this.#refreshes.get(id) ?? this.#next(() => {
+      this.#refreshes.delete(id);
+      this.#marks = undefined;
+      return this.#writeAll(undefined, id);
+    });
+    this.#refreshes.set(id, round);
+    return round;
   }
 
   /** A leader change truncates many logs at once, so they share a round. */
@@ -163,8 +176,8 @@ export class CheckpointFiles {
     });
   }
 
-  async #writeAll(without: CheckpointEntry | undefined): Promise<void> {
-    const gathered = this.#gather(without);
+  async #writeAll(without: CheckpointEntry | undefined, only?: Uuid): Promise<void> {
+    const gathered = this.#gather(without, only);
     this.#gathering = gathered.then(() => undefined, () => undefined);
     for (const { directory, checkpoints } of await gathered) {
       await this.#writeDirectory(directory, checkpoints);
@@ -182,12 +195,12 @@ export class CheckpointFiles {
   }
 
   /** What is to be written now. From here on the files may speak of it. */
-  async #gather(without: CheckpointEntry | undefined) {
+  async #gather(without: CheckpointEntry | undefined, only: Uuid | undefined) {
     const { directories, gather } = this.#options;
     const parts = await gather();
     return directories.flatMap((directory, i) => {
-      if (isOffline(directory)) return [];
       const { id } = directory;
+      if (isOffline(directory) || (only !== undefined && id !== only)) return [];
       const reported = parts.map((part) => part[i] as CheckpointLines);
       const checkpoints = merged([...reported, this.#unopenedLines(id, reported)], without?.key);
       this.#written.set(id, [checkpoints, ...this.#written.get(id) ?? []]);

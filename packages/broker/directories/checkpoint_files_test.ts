@@ -205,4 +205,21 @@ test("CheckpointFiles.writeChanges notices a reactor that has started since", as
   assert.is(rounds, 2);
 });
 
+test("refreshes share a round, and do not fail because of another log directory", async () => {
+  const { context: { files }, settle } = simulatedWorld();
+  await settle(files.makeDirectory("/data"));
+  const own = logDirectory("/data");
+  let rounds = 0;
+  const written = new CheckpointFiles({
+    directories: [logDirectory("/missing", { id: testUuid(901) }), own],
+    files,
+    gather: async () => [[lines({}), lines({ [KEY]: ++rounds })]],
+    marks: async () => [0],
+  });
+  const refresh = () => written.forget({ directory: own.id, key: KEY, isRefresh: true });
+  await settle(Promise.all([refresh(), refresh(), refresh()]));
+  await settle(refresh());
+  assert.is((await settle(readCheckpoints(files, "/data"))).recoveryPoints.get(KEY), 2);
+});
+
 test.run();
