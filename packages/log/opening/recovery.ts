@@ -15,7 +15,11 @@ import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { rollMarksAmong } from "./roll_marks.ts";
 import { scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
-import { doomSegments, removeSegmentFiles, segmentOffsetsAmong } from "../segments/segment_files.ts";
+import {
+  doomSegments,
+  removeSegmentFiles,
+  segmentOffsetsAmong,
+} from "../segments/segment_files.ts";
 import { snapshotOffsetsAmong, writeSnapshot } from "../producers/snapshot_files.ts";
 import { type AbortedTransaction, encodeAborted } from "../segments/transaction_index.ts";
 

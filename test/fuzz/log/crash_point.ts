@@ -6,8 +6,8 @@ import type { SimulatedLog } from "@odradek/log/testing/simulated_log";
 const BACKGROUND_MS = 5;
 
 /**
- * Lets `count` asynchronous file operations begin, and blocks all later ones permanently. The caller
- * must then crash the process.
+ * Lets `count` asynchronous file operations begin, and blocks all later ones permanently. The
+ * caller must then crash the process.
  */
 export async function runUntilCrashPoint(
   { clock, disk }: SimulatedLog,

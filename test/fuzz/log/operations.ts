@@ -116,9 +116,12 @@ class Run {
   #interruptions(): Choice[] {
     const [log, random] = [this.#log, this.#random];
     const rebuild = async (): Promise<unknown> => {
-      const segment = log.closedSegment(log.segments[random.below(log.segments.length)]?.baseOffset ?? 0);
+      const chosen = log.segments[random.below(log.segments.length)];
+      const segment = log.closedSegment(chosen?.baseOffset ?? 0);
       return await segment?.rebuildIndexes(["timeindex"], this.#world.taskContext);
     };
+    const retain = (): Promise<void> =>
+      this.#retain().then(() => this.#interrupt(25, () => Promise.resolve()));
     return [
       [2, "interrupt a roll", () => this.#interrupt(12, () => log.roll())],
       [1, "interrupt a flush", () => this.#interrupt(12, () => log.flush())],
@@ -126,13 +129,17 @@ class Run {
       [3, "interrupt an index repair", () => this.#interrupt(50, rebuild)],
       [4, "interrupt a truncation", () => this.#interruptTruncation()],
       [1, "interrupt a full truncation", () => this.#interruptFullTruncation()],
-      [2, "interrupt retention", () => this.#retain().then(() => this.#interrupt(25, async () => {}))],
+      [2, "interrupt retention", retain],
       [4, "interrupt a recovery", () => this.#interruptRecovery()],
     ];
   }
 
   /** Crashes after fewer than `countMax` file operations. */
-  async #interrupt(countMax: number, action: () => Promise<unknown>, cutOffset = Infinity): Promise<void> {
+  async #interrupt(
+    countMax: number,
+    action: () => Promise<unknown>,
+    cutOffset = Infinity,
+  ): Promise<void> {
     this.#letGo();
     await runUntilCrashPoint(this.#world, this.#random.below(countMax), action);
     await this.#crash(this.#random.below(2) === 0, undefined, cutOffset);
@@ -157,10 +164,12 @@ class Run {
     const losesPower = random.below(2) === 0;
     world.crash({ losesPower });
     const { atStart } = await FuzzedCheckpoints.read(world);
-    const request = { directory: world.directory, wasClean: false, config: this.#config(), ...atStart };
-    const context = { ...world.taskContext, files: world.files, clock: world.clock };
+    const { clock, directory, files } = world;
+    const request = { directory, wasClean: false, config: this.#config(), ...atStart };
+    const context = { ...world.taskContext, files, clock };
     await runUntilCrashPoint(world, random.below(60), () => openLog(request, context));
-    await this.#crash(random.below(2) === 0, undefined, losesPower ? this.#log.recoveryPoint : Infinity);
+    const cutOffset = losesPower ? this.#log.recoveryPoint : Infinity;
+    await this.#crash(random.below(2) === 0, undefined, cutOffset);
   }
 
   #config(): LogConfig {
@@ -334,14 +343,19 @@ class Run {
   }
 
   /** The log may have lost the batches from `cutOffset` on for another reason than this crash. */
-  async #crash(losesPower: boolean, restarted?: () => Promise<void>, cutOffset = Infinity): Promise<void> {
+  async #crash(
+    losesPower: boolean,
+    restarted?: () => Promise<void>,
+    cutOffset = Infinity,
+  ): Promise<void> {
     this.#held = [];
     const { recoveryPoint } = this.#log;
     this.#world.crash({ losesPower });
     await this.#start(false);
     await restarted?.();
     const { logStartOffset: startOffset, endOffset } = this.#log;
-    const least = this.#model.endBelow(Math.min(cutOffset, losesPower ? recoveryPoint : this.#model.endOffset));
+    const keptTo = Math.min(cutOffset, losesPower ? recoveryPoint : this.#model.endOffset);
+    const least = this.#model.endBelow(keptTo);
     if (endOffset < least) throw new Error(`It ends at ${endOffset}, ${least} was on disk`);
     // What is left may lie below the start: then nothing is.
     const isEmpty = this.#log.sizeBytes === 0 && startOffset === endOffset;
