@@ -47,11 +47,11 @@ import {
 } from "./compatible_configs.ts";
 import { checkCordon } from "./cordoned.ts";
 import { keepsEligible } from "./election_rules.ts";
+import { compactionMarks } from "./extensions/compaction_marks.ts";
 import { checkAlterable, decideRepair } from "./extensions/repairs.ts";
 import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
-import { compactionMarks } from "./mirroring/compaction_marks.ts";
 import { checkTieringDefaults } from "./tiering/settings.ts";
 import { decideTiering, withSweeps } from "./tiering/transitions.ts";
 

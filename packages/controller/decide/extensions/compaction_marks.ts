@@ -3,9 +3,8 @@
 
 import { type ClusterImage, CONFIG_RESOURCE } from "@odradek/metadata";
 import type { DetachedTopic } from "@odradek/metadata/extensions/formats";
-import { readState, stateRecord } from "@odradek/metadata/extensions/stored";
+import { readState, readStates, stateRecord } from "@odradek/metadata/extensions/stored";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
-import { linksOf } from "@odradek/metadata/mirroring/state";
 import { storedTopicConfigs } from "@odradek/metadata/tiering/topic_tiering";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 
@@ -25,8 +24,8 @@ export function compactionMarks(
   const topic = relevant[0]?.resourceName;
   if (topic === undefined) return [];
   const kind = EXTENSION_STATE.detachedTopic;
-  return linksOf(image).flatMap((link) => {
-    const name = `${link.name}.${topic}`;
+  return readStates(image, EXTENSION_STATE.link).flatMap(([link]) => {
+    const name = `${link}.${topic}`;
     const state = readState(image, kind, name);
     if (state?.ok !== true) return [];
     const value = relevant.reduce((one, change) => marked(image, one, change), state.value);
