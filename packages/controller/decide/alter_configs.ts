@@ -1,7 +1,7 @@
 // Configurations are altered, key by key or as whole sets. Each resource is judged for itself: one
 // bad key leaves all of it as it was, and the others go on.
 
-import type { NodeId } from "@odradek/base";
+import type { NodeId, Uuid } from "@odradek/base";
 import type { Steps } from "@odradek/base/steps";
 import {
   type ClusterImage,
@@ -31,6 +31,7 @@ import {
   validateTopicConfigs,
 } from "@odradek/metadata/configs/mod";
 import { GuardViolation } from "@odradek/metadata/guards/check";
+import { formerCompactionRecords } from "@odradek/metadata/extensions/former_compaction";
 import { isHiddenKey, isKeptIfOmitted } from "@odradek/metadata/extensions/keys";
 import { errors } from "@odradek/protocol/errors";
 import type {
@@ -48,6 +49,7 @@ import {
 import { checkCordon } from "./cordoned.ts";
 import { keepsEligible } from "./election_rules.ts";
 import { compactionMarks } from "./extensions/compaction_marks.ts";
+import { topicsLosingCompaction } from "./extensions/disabled_compaction.ts";
 import { checkAlterable, decideRepair } from "./extensions/repairs.ts";
 import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
@@ -92,6 +94,7 @@ export function* decideAlterConfigs(
   const violations: GuardViolation[] = [];
   const isRepeated = repeatedAmong(command.resources);
   const reply: AlterConfigsReply[] = [];
+  const uncompacted = new Set<Uuid>();
   for (const resource of command.resources) {
     try {
       const refusal = command.refusalOf(resource);
@@ -99,11 +102,14 @@ export function* decideAlterConfigs(
       if (isRepeated(resource)) {
         throw new Refusal("INVALID_REQUEST", "Each resource must appear at most once.");
       }
-      const altered = yield* alterOne(next, resource, { command, circumstances });
+      const { altered, topicIds } = yield* alterOne(next, resource, { command, circumstances });
       const made = keepsEligible(next) ? [...altered, ...inSyncMinChanged(altered)] : altered;
       const repairs = altered.flatMap((record) => decideRepair(next, record));
       const marks = compactionMarks(next, altered);
-      if (!command.validateOnly) records.push(...made, ...repairs, ...marks);
+      if (!command.validateOnly) {
+        records.push(...made, ...repairs, ...marks);
+        for (const id of topicIds) uncompacted.add(id);
+      }
       reply.push(outcome(resource, errors.NONE.code, null));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -112,7 +118,7 @@ export function* decideAlterConfigs(
     }
     yield;
   }
-  const batch = withSweeps(next, records);
+  const batch = withSweeps(next, [...formerCompactionRecords(next, uncompacted), ...records]);
   checkBatchSize(batch);
   return { records: batch, reply, violations };
 }
@@ -130,11 +136,17 @@ interface Altering {
   readonly circumstances: Circumstances;
 }
 
+interface Alteration {
+  readonly altered: ConfigRecordDraft[];
+  /** The topics that are no longer compacted. */
+  readonly topicIds: readonly Uuid[];
+}
+
 function* alterOne(
   image: ClusterImage,
   resource: AlteredResource,
   { command, circumstances }: Altering,
-): Steps<ConfigRecordDraft[]> {
+): Steps<Alteration> {
   const { config } = circumstances;
   const { resourceType, resourceName } = resource;
   const rules = rulesOf(resourceType, config);
@@ -169,7 +181,8 @@ function* alterOne(
     checkTopicConfigs(change, config);
   }
   if (resourceType === CONFIG_RESOURCE.group) checkExtensions(image, records);
-  return records;
+  const topicIds = yield* topicsLosingCompaction(image, { ...change, resourceType }, config);
+  return { altered: records, topicIds };
 }
 
 function replaced(resource: AlteredResource, present: Configs): Configs {

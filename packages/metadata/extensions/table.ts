@@ -192,6 +192,15 @@ export const EXTENSION_STATE = {
       repair: "delete it, and restart this cluster's producers before a promotion",
     },
   },
+  /** Marks a topic whose compaction was disabled. The key ends with its id, or with `all`. */
+  formerCompaction: {
+    resource: "cluster",
+    key: "odradek.extension.compacted.",
+    access: "hidden",
+    codec: TEXT_CODEC,
+    version: 1,
+    rollback: { effect: "none", reason: "Only a failback reads it" },
+  },
   /** The reassignments and throttles that continuous balancing has started. */
   balancerMoves: {
     resource: "cluster",

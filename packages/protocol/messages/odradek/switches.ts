@@ -115,7 +115,7 @@ export const CompareMirror = api({
     uploadedEndOffset: float64.default(0),
     /** Whether the topic is fenced, no marker can follow, and the ISR has exactly this log. */
     isSettled: boolean.default(false),
-    /** Whether the log is compacted, or has records from a time when it was. */
+    /** Whether the topic is compacted, or a replica may have records from a time when it was. */
     isCompacted: boolean.default(false),
     /** The source's fields are -1 if it lacks the partition. */
     sourceEpoch: int32.default(-1),

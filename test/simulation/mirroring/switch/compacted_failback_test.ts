@@ -85,6 +85,33 @@ scenario(
   },
 );
 
+const POLICY_SETTERS = {
+  "a topic config": (site: Site, policy: string) => site.configure({ "cleanup.policy": policy }),
+  "the brokers' default": (site: Site, policy: string) =>
+    configureBrokers(site, { "log.cleanup.policy": policy }),
+};
+
+for (const [means, setPolicy] of Object.entries(POLICY_SETTERS)) {
+  const { "cleanup.policy": _, ...inheriting } = configs;
+  scenario(
+    `keys return if only the old primary compacts for a while, through ${means}`,
+    { a: THREE, configs: inheriting },
+    async (a, b) => {
+      await link(a, b);
+      await split(b, async () => {});
+      await setPolicy(a, "compact");
+      await divergeAndCopy(a);
+      await setPolicy(a, "delete");
+      await a.restart(a.leader().nodeId);
+      await a.inSync();
+      assert.is(a.leader().log.compactedTo, undefined);
+      await b.produce("d");
+      await b.reverse(a, SAVE);
+      await a.eventually(async () => assert.is(await a.readCommitted(), "abcd"));
+    },
+  );
+}
+
 for (const policy of ["compact", "delete"]) {
   const initial = { ...configs, "cleanup.policy": policy, "delete.retention.ms": "10000" };
   const when = `the new primary compacts for a while; the policy was ${policy} at the failover`;

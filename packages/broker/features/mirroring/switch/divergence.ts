@@ -10,6 +10,7 @@ import {
 } from "@odradek/log/history/fingerprint";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
 import { COPY_EPOCH_GAP } from "@odradek/metadata/copies";
+import { wasFormerlyCompacted } from "@odradek/metadata/extensions/former_compaction";
 import { ROLE_KEYS } from "@odradek/metadata/extensions/topic_role";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { Metadata } from "@odradek/protocol/messages/metadata";
@@ -53,7 +54,8 @@ export async function compareLog(
 ): Promise<LogComparison> {
   const replica = new PartitionAccess(context.data.partitions).find(call);
   replica.check("read");
-  const [local, own] = [new LocalLog(context, replica), describeLog(replica)];
+  const local = new LocalLog(context, replica);
+  const own = describeLog(replica, wasFormerlyCompacted(context.metadata.newest, call.topicId));
   if (call.link === "") return own;
   // Until then, the log start offset can be too high, and the uploaded offset too low.
   if (replica.tiering !== undefined && uploadedEndOf(replica) === undefined) {
@@ -76,7 +78,7 @@ export async function compareLog(
 }
 
 /** The comparison with a source that lacks the partition. */
-function describeLog(replica: Replica): LogComparison {
+function describeLog(replica: Replica, wasCompacted: boolean): LogComparison {
   const { log, leaderEpoch, origin, highWatermark, inSyncCount, inSyncMin } = replica;
   const isDecided = origin === "fenced" && log.producers.oldestOpenOffset === undefined;
   const isFinal = (isDecided || origin === "truncated") && highWatermark === log.endOffset;
@@ -87,7 +89,8 @@ function describeLog(replica: Replica): LogComparison {
     uploadedEndOffset: uploadedEndOf(replica) ?? 0,
     // With enough in-sync replicas, no other one is eligible to lead.
     isSettled: isFinal && inSyncCount >= inSyncMin && hasIsrFetched(replica),
-    isCompacted: replica.config.cleanup.compact || (log.compactedTo ?? 0) > log.logStartOffset,
+    isCompacted:
+      wasCompacted || replica.config.cleanup.compact || (log.compactedTo ?? 0) > log.logStartOffset,
     sourceEpoch: -1,
     sourceStartOffset: -1,
     sourceEndOffset: -1,

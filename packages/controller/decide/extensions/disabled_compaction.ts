@@ -1,0 +1,43 @@
+// Finds the topics that a change of configs stops compacting.
+
+import type { Uuid } from "@odradek/base";
+import { forEachInSteps, type Steps } from "@odradek/base/steps";
+import {
+  type ClusterImage,
+  CONFIG_RESOURCE,
+  configKey,
+  storedTopicConfigs,
+} from "@odradek/metadata";
+import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import type { Configs } from "../compatible_configs.ts";
+import { type ConfigsChange, resolveDefaults } from "../guards/topic_configs.ts";
+
+const POLICY = "cleanup.policy";
+const NO_CONFIGS: Configs = new Map();
+
+export function* topicsLosingCompaction(
+  image: ClusterImage,
+  change: ConfigsChange & { readonly resourceType: number },
+  config: ResolvedConfig,
+): Steps<Uuid[]> {
+  if (change.resourceType === CONFIG_RESOURCE.topic) {
+    const id = image.topicIds.get(change.name);
+    if (id === undefined || change.before.get(POLICY) === change.after.get(POLICY)) return [];
+    // The controller's own configuration lacks a default that is not committed yet.
+    const cluster = image.configs.get(configKey(CONFIG_RESOURCE.broker, "")) ?? NO_CONFIGS;
+    const defaults = config.withDynamic({ ...config.dynamic, cluster });
+    return isCompacted(change.before, defaults) && !isCompacted(change.after, defaults) ? [id] : [];
+  }
+  if (change.resourceType !== CONFIG_RESOURCE.broker) return [];
+  const { before, after } = resolveDefaults(change, config);
+  if (!isCompacted(NO_CONFIGS, before) || isCompacted(NO_CONFIGS, after)) return [];
+  const inheriting: Uuid[] = [];
+  yield* forEachInSteps(image.topicIds, ([topic, id]) => {
+    if (storedTopicConfigs(image, topic)?.has(POLICY) !== true) inheriting.push(id);
+  });
+  return inheriting;
+}
+
+function isCompacted(configs: Configs, broker: ResolvedConfig): boolean {
+  return topicSetting(POLICY, configs, broker).includes("compact");
+}

@@ -1,0 +1,79 @@
+// The controller marks the topics whose compaction is disabled, and bounds the marks.
+
+import { CONFIG_RESOURCE } from "@odradek/metadata";
+import {
+  FORMERLY_COMPACTED_TOPICS_MAX,
+  wasFormerlyCompacted,
+} from "@odradek/metadata/extensions/former_compaction";
+import { allState } from "@odradek/metadata/extensions/stored";
+import { brokerRecord, imageOf, topicRecords } from "@odradek/metadata/testing/image_of";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { circumstances } from "../../testing/circumstances.ts";
+import { decideAlterConfigs } from "../../testing/decisions.ts";
+
+const test = suite("disabled compaction");
+
+function clusterOf(names) {
+  const topics = names.flatMap((name, i) => topicRecords(name, i + 1, [{ replicas: [1] }]));
+  return imageOf([brokerRecord({ id: 1 }), ...topics]);
+}
+
+function policyOf(resourceName, value) {
+  const configs = value === undefined ? [] : [{ name: "cleanup.policy", value }];
+  return { resourceType: CONFIG_RESOURCE.topic, resourceName, configs };
+}
+
+function defaultOf(value) {
+  const configs = [{ name: "log.cleanup.policy", value }];
+  return { resourceType: CONFIG_RESOURCE.broker, resourceName: "", configs };
+}
+
+function alter(image, resources, validateOnly = false) {
+  const command = { resources, isReplacement: true, validateOnly, refusalOf: () => undefined };
+  const { records, reply } = decideAlterConfigs(image, command, circumstances());
+  assert.not(reply.some(({ errorCode }) => errorCode !== 0));
+  return imageOf(records, image);
+}
+
+function markedTopics(image) {
+  const marked = [...image.topicIds].filter(([, id]) => wasFormerlyCompacted(image, id));
+  return marked.map(([name]) => name).sort();
+}
+
+test("only the end of compaction marks a topic", () => {
+  const names = ["both", "never", "replaced", "unset"];
+  const compacted = ["both", "replaced", "unset"].map((name) => policyOf(name, "compact"));
+  const image = alter(clusterOf(names), compacted);
+  const changes = [
+    policyOf("both", "compact,delete"),
+    policyOf("never", "delete"),
+    policyOf("replaced", "delete"),
+    policyOf("unset", undefined),
+  ];
+  assert.equal(markedTopics(alter(image, changes, true)), []);
+  assert.equal(markedTopics(alter(image, changes)), ["replaced", "unset"]);
+});
+
+test("a changed default marks the topics that inherit it", () => {
+  const before = [policyOf("own", "delete"), defaultOf("compact")];
+  const image = alter(clusterOf(["inheriting", "own"]), before);
+  assert.equal(markedTopics(alter(image, [defaultOf("delete")])), ["inheriting"]);
+  assert.equal(markedTopics(alter(image, [policyOf("inheriting", "delete")])), ["inheriting"]);
+});
+
+test("a new mark removes those of deleted topics", () => {
+  const image = alter(clusterOf(["a", "b"]), [defaultOf("compact")]);
+  const removal = { type: "RemoveTopicRecord", topicId: image.topicIds.get("a") };
+  const withoutA = imageOf([removal], alter(image, [policyOf("a", "delete")]));
+  const last = alter(withoutA, [policyOf("b", "delete")]);
+  assert.equal([markedTopics(last), allState(last).length], [["b"], 1]);
+});
+
+test("beyond the limit, one mark stands for all topics", () => {
+  const names = Array.from({ length: FORMERLY_COMPACTED_TOPICS_MAX + 1 }, (_, i) => `t${i}`);
+  const image = alter(alter(clusterOf(names), [defaultOf("compact")]), [defaultOf("delete")]);
+  assert.equal([markedTopics(image).length, allState(image).length], [names.length, 1]);
+});
+
+test.run();
