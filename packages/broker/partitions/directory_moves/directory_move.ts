@@ -152,6 +152,9 @@ export class ReplicaDirectoryMove {
     try {
       // Without its checkpoints, a recovery of the copy would not know the log start offset.
       const { truncations } = copy;
+      // Nor would it accept a gap, and the first one is checkpointed only in the source.
+      const mayHaveGaps = (): boolean => partition.log.compactedTo !== undefined;
+      const checkpointAllowsGaps = mayHaveGaps();
       const key = offsetsKey(partition.topic, partition.partition);
       const checkpointed = forget({ directory: destination.id, key, isRefresh: true });
       await unlessAborted(checkpointed, this.#ending.signal).catch(notOfDestination);
@@ -162,6 +165,7 @@ export class ReplicaDirectoryMove {
       const isReady = (): boolean =>
         this.#host.isReady(partition) &&
         copy.truncations === truncations &&
+        mayHaveGaps() === checkpointAllowsGaps &&
         this.#missingBytes <= 2 * CAUGHT_UP_BYTES;
       await partition.log.tasks.interrupt("the replica is being moved", () =>
         partition.holdWrites(async () => {
