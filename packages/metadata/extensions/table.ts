@@ -195,11 +195,17 @@ export const EXTENSION_STATE = {
   /** Marks a topic whose compaction was disabled. The key ends with its id, or with `all`. */
   formerCompaction: {
     resource: "cluster",
-    key: "odradek.extension.compacted.",
+    key: "odradek.mirroring.compacted.",
     access: "hidden",
     codec: TEXT_CODEC,
     version: 1,
-    rollback: { effect: "none", reason: "Only a failback reads it" },
+    rollback: {
+      effect: "warns",
+      code: "odradek-config",
+      problem: "Kafka lists the marks of formerly compacted topics as sensitive broker defaults",
+      remedy:
+        "After the rollback, delete the cluster-wide broker configs odradek.mirroring.compacted.*",
+    },
   },
   /** The reassignments and throttles that continuous balancing has started. */
   balancerMoves: {

@@ -43,7 +43,7 @@ const STORED: Record<KindName, readonly [key: string, text: string]> = {
     '[{"groupId":"billing","cause":"denied","sinceMs":1}]',
   ],
   issuedProducerIds: ["odradek.mirroring.producer.ids", "[[0,1000]]"],
-  formerCompaction: [`odradek.extension.compacted.${ID}`, "true"],
+  formerCompaction: [`odradek.mirroring.compacted.${ID}`, "true"],
   balancerMoves: ["odradek.balancing.state", "orders:0,leader.replication.throttled.rate=1024"],
   maintenance: ["odradek.maintenance.brokers", "7,8"],
   topicPolicies: ["odradek.topic.policies", "prod.*:deletion=deny"],

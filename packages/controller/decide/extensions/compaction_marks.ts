@@ -42,7 +42,8 @@ function marked(
   if (name === POLICY) {
     return (value ?? "compact").includes("compact") ? { ...topic, wasCompacted: true } : topic;
   }
-  const formerMs = Number(storedTopicConfigs(image, resourceName)?.get(name) ?? 0);
+  const former = value === null ? undefined : storedTopicConfigs(image, resourceName)?.get(name);
+  const formerMs = Number(former ?? 0);
   return {
     ...topic,
     deleteRetentionMsMin: Math.min(formerMs, topic.deleteRetentionMsMin ?? Infinity),

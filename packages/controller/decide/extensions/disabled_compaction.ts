@@ -23,10 +23,12 @@ export function* topicsLosingCompaction(
   if (change.resourceType === CONFIG_RESOURCE.topic) {
     const id = image.topicIds.get(change.name);
     if (id === undefined || change.before.get(POLICY) === change.after.get(POLICY)) return [];
-    // The controller's own configuration lacks a default that is not committed yet.
-    const cluster = image.configs.get(configKey(CONFIG_RESOURCE.broker, "")) ?? NO_CONFIGS;
-    const defaults = config.withDynamic({ ...config.dynamic, cluster });
-    return isCompacted(change.before, defaults) && !isCompacted(change.after, defaults) ? [id] : [];
+    const wasCompacted = change.before.has(POLICY)
+      ? isCompacted(change.before, config)
+      : mayCompactByDefault(image, config);
+    // An unset policy counts as disabled: the same request can change the default.
+    const staysCompacted = change.after.has(POLICY) && isCompacted(change.after, config);
+    return wasCompacted && !staysCompacted ? [id] : [];
   }
   if (change.resourceType !== CONFIG_RESOURCE.broker) return [];
   const { before, after } = resolveDefaults(change, config);
@@ -36,6 +38,18 @@ export function* topicsLosingCompaction(
     if (storedTopicConfigs(image, topic)?.has(POLICY) !== true) inheriting.push(id);
   });
   return inheriting;
+}
+
+/** The controller's own configuration lacks other brokers' defaults, and uncommitted ones. */
+function mayCompactByDefault(image: ClusterImage, config: ResolvedConfig): boolean {
+  const stored = (name: string): Configs =>
+    image.configs.get(configKey(CONFIG_RESOURCE.broker, name)) ?? NO_CONFIGS;
+  return [...image.brokers.keys()].some((id) =>
+    isCompacted(
+      NO_CONFIGS,
+      config.withDynamic({ cluster: stored(""), broker: stored(String(id)) }),
+    ),
+  );
 }
 
 function isCompacted(configs: Configs, broker: ResolvedConfig): boolean {

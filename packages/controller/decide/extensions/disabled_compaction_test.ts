@@ -62,6 +62,16 @@ test("a changed default marks the topics that inherit it", () => {
   assert.equal(markedTopics(alter(image, [policyOf("inheriting", "delete")])), ["inheriting"]);
 });
 
+test("the default of a single broker counts as the former policy", () => {
+  const image = alter(clusterOf(["t"]), [{ ...defaultOf("compact"), resourceName: "1" }]);
+  assert.equal(markedTopics(alter(image, [policyOf("t", "delete")])), ["t"]);
+});
+
+test("one request can unset a topic's policy and change the default", () => {
+  const image = alter(clusterOf(["t"]), [defaultOf("compact"), policyOf("t", "compact")]);
+  assert.equal(markedTopics(alter(image, [defaultOf("delete"), policyOf("t", undefined)])), ["t"]);
+});
+
 test("a new mark removes those of deleted topics", () => {
   const image = alter(clusterOf(["a", "b"]), [defaultOf("compact")]);
   const removal = { type: "RemoveTopicRecord", topicId: image.topicIds.get("a") };

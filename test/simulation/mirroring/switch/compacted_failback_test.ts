@@ -168,6 +168,18 @@ scenario("a key stays deleted after a purge with short tombstones", { configs },
   await a.eventually(async () => assert.is(await a.readCommitted(), "bcdefg"));
 });
 
+scenario("a key stays deleted after a purge through the default", { configs }, async (a, b) => {
+  await link(a, b);
+  await split(b, async () => {});
+  const unset = ["delete.retention.ms"];
+  (await b.admin.alterConfigs([{ type: "topic", name: PARTITION.topic, unset }])).forEach(unwrap);
+  await configureBrokers(b, { "log.cleaner.delete.retention.ms": "10000" });
+  await deleteFirstKey(b);
+  await configureBrokers(b, { "log.cleaner.delete.retention.ms": "86400000" });
+  await b.reverse(a, SAVE);
+  await a.eventually(async () => assert.is(await a.readCommitted(), "bcdefg"));
+});
+
 scenario("the replacement waits for a group's members to leave", { configs }, async (a, b) => {
   await link(a, b);
   await commit(a, "app", 2);
