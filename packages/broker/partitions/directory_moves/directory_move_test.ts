@@ -11,7 +11,7 @@ const test = suite("moves between log directories");
 test("a first gap shortly before the switch is checkpointed in the destination", async () => {
   const id = testUuid(1);
   const [source, destination] = [logDirectory("/a"), logDirectory("/b", { id: testUuid(901) })];
-  const cleanerOffsets = [];
+  const cleanerOffsets: (number | undefined)[] = [];
   const owned = ownedPartitions({
     directories: [source, destination],
     async forget({ directory, isRefresh }) {

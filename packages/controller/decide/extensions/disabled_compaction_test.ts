@@ -1,42 +1,43 @@
 // The controller marks the topics whose compaction is disabled, and bounds the marks.
 
-import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { type ClusterImage, CONFIG_RESOURCE } from "@odradek/metadata";
 import {
   FORMERLY_COMPACTED_TOPICS_MAX,
   wasFormerlyCompacted,
 } from "@odradek/metadata/extensions/former_compaction";
 import { allState } from "@odradek/metadata/extensions/stored";
-import { brokerRecord, imageOf, topicRecords } from "@odradek/metadata/testing/image_of";
+import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../../testing/circumstances.ts";
 import { decideAlterConfigs } from "../../testing/decisions.ts";
+import type { AlteredResource } from "../alter_configs.ts";
 
 const test = suite("disabled compaction");
 
-function clusterOf(names) {
+function clusterOf(names: string[]) {
   const topics = names.flatMap((name, i) => topicRecords(name, i + 1, [{ replicas: [1] }]));
   return imageOf([brokerRecord({ id: 1 }), ...topics]);
 }
 
-function policyOf(resourceName, value) {
+function policyOf(resourceName: string, value: string | undefined) {
   const configs = value === undefined ? [] : [{ name: "cleanup.policy", value }];
   return { resourceType: CONFIG_RESOURCE.topic, resourceName, configs };
 }
 
-function defaultOf(value) {
+function defaultOf(value: string) {
   const configs = [{ name: "log.cleanup.policy", value }];
   return { resourceType: CONFIG_RESOURCE.broker, resourceName: "", configs };
 }
 
-function alter(image, resources, validateOnly = false) {
+function alter(image: ClusterImage, resources: AlteredResource[], validateOnly = false) {
   const command = { resources, isReplacement: true, validateOnly, refusalOf: () => undefined };
   const { records, reply } = decideAlterConfigs(image, command, circumstances());
   assert.not(reply.some(({ errorCode }) => errorCode !== 0));
   return imageOf(records, image);
 }
 
-function markedTopics(image) {
+function markedTopics(image: ClusterImage) {
   const marked = [...image.topicIds].filter(([, id]) => wasFormerlyCompacted(image, id));
   return marked.map(([name]) => name).sort();
 }
@@ -74,7 +75,7 @@ test("one request can unset a topic's policy and change the default", () => {
 
 test("a new mark removes those of deleted topics", () => {
   const image = alter(clusterOf(["a", "b"]), [defaultOf("compact")]);
-  const removal = { type: "RemoveTopicRecord", topicId: image.topicIds.get("a") };
+  const removal = { type: "RemoveTopicRecord", topicId: uuidOf(1) } as const;
   const withoutA = imageOf([removal], alter(image, [policyOf("a", "delete")]));
   const last = alter(withoutA, [policyOf("b", "delete")]);
   assert.equal([markedTopics(last), allState(last).length], [["b"], 1]);
