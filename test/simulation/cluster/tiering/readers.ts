@@ -1,6 +1,6 @@
 // Clients that read the tiered topics from their first record: a consumer and a share group.
 
-import { reason, sleep } from "@odradek/base";
+import { Fault, reason, sleep } from "@odradek/base";
 import {
   type Cluster,
   Consumer,
@@ -85,7 +85,11 @@ export class ShareReader {
     const change = { type: "group", name: SHARE_GROUP, set: SHARE_CONFIGS } as const;
     await retry(context, () => context.admin.alterConfigs([change]));
     while (await rest(context, between(random, 20_000, 80_000))) {
-      await this.#consume(lasting(context, between(random, 5000, 15_000)));
+      await this.#consume(lasting(context, between(random, 5000, 15_000))).catch((error) => {
+        // A flipped bit stops the member until it is repaired. `finish` checks that none is lost.
+        if (!(error instanceof Fault && error.kind === "corrupt")) throw error;
+        context.world.transcript.note("sharer", "failed", reason(error));
+      });
     }
   }
 
