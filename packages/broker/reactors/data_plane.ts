@@ -109,6 +109,7 @@ export class DataPlane {
       deadLetters: options.deadLetters,
       configOf: (groupId) => shareGroupConfig(config(), this.#image, groupId),
       supportsDeadLetters: () => shareVersion(this.#image) >= 2,
+      damaged: (partition) => this.#scrubber.suspect(partition),
       counts: new ShareCounts(),
       log: new RareLines(clock, diagnostics.logger, PER_RESOURCE),
     });

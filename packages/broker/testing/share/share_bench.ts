@@ -38,6 +38,8 @@ export class ShareBench {
   readonly sessions: ShareSessions;
   readonly deadLetters: PendingDeadLetters[] = [];
   readonly warnings: string[] = [];
+  /** The partitions that were reported to the scrubber. */
+  readonly damaged: number[] = [];
   /** A test may replace its fields. */
   readonly services: { -readonly [Key in keyof ShareServices]: ShareServices[Key] };
   config: ShareGroupConfig;
@@ -58,6 +60,7 @@ export class ShareBench {
       deadLetters: { write, checkTopic: () => undefined },
       configOf: () => this.config,
       supportsDeadLetters: () => true,
+      damaged: ({ partition }) => void this.damaged.push(partition),
       counts: new ShareCounts(),
       log: { warn: (_, line) => this.warnings.push(line) },
     });

@@ -3,6 +3,7 @@
 import type { Clock } from "@odradek/base";
 import type { RareLines } from "@odradek/network";
 import type { ShareGroupConfig } from "../../../groups/share/config.ts";
+import type { Replica } from "../../../replica/replica.ts";
 import type { DeadLetterQueue } from "../dead_letters.ts";
 import type { ShareStateClient } from "../../../coordinators/share_state.ts";
 
@@ -28,6 +29,8 @@ export interface ShareContext {
   readonly configOf: (groupId: string) => ShareGroupConfig;
   /** Whether `share.version` enables dead letters. */
   readonly supportsDeadLetters: () => boolean;
+  /** Has the scrubber verify and repair a log. */
+  readonly damaged: (partition: Replica) => void;
   readonly counts: ShareCounts;
   readonly log: Pick<RareLines, "warn">;
 }

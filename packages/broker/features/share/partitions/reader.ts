@@ -8,6 +8,7 @@ import type { ShareGroupConfig } from "../../../groups/share/config.ts";
 import type { LogReader } from "../../../replica/reading/log_reader.ts";
 import { bytesFor, isRemote } from "../../../replica/reading/fetch.ts";
 import type { Replica } from "../../../replica/replica.ts";
+import type { BatchVerifier } from "./batch_verifier.ts";
 import { readKeys } from "./record_keys.ts";
 import { type AcquireOptions, type Acquisition, nothingAcquired } from "./service.ts";
 import {
@@ -41,6 +42,7 @@ export interface Demand {
 interface ReaderOptions {
   readonly clock: Clock;
   readonly trimmer: BatchTrimmer;
+  readonly verifier: BatchVerifier;
   readonly logReader: LogReader;
   /** Called when a download from tiered storage has ended. */
   readonly downloaded: () => void;
@@ -80,7 +82,7 @@ export class ShareReader {
 
   /**
    * Returns a promise if it must wait, for the disk as a rule: call it again afterwards. Throws
-   * Fault if the disk fails, and Refusal if a remote object is lost or corrupt.
+   * Fault if the disk fails or a batch is corrupt, and Refusal for a damaged remote object.
    */
   acquire(options: AcquireOptions, demand: Demand): Acquisition | Promise<void> {
     const { ranges } = this.#driver.records;
@@ -229,7 +231,7 @@ export class ShareReader {
       const skipped = [{ firstOffset: offset, lastOffset: batches.firstOffset - 1 }];
       return { grants: [], skipped, lease: undefined };
     }
-    let grants = planAcquisition(this.#driver.records.ranges, limits, batches);
+    let grants = this.#planIntact(offset, limits, batches);
     let skipped = batches.aborted;
     if (skipped.length > 0) {
       const plannedEnd = grants.at(-1)?.lastOffset ?? offset;
@@ -245,6 +247,18 @@ export class ShareReader {
     const { trimmer } = this.#options;
     const lease = grants.length > 0 ? trimmer.lease(this.#scope, batches, grants) : undefined;
     return { grants, skipped, lease };
+  }
+
+  #planIntact(offset: number, limits: AcquireLimits, batches: BatchList): Grant[] {
+    const { ranges } = this.#driver.records;
+    const grants = planAcquisition(ranges, limits, batches);
+    const [first, last] = [grants[0], grants.at(-1)];
+    // A download has verified the remote batches.
+    if (!first || !last || isRemote(this.#partition.log, offset)) return grants;
+    const span = { firstOffset: first.firstOffset, lastOffset: last.lastOffset };
+    const lastOffset = this.#options.verifier.lastIntactOffset(batches, span);
+    if (lastOffset === span.lastOffset) return grants;
+    return planAcquisition(ranges, { ...limits, lastOffset }, batches);
   }
 
   #lacksKeys(offset: number, config: ShareGroupConfig): boolean {
