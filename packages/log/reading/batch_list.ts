@@ -9,6 +9,7 @@ import { leaseOf, type ReadRequest } from "../reads.ts";
 import type { BatchVisitor } from "../segments/places.ts";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
 import { abortedBetween } from "./lookups.ts";
+import { visitInOrder } from "./offset_order.ts";
 
 export interface ListRequest extends ReadRequest {
   /** The list ends with the first batch that reaches this offset. */
@@ -77,9 +78,11 @@ export class BatchList {
     const segment = core.segments[index];
     assert(segment !== undefined, "A read lies within the log", { offset });
     if (segment.isGone || core.isBeingCut) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
+    const nextBaseOffset = core.segments[index + 1]?.baseOffset;
+    const visit = (visitor: BatchVisitor): boolean => segment.visitBatches(offset, visitor);
     const source: BatchSource = {
-      endOffset: core.segments[index + 1]?.baseOffset ?? upTo,
-      visit: (visitor) => segment.visitBatches(offset, visitor),
+      endOffset: nextBaseOffset ?? upTo,
+      visit: (visitor) => visitInOrder(visit, visitor, nextBaseOffset ?? core.endOffset),
       lease: (range) => leaseOf(segment, range, request),
       copy: (position, length) => segment.copy(position, length),
       abortedBelow: (endOffset) => abortedBetween(core, offset, () => endOffset),

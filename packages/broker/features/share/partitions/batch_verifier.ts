@@ -3,50 +3,46 @@
 
 import { Fault } from "@odradek/base";
 import type { BatchList, ListedBatch } from "@odradek/log";
-import { batchOf } from "@odradek/protocol/records/batch";
-import type { OffsetSpan } from "./state/ranges.ts";
+import { batchBytes, batchOf } from "@odradek/protocol/records/batch";
+import type { AcquiredRange } from "./state/acquisition.ts";
 
 /** Limits the time for which one fetch blocks the reactor. A first batch may be larger. */
 const VERIFIED_BYTES_MAX = 8 * 1024 * 1024;
 
 /** One for each loaded share partition. */
 export class BatchVerifier {
-  readonly #damaged: (offset: number) => void;
   /** The base offset of the batch verified last. Members often take it in many small parts. */
   #verifiedOffset = -1;
-  #reportedOffset = -1;
-
-  /** `damaged` is called once for repeated reads of the same corrupt batch. */
-  constructor(damaged: (offset: number) => void) {
-    this.#damaged = damaged;
-  }
 
   /**
-   * The last offset of the span that may be delivered now. Throws Fault "corrupt" if the span's
-   * first batch is. This is a lookup (`cold.ts`).
+   * The offset from which the ranges must wait for a later fetch; undefined if none must. They are
+   * ascending and not empty. Throws Fault "corrupt" if the first batch is. This is a lookup.
    */
-  lastIntactOffset(batches: BatchList, { firstOffset, lastOffset }: OffsetSpan): number {
-    const listed = batches.between(firstOffset, lastOffset);
-    const unverified = listed[0]?.firstOffset === this.#verifiedOffset ? listed.slice(1) : listed;
+  findLimit(batches: BatchList, ranges: readonly AcquiredRange[]): number | undefined {
+    const { firstOffset } = ranges[0] as AcquiredRange;
+    const listed = batches.between(firstOffset, (ranges.at(-1) as AcquiredRange).lastOffset);
+    const isKnown =
+      listed[0]?.firstOffset === this.#verifiedOffset &&
+      ranges.every(({ deliveryCount }) => deliveryCount === 1);
+    const unverified = isKnown ? listed.slice(1) : listed;
     const [first] = unverified;
-    if (first === undefined) return lastOffset;
+    if (first === undefined) return undefined;
     const endOf = (batch: ListedBatch): number => batch.position + batch.sizeBytes - first.position;
     const last = unverified.findLast((batch) => endOf(batch) <= VERIFIED_BYTES_MAX) ?? first;
     const bytes = batches.copy({ ...first, sizeBytes: endOf(last) });
     for (const batch of unverified) {
       const end = endOf(batch);
-      if (end > bytes.length || !batchOf(bytes.subarray(end - batch.sizeBytes, end)).isCrcValid()) {
-        if (batch.firstOffset > firstOffset) return batch.firstOffset - 1;
-        throw this.#report(batch.firstOffset);
+      if (end > bytes.length || !isIntact(bytes.subarray(end - batch.sizeBytes, end))) {
+        if (batch.firstOffset > firstOffset) return batch.firstOffset;
+        throw new Fault("corrupt", `The batch at offset ${batch.firstOffset} is corrupt`);
       }
       this.#verifiedOffset = batch.firstOffset;
     }
-    return lastOffset;
+    return undefined;
   }
+}
 
-  #report(offset: number): Fault {
-    if (offset !== this.#reportedOffset) this.#damaged(offset);
-    this.#reportedOffset = offset;
-    return new Fault("corrupt", `The batch at offset ${offset} fails its CRC`);
-  }
+/** The CRC does not cover the magic byte. */
+function isIntact(bytes: Uint8Array): boolean {
+  return batchBytes(bytes) === bytes.length && batchOf(bytes).isCrcValid();
 }

@@ -6,22 +6,54 @@ import { ShareBench, TOPIC_ID } from "../../../testing/share/share_bench.ts";
 
 const test = suite("share groups and corrupt batches");
 
-test("a group stops at a corrupt batch until it is repaired", async () => {
+/** Six batches of two records. `flip` changes a bit in the second one. */
+async function benchOfSixBatches() {
   const bench = await ShareBench.open();
   const { log } = bench.owned.find(TOPIC_ID);
-  for (let i = 0; i < 2; i++) await bench.produce(2);
-  const position = log.sizeBytes - 2;
-  await bench.produce(2);
+  for (let i = 0; i < 6; i++) await bench.produce(2);
   const { content } = bench.owned.world.disk.tree.file(`${log.directory}/${"0".repeat(20)}.log`);
-  const flip = () => content.set([(content[position] as number) ^ 1], position);
-  flip();
-  const member = bench.member("a");
+  const start = log.sizeBytes / 6;
+  const flip = (byte: number, mask: number) =>
+    content.set([(content[start + byte] as number) ^ mask], start + byte);
+  return { bench, log, flip, member: bench.member("a") };
+}
+
+test("a group stops at a corrupt batch until it is repaired", async () => {
+  const { bench, log, flip, member } = await benchOfSixBatches();
+  flip(70, 1);
   assert.is(await member.fetch(), "0-1");
   for (let i = 0; i < 10; i++) assert.is(await member.fetch(), "CORRUPT_MESSAGE");
   assert.equal([bench.damaged.length, bench.warnings.length], [1, 1]);
   assert.match(bench.warnings[0] as string, /workers.*t-0.*offset 2/);
-  flip();
-  assert.is(await member.fetch(), "2-5");
+  await bench.settle(log.roll());
+  assert.is(await member.fetch(), "CORRUPT_MESSAGE");
+  assert.is(bench.damaged.length, 2, "the scrubber can repair the segment now that it is closed");
+  flip(70, 1);
+  assert.is(await member.fetch(), "2-11");
+});
+
+test("no flipped bit of a header makes a group skip or acquire the batch", async () => {
+  // Bytes 12 to 15 are the leader epoch, which does not affect the delivery.
+  const bytes = Array.from({ length: 61 }, (_, i) => i).filter((i) => i < 12 || i > 15);
+  for (const byte of bytes) {
+    for (const mask of [0x01, 0x02, 0x04, 0x80]) {
+      const { bench, flip, member } = await benchOfSixBatches();
+      flip(byte, mask);
+      const fetch = () => member.fetch({ maxRecords: 2 });
+      const results = [await fetch(), await fetch(), await fetch()].filter((one) => one !== "0-1");
+      const where = `byte ${byte}, mask ${mask}`;
+      assert.equal(new Set(results), new Set(["CORRUPT_MESSAGE"]), `${where}: ${results}`);
+      assert.is(bench.damaged.length, 1, where);
+    }
+  }
+});
+
+test("a redelivery verifies its batch again", async () => {
+  const { flip, member } = await benchOfSixBatches();
+  assert.is(await member.fetch({ maxRecords: 4 }), "0-3");
+  await member.acknowledge("release 2-3");
+  flip(70, 1);
+  assert.is(await member.fetch({ maxRecords: 2 }), "CORRUPT_MESSAGE");
 });
 
 test("a fetch verifies a limited amount, and the next one continues", async () => {

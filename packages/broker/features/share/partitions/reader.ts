@@ -8,7 +8,7 @@ import type { ShareGroupConfig } from "../../../groups/share/config.ts";
 import type { LogReader } from "../../../replica/reading/log_reader.ts";
 import { bytesFor, isRemote } from "../../../replica/reading/fetch.ts";
 import type { Replica } from "../../../replica/replica.ts";
-import type { BatchVerifier } from "./batch_verifier.ts";
+import { BatchVerifier } from "./batch_verifier.ts";
 import { readKeys } from "./record_keys.ts";
 import { type AcquireOptions, type Acquisition, nothingAcquired } from "./service.ts";
 import {
@@ -42,14 +42,20 @@ export interface Demand {
 interface ReaderOptions {
   readonly clock: Clock;
   readonly trimmer: BatchTrimmer;
-  readonly verifier: BatchVerifier;
   readonly logReader: LogReader;
   /** Called when a download from tiered storage has ended. */
   readonly downloaded: () => void;
+  /** Called for damage in the local log: once, and again when its segment has been closed. */
+  readonly damaged: (offset: number, fault: Fault) => void;
 }
 
 /** The local log, or a window of remote batches. */
 type RecordSource = Pick<PartitionLog, "endOffset" | "read" | "withBatches">;
+
+interface ChoiceLimits extends AcquireLimits {
+  /** Whether the batches up to `lastOffset` are known to be intact. */
+  readonly isVerified?: boolean;
+}
 
 interface Choice {
   readonly grants: readonly Grant[];
@@ -68,6 +74,8 @@ export class ShareReader {
   readonly #driver: StateDriver;
   readonly #options: ReaderOptions;
   readonly #scope: number;
+  readonly #verifier = new BatchVerifier();
+  #reportedDamage = "";
   #readingKeys: Promise<void> | undefined;
   #isDownloading = false;
   /** The error of the last download. One fetch gets it, and the next one downloads again. */
@@ -87,10 +95,23 @@ export class ShareReader {
   acquire(options: AcquireOptions, demand: Demand): Acquisition | Promise<void> {
     const { ranges } = this.#driver.records;
     const { startOffset } = ranges;
-    const result = this.#acquire(options, demand);
-    const isEmpty = result instanceof Promise || result.lease === undefined;
-    if (isEmpty && ranges.startOffset > startOffset) this.#driver.storeStartOffset();
-    return result;
+    try {
+      const result = this.#acquire(options, demand);
+      const isEmpty = result instanceof Promise || result.lease === undefined;
+      if (isEmpty && ranges.startOffset > startOffset) this.#driver.storeStartOffset();
+      return result;
+    } catch (error) {
+      this.#reportDamage(this.#nextOffset(demand.config), error);
+      throw error;
+    }
+  }
+
+  #reportDamage(offset: number, error: unknown): void {
+    if (!(error instanceof Fault && error.kind === "corrupt")) return;
+    const { log } = this.#partition;
+    const damage = `${error.message} ${log.segmentOf(offset) === log.segments.at(-1)}`;
+    if (damage !== this.#reportedDamage) this.#options.damaged(offset, error);
+    this.#reportedDamage = damage;
   }
 
   #acquire(options: AcquireOptions, demand: Demand): Acquisition | Promise<void> {
@@ -226,12 +247,12 @@ export class ShareReader {
   }
 
   /** It is abandoned if bytes are not in memory, so it must not change anything. */
-  #choose(offset: number, limits: AcquireLimits, batches: BatchList): Choice {
+  #choose(offset: number, limits: ChoiceLimits, batches: BatchList): Choice {
     if (batches.firstOffset > offset) {
       const skipped = [{ firstOffset: offset, lastOffset: batches.firstOffset - 1 }];
       return { grants: [], skipped, lease: undefined };
     }
-    let grants = this.#planIntact(offset, limits, batches);
+    let grants = planAcquisition(this.#driver.records.ranges, limits, batches);
     let skipped = batches.aborted;
     if (skipped.length > 0) {
       const plannedEnd = grants.at(-1)?.lastOffset ?? offset;
@@ -244,21 +265,17 @@ export class ShareReader {
         return true;
       });
     }
+    // A download has verified the remote batches.
+    if (grants.length > 0 && !limits.isVerified && !isRemote(this.#partition.log, offset)) {
+      const limit = this.#verifier.findLimit(batches, grants);
+      if (limit !== undefined) {
+        const lastOffset = limit - 1;
+        return this.#choose(offset, { ...limits, lastOffset, isVerified: true }, batches);
+      }
+    }
     const { trimmer } = this.#options;
     const lease = grants.length > 0 ? trimmer.lease(this.#scope, batches, grants) : undefined;
     return { grants, skipped, lease };
-  }
-
-  #planIntact(offset: number, limits: AcquireLimits, batches: BatchList): Grant[] {
-    const { ranges } = this.#driver.records;
-    const grants = planAcquisition(ranges, limits, batches);
-    const [first, last] = [grants[0], grants.at(-1)];
-    // A download has verified the remote batches.
-    if (!first || !last || isRemote(this.#partition.log, offset)) return grants;
-    const span = { firstOffset: first.firstOffset, lastOffset: last.lastOffset };
-    const lastOffset = this.#options.verifier.lastIntactOffset(batches, span);
-    if (lastOffset === span.lastOffset) return grants;
-    return planAcquisition(ranges, { ...limits, lastOffset }, batches);
   }
 
   #lacksKeys(offset: number, config: ShareGroupConfig): boolean {
@@ -287,6 +304,7 @@ export class ShareReader {
       if (firstOffset < upTo)
         records.addKeys(await readKeys(source, { firstOffset, lastOffset, upTo }));
     } catch (error) {
+      this.#reportDamage(firstOffset, error);
       if (!(error instanceof Refusal && error.error === "OFFSET_OUT_OF_RANGE")) throw error;
     }
     await new Promise<void>((resolve) => this.#options.clock.soon(resolve));

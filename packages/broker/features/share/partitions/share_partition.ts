@@ -10,7 +10,6 @@ import type { StoredProgress } from "../state_batches.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../../calls/refused.ts";
 import type { MaybePromise } from "../../../partitions/service.ts";
 import { type Waitable, Waiters, type Watcher } from "../../../calls/waiters.ts";
-import { BatchVerifier } from "./batch_verifier.ts";
 import type { ShareContext } from "./context.ts";
 import { type LoadedShareState, loadState, type WriteEpochs } from "./loading.ts";
 import { type Demand, ShareReader } from "./reader.ts";
@@ -263,19 +262,19 @@ export class SharePartition implements Watcher, Waitable {
     this.#reader = new ShareReader(partition, this.#driver, {
       clock: context.clock,
       trimmer,
-      verifier: new BatchVerifier((offset) => this.#damaged(offset)),
       logReader,
       downloaded: () => this.waiters.wake(),
+      damaged: (offset, fault) => this.#damaged(offset, fault),
     });
   }
 
-  #damaged(offset: number): void {
+  #damaged(offset: number, fault: Fault): void {
     const { context, partition } = this.#options;
     const name = `${partition.topic}-${partition.partition}`;
     context.log.warn(
       `corrupt ${name}`,
-      `Share group ${this.groupId} has stopped in ${name}: the batch at offset ${offset} fails ` +
-        "its CRC; let scrubbing repair it, or move the leadership to another replica",
+      `Share group ${this.groupId} has stopped in ${name} at offset ${offset}: ${fault.message}; ` +
+        "let scrubbing repair it, or move the leadership to another replica",
     );
     context.damaged(partition);
   }
