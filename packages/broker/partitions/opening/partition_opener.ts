@@ -177,19 +177,21 @@ export class PartitionOpener {
   }
 
   async #openLog(
-    { topic, image: { partition }, isOneOfMany, isFromBefore }: AssignedReplica,
+    { topic, image, isOneOfMany, isFromBefore }: AssignedReplica,
     directory: LogDirectory,
     config: TopicConfig,
   ): Promise<PartitionLog> {
     const { configs, disk } = this.#parts;
+    const { partition } = image;
     const name = partitionDirectoryName({ topic: topic.name, partition });
     // The first image did not assign this directory, so the main thread takes it for a stray.
     if (!isFromBefore && directory.replicas.has(name)) {
       const key = offsetsKey(topic.name, partition);
       await disk.forget({ directory: directory.id, key, isClaimOnly: true });
     }
+    const isReplaceable = !isElectable(image, this.#options.nodeId);
     const log = await openReplicaLog(
-      { topic, partition, directory, config: configs.logOf(config), isOneOfMany },
+      { topic, partition, directory, config: configs.logOf(config), isOneOfMany, isReplaceable },
       disk,
     );
     // A node that was killed may have written records that are not synced yet. From here on the end

@@ -30,6 +30,8 @@ export interface PlacedReplica {
   readonly config: LogConfig;
   /** Many replicas are opened now, so other threads help. */
   readonly isOneOfMany: boolean;
+  /** Whether no election depends on this replica, so that it can be fetched again. */
+  readonly isReplaceable: boolean;
 }
 
 /** What opening and deleting replicas needs. */
@@ -67,7 +69,14 @@ export async function openReplicaLog(
     compactedTo: checkpoints.compactedTo.get(key),
     highWatermark: checkpoints.highWatermarks.get(key),
   };
-  const isOwn = (one: Survey): boolean => (one.topicId ?? topic.id) === topic.id;
+  // A power loss before a log's first sync or roll can remove its topic id, and keep its records.
+  // They may be those of a deleted topic, with leader epochs that a follower takes for this one's.
+  const mayBeForeign = ({ segments, endOffset }: Survey): boolean =>
+    !wasClean && kept.recoveryPoint === 0 && segments.length === 1 && endOffset > 0;
+  const isOwn = (one: Survey): boolean =>
+    one.topicId === undefined
+      ? !(replica.isReplaceable && mayBeForeign(one))
+      : one.topicId === topic.id;
   const closed = replicas.has(name) ? closedLog(context.files, directory, closedLogs) : undefined;
   let survey = replicas.has(name) ? closed ?? await surveyDirectory(kept, context) : undefined;
   if (survey === undefined || !isOwn(survey)) {
@@ -77,10 +86,10 @@ export async function openReplicaLog(
     const log = await makeLog({ ...request, recoveryPoint: 0, logStartOffset: 0 }, context);
     if (log !== undefined) return log;
     survey = await surveyDirectory(kept, context);
-    // These are records of a deleted topic with the same name.
     if (survey !== undefined && !isOwn(survey)) {
       const stray = await moveAway(directory, "stray", disk);
-      context.note?.(`"${directory}" belongs to a deleted topic: renamed to "${stray}"`);
+      const cause = survey.topicId ? "belongs to a deleted topic" : "has lost its topic id";
+      context.note?.(`"${directory}" ${cause}: renamed to "${stray}"`);
       return await openReplicaLog(replica, disk);
     }
   }

@@ -36,6 +36,7 @@ async function opened(checkpoints: Partial<Checkpoints>, failure?: Error) {
     directory: logDirectory("/data", { replicas: ["t-0"], checkpoints }),
     config: SMALL_LOG,
     isOneOfMany: false,
+    isReplaceable: false,
   };
   const { context, settle } = world;
   const untilDropped = () => Promise.resolve();
