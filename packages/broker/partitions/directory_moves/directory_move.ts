@@ -152,7 +152,7 @@ export class ReplicaDirectoryMove {
     try {
       // Without its checkpoints, a recovery of the copy would not know the log start offset.
       const { truncations } = copy;
-      // Nor would it accept a gap, and the first one is checkpointed only in the source.
+      // Recovery accepts gaps only with a cleaner offset, which a first gap stores in the source.
       const mayHaveGaps = (): boolean => partition.log.compactedTo !== undefined;
       const checkpointAllowsGaps = mayHaveGaps();
       const key = offsetsKey(partition.topic, partition.partition);

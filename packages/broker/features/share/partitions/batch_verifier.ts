@@ -15,8 +15,9 @@ export class BatchVerifier {
   #verifiedOffset = -1;
 
   /**
-   * The offset from which the ranges must wait for a later fetch; undefined if none must. They are
-   * ascending and not empty. Throws Fault "corrupt" if the first batch is. This is a lookup.
+   * Returns the first offset that is corrupt or beyond the byte limit; undefined if there is none.
+   * `ranges` are ascending and not empty. Throws Fault "corrupt" if the first batch is corrupt.
+   * Call it in `withBatches`, which repeats it if the bytes are not in the page cache.
    */
   findLimit(batches: BatchList, ranges: readonly AcquiredRange[]): number | undefined {
     const { firstOffset } = ranges[0] as AcquiredRange;
