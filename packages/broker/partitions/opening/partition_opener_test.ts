@@ -119,7 +119,7 @@ test("Partitions.apply puts aside unsynced records behind a torn topic id", asyn
 
 const WITHOUT_TOPIC_ID = [
   { when: "others have the partition", isr: [2], recoveryPoint: 0, endOffset: 0 },
-  { when: "the partition depends on it", isr: [1], recoveryPoint: 0, endOffset: 3 },
+  { when: "it is the recreated topic's last replica", isr: [1], recoveryPoint: 0, endOffset: 0 },
   { when: "it was synced", isr: [2], recoveryPoint: 3, endOffset: 3 },
 ];
 

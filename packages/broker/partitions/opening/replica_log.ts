@@ -30,8 +30,6 @@ export interface PlacedReplica {
   readonly config: LogConfig;
   /** Many replicas are opened now, so other threads help. */
   readonly isOneOfMany: boolean;
-  /** Whether no election depends on this replica, so that it can be fetched again. */
-  readonly isReplaceable: boolean;
 }
 
 /** What opening and deleting replicas needs. */
@@ -70,13 +68,11 @@ export async function openReplicaLog(
     highWatermark: checkpoints.highWatermarks.get(key),
   };
   // A power loss before a log's first sync or roll can remove its topic id, and keep its records.
-  // They may be those of a deleted topic, with leader epochs that a follower takes for this one's.
+  // They may be those of a deleted topic, and none of them was synced.
   const mayBeForeign = ({ segments, endOffset }: Survey): boolean =>
     !wasClean && kept.recoveryPoint === 0 && segments.length === 1 && endOffset > 0;
   const isOwn = (one: Survey): boolean =>
-    one.topicId === undefined
-      ? !(replica.isReplaceable && mayBeForeign(one))
-      : one.topicId === topic.id;
+    one.topicId === undefined ? !mayBeForeign(one) : one.topicId === topic.id;
   const closed = replicas.has(name) ? closedLog(context.files, directory, closedLogs) : undefined;
   let survey = replicas.has(name) ? closed ?? await surveyDirectory(kept, context) : undefined;
   if (survey === undefined || !isOwn(survey)) {
