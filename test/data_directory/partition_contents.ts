@@ -5,6 +5,7 @@ import { Admin, type Cluster, OFFSET_TIMES, type TopicPartition, unwrap } from "
 import type { IsolationLevel } from "@odradek/client/consumer/record";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { abortedAt, fetchLog, recordsOf } from "../harness/wire/partition_log.ts";
+import { PRODUCER_EXPIRATION_MS } from "./keep_all.ts";
 
 export function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
@@ -35,7 +36,7 @@ export async function partitionContents(
   // A fetch reports an aborted transaction up to its marker, and not after it.
   const markers = committed.batches.filter((batch) => batch.isControl);
   const offsets = [from, ...markers.flatMap((marker) => [marker.baseOffset, marker.nextOffset])];
-  const producers = unwrap((await admin.describeProducers([partition])).get(partition));
+  const producers = await unexpiredProducers(admin, partition, Math.min(sinceMs, Date.now()));
   return {
     logStartOffset: from,
     highWatermark: all.to,
@@ -60,6 +61,12 @@ export async function partitionContents(
       .map((one) => ({ ...one, lastTimestamp: recorded(one.lastTimestamp) }))
       .sort((a, b) => a.producerId - b.producerId),
   };
+}
+
+/** Kafka drops the producers of old timestamps at its start, and Odradek some minutes later. */
+async function unexpiredProducers(admin: Admin, partition: TopicPartition, nowMs: number) {
+  const producers = unwrap((await admin.describeProducers([partition])).get(partition));
+  return producers.filter(({ lastTimestamp }) => nowMs - lastTimestamp < PRODUCER_EXPIRATION_MS);
 }
 
 async function endOfEpoch(cluster: Cluster, leaderOf: TopicPartition, leaderEpoch: number) {

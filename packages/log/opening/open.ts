@@ -7,6 +7,7 @@ import { LeaderEpochs } from "../epochs.ts";
 import { type LogConfig, PartitionLog } from "../log.ts";
 import { emptySegment, makeDirectory } from "./making.ts";
 import { ProducerStates } from "../producers/producers.ts";
+import { firstRecentOffset } from "../producers/recent_writers.ts";
 import { openSegment, reopenSegment } from "../segments/segment_files.ts";
 import type { TierState } from "../tier/state.ts";
 import {
@@ -137,7 +138,7 @@ export async function openLog(
   }
   const known = found?.producers ?? [];
   const producers = known.length === 0 ? undefined : new ProducerStates(known);
-  producers?.expire(clock.now(), config.producerIdleMsMax);
+  producers?.expire(clock.now(), config.producerIdleMsMax, firstRecentOffset(known));
   const localStartOffset = Math.max(logStartOffset, segments[0]?.baseOffset ?? 0);
   return new PartitionLog(
     {

@@ -6,7 +6,7 @@ import { lastDataOffset, type ProducerState } from "./producer_state.ts";
 
 /** Well above the default of `delivery.timeout.ms`, after which a producer stops retrying. */
 const RETRY_MS_MAX = 300_000;
-/** The times of the appends are unknown at the first check, so a number of producers is exempt. */
+/** Append times are unknown at an opening and at the first check, so this many are exempt. */
 const KEPT_AT_FIRST = 100;
 
 export class RecentWriters {
@@ -29,7 +29,7 @@ export class RecentWriters {
 }
 
 /** The lowest last offset among the latest producers. */
-function firstRecentOffset(states: readonly ProducerState[]): number {
+export function firstRecentOffset(states: readonly ProducerState[]): number {
   if (states.length <= KEPT_AT_FIRST) return 0;
   return Math.max(0, Float64Array.from(states, lastDataOffset).sort().at(-KEPT_AT_FIRST) ?? 0);
 }

@@ -47,4 +47,22 @@ test("the first check exempts only a hundred, so moves cannot prevent expiry", a
   assert.is(log.producers.count, 100);
 });
 
+for (const wasClean of [true, false]) {
+  test(`a retry is a duplicate after a ${wasClean ? "clean shutdown" : "crash"}`, async () => {
+    const { world, log, write } = await backfill();
+    for (let id = 1; id <= 130; id++) await write(id);
+    if (wasClean) await world.settle(log.close());
+    else world.crash({ losesPower: false });
+    const config = { ...log.config, producerIdleMsMax: IDLE_MS };
+    const reopened = await world.open({ wasClean, config });
+    const retry = textBatch(["old"], { producerId: 31, producerEpoch: 0, baseSequence: 0 });
+    assert.is(reopened.producers.check(retry)?.firstOffset, 30);
+    assert.is(reopened.producerCount, 100);
+    reopened.expireProducers(IDLE_MS);
+    await world.settle(sleep(world.clock, IDLE_MS / 4));
+    reopened.expireProducers(IDLE_MS);
+    assert.is(reopened.producerCount, 0);
+  });
+}
+
 test.run();
