@@ -109,7 +109,7 @@ export class DataPlane {
       deadLetters: options.deadLetters,
       configOf: (groupId) => shareGroupConfig(config(), this.#image, groupId),
       supportsDeadLetters: () => shareVersion(this.#image) >= 2,
-      damaged: (partition) => this.#scrubber.suspect(partition),
+      damaged: (partition, offset) => this.#scrubber.suspectOffset(partition, offset),
       counts: new ShareCounts(),
       log: new RareLines(clock, diagnostics.logger, PER_RESOURCE),
     });

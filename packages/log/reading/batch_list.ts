@@ -79,10 +79,12 @@ export class BatchList {
     assert(segment !== undefined, "A read lies within the log", { offset });
     if (segment.isGone || core.isBeingCut) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
     const nextBaseOffset = core.segments[index + 1]?.baseOffset;
-    const visit = (visitor: BatchVisitor): boolean => segment.visitBatches(offset, visitor);
+    // Only the previous batch can show that the first one's base offset is too low.
+    const visit = (visitor: BatchVisitor): boolean => segment.visitBatches(offset - 1, visitor);
+    const offsets = { baseOffset: segment.baseOffset, endOffset: nextBaseOffset ?? core.endOffset };
     const source: BatchSource = {
       endOffset: nextBaseOffset ?? upTo,
-      visit: (visitor) => visitInOrder(visit, visitor, nextBaseOffset ?? core.endOffset),
+      visit: (visitor) => visitInOrder(visit, visitor, offsets),
       lease: (range) => leaseOf(segment, range, request),
       copy: (position, length) => segment.copy(position, length),
       abortedBelow: (endOffset) => abortedBetween(core, offset, () => endOffset),

@@ -6,14 +6,15 @@ import type { BatchVisitor } from "../segments/places.ts";
 
 /**
  * Runs `visit`, and checks one more header than `visitor` wants. Returns whether `visitor` has
- * reached the end. Throws Fault "corrupt" if offsets overlap, or reach `endOffset`.
+ * reached the end. Throws Fault "corrupt" if offsets overlap, or lie outside the segment.
  */
 export function visitInOrder(
   visit: (visitor: BatchVisitor) => boolean,
   visitor: BatchVisitor,
-  endOffset: number,
+  segment: { readonly baseOffset: number; readonly endOffset: number },
 ): boolean {
-  let previousOffset = -1;
+  const { endOffset } = segment;
+  let previousOffset = segment.baseOffset - 1;
   let wantsMore = true;
   const hasReachedEnd = visit((headers, at, position) => {
     const baseOffset = headers.baseOffset(at);

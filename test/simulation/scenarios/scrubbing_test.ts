@@ -2,7 +2,7 @@
 // Runs in test:full.
 
 import type { Replica } from "@odradek/broker/replica/replica";
-import { Admin, Producer, unwrap } from "@odradek/client";
+import { Admin, Producer, topic as typedTopic, unwrap } from "@odradek/client";
 import type { ClosedSegment } from "@odradek/log";
 import { type SegmentSuffix, segmentFileName } from "@odradek/log/segments/parts";
 import type { FileNode } from "@odradek/log/testing/simulated_file";
@@ -16,8 +16,8 @@ const TOPIC = "t";
 const RECORDS = 60;
 
 /** A topic with several closed segments on each replica, led by broker 1. */
-async function filled({ replicas = [1, 2, 3], configs = {} } = {}) {
-  const nodes = new ScriptedCluster(1, { "odradek.scrub.interval.ms": 4000 });
+async function filled({ replicas = [1, 2, 3], configs = {}, intervalMs = 4000 } = {}) {
+  const nodes = new ScriptedCluster(1, { "odradek.scrub.interval.ms": intervalMs });
   for (const id of [CONTROLLER, ...BROKERS]) await nodes.start(id);
   const cluster = nodes.connect("client");
   const all = { "segment.index.bytes": "60", "index.interval.bytes": "100", ...configs };
@@ -175,5 +175,23 @@ test("a raised rate also applies to the segment that is being verified", async (
   await setRate(1_000_000);
   await nodes.until("it is reported", () => logged(/Segment .* is damaged/), 20_000);
 });
+
+for (const kind of ["a closed", "the active"]) {
+  test(`a share group gets all records after it meets damage in ${kind} segment`, async () => {
+    const { nodes, replica, pathOf, flip, healed } = await filled({ intervalMs: 604_800_000 });
+    flip(1, pathOf(1, kind === "a closed" ? 1 : replica(1).log.segments.length - 1));
+    const cluster = nodes.connect("worker");
+    const set = { "share.auto.offset.reset": "earliest" };
+    const change = { type: "group", name: "workers", set } as const;
+    unwrap((await nodes.within(new Admin(cluster).alterConfigs([change])))?.get(change));
+    const received = new Set<number>();
+    const work = () =>
+      cluster.queue("workers").run(typedTopic(TOPIC), ({ offset }) => void received.add(offset));
+    assert.match(String(await nodes.within(work().catch(String))), /Cannot read t-0/);
+    await healed(1);
+    void work();
+    await nodes.until("the group has all records", () => received.size === RECORDS + 1);
+  });
+}
 
 test.run();

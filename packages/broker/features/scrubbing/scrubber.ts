@@ -53,6 +53,8 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
   readonly #damaged: DamagedSegments;
   /** Partitions whose segments are all due, because other work has met damage in them. */
   readonly #suspects = new WeakSet<Replica>();
+  /** The offset at which a reader of each of these partitions is blocked by damage. */
+  readonly #blocked = new Map<Replica, number>();
   readonly #rate = new CompactionShare();
   readonly #running: Promise<void>;
   /** For partitions from another reactor: up to when that one has verified what was due. */
@@ -87,10 +89,16 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
     if (!this.#damaged.hasUnrepaired(partition)) this.#suspects.add(partition);
   }
 
+  /** Has one segment verified before all that are due. An active segment is rolled first. */
+  suspectOffset(partition: Replica, offset: number): void {
+    if (this.#bytesPerSecond > 0) this.#blocked.set(partition, offset);
+  }
+
   /** False while a partition is being verified, or is or may be damaged. */
   isMovable(partition: Replica): boolean {
     const isCurrent = this.#current !== undefined && idKeyOf(this.#current) === idKeyOf(partition);
-    return !isCurrent && !this.#suspects.has(partition) && !this.#damaged.has(partition);
+    const isSuspect = this.#suspects.has(partition) || this.#blocked.has(partition);
+    return !isCurrent && !isSuspect && !this.#damaged.has(partition);
   }
 
   /** The wall clock time up to which a partition's due segments were verified, if it is known. */
@@ -154,6 +162,26 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
       this.#damaged.postpone(entry, this.#intervalMs);
       await this.#scrub(entry);
     }
+    for (const [partition, offset] of [...this.#blocked]) {
+      await this.#scrubOffset(partition, offset);
+      this.#blocked.delete(partition);
+    }
+  }
+
+  async #scrubOffset(replica: Replica, offset: number): Promise<void> {
+    const { topic, topicId, partition, log } = replica;
+    const segment = log.segmentOf(offset);
+    if (replica.isGone || segment === undefined) return;
+    try {
+      await replica.activity.writes.take(async () => {
+        if (!replica.isGone && segment === log.segments.at(-1)) await log.roll();
+      });
+    } catch (error) {
+      const what = `Cannot roll the damaged segment of ${topic}-${partition}`;
+      return this.#options.warn(`${what}: ${reason(error)}`, error);
+    }
+    const ref = { topicId, partition, baseOffset: segment.baseOffset };
+    if (this.#damaged.get(ref) === undefined) await this.#scrub(ref);
   }
 
   async #findDue(

@@ -38,7 +38,7 @@ export class ShareBench {
   readonly sessions: ShareSessions;
   readonly deadLetters: PendingDeadLetters[] = [];
   readonly warnings: string[] = [];
-  /** The partitions that were reported to the scrubber. */
+  /** The offsets that were reported to the scrubber. */
   readonly damaged: number[] = [];
   /** A test may replace its fields. */
   readonly services: { -readonly [Key in keyof ShareServices]: ShareServices[Key] };
@@ -60,7 +60,7 @@ export class ShareBench {
       deadLetters: { write, checkTopic: () => undefined },
       configOf: () => this.config,
       supportsDeadLetters: () => true,
-      damaged: ({ partition }) => void this.damaged.push(partition),
+      damaged: (_, offset) => void this.damaged.push(offset),
       counts: new ShareCounts(),
       log: { warn: (_, line) => this.warnings.push(line) },
     });

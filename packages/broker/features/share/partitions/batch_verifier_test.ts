@@ -1,5 +1,6 @@
 // A share group stops at a corrupt batch, and loses no delivery attempt there.
 
+import { sleep } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ShareBench, TOPIC_ID } from "../../../testing/share/share_bench.ts";
@@ -15,19 +16,20 @@ async function benchOfSixBatches() {
   const start = log.sizeBytes / 6;
   const flip = (byte: number, mask: number) =>
     content.set([(content[start + byte] as number) ^ mask], start + byte);
-  return { bench, log, flip, member: bench.member("a") };
+  return { bench, flip, member: bench.member("a") };
 }
 
 test("a group stops at a corrupt batch until it is repaired", async () => {
-  const { bench, log, flip, member } = await benchOfSixBatches();
+  const { bench, flip, member } = await benchOfSixBatches();
   flip(70, 1);
   assert.is(await member.fetch(), "0-1");
   for (let i = 0; i < 10; i++) assert.is(await member.fetch(), "CORRUPT_MESSAGE");
   assert.equal([bench.damaged.length, bench.warnings.length], [1, 1]);
   assert.match(bench.warnings[0] as string, /workers.*t-0.*offset 2/);
-  await bench.settle(log.roll());
+  await member.acknowledge("accept 0-1");
+  await bench.settle(sleep(bench.owned.world.clock, 60_000));
   assert.is(await member.fetch(), "CORRUPT_MESSAGE");
-  assert.is(bench.damaged.length, 2, "the scrubber can repair the segment now that it is closed");
+  assert.equal(bench.damaged, [2, 2], "the scrubber may have had to skip the segment");
   flip(70, 1);
   assert.is(await member.fetch(), "2-11");
 });
@@ -63,5 +65,22 @@ test("a fetch verifies a limited amount, and the next one continues", async () =
   assert.is(await member.fetch({ maxBytes: 50_000_000 }), "0-7");
   assert.is(await member.fetch({ maxBytes: 50_000_000 }), "8-9");
 });
+
+for (const where of ["a segment", "an index entry"]) {
+  test(`a lowered base offset at the start of ${where} is no compaction gap`, async () => {
+    const bench = await ShareBench.open();
+    const { log } = bench.owned.find(TOPIC_ID);
+    const member = bench.member("a");
+    const produce = () => bench.produce([{ value: new Uint8Array(5000) }]);
+    await produce();
+    assert.is(await member.fetch(), "0");
+    if (where === "a segment") await bench.settle(log.roll());
+    const { file, sizeBytes } = log.segments.at(-1) as (typeof log.segments)[number];
+    await produce();
+    await produce();
+    bench.owned.world.disk.tree.file(file.path).content.set([0], sizeBytes + 7);
+    assert.is(await member.fetch(), "CORRUPT_MESSAGE");
+  });
+}
 
 test.run();

@@ -29,8 +29,8 @@ export interface ShareContext {
   readonly configOf: (groupId: string) => ShareGroupConfig;
   /** Whether `share.version` enables dead letters. */
   readonly supportsDeadLetters: () => boolean;
-  /** Has the scrubber verify and repair a log. */
-  readonly damaged: (partition: Replica) => void;
+  /** Has the scrubber verify and repair the segment that contains an offset. */
+  readonly damaged: (partition: Replica, offset: number) => void;
   readonly counts: ShareCounts;
   readonly log: Pick<RareLines, "warn">;
 }

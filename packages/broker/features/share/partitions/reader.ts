@@ -45,7 +45,7 @@ interface ReaderOptions {
   readonly logReader: LogReader;
   /** Called when a download from tiered storage has ended. */
   readonly downloaded: () => void;
-  /** Called for damage in the local log: once, and again when its segment has been closed. */
+  /** Called for damage in the local log, at most once in `DAMAGE_REPORT_MS`. */
   readonly damaged: (offset: number, fault: Fault) => void;
 }
 
@@ -68,6 +68,8 @@ interface Choice {
 const READS_MAX = 64;
 /** The least number of records by which a read advances through an aborted transaction. */
 const ABORTED_STRIDE = 500;
+/** Damage is reported repeatedly, because the scrubber skips a segment with uncommitted records. */
+const DAMAGE_REPORT_MS = 60_000;
 
 export class ShareReader {
   readonly #partition: Replica;
@@ -75,7 +77,7 @@ export class ShareReader {
   readonly #options: ReaderOptions;
   readonly #scope: number;
   readonly #verifier = new BatchVerifier();
-  #reportedDamage = "";
+  #damageReportedMs = Number.NEGATIVE_INFINITY;
   #readingKeys: Promise<void> | undefined;
   #isDownloading = false;
   /** The error of the last download. One fetch gets it, and the next one downloads again. */
@@ -108,10 +110,10 @@ export class ShareReader {
 
   #reportDamage(offset: number, error: unknown): void {
     if (!(error instanceof Fault && error.kind === "corrupt")) return;
-    const { log } = this.#partition;
-    const damage = `${error.message} ${log.segmentOf(offset) === log.segments.at(-1)}`;
-    if (damage !== this.#reportedDamage) this.#options.damaged(offset, error);
-    this.#reportedDamage = damage;
+    const nowMs = this.#options.clock.monotonic();
+    if (nowMs < this.#damageReportedMs + DAMAGE_REPORT_MS) return;
+    this.#damageReportedMs = nowMs;
+    this.#options.damaged(offset, error);
   }
 
   #acquire(options: AcquireOptions, demand: Demand): Acquisition | Promise<void> {

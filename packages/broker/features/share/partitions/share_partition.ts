@@ -276,7 +276,7 @@ export class SharePartition implements Watcher, Waitable {
       `Share group ${this.groupId} has stopped in ${name} at offset ${offset}: ${fault.message}; ` +
         "let scrubbing repair it, or move the leadership to another replica",
     );
-    context.damaged(partition);
+    context.damaged(partition, offset);
   }
 
   /** An unused partition is dropped at once, because its group's offsets can be reset now. */
