@@ -17,6 +17,7 @@ const NOT_STORED = [
   "odradek.tiered.store",
   "odradek.backup.store",
   "odradek.backup.version",
+  "odradek.default.compaction",
   "odradek.principals",
   "odradek.extension.role.fenced",
   "odradek.extension.role.upstream",

@@ -25,8 +25,8 @@ export interface LifecycleOptions {
   readonly incarnationId: Uuid;
   readonly rack: string | null;
   readonly listeners: readonly AdvertisedListener[];
-  /** They identify the object store; empty without one. */
-  readonly storeFeatures?: readonly RegisteredFeature[] | undefined;
+  /** Static settings that the controller needs, such as the object store. */
+  readonly configFeatures?: readonly RegisteredFeature[] | undefined;
   readonly directoryIds: readonly Uuid[];
   /** The failed log directories. Resolves when no thread of this node uses them any more. */
   readonly offlineDirectoryIds: () => Promise<readonly Uuid[]>;
@@ -238,7 +238,7 @@ export class Lifecycle {
         clusterId: options.clusterId,
         incarnationId: options.incarnationId,
         listeners: options.listeners,
-        features: registeredFeatures().concat(options.storeFeatures ?? []),
+        features: registeredFeatures().concat(options.configFeatures ?? []),
         rack: options.rack,
         logDirs: options.directoryIds,
         previousBrokerEpoch: BigInt(options.previousBrokerEpoch),

@@ -15,6 +15,7 @@ import {
 import type { SessionKey } from "../sessions/broker_sessions.ts";
 import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
+import { staticCompactionRecords } from "./extensions/disabled_compaction.ts";
 import { checkRegistration } from "./extensions/nodes.ts";
 import { recordsWithoutBroker, recordsWithoutContent } from "./leaders.ts";
 import { checkBrokerStore } from "./tiering/nodes.ts";
@@ -53,7 +54,8 @@ export function* decideRegisterBroker(
   checkBrokerStore(next, request, config);
   if (known !== undefined) checkOldLife(known, request, sessions);
   const fencing = yield* endOfOldLife({ image: next, config }, request, known);
-  const brokerEpoch = nextOffset + fencing.length;
+  const marks = yield* staticCompactionRecords(next, known, request.features);
+  const brokerEpoch = nextOffset + fencing.length + marks.length;
   const registration: MetadataRecordDraft = {
     type: "RegisterBrokerRecord",
     brokerId: request.brokerId,
@@ -66,7 +68,7 @@ export function* decideRegisterBroker(
     inControlledShutdown: false,
     logDirs: hasDirectories(next) ? request.logDirs : [],
   };
-  return { records: [...fencing, registration], reply: brokerEpoch };
+  return { records: [...fencing, ...marks, registration], reply: brokerEpoch };
 }
 
 /** Whoever has registered before the cluster kept log directories does so again (KIP-858). */

@@ -7,6 +7,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { CORDON_KEY } from "./cordoned.ts";
 import type { Circumstances, SlicedDecision } from "./decision.ts";
+import { staticCompactionRecords } from "./extensions/disabled_compaction.ts";
 import { recordsWithoutContent } from "./leaders.ts";
 
 /** Refuses with BROKER_ID_NOT_REGISTERED, and with INVALID_REQUEST one that lives. */
@@ -27,6 +28,7 @@ export function* decideUnregisterBroker(
   return {
     records: [
       ...yield* recordsWithoutContent({ image: next, config }, broker.id),
+      ...yield* staticCompactionRecords(next, broker),
       ...clearedMarks(next, brokerId),
       { type: "UnregisterBrokerRecord", brokerId, brokerEpoch: BigInt(broker.epoch) },
     ],

@@ -3,7 +3,9 @@
 
 import type { Uuid } from "@odradek/base";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { ClusterImage } from "../image.ts";
+import type { RegisteredFeature } from "../compatibility.ts";
+import type { ResolvedConfig } from "../configs/mod.ts";
+import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../image.ts";
 import { readState, readStates, stateRecord } from "./stored.ts";
 import { EXTENSION_STATE } from "./table.ts";
 
@@ -12,6 +14,30 @@ const KIND = EXTENSION_STATE.formerCompaction;
 /** Beyond this number, one mark stands for all topics. That bounds the state and the batch. */
 export const FORMERLY_COMPACTED_TOPICS_MAX = 1000;
 const ALL_TOPICS = "all";
+
+/** A broker registers with this feature if its file enables compaction by default. */
+export const DEFAULT_COMPACTION_FEATURE = "odradek.default.compaction";
+
+/** `config` is the broker's static configuration. */
+export function compactionFeatures(config: ResolvedConfig): RegisteredFeature[] {
+  if (!compactsByDefault(config)) return [];
+  return [{ name: DEFAULT_COMPACTION_FEATURE, minSupportedVersion: 0, maxSupportedVersion: 1 }];
+}
+
+/** Whether any broker may compact the topics without a `cleanup.policy` of their own. */
+export function mayCompactByDefault(image: ClusterImage, config: ResolvedConfig): boolean {
+  const stored = (name: string): ReadonlyMap<string, string> =>
+    image.configs.get(configKey(CONFIG_RESOURCE.broker, name)) ?? new Map();
+  return [...image.brokers.values()].some(
+    ({ id, features }) =>
+      features.has(DEFAULT_COMPACTION_FEATURE) ||
+      compactsByDefault(config.withDynamic({ cluster: stored(""), broker: stored(String(id)) })),
+  );
+}
+
+function compactsByDefault(config: ResolvedConfig): boolean {
+  return config.value("log.cleanup.policy").includes("compact");
+}
 
 export function wasFormerlyCompacted(image: Pick<ClusterImage, "configs">, topicId: Uuid): boolean {
   return [topicId, ALL_TOPICS].some((name) => readState(image, KIND, name) !== undefined);

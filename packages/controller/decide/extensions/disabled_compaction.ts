@@ -1,14 +1,20 @@
-// Finds the topics that a change of configs stops compacting.
+// Finds the topics that a change of configs or of a broker's file stops compacting.
 
 import type { Uuid } from "@odradek/base";
 import { forEachInSteps, type Steps } from "@odradek/base/steps";
 import {
+  type BrokerImage,
   type ClusterImage,
   CONFIG_RESOURCE,
-  configKey,
   storedTopicConfigs,
 } from "@odradek/metadata";
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import {
+  DEFAULT_COMPACTION_FEATURE,
+  formerCompactionRecords,
+  mayCompactByDefault,
+} from "@odradek/metadata/extensions/former_compaction";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Configs } from "../compatible_configs.ts";
 import { type ConfigsChange, resolveDefaults } from "../guards/topic_configs.ts";
 
@@ -33,23 +39,26 @@ export function* topicsLosingCompaction(
   if (change.resourceType !== CONFIG_RESOURCE.broker) return [];
   const { before, after } = resolveDefaults(change, config);
   if (!isCompacted(NO_CONFIGS, before) || isCompacted(NO_CONFIGS, after)) return [];
+  return yield* inheritingTopics(image);
+}
+
+/** The marks to write when a registration ends. `features` are those of the next one, if any. */
+export function* staticCompactionRecords(
+  image: ClusterImage,
+  broker: BrokerImage | undefined,
+  features: readonly { readonly name: string }[] = [],
+): Steps<MetadataRecordDraft[]> {
+  if (broker?.features.has(DEFAULT_COMPACTION_FEATURE) !== true) return [];
+  if (features.some(({ name }) => name === DEFAULT_COMPACTION_FEATURE)) return [];
+  return formerCompactionRecords(image, new Set(yield* inheritingTopics(image)));
+}
+
+function* inheritingTopics(image: ClusterImage): Steps<Uuid[]> {
   const inheriting: Uuid[] = [];
   yield* forEachInSteps(image.topicIds, ([topic, id]) => {
     if (storedTopicConfigs(image, topic)?.has(POLICY) !== true) inheriting.push(id);
   });
   return inheriting;
-}
-
-/** The controller's own configuration lacks other brokers' defaults, and uncommitted ones. */
-function mayCompactByDefault(image: ClusterImage, config: ResolvedConfig): boolean {
-  const stored = (name: string): Configs =>
-    image.configs.get(configKey(CONFIG_RESOURCE.broker, name)) ?? NO_CONFIGS;
-  return [...image.brokers.keys()].some((id) =>
-    isCompacted(
-      NO_CONFIGS,
-      config.withDynamic({ cluster: stored(""), broker: stored(String(id)) }),
-    ),
-  );
 }
 
 function isCompacted(configs: Configs, broker: ResolvedConfig): boolean {

@@ -2,6 +2,7 @@
 
 import { type ClusterImage, CONFIG_RESOURCE } from "@odradek/metadata";
 import {
+  DEFAULT_COMPACTION_FEATURE,
   FORMERLY_COMPACTED_TOPICS_MAX,
   wasFormerlyCompacted,
 } from "@odradek/metadata/extensions/former_compaction";
@@ -10,7 +11,7 @@ import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/t
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../../testing/circumstances.ts";
-import { decideAlterConfigs } from "../../testing/decisions.ts";
+import { decideAlterConfigs, decideUnregisterBroker } from "../../testing/decisions.ts";
 import type { AlteredResource } from "../alter_configs.ts";
 
 const test = suite("disabled compaction");
@@ -85,6 +86,16 @@ test("beyond the limit, one mark stands for all topics", () => {
   const names = Array.from({ length: FORMERLY_COMPACTED_TOPICS_MAX + 1 }, (_, i) => `t${i}`);
   const image = alter(alter(clusterOf(names), [defaultOf("compact")]), [defaultOf("delete")]);
   assert.equal([markedTopics(image).length, allState(image).length], [names.length, 1]);
+});
+
+test("the default in another broker's file counts, also after that broker is unregistered", () => {
+  const features = { [DEFAULT_COMPACTION_FEATURE]: 1 };
+  const broker = brokerRecord({ id: 2, isFenced: true, features });
+  const image = imageOf([broker], alter(clusterOf(["own", "t"]), [policyOf("own", "delete")]));
+  assert.equal(markedTopics(image), []);
+  assert.equal(markedTopics(alter(image, [policyOf("t", "delete")])), ["t"]);
+  const { records } = decideUnregisterBroker(image, 2, circumstances());
+  assert.equal(markedTopics(imageOf(records, image)), ["t"]);
 });
 
 test.run();

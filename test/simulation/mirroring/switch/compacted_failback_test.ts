@@ -89,6 +89,10 @@ const POLICY_SETTERS = {
   "a topic config": (site: Site, policy: string) => site.configure({ "cleanup.policy": policy }),
   "the brokers' default": (site: Site, policy: string) =>
     configureBrokers(site, { "log.cleanup.policy": policy }),
+  "the brokers' files": async (site: Site, policy: string) => {
+    site.settings["log.cleanup.policy"] = policy;
+    for (const id of [3, 2, 1]) await site.restart(id).then(() => site.inSync());
+  },
 };
 
 for (const [means, setPolicy] of Object.entries(POLICY_SETTERS)) {
@@ -102,7 +106,7 @@ for (const [means, setPolicy] of Object.entries(POLICY_SETTERS)) {
       await setPolicy(a, "compact");
       await divergeAndCopy(a);
       await setPolicy(a, "delete");
-      await a.restart(a.leader().nodeId);
+      if (a.leader().nodeId !== 3) await a.restart(a.leader().nodeId);
       await a.inSync();
       assert.is(a.leader().log.compactedTo, undefined);
       await b.produce("d");

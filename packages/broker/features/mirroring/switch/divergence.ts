@@ -8,9 +8,12 @@ import {
   fingerprintOf,
   type HistoryVerdict,
 } from "@odradek/log/history/fingerprint";
-import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { CONFIG_RESOURCE, storedTopicConfigs } from "@odradek/metadata";
 import { COPY_EPOCH_GAP } from "@odradek/metadata/copies";
-import { wasFormerlyCompacted } from "@odradek/metadata/extensions/former_compaction";
+import {
+  mayCompactByDefault,
+  wasFormerlyCompacted,
+} from "@odradek/metadata/extensions/former_compaction";
 import { ROLE_KEYS } from "@odradek/metadata/extensions/topic_role";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { Metadata } from "@odradek/protocol/messages/metadata";
@@ -55,7 +58,7 @@ export async function compareLog(
   const replica = new PartitionAccess(context.data.partitions).find(call);
   replica.check("read");
   const local = new LocalLog(context, replica);
-  const own = describeLog(replica, wasFormerlyCompacted(context.metadata.newest, call.topicId));
+  const own = describeLog(replica, mayHaveCompactedReplica(context, replica));
   if (call.link === "") return own;
   // Until then, the log start offset can be too high, and the uploaded offset too low.
   if (replica.tiering !== undefined && uploadedEndOf(replica) === undefined) {
@@ -75,6 +78,14 @@ export async function compareLog(
     unlink();
     closing.abort();
   }
+}
+
+/** Other brokers can have another default policy than the leader. */
+function mayHaveCompactedReplica(context: MirrorContext, { topic, topicId }: Replica): boolean {
+  const image = context.metadata.newest;
+  if (wasFormerlyCompacted(image, topicId)) return true;
+  const hasOwnPolicy = storedTopicConfigs(image, topic)?.has("cleanup.policy") === true;
+  return !hasOwnPolicy && mayCompactByDefault(image, context.config());
 }
 
 /** The comparison with a source that lacks the partition. */
