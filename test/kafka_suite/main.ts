@@ -105,7 +105,8 @@ async function runTests(patterns: readonly string[], bug?: SuiteBug): Promise<Re
 }
 
 async function runSuite(): Promise<readonly string[]> {
-  const all = broker === "kafka" ? exceptions.map(({ name }) => name) : ["*"];
+  const controls = [...exceptions.map(({ name }) => name), ...SUITE_BUGS.map(({ test }) => test)];
+  const all = broker === "kafka" ? controls : ["*"];
   const patterns = positionals.length > 0 ? positionals : all;
   const report = await runTests(patterns);
   console.log(`\n${report.counts}\n\n${report.builds.join("\n")}`);
