@@ -1,6 +1,6 @@
 // What the handlers of consumer groups add to the coordinator: validation, limits and ACLs.
 
-import { seededRandom, systemClock } from "@odradek/base";
+import { nodeId, seededRandom, systemClock } from "@odradek/base";
 import { GROUP_VERSION } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll, type Hooks, type Logger, type RequestContext } from "@odradek/network";
@@ -55,6 +55,8 @@ function broker({ config = {}, hooks = allowAll, features }: Setup = {}) {
     config: configOf(config),
     image: () => ({ ...bench.image, features: features ?? new Map([[GROUP_VERSION, 1]]) }),
     clock: systemClock,
+    nodeId: nodeId(1),
+    links: { ask: () => Promise.reject(new Error("No other broker exists")), close() {} },
     random: seededRandom(1),
     logger: { warn: (...all: unknown[]) => void lines.push(`${all.at(-1)}`) } as Pick<
       Logger,

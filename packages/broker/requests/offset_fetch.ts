@@ -10,13 +10,15 @@ import {
   type OffsetFetchResponse,
 } from "@odradek/protocol/messages/offset_fetch";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { LeadershipServices } from "../cluster/controller_session.ts";
+import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import { confirmCoordinator } from "../coordinators/leadership.ts";
 import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import { describeInSlices, RepeatLimit } from "../calls/long_lists.ts";
-import type { Services } from "./services.ts";
 import { resolveTopic } from "./topics.ts";
 
-type OffsetFetchServices = GroupServices & Pick<Services, "clock" | "image">;
+type OffsetFetchServices = GroupServices & LeadershipServices;
 type GroupAnswer = NonNullable<OffsetFetchResponse["groups"]>[number];
 type TopicAnswer = GroupAnswer["topics"][number];
 
@@ -129,6 +131,7 @@ async function fetchGroup(
     const fetched = requireStable
       ? await groups.ask(groupId, command)
       : await groups.query(groupId, command);
+    if (requireStable) await confirmCoordinator(services, OFFSETS_TOPIC.name, groupId);
     if (parts === undefined) return found(groupId, everything(services, context, fetched));
     // As in Kafka, the topics with an error come last.
     const failures = parts.flatMap(({ failed, topic }) =>

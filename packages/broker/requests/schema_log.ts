@@ -13,7 +13,8 @@ import {
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { Refusal } from "@odradek/protocol/refusal";
 import { onlyOutcome } from "../calls/refused.ts";
-import { confirmLeadership, type LeadershipServices } from "../features/schemas/leadership.ts";
+import type { LeadershipServices } from "../cluster/controller_session.ts";
+import { confirmLeadership } from "../features/schemas/leadership.ts";
 import { APPEND_TIMEOUT_MS, failedAppend, failedFetch } from "../features/schemas/routed_log.ts";
 import type { Services } from "./services.ts";
 

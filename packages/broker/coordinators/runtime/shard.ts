@@ -96,9 +96,8 @@ export class Shard<T extends FoldTypes> {
    * that the records it has loaded are committed. Until then it refuses queries that must be
    * current, since the previous leader may have confirmed those records.
    *
-   * A former leader that is cut off from the cluster goes on answering from its old state, as
-   * Kafka's does, so that clients may read records again. It accepts no commits, since its replicas
-   * do not confirm them.
+   * A former leader that is cut off from the cluster responds from its old state, as Kafka's does.
+   * A caller that cannot accept that uses `confirmCoordinator`.
    */
   query(query: T["query"]): T["reply"] {
     const { fold } = this.#options;

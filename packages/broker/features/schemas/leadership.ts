@@ -5,29 +5,19 @@
 // A successor is elected from the in-sync replicas. So if none of them is in a later leader epoch
 // now, no other broker has acknowledged a write.
 
-import { type Clock, Fault, type NodeId, type Uuid } from "@odradek/base";
-import type { ClusterImage } from "@odradek/metadata";
+import { Fault, type NodeId, type Uuid } from "@odradek/base";
 import { brokersWithoutExtensions } from "@odradek/metadata/compatibility";
 import { errors } from "@odradek/protocol/errors";
 import { CheckSchemasEpoch } from "@odradek/protocol/messages/odradek/schema_log";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { BrokerLinks } from "../../cluster/broker_links.ts";
-
-export interface LeadershipServices {
-  readonly nodeId: NodeId;
-  readonly image: () => ClusterImage;
-  readonly links: BrokerLinks;
-  readonly clock: Clock;
-  /** Returns when this broker's session with the controller ends. */
-  readonly sessionEndMs?: (() => number) | undefined;
-}
+import { hasSession, type LeadershipServices } from "../../cluster/controller_session.ts";
 
 /** Refuses with NOT_LEADER_OR_FOLLOWER if there is a doubt. */
 export async function confirmLeadership(
   services: LeadershipServices,
   topicId: Uuid,
 ): Promise<void> {
-  const { nodeId, links, clock, sessionEndMs } = services;
+  const { nodeId, links } = services;
   const image = services.image();
   const partition = image.topics.get(topicId)?.partitions[0];
   if (partition?.leader !== nodeId) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
@@ -35,8 +25,7 @@ export async function confirmLeadership(
   const foreign = brokersWithoutExtensions(image);
   const witnesses = isr.filter((id) => id !== nodeId && !foreign.includes(id));
   // Without witnesses, only the session says that the controller has elected no other replica.
-  const hasSession = clock.monotonic() < (sessionEndMs?.() ?? Number.POSITIVE_INFINITY);
-  if (witnesses.length === 0 && replicas.length > 1 && !hasSession) {
+  if (witnesses.length === 0 && replicas.length > 1 && !hasSession(services)) {
     throw new Refusal("NOT_LEADER_OR_FOLLOWER", "Its leader has lost contact with the controller");
   }
   const request = { version: 0, body: { topicId, leaderEpoch }, timeoutMs: 0 };

@@ -1,0 +1,68 @@
+// A group coordinator that has lost contact with the controller returns no outdated stable offsets.
+// Runs in test:full.
+
+import { sleep } from "@odradek/base";
+import { Admin, unwrap } from "@odradek/client";
+import { errorName } from "@odradek/protocol/errors";
+import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
+import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { BROKERS, CONTROLLER, ScriptedCluster } from "./scripted_cluster.ts";
+
+const test = suite("a former group coordinator");
+
+/** Broker 1 is the coordinator, and the group has committed offset 1. */
+async function committedGroup(replicas = [1, 2, 3]) {
+  const nodes = new ScriptedCluster(1, { "offsets.topic.num.partitions": 1 });
+  for (const id of [CONTROLLER, ...BROKERS]) await nodes.start(id);
+  const cluster = nodes.connect("client");
+  const drafts = ["t", "__consumer_offsets"].map((name) => ({ name, replicas: [replicas] }));
+  (await nodes.within(new Admin(cluster).createTopics(drafts)))?.forEach(unwrap);
+  await nodes.until("t exists", () => nodes.replica(1, "t") !== undefined);
+  const topic = { name: "t", topicId: nodes.replica(1, "t")?.topicId as never };
+  const commit = (node: number, committedOffset: bigint) =>
+    nodes.until("the offset is committed", async () => {
+      const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: "" }];
+      const request = { groupId: "g", memberId: "", topics: [{ ...topic, partitions }] };
+      const { topics } = await cluster.ask({ node }, OffsetCommit, request);
+      return topics[0]?.partitions[0]?.errorCode === 0;
+    });
+  const fetchFromFirst = async (requireStable: boolean) => {
+    const request = { groups: [{ groupId: "g", topics: null }], requireStable };
+    const response = await nodes.within(cluster.ask({ node: 1 }, OffsetFetch, request));
+    const [group] = response?.groups ?? [];
+    return group?.topics[0]?.partitions[0]?.committedOffset ?? errorName(group?.errorCode ?? -1);
+  };
+  await commit(1, 1n);
+  return { nodes, commit, fetchFromFirst };
+}
+
+for (const [from, ids] of Object.entries({
+  "all nodes": [2, 3, CONTROLLER],
+  "the controller": [CONTROLLER],
+  "its successor's side": [2, CONTROLLER],
+})) {
+  test(`one that is cut off from ${from} rejects fetches of stable offsets`, async () => {
+    const { nodes, commit, fetchFromFirst } = await committedGroup();
+    nodes.world.network.sever((...ends) => {
+      const isEnd = (id: number) => ends.some((end) => end.startsWith(`node-${id}.`));
+      return isEnd(1) && ids.some(isEnd);
+    });
+    await commit(2, 2n);
+    assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+    assert.is(await fetchFromFirst(false), 1n, "tools can still read its offsets");
+  });
+}
+
+for (const replicas of [[1], [1, 2, 3]]) {
+  test(`a coordinator with replicas ${replicas} keeps serving without a controller`, async () => {
+    const { nodes, commit, fetchFromFirst } = await committedGroup(replicas);
+    nodes.crash(CONTROLLER, { isLost: true });
+    await nodes.within(sleep(nodes.world.clock, 20_000));
+    await commit(1, 2n);
+    assert.is(await fetchFromFirst(true), 2n);
+  });
+}
+
+test.run();
