@@ -5,8 +5,6 @@ import type { LogEnd } from "@odradek/log/directories/log_end";
 import type { LogDirectory } from "../directories/log_directories.ts";
 
 export interface FoundDirectory extends LogDirectory {
-  /** Whether no write of the last run can have been lost, as after a clean stop or a kill. */
-  readonly hasAllWrites?: boolean;
   /** The names of its `-stray` directories. */
   readonly strays?: readonly string[];
   /** The replicas whose name also exists in another log directory. */

@@ -287,4 +287,19 @@ test("a spare reactor ignores duplicates that were resolved when the node starte
   assert.equal([guard.serves(TOPIC, 0), guard.totals().withheldReplicas], [true, 0]);
 });
 
+for (const fate of ["removed", "torn"]) {
+  test(`a loss is recorded if a power loss has ${fate} the only replica's topic id`, async () => {
+    const world = await writtenWorld();
+    const [{ files }, path] = [world.context, "/data/t-0/partition.metadata"];
+    await world.settle(
+      fate === "torn" ? files.writeWhole(path, new Uint8Array(0)) : files.remove(path),
+    );
+    const { apply, guard, lines } = started(world, checkpointed(1));
+    await apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
+    await world.settle(guard.stop());
+    assert.match(lines.join(), /t-0 starts shortened/);
+    assert.ok(world.disk.tree.find(`/data/.odradek_lost.${TOPIC}.0`));
+  });
+}
+
 test.run();

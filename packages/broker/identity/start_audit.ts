@@ -6,6 +6,7 @@ import {
   doomedDirectoryName,
   markPath,
   partitionDirectoryName,
+  readTopicId,
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
 import { isOffline } from "../directories/log_directories.ts";
@@ -86,8 +87,7 @@ export class StartAudit {
     });
     this.#present = [];
     if (shortened.length === 0) return;
-    const names = (await this.#list()).map(({ name }) => name);
-    const moved = new Set(names.filter((name) => !this.#strays.has(name)).map(withoutHex));
+    const moved = await this.#straysOfDeletedTopics();
     for (const replica of shortened) {
       // The directory and its checkpoints belonged to a deleted topic with the same name.
       if (moved.has(doomedName(replica, "stray"))) continue;
@@ -99,6 +99,17 @@ export class StartAudit {
       if (endOffset < durableOffset) this.#incomplete.add(replica, cause);
       else this.#incomplete.addShortened(replica);
     }
+  }
+
+  /** The new strays that name their topic. Others may have the current topic's records. */
+  async #straysOfDeletedTopics(): Promise<Set<string>> {
+    const names = new Set<string>();
+    for (const { path, name } of await this.#list()) {
+      if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
+      const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
+      if (id !== undefined && id !== "none") names.add(withoutHex(name));
+    }
+    return names;
   }
 
   #startsEmpty(replica: ExpectedReplica, cause: string): void {

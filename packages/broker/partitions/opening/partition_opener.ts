@@ -189,8 +189,9 @@ export class PartitionOpener {
       const key = offsetsKey(topic.name, partition);
       await disk.forget({ directory: directory.id, key, isClaimOnly: true });
     }
+    const isReplaceable = !isElectable(image, this.#options.nodeId);
     const log = await openReplicaLog(
-      { topic, partition, directory, config: configs.logOf(config), isOneOfMany },
+      { topic, partition, directory, config: configs.logOf(config), isOneOfMany, isReplaceable },
       disk,
     );
     // A node that was killed may have written records that are not synced yet. From here on the end

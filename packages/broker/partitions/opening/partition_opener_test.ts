@@ -120,17 +120,24 @@ test("Partitions.apply puts aside unsynced records behind a torn topic id", asyn
 const WITHOUT_TOPIC_ID = [
   { when: "others have the partition", isr: [2], recoveryPoint: 0, endOffset: 0 },
   { when: "it is the recreated topic's last replica", isr: [1], recoveryPoint: 0, endOffset: 0 },
+  {
+    when: "the last replica was only killed",
+    isr: [1],
+    recoveryPoint: 0,
+    endOffset: 3,
+    hasAllWrites: true,
+  },
   { when: "it was synced", isr: [2], recoveryPoint: 3, endOffset: 3 },
 ];
 
-for (const { when, isr, recoveryPoint, endOffset } of WITHOUT_TOPIC_ID) {
+for (const { when, isr, recoveryPoint, endOffset, hasAllWrites = false } of WITHOUT_TOPIC_ID) {
   const outcome = endOffset === 0 ? "is set aside" : "is adopted";
   test(`after a crash, a log without a topic id ${outcome} if ${when}`, async () => {
     const world = await stopped();
     await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
     const checkpoints = { recoveryPoints: new Map([["t 0", recoveryPoint]]) };
     const directory = logDirectory("/data", { replicas: ["t-0"], checkpoints });
-    const owned = ownedPartitions({ world, directories: [directory] });
+    const owned = ownedPartitions({ world, directories: [{ ...directory, hasAllWrites }] });
     const partitions = [{ replicas: [2, 1], isr, leader: -1 }];
     await owned.apply({ topics: [{ name: "t", id: SECOND, partitions }] });
     assert.is(owned.find(SECOND).log.endOffset, endOffset);

@@ -35,6 +35,7 @@ export async function closeForReopening(previous: Replica, files: Files): Promis
   return {
     ...directory,
     wasClean: false,
+    hasAllWrites: true,
     checkpoints: {
       recoveryPoints: entry(log.recoveryPoint),
       logStarts,

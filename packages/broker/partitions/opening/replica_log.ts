@@ -1,7 +1,7 @@
 // Opens the log of a replica, or creates it if there is none. A directory with the same name may be
 // left from a deleted topic. It is then renamed, and kept.
 
-import type { Random, Uuid } from "@odradek/base";
+import { type Random, type Uuid, ZERO_UUID } from "@odradek/base";
 import {
   closedLog,
   type LogConfig,
@@ -30,6 +30,8 @@ export interface PlacedReplica {
   readonly config: LogConfig;
   /** Many replicas are opened now, so other threads help. */
   readonly isOneOfMany: boolean;
+  /** Whether no election depends on this replica, so that it can be fetched again. */
+  readonly isReplaceable: boolean;
 }
 
 /** What opening and deleting replicas needs. */
@@ -68,11 +70,13 @@ export async function openReplicaLog(
     highWatermark: checkpoints.highWatermarks.get(key),
   };
   // A power loss before a log's first sync or roll can remove its topic id, and keep its records.
-  // They may be those of a deleted topic, and none of them was synced.
+  // They may be those of a deleted topic, with leader epochs that a follower takes for this one's.
   const mayBeForeign = ({ segments, endOffset }: Survey): boolean =>
     !wasClean && kept.recoveryPoint === 0 && segments.length === 1 && endOffset > 0;
+  // After a kill, elections rely on unsynced records too, and only an operator removes the id.
+  const isTrusted = place.hasAllWrites === true && !replica.isReplaceable;
   const isOwn = (one: Survey): boolean =>
-    one.topicId === undefined ? !mayBeForeign(one) : one.topicId === topic.id;
+    one.topicId === undefined ? isTrusted || !mayBeForeign(one) : one.topicId === topic.id;
   const closed = replicas.has(name) ? closedLog(context.files, directory, closedLogs) : undefined;
   let survey = replicas.has(name) ? closed ?? await surveyDirectory(kept, context) : undefined;
   if (survey === undefined || !isOwn(survey)) {
@@ -84,7 +88,8 @@ export async function openReplicaLog(
     survey = await surveyDirectory(kept, context);
     if (survey !== undefined && !isOwn(survey)) {
       const stray = await moveAway(directory, "stray", disk);
-      const cause = survey.topicId ? "belongs to a deleted topic" : "has lost its topic id";
+      const hasId = (survey.topicId ?? ZERO_UUID) !== ZERO_UUID;
+      const cause = hasId ? "belongs to a deleted topic" : "has lost its topic id";
       context.note?.(`"${directory}" ${cause}: renamed to "${stray}"`);
       return await openReplicaLog(replica, disk);
     }

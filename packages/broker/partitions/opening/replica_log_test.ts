@@ -1,7 +1,7 @@
 // A replica's log lowers its checkpoints whenever it becomes shorter.
 
 import { seededRandom } from "@odradek/base";
-import { type Checkpoints, type PartitionLog, writeTopicId } from "@odradek/log";
+import type { Checkpoints, PartitionLog } from "@odradek/log";
 import { SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -24,7 +24,6 @@ function append(log: PartitionLog): void {
 async function opened(checkpoints: Partial<Checkpoints>, failure?: Error) {
   const world = simulatedWorld();
   const before = await openTestLog(world);
-  await world.settle(writeTopicId(world.context.files, before.directory, testUuid(1)));
   for (let i = 0; i < 3; i++) append(before);
   const lowered: (number | undefined)[] = [];
   const forget = async ({ above }: CheckpointEntry): Promise<void> => {
@@ -34,9 +33,10 @@ async function opened(checkpoints: Partial<Checkpoints>, failure?: Error) {
   const replica = {
     topic: { name: "t", id: testUuid(1) },
     partition: 0,
-    directory: logDirectory("/data", { replicas: ["t-0"], checkpoints }),
+    directory: { ...logDirectory("/data", { replicas: ["t-0"], checkpoints }), hasAllWrites: true },
     config: SMALL_LOG,
     isOneOfMany: false,
+    isReplaceable: false,
   };
   const { context, settle } = world;
   const untilDropped = () => Promise.resolve();
