@@ -79,17 +79,17 @@ export class BatchList {
     assert(segment !== undefined, "A read lies within the log", { offset });
     if (segment.isGone || core.isBeingCut) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
     const nextBaseOffset = core.segments[index + 1]?.baseOffset;
-    // Only the previous batch can show that the first one's base offset is too low.
-    const visit = (visitor: BatchVisitor): boolean => segment.visitBatches(offset - 1, visitor);
     const offsets = { baseOffset: segment.baseOffset, endOffset: nextBaseOffset ?? core.endOffset };
-    const source: BatchSource = {
+    const sourceFrom = (from: number): BatchSource => ({
       endOffset: nextBaseOffset ?? upTo,
-      visit: (visitor) => visitInOrder(visit, visitor, offsets),
+      visit: (visitor) => visitInOrder((one) => segment.visitBatches(from, one), visitor, offsets),
       lease: (range) => leaseOf(segment, range, request),
       copy: (position, length) => segment.copy(position, length),
       abortedBelow: (endOffset) => abortedBetween(core, offset, () => endOffset),
-    };
-    return new BatchList(source, request);
+    });
+    const list = new BatchList(sourceFrom(offset), request);
+    // A lowered base offset looks like a compaction gap, and only the previous batch can show it.
+    return list.firstOffset > offset ? new BatchList(sourceFrom(offset - 1), request) : list;
   }
 
   /** The last offset of the batch that contains `offset`; `offset` itself if none does. */

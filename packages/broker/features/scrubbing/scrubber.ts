@@ -134,7 +134,10 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
         const recheckMs = this.#bytesPerSecond > 0 ? this.#damaged.nextDueInMs : tickMs;
         await sleep(this.#options.clock, Math.ceil(Math.min(tickMs, recheckMs)), signal);
         if (this.#bytesPerSecond > 0) await this.#round();
-        else this.#windowEndMs = undefined;
+        else {
+          this.#windowEndMs = undefined;
+          this.#blocked.clear();
+        }
       }
     } catch (error) {
       if (error !== signal.reason) throw error;

@@ -83,4 +83,17 @@ for (const where of ["a segment", "an index entry"]) {
   });
 }
 
+test("a damaged header behind the group's position does not stop it", async () => {
+  const bench = await ShareBench.open();
+  const member = bench.member("a");
+  for (let i = 0; i < 2; i++) await bench.produce([{ value: new Uint8Array(50_000) }]);
+  assert.is(await member.fetch(), "0-1");
+  const { directory, sizeBytes } = bench.owned.find(TOPIC_ID).log;
+  await bench.produce(1);
+  const { content } = bench.owned.world.disk.tree.file(`${directory}/${"0".repeat(20)}.log`);
+  content.set([64], sizeBytes / 2 + 8);
+  await bench.settle(sleep(bench.owned.world.clock, 2000));
+  assert.is(await member.fetch(), "2");
+});
+
 test.run();
