@@ -28,11 +28,14 @@ export function compactionFeatures(config: ResolvedConfig): RegisteredFeature[] 
 export function mayCompactByDefault(image: ClusterImage, config: ResolvedConfig): boolean {
   const stored = (name: string): ReadonlyMap<string, string> =>
     image.configs.get(configKey(CONFIG_RESOURCE.broker, name)) ?? new Map();
-  return [...image.brokers.values()].some(
-    ({ id, features }) =>
-      features.has(DEFAULT_COMPACTION_FEATURE) ||
-      compactsByDefault(config.withDynamic({ cluster: stored(""), broker: stored(String(id)) })),
-  );
+  const compactsWith = (broker: ReadonlyMap<string, string>): boolean =>
+    compactsByDefault(config.withDynamic({ cluster: stored(""), broker }));
+  const isClusterDefault = compactsWith(new Map());
+  return [...image.brokers.values()].some(({ id, features }) => {
+    if (features.has(DEFAULT_COMPACTION_FEATURE)) return true;
+    const own = stored(String(id));
+    return own.has("log.cleanup.policy") ? compactsWith(own) : isClusterDefault;
+  });
 }
 
 function compactsByDefault(config: ResolvedConfig): boolean {
