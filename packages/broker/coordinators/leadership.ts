@@ -6,40 +6,52 @@
 // 4. The application repeats transactions that it has committed.
 //
 // A successor commits nothing while this broker is in the ISR without following it. So a broker
-// relies on its controller session, and needs its followers' confirmation only once that has ended.
+// needs its followers' confirmation only if it may be fenced. Early fencing and a new controller
+// can shorten its session, so that is the case as soon as a heartbeat is overdue.
 
 import { Fault, type NodeId } from "@odradek/base";
+import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { errors } from "@odradek/protocol/errors";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { hasSession, type LeadershipServices } from "../cluster/controller_session.ts";
 import { placeOf } from "./route.ts";
 
+export interface ConfirmationServices extends LeadershipServices {
+  readonly config: ResolvedConfig;
+}
+
+/** The number of heartbeat intervals after which the next heartbeat is overdue. */
+const OVERDUE_INTERVALS = 1.5;
+
 /** Rejects with NOT_COORDINATOR if another broker may have committed records for `key`. */
 export async function confirmCoordinator(
-  services: LeadershipServices,
+  services: ConfirmationServices,
   topic: string,
   key: string,
 ): Promise<void> {
-  const { nodeId, links, image } = services;
-  if (hasSession(services)) return;
+  const { nodeId, links, image, config } = services;
+  const overdueMs = OVERDUE_INTERVALS * config.value("broker.heartbeat.interval.ms");
+  const marginMs = Math.max(0, config.value("broker.session.timeout.ms") - overdueMs);
+  if (hasSession(services, marginMs)) return;
   const placed = placeOf(image(), topic, key)?.partition;
   if (placed?.leader !== nodeId) throw new Refusal("NOT_COORDINATOR");
   const { partition, replicas, isr, leaderEpoch } = placed;
   if (replicas.length === 1) return;
-  const partitions = [{ partition, currentLeaderEpoch: leaderEpoch, leaderEpoch }];
+  const partitions = [{ partition, currentLeaderEpoch: leaderEpoch + 1, leaderEpoch }];
   const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
   const isFollowing = async (id: NodeId): Promise<boolean> => {
     try {
       const request = { version: 4, body, timeoutMs: 0 };
       const { topics } = await links.ask(id, OffsetForLeaderEpoch, request);
-      // A replica in a later epoch returns FENCED_LEADER_EPOCH instead, also on Kafka.
-      return topics[0]?.partitions[0]?.errorCode === errors.NOT_LEADER_OR_FOLLOWER.code;
+      // Only a broker that still has the replica, and has seen no later epoch, returns this.
+      return topics[0]?.partitions[0]?.errorCode === errors.UNKNOWN_LEADER_EPOCH.code;
     } catch (error) {
       if (error instanceof Fault) return false;
       throw error;
     }
   };
   const results = await Promise.all(isr.filter((id) => id !== nodeId).map(isFollowing));
-  if (results.length === 0 || results.includes(false)) throw new Refusal("NOT_COORDINATOR");
+  const isConfirmed = results.length === 0 ? hasSession(services) : !results.includes(false);
+  if (!isConfirmed) throw new Refusal("NOT_COORDINATOR");
 }

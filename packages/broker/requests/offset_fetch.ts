@@ -10,15 +10,14 @@ import {
   type OffsetFetchResponse,
 } from "@odradek/protocol/messages/offset_fetch";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { LeadershipServices } from "../cluster/controller_session.ts";
 import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
-import { confirmCoordinator } from "../coordinators/leadership.ts";
+import { type ConfirmationServices, confirmCoordinator } from "../coordinators/leadership.ts";
 import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import { describeInSlices, RepeatLimit } from "../calls/long_lists.ts";
 import { resolveTopic } from "./topics.ts";
 
-type OffsetFetchServices = GroupServices & LeadershipServices;
+type OffsetFetchServices = GroupServices & ConfirmationServices;
 type GroupAnswer = NonNullable<OffsetFetchResponse["groups"]>[number];
 type TopicAnswer = GroupAnswer["topics"][number];
 

@@ -4,6 +4,7 @@
 import { sleep } from "@odradek/base";
 import { Admin, unwrap } from "@odradek/client";
 import { errorName } from "@odradek/protocol/errors";
+import { AlterPartitionReassignments } from "@odradek/protocol/messages/alter_partition_reassignments";
 import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { suite } from "uvu";
@@ -34,8 +35,13 @@ async function committedGroup(replicas = [1, 2, 3]) {
     const [group] = response?.groups ?? [];
     return group?.topics[0]?.partitions[0]?.committedOffset ?? errorName(group?.errorCode ?? -1);
   };
+  const cutOff = (ids: number[]) =>
+    nodes.world.network.sever((...ends) => {
+      const isEnd = (id: number) => ends.some((end) => end.startsWith(`node-${id}.`));
+      return isEnd(1) && ids.some(isEnd);
+    });
   await commit(1, 1n);
-  return { nodes, commit, fetchFromFirst };
+  return { nodes, cluster, cutOff, commit, fetchFromFirst };
 }
 
 for (const [from, ids] of Object.entries({
@@ -44,11 +50,8 @@ for (const [from, ids] of Object.entries({
   "its successor's side": [2, CONTROLLER],
 })) {
   test(`one that is cut off from ${from} rejects fetches of stable offsets`, async () => {
-    const { nodes, commit, fetchFromFirst } = await committedGroup();
-    nodes.world.network.sever((...ends) => {
-      const isEnd = (id: number) => ends.some((end) => end.startsWith(`node-${id}.`));
-      return isEnd(1) && ids.some(isEnd);
-    });
+    const { commit, fetchFromFirst, cutOff } = await committedGroup();
+    cutOff(ids);
     await commit(2, 2n);
     assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
     assert.is(await fetchFromFirst(false), 1n, "tools can still read its offsets");
@@ -64,5 +67,18 @@ for (const replicas of [[1], [1, 2, 3]]) {
     assert.is(await fetchFromFirst(true), 2n);
   });
 }
+
+test("a follower whose replica was reassigned confirms nothing", async () => {
+  const { nodes, commit, fetchFromFirst, cutOff, cluster } = await committedGroup([1, 2]);
+  cutOff([CONTROLLER]);
+  await commit(2, 2n);
+  const topics = [
+    { name: "__consumer_offsets", partitions: [{ partitionIndex: 0, replicas: [3] }] },
+  ];
+  await nodes.within(cluster.ask({ node: 2 }, AlterPartitionReassignments, { topics }));
+  await commit(3, 3n);
+  await nodes.until("2 has no replica", () => nodes.replica(2, "__consumer_offsets") === undefined);
+  assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+});
 
 test.run();
