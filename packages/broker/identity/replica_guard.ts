@@ -95,7 +95,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
       await this.#incomplete.follow(image);
     }
     await applyToPartitions();
-    if (isFirst) await this.#audit.afterOpening();
+    if (isFirst && !this.#options.isSpare) await this.#audit.afterOpening(image);
     const marked = this.#incomplete.follow(image);
     if (isFirst && this.#audit.losses > 0) await marked;
     if (!isFirst || this.#incomplete.withheldCount === 0) return;

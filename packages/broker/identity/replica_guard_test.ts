@@ -294,12 +294,20 @@ for (const fate of ["removed", "torn"]) {
     await world.settle(
       fate === "torn" ? files.writeWhole(path, new Uint8Array(0)) : files.remove(path),
     );
-    const { apply, guard, lines } = started(world, checkpointed(1));
+    const { apply, guard, lines } = started(world, checkpointed(0));
     await apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
     await world.settle(guard.stop());
-    assert.match(lines.join(), /t-0 starts shortened/);
+    assert.match(lines.join(), /t-0 starts empty: .* lost its topic id/);
     assert.ok(world.disk.tree.find(`/data/.odradek_lost.${TOPIC}.0`));
   });
 }
+
+test("a last leader whose log was set aside without a topic id is withheld", async () => {
+  const world = await writtenWorld();
+  await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
+  const { apply, assigned } = started(world, checkpointed(0));
+  await apply(LAST_LEADER);
+  assert.equal(assigned, [LOST]);
+});
 
 test.run();

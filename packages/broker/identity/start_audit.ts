@@ -10,7 +10,7 @@ import {
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
 import { isOffline } from "../directories/log_directories.ts";
-import { type ExpectedReplica, expectedReplica } from "./expected_replicas.ts";
+import { type ExpectedReplica, expectedReplica, type NamedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { parseMarkName, readMark } from "./incomplete_marks.ts";
 import type { IncompleteReplicas, IncompleteReplicasOptions } from "./incomplete_replicas.ts";
@@ -78,18 +78,17 @@ export class StartAudit {
       .filter((path) => paths.has(path));
   }
 
-  /** Finds logs that end below their checkpointed high watermark. */
-  async afterOpening(): Promise<void> {
-    const { partition, logger } = this.#options;
+  /** Finds logs that end below their checkpointed high watermark, or were set aside. */
+  async afterOpening(cluster: ClusterImage): Promise<void> {
+    const { partition, logger, directories } = this.#options;
     const shortened = this.#present.flatMap((expected) => {
       const endOffset = partition(expected)?.log.endOffset ?? expected.highWatermark;
       return endOffset < expected.highWatermark ? [{ ...expected, endOffset }] : [];
     });
     this.#present = [];
-    if (shortened.length === 0) return;
-    const moved = await this.#straysOfDeletedTopics();
+    if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
+    const moved = await this.#auditNewStrays(cluster);
     for (const replica of shortened) {
-      // The directory and its checkpoints belonged to a deleted topic with the same name.
       if (moved.has(doomedName(replica, "stray"))) continue;
       const { endOffset, highWatermark, durableOffset } = replica;
       const cause = `its log ends at offset ${endOffset}, below high watermark ${highWatermark}`;
@@ -101,15 +100,38 @@ export class StartAudit {
     }
   }
 
-  /** The new strays that name their topic. Others may have the current topic's records. */
-  async #straysOfDeletedTopics(): Promise<Set<string>> {
-    const names = new Set<string>();
+  /** Checks the directories that the opening has set aside. Returns their names without hex. */
+  async #auditNewStrays(cluster: ClusterImage): Promise<Set<string>> {
+    const ids = new Map<string, Uuid | "none" | undefined>();
     for (const { path, name } of await this.#list()) {
       if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
       const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
-      if (id !== undefined && id !== "none") names.add(withoutHex(name));
+      ids.set(withoutHex(name), id);
     }
-    return names;
+    for (const replica of ids.size === 0 ? [] : this.#openReplicas(cluster)) {
+      const name = doomedName(replica, "stray");
+      const id = ids.get(name);
+      // With a valid id, the directory and its checkpoints belonged to a deleted topic.
+      if (!ids.has(name) || (id !== undefined && id !== "none")) continue;
+      const cause = "its records were set aside, because their directory has lost its topic id";
+      this.losses++;
+      this.#options.logger.warn(
+        `Replica ${partitionDirectoryName(replica)} starts empty: ${cause}`,
+      );
+      // A torn file is an ordinary lost write, which all replicas may have.
+      if (id === "none") this.#incomplete.addShortened(replica);
+      else this.#incomplete.add(replica, cause);
+    }
+    return new Set(ids.keys());
+  }
+
+  *#openReplicas({ topics }: ClusterImage): Generator<NamedReplica> {
+    for (const { id: topicId, name: topic, partitions } of topics.values()) {
+      for (const { partition } of partitions) {
+        const replica = { topic, topicId, partition };
+        if (this.#options.partition(replica) !== undefined) yield replica;
+      }
+    }
   }
 
   #startsEmpty(replica: ExpectedReplica, cause: string): void {
@@ -158,7 +180,7 @@ export class StartAudit {
 
 const NO_HEX = "0".repeat(32);
 
-function doomedName(replica: ExpectedReplica, fate: "delete" | "stray"): string {
+function doomedName(replica: NamedReplica, fate: "delete" | "stray"): string {
   return doomedDirectoryName(partitionDirectoryName(replica), { hex: NO_HEX, fate });
 }
 

@@ -73,7 +73,7 @@ export async function openReplicaLog(
   // They may be those of a deleted topic, with leader epochs that a follower takes for this one's.
   const mayBeForeign = ({ segments, endOffset }: Survey): boolean =>
     !wasClean && kept.recoveryPoint === 0 && segments.length === 1 && endOffset > 0;
-  // After a kill, elections rely on unsynced records too, and only an operator removes the id.
+  // A kill removes no id, and elections then rely on unsynced records too.
   const isTrusted = place.hasAllWrites === true && !replica.isReplaceable;
   const isOwn = (one: Survey): boolean =>
     one.topicId === undefined ? isTrusted || !mayBeForeign(one) : one.topicId === topic.id;
