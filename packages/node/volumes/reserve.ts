@@ -26,6 +26,18 @@ export function ballastBytes(reserveBytes: number): number {
   return Math.floor(Math.min(BALLAST_BYTES_MAX, reserveBytes / 2));
 }
 
+/**
+ * Whether the free space has fallen notably since the previous measurement, and can fall further.
+ * The writer would then take the space of a deleted ballast too, before it fails.
+ */
+export function isStillFilling(
+  previousBytes: number,
+  usableBytes: number,
+  ballast: number,
+): boolean {
+  return usableBytes > 0 && previousBytes - usableBytes > ballast / 64;
+}
+
 /** Whether a start may fail unless it deletes the ballast first. */
 export function isTooFullToStart({ totalBytes, usableBytes }: DiskSpace): boolean {
   return usableBytes < ballastBytes(defaultReserveBytes(totalBytes));

@@ -17,6 +17,7 @@ import {
   ballastBytes,
   defaultReserveBytes,
   freeBytesWith,
+  isStillFilling,
   nextState,
   resumeBytes,
   type VolumeState,
@@ -56,6 +57,7 @@ export class VolumeMonitor {
   readonly #options: VolumeMonitorOptions;
   #state: VolumeState = "available";
   #hadBallast = false;
+  #previousUsableBytes = 0;
   #ballastDueMs = 0;
   #hasLoggedFailure = false;
   #timer: Timer | undefined;
@@ -119,6 +121,9 @@ export class VolumeMonitor {
 
   async #keepBallast(size: number, usableBytes: number, reserveBytes: number): Promise<void> {
     const { path, files, clock } = this.#options;
+    const isFilling = isStillFilling(this.#previousUsableBytes, usableBytes, size);
+    this.#previousUsableBytes = usableBytes;
+    if (this.#state === "exhausted" && isFilling) return;
     const wanted = this.#state === "exhausted" ? 0 : ballastBytes(reserveBytes);
     if (wanted === 0) return size === 0 ? undefined : await deleteBallast(files, path);
     const isDue = usableBytes < AMPLE_BYTES || clock.monotonic() >= this.#ballastDueMs;

@@ -119,4 +119,14 @@ test("the files of a compaction may take half of the reserve before a volume is 
   assert.ok(isFull(directory));
 });
 
+test("the ballast stays while another process is still filling the volume", async () => {
+  const { leaveFree, hasBallast, pass } = await monitored(MIB);
+  for (const freeKiB of [30, 20, 10]) {
+    await leaveFree(freeKiB * KIB);
+    assert.ok(hasBallast(), `${freeKiB} KiB`);
+  }
+  await pass(1100);
+  assert.not(hasBallast());
+});
+
 test.run();
