@@ -10,6 +10,7 @@
 // can shorten its session, so that is the case as soon as a heartbeat is overdue.
 
 import { Fault, type NodeId } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { errors } from "@odradek/protocol/errors";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
@@ -23,6 +24,8 @@ export interface ConfirmationServices extends LeadershipServices {
 
 /** The number of heartbeat intervals after which the next heartbeat is overdue. */
 const OVERDUE_INTERVALS = 1.5;
+/** Connecting to an unreachable follower takes far longer, and the client's heartbeats wait too. */
+const CONFIRMATION_MS_MAX = 2000;
 
 /** Rejects with NOT_COORDINATOR if another broker may have committed records for `key`. */
 export async function confirmCoordinator(
@@ -30,7 +33,7 @@ export async function confirmCoordinator(
   topic: string,
   key: string,
 ): Promise<void> {
-  const { nodeId, links, image, config } = services;
+  const { nodeId, links, image, config, clock } = services;
   const overdueMs = OVERDUE_INTERVALS * config.value("broker.heartbeat.interval.ms");
   const marginMs = Math.max(0, config.value("broker.session.timeout.ms") - overdueMs);
   if (hasSession(services, marginMs)) return;
@@ -51,7 +54,9 @@ export async function confirmCoordinator(
       throw error;
     }
   };
-  const results = await Promise.all(isr.filter((id) => id !== nodeId).map(isFollowing));
-  const isConfirmed = results.length === 0 ? hasSession(services) : !results.includes(false);
+  const followers = isr.filter((id) => id !== nodeId);
+  const confirming = Promise.all(followers.map(isFollowing));
+  const results = await withTimeout(confirming, { clock, timeoutMs: CONFIRMATION_MS_MAX });
+  const isConfirmed = followers.length === 0 ? hasSession(services) : results?.every(Boolean);
   if (!isConfirmed) throw new Refusal("NOT_COORDINATOR");
 }

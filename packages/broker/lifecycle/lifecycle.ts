@@ -63,6 +63,8 @@ const HEARTBEAT_VERSION_CORDONED = 2;
 const RETRY_MS = 50;
 /** While the broker waits to be unfenced, or to be let go. */
 const IMPATIENT_MS = 5;
+/** The heartbeat interval of a running broker that is fenced until its metadata has caught up. */
+const FENCED_MS = 100;
 /** How often it is looked whether a thread moves again. */
 const STANDSTILL_MS = 100;
 /** How long it keeps still while nothing has changed of which it could tell the controller. */
@@ -136,13 +138,16 @@ export class Lifecycle {
   /** Sends heartbeats until the signal aborts, as long as no thread is stalled. */
   async keepAlive(): Promise<void> {
     const { heartbeatMs, signal, logger } = this.#options;
+    let intervalMs = heartbeatMs;
     while (!signal.aborted) {
       try {
-        await Promise.race([this.#pause(heartbeatMs), this.#hurry.promise]);
+        await Promise.race([this.#pause(intervalMs), this.#hurry.promise]);
+        intervalMs = heartbeatMs;
         // What happens from now on may be too late for this one.
         this.#hurry = Promise.withResolvers();
         await this.#movement();
-        await this.#beat({ wantShutDown: false });
+        const { errorCode, isFenced } = await this.#beat({ wantShutDown: false });
+        if (errorCode === 0 && isFenced) intervalMs = Math.min(heartbeatMs, FENCED_MS);
       } catch (error) {
         if (signal.aborted) return;
         logger.warn({ err: error }, `Heartbeat failed: ${reason(error)}`);

@@ -3,7 +3,7 @@
 // | state               | heartbeat                             | next                 |
 // |---------------------|---------------------------------------|----------------------|
 // | fenced              | wants to shut down                    | may end now          |
-// | fenced              | has read its own registration         | unfenced             |
+// | fenced              | has read its registration and fencing | unfenced             |
 // | unfenced            | wants to be fenced                    | fenced               |
 // | unfenced            | wants to shut down, leads nothing     | fenced, may end now  |
 // | unfenced            | wants to shut down, leads something   | controlled shutdown  |
@@ -46,6 +46,8 @@ export interface HeartbeatCircumstances extends Pick<Circumstances, "config"> {
     /** Whether some of those who stay may still send clients to a broker that wants to stop. */
     isMissed(key: SessionKey, staying: readonly SessionKey[]): boolean;
   };
+  /** A metadata offset at or after the broker's last fencing. */
+  readonly fencedOffset?: number;
 }
 
 /** What the record says where a state begins and where it ends. */
@@ -73,11 +75,13 @@ function hasCaughtUp({ epoch }: BrokerImage, request: BrokerHeartbeatRequest): b
 export function* decideBrokerHeartbeat(
   next: ClusterImage,
   request: BrokerHeartbeatRequest,
-  { config, sessions }: HeartbeatCircumstances,
+  { config, sessions, fencedOffset = -1 }: HeartbeatCircumstances,
 ): SlicedDecision<HeartbeatReply> {
   checkBrokerEpoch(next, request.brokerId, request.brokerEpoch);
   const broker = next.brokers.get(request.brokerId as NodeId) as BrokerImage;
-  const isCaughtUp = hasCaughtUp(broker, request);
+  // A broker that has not read its fencing would take its new session as proof that it still leads.
+  const hasMissedFencing = broker.isFenced && request.currentMetadataOffset < fencedOffset;
+  const isCaughtUp = hasCaughtUp(broker, request) && !hasMissedFencing;
   const ground = { image: next, config };
   const reply = { isCaughtUp, isFenced: broker.isFenced, shouldShutDown: false };
   if (request.wantShutDown) {

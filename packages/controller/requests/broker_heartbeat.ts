@@ -26,9 +26,10 @@ export function brokerHeartbeatEndpoint(
       const steady = sessions.isBeingFenced(key.id)
         ? undefined
         : controller.replyAtOnce((next) => steadyReply(next, request));
-      const replying = steady ?? controller.decide((next, given) =>
-        decideBrokerHeartbeat(next, request, { ...given, sessions })
-      );
+      const replying = steady ?? controller.decide((next, given) => {
+        const fencedOffset = sessions.fencedOffset(key.id);
+        return decideBrokerHeartbeat(next, request, { ...given, sessions, fencedOffset });
+      });
       const reply = await replying.finally(responded);
       if (reply.shouldShutDown) sessions.left(key);
       if (request.wantShutDown) sessions.leaves(key);

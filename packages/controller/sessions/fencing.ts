@@ -15,6 +15,7 @@ import {
 } from "@odradek/base";
 import { connectWithin, type Logger, type RequestContext } from "@odradek/network";
 import type { Controller } from "../controller.ts";
+import type { SlicedDecision } from "../decide/decision.ts";
 import { decideFenceBrokers } from "../decide/fence_broker.ts";
 import type { BrokerPlaces, BrokerPlace } from "./broker_places.ts";
 import {
@@ -57,6 +58,10 @@ export class Fencing {
   readonly #beingFenced: NodeId[] = [];
   /** The sessions whose own decision has not begun, and that have had no heartbeat since. */
   readonly #queued = new Set<ExpiredSession>();
+  /** The last offset of the decision that fenced each broker, since this controller is active. */
+  readonly #fencedOffsets = new Map<NodeId, number>();
+  /** The last offset at the activation, which bounds the fencings of earlier controllers. */
+  #inheritedOffset = -1;
   readonly #stopping = new AbortController();
   #connections = 0;
   #lastFailoverMs = 0;
@@ -87,6 +92,8 @@ export class Fencing {
     this.#dueMs = Infinity;
     if (!isActive) return;
     const { controller: { image }, clock } = this.#options;
+    this.#fencedOffsets.clear();
+    this.#inheritedOffset = image.endOffset - 1;
     this.#sessions.activate(image.brokers.values(), clock.monotonic(), predecessor);
     this.#schedule();
   }
@@ -165,6 +172,11 @@ export class Fencing {
 
   isBeingFenced(id: NodeId): boolean {
     return this.#beingFenced.includes(id);
+  }
+
+  /** The metadata offset that a fenced broker must have applied before it is unfenced. */
+  fencedOffset(id: NodeId): number {
+    return this.#fencedOffsets.get(id) ?? this.#inheritedOffset;
   }
 
   isOver(key: SessionKey): boolean {
@@ -266,7 +278,7 @@ export class Fencing {
       const fenced = await controller.decide((next, given) => {
         expired = [...this.#queued];
         this.#queued.delete(own);
-        return decideFenceBrokers(next, expired, given);
+        return this.#recordOffsets(decideFenceBrokers(next, expired, given), given.nextOffset);
       });
       for (const one of expired.filter(({ id }) => fenced.includes(id))) {
         this.#lastFailoverMs = clock.monotonic() - one.sinceMs;
@@ -279,5 +291,15 @@ export class Fencing {
       this.#queued.delete(own);
       this.#beingFenced.splice(this.#beingFenced.indexOf(key.id), 1);
     }
+  }
+
+  *#recordOffsets(
+    deciding: SlicedDecision<readonly NodeId[]>,
+    nextOffset: number,
+  ): SlicedDecision<readonly NodeId[]> {
+    const decision = yield* deciding;
+    const lastOffset = nextOffset + decision.records.length - 1;
+    for (const id of decision.reply) this.#fencedOffsets.set(id, lastOffset);
+    return decision;
   }
 }

@@ -81,4 +81,30 @@ test("a follower whose replica was reassigned confirms nothing", async () => {
   assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
 });
 
+for (const controller of ["the same", "a restarted"]) {
+  test(`${controller} controller does not unfence one whose metadata is outdated`, async () => {
+    const { nodes, commit, fetchFromFirst, cutOff } = await committedGroup();
+    const resumeDisk = nodes.machine(1).disk.faults.hang("/data/__cluster_metadata-0");
+    cutOff([CONTROLLER]);
+    await commit(2, 2n);
+    if (controller === "a restarted") nodes.crash(CONTROLLER);
+    cutOff([]);
+    for (let i = 0; i < 40; i++) {
+      await nodes.within(sleep(nodes.world.clock, 200));
+      assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+    }
+    resumeDisk();
+    await nodes.until("1 is in sync", () => nodes.replica(2, "t")?.inSyncCount === 3, 3000);
+  });
+}
+
+test("followers that do not respond delay the error by at most 2 s", async () => {
+  const { nodes, commit, fetchFromFirst, cutOff } = await committedGroup();
+  cutOff([2, 3, CONTROLLER]);
+  await commit(2, 2n);
+  const startMs = nodes.world.clock.monotonic();
+  assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+  assert.ok(nodes.world.clock.monotonic() - startMs < 2500);
+});
+
 test.run();
