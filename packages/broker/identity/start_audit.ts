@@ -87,7 +87,7 @@ export class StartAudit {
     });
     this.#present = [];
     if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
-    const moved = await this.#auditNewStrays(cluster);
+    const moved = await this.#auditStrays(cluster);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;
       const { endOffset, highWatermark, durableOffset } = replica;
@@ -100,16 +100,24 @@ export class StartAudit {
     }
   }
 
-  /** Checks the directories that the opening has set aside. Returns their names without hex. */
-  async #auditNewStrays(cluster: ClusterImage): Promise<Set<string>> {
+  /**
+   * Checks the directories that this start, or an interrupted one, has set aside. Returns their
+   * names without hex.
+   */
+  async #auditStrays(cluster: ClusterImage): Promise<Set<string>> {
+    const { files, partition } = this.#options;
     const ids = new Map<string, Uuid | "none" | undefined>();
+    const earlierIds: typeof ids = new Map();
     for (const { path, name } of await this.#list()) {
-      if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
-      const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
-      ids.set(withoutHex(name), id);
+      if (!name.endsWith("-stray")) continue;
+      const id = await readTopicId(files, `${path}/${name}`).catch(() => undefined);
+      if (!this.#strays.has(name)) ids.set(withoutHex(name), id);
+      else if (id === undefined || id === "none") earlierIds.set(withoutHex(name), id);
     }
-    for (const replica of ids.size === 0 ? [] : this.#openReplicas(cluster)) {
+    for (const replica of ids.size + earlierIds.size === 0 ? [] : this.#openReplicas(cluster)) {
       const name = doomedName(replica, "stray");
+      const isUnaudited = earlierIds.has(name) && partition(replica)?.log.endOffset === 0;
+      if (isUnaudited && !ids.has(name)) ids.set(name, earlierIds.get(name));
       const id = ids.get(name);
       // With a valid id, the directory and its checkpoints belonged to a deleted topic.
       if (!ids.has(name) || (id !== undefined && id !== "none")) continue;

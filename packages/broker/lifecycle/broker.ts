@@ -91,6 +91,8 @@ export class Broker {
   #hasCheckedReplicas = false;
   /** Checkpoints were written since the copy marks were renewed. */
   #hasChangedFiles = false;
+  /** Logs that may have lost writes are not open yet. A start after a kill must distrust them. */
+  #isRecovering: boolean;
 
   constructor(options: BrokerOptions) {
     this.#options = options;
@@ -102,13 +104,14 @@ export class Broker {
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
     this.#marks = new IncarnationMarks(options);
+    this.#isRecovering = directories.some((one) => !one.hasAllWrites && one.replicas.size > 0);
     this.#strays = new StraySweep(options);
     const failed = new FailedDirectories(options);
     this.#lifecycle = new Lifecycle({
       ...options,
       registered: async (brokerEpoch) => {
         options.registered(brokerEpoch);
-        await this.#marks.write(brokerEpoch);
+        if (!this.#isRecovering) await this.#marks.write(brokerEpoch);
       },
       appliedEndOffset: () => this.#checkedEndOffset(),
       offlineDirectoryIds: () => failed.ids(),
@@ -226,6 +229,8 @@ export class Broker {
   async start(): Promise<void> {
     await this.#lifecycle.join();
     const applied = await this.#caughtUp();
+    if (this.#isRecovering) await this.#marks.write(this.brokerEpoch);
+    this.#isRecovering = false;
     const { reactors, places, directories, files, checksAccess, logger } = this.#options;
     if (!checksAccess) warnOfIdleAcls(this.image, logger);
     for (const line of ignoredConfigWarnings(this.image)) logger.warn(line);
