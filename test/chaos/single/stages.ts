@@ -105,7 +105,8 @@ async function suffer(
   const problems: string[] = [];
   let heal: number;
   try {
-    await pause(faultAt + scene.durationMs - Date.now());
+    // Filling a volume can take the whole duration on a busy machine.
+    await pause(Math.max(faultAt + scene.durationMs - Date.now(), scene.durationMs / 2));
     problems.push(...await seenBy(wound));
   } finally {
     heal = Date.now();
