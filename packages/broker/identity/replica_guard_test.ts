@@ -310,4 +310,22 @@ test("a last leader whose log was set aside without a topic id is withheld", asy
   assert.equal(assigned, [LOST]);
 });
 
+test("a stray without a topic id is audited until its replica has a checkpoint", async () => {
+  const world = await writtenWorld();
+  await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
+  const assignments = [];
+  for (const found of [
+    checkpointed(0),
+    logDirectory("/data", { replicas: ["t-0"] }),
+    checkpointed(0),
+  ]) {
+    const { apply, assigned, guard, owned } = started(world, found);
+    await apply(LAST_LEADER);
+    await world.settle(Promise.all([guard.stop(), owned.partitions.close()]));
+    await world.settle(world.context.files.remove(`/data/.odradek_incomplete.${TOPIC}.0`));
+    assignments.push(assigned);
+  }
+  assert.equal(assignments, [[LOST], [LOST], []]);
+});
+
 test.run();

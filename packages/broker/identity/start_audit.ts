@@ -5,6 +5,7 @@ import { Fault, type Uuid } from "@odradek/base";
 import {
   doomedDirectoryName,
   markPath,
+  offsetsKey,
   partitionDirectoryName,
   readTopicId,
 } from "@odradek/log/directories/mod";
@@ -30,7 +31,7 @@ export class StartAudit {
   readonly #options: StartAuditOptions;
   readonly #incomplete: IncompleteReplicas;
   #present: ExpectedReplica[] = [];
-  /** The names of the stray directories that existed before the logs were opened. */
+  /** The names of the stray directories that an earlier start has audited. */
   #strays: ReadonlySet<string> = new Set();
   /** The number of replicas that started empty or shortened. */
   losses = 0;
@@ -45,17 +46,21 @@ export class StartAudit {
     const { nodeId, owns } = this.#options;
     const entries = await this.#list();
     const settled = await this.#resume(entries, cluster);
-    const names = entries.map(({ name }) => name);
-    this.#strays = new Set(names.filter((name) => name.endsWith("-stray")));
+    const strays = entries.map(({ name }) => name).filter((name) => name.endsWith("-stray"));
+    // A start that was killed before its audit has written no checkpoint for the new log either.
+    const unaudited = new Set<string>();
     const paths = new Set(entries.map(({ path, name }) => `${path}/${withoutHex(name)}`));
     const found = { ...this.#options, paths };
     for (const topic of cluster.topics.values()) {
       for (const image of topic.partitions) {
         if (!image.replicas.includes(nodeId) || !owns(topic.id, image.partition)) continue;
+        const replica = { topic: topic.name, topicId: topic.id, partition: image.partition };
+        if (strays.length > 0 && !this.#hasCheckpoint(replica)) {
+          unaudited.add(doomedName(replica, "stray"));
+        }
         const expected = expectedReplica(topic, image, found);
         if (expected?.doubt === undefined) {
-          const name = partitionDirectoryName({ topic: topic.name, partition: image.partition });
-          settled.push(...this.#unconfirmedMarks(name, paths));
+          settled.push(...this.#unconfirmedMarks(partitionDirectoryName(replica), paths));
         }
         if (expected === undefined) continue;
         const { absence, doubt } = expected;
@@ -68,8 +73,14 @@ export class StartAudit {
           this.#startsEmpty(expected, absence);
       }
     }
+    this.#strays = new Set(strays.filter((name) => !unaudited.has(withoutHex(name))));
     // A mark that cannot be removed is evaluated again at the next start.
     await Promise.allSettled(settled.map((path) => this.#options.files.remove(path)));
+  }
+
+  #hasCheckpoint({ topic, partition }: NamedReplica): boolean {
+    const key = offsetsKey(topic, partition);
+    return this.#options.directories.some(({ checkpoints }) => checkpoints.highWatermarks.has(key));
   }
 
   #unconfirmedMarks(name: string, paths: ReadonlySet<string>): string[] {
@@ -87,7 +98,7 @@ export class StartAudit {
     });
     this.#present = [];
     if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
-    const moved = await this.#auditStrays(cluster);
+    const moved = await this.#auditNewStrays(cluster);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;
       const { endOffset, highWatermark, durableOffset } = replica;
@@ -100,24 +111,16 @@ export class StartAudit {
     }
   }
 
-  /**
-   * Checks the directories that this start, or an interrupted one, has set aside. Returns their
-   * names without hex.
-   */
-  async #auditStrays(cluster: ClusterImage): Promise<Set<string>> {
-    const { files, partition } = this.#options;
+  /** Checks the directories that the opening has set aside. Returns their names without hex. */
+  async #auditNewStrays(cluster: ClusterImage): Promise<Set<string>> {
     const ids = new Map<string, Uuid | "none" | undefined>();
-    const earlierIds: typeof ids = new Map();
     for (const { path, name } of await this.#list()) {
-      if (!name.endsWith("-stray")) continue;
-      const id = await readTopicId(files, `${path}/${name}`).catch(() => undefined);
-      if (!this.#strays.has(name)) ids.set(withoutHex(name), id);
-      else if (id === undefined || id === "none") earlierIds.set(withoutHex(name), id);
+      if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
+      const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
+      ids.set(withoutHex(name), id);
     }
-    for (const replica of ids.size + earlierIds.size === 0 ? [] : this.#openReplicas(cluster)) {
+    for (const replica of ids.size === 0 ? [] : this.#openReplicas(cluster)) {
       const name = doomedName(replica, "stray");
-      const isUnaudited = earlierIds.has(name) && partition(replica)?.log.endOffset === 0;
-      if (isUnaudited && !ids.has(name)) ids.set(name, earlierIds.get(name));
       const id = ids.get(name);
       // With a valid id, the directory and its checkpoints belonged to a deleted topic.
       if (!ids.has(name) || (id !== undefined && id !== "none")) continue;
