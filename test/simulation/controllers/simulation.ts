@@ -202,13 +202,11 @@ class ControllersSimulation {
       `Operators did not come to an end within ${HEALED_MS} ms`);
   }
 
-  /** Where much was down, operators need longer for as much; and chance may spare a cluster. */
+  /** Extends a run that has too few accepted changes, faults or elections. */
   async #runLonger(): Promise<void> {
-    const { faultsMs, longerMsMax, least } = this.#extent;
+    const { faultsMs, longerMsMax } = this.#extent;
     const { clock } = this.#world;
-    const isEnough = (): boolean =>
-      this.#tally.accepted >= least.accepted && this.#faultCount >= least.faults;
-    while (!isEnough() && this.#world.violation === undefined) {
+    while (this.#tooLittle() !== undefined && this.#world.violation === undefined) {
       if (clock.monotonic() >= faultsMs + longerMsMax) return;
       await this.#world.runUntil(clock.monotonic() + LONGER_MS);
     }
