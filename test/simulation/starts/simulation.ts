@@ -24,6 +24,8 @@ interface Mistake {
   readonly settings?: Readonly<Record<string, unknown>>;
   /** Voters cannot or need not know what they have lost, so no other voter may lag behind them. */
   readonly electsAnyLog?: true;
+  /** The correction removes a log directory, in which a last leader may have had its replica. */
+  readonly removesLogDirectory?: true;
 }
 
 const OVERRIDE = "odradek.quorum.abandon.partitions";
@@ -42,7 +44,7 @@ const MISTAKES: readonly Mistake[] = [
   { unmounted: ["/meta", "/a", "/b"], electsAnyLog: true },
   { settings: { "log.dirs": "/a" } },
   { settings: { "metadata.log.dir": "/typo" } },
-  { settings: { "metadata.log.dir": "/a", "log.dirs": "/meta,/b" } },
+  { settings: { "metadata.log.dir": "/a", "log.dirs": "/meta,/b" }, removesLogDirectory: true },
 ];
 const SHAPES = [
   { controllers: [1], brokers: [1] },
@@ -127,6 +129,7 @@ class StartsSimulation {
     if (mistake.electsAnyLog) nodes.kill(...ids);
     else await this.#stop(ids);
     await this.#correct(await this.#startWith(mistake));
+    if (mistake.removesLogDirectory) await this.#electOtherReplicas();
     await this.#write("after");
     for (const { name } of this.#topics) this.read.push(...(await readAll(nodes, name)));
     const lost = this.acknowledged.filter((record) => !this.read.includes(record));
@@ -139,6 +142,20 @@ class StartsSimulation {
       new Admin(client).updateFeatures([{ feature: "kraft.version", level: 1, way: "upgrade" }]),
     );
     await this.nodes.pass(1000);
+  }
+
+  /** Follows the warning of each last leader whose log directory is missing. */
+  async #electOtherReplicas(): Promise<void> {
+    const { nodes } = this;
+    const warnings = nodes.lines
+      .join("\n")
+      .matchAll(/Replica replicated-(\d) is withheld from leader elections: it was last used in/g);
+    const indexes = new Set(Array.from(warnings, ([, index]) => Number(index)));
+    if (indexes.size === 0) return;
+    const partitions = Array.from(indexes, (partition) => ({ topic: "replicated", partition }));
+    await withClient(nodes, "other replicas are elected", (client) =>
+      new Admin(client).electLeaders("unclean", partitions),
+    );
   }
 
   async #write(value: string): Promise<void> {
