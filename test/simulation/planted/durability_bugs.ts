@@ -95,7 +95,7 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // The scrubber verifies the CRC of every batch.
     name: "flipped_bit_not_found",
-    seed: 31003,
+    seed: 11,
     file: "packages/log/scrub/segment_reader.ts",
     text: "batch.isCrcValid() && batch.isFrom(0)",
     instead: "batch.isFrom(0)",

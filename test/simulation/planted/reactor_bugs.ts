@@ -10,7 +10,7 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
     file: "packages/broker/reactors/link/routes.ts",
     text: "all[place] = own[next++] as",
     instead: "all[all.filter(Boolean).length] = own[next++] as",
-    caughtBy: ["acknowledged_and_synced", "history", "in_sync", "replicas"],
+    caughtBy: ["acknowledged_and_synced", "high_watermark", "history", "in_sync", "replicas"],
   },
   {
     // A partition keeps its high watermark when it moves to another reactor.
