@@ -85,8 +85,15 @@ test("a node whose volume was lost is ready when its replicas are in sync again"
 
   await change(admin, AT_FULL_SPEED);
   await untilReasons((reasons) => reasons === "");
-  const { partitions } = unwrap((await admin.describeTopics([TOPIC.name])).get(TOPIC.name));
-  assert.ok(partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(LOST)));
+  const copied = (await admin.describeLogDirs(LOST))
+    .flatMap(({ replicas }) => replicas)
+    .reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  assert.ok(copied >= RECORDS.count * RECORDS.bytes, `it was ready with only ${copied} bytes`);
+  // The broker that responds may apply the ISR change later than this one.
+  await until("the replicas are in sync", async () => {
+    const { partitions } = unwrap((await admin.describeTopics([TOPIC.name])).get(TOPIC.name));
+    return partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(LOST));
+  });
 
   // A follower keeps the id of its dead leader, because it cannot start a new epoch alone.
   await Promise.all(nodes.ids.filter((id) => id !== LOST).map((id) => nodes.kill(id)));
