@@ -63,7 +63,7 @@ const HEARTBEAT_VERSION_CORDONED = 2;
 const RETRY_MS = 50;
 /** While the broker waits to be unfenced, or to be let go. */
 const IMPATIENT_MS = 5;
-/** The heartbeat interval of a running broker that is fenced until its metadata has caught up. */
+/** The heartbeat interval of a running broker that is fenced, for one session timeout. */
 const FENCED_MS = 100;
 /** How often it is looked whether a thread moves again. */
 const STANDSTILL_MS = 100;
@@ -100,6 +100,8 @@ export class Lifecycle {
   readonly #options: LifecycleOptions;
   #brokerEpoch = -1;
   #isFenced = true;
+  /** Undefined unless the running broker is fenced. `sinceMs` is monotonic. */
+  #fencing: { readonly sinceMs: number; isLogged: boolean } | undefined;
   /** Failed directories of which the controller has heard. */
   #told: readonly Uuid[] = [];
   /** Resolves when the next heartbeat should not wait for its time. */
@@ -147,12 +149,30 @@ export class Lifecycle {
         this.#hurry = Promise.withResolvers();
         await this.#movement();
         const { errorCode, isFenced } = await this.#beat({ wantShutDown: false });
-        if (errorCode === 0 && isFenced) intervalMs = Math.min(heartbeatMs, FENCED_MS);
+        if (errorCode === 0) intervalMs = this.#intervalMs(isFenced);
       } catch (error) {
         if (signal.aborted) return;
         logger.warn({ err: error }, `Heartbeat failed: ${reason(error)}`);
       }
     }
+  }
+
+  /** Returns the time until the next heartbeat, and logs once if the broker stays fenced. */
+  #intervalMs(isFenced: boolean): number {
+    const { heartbeatMs, sessionMs, clock, logger, nodeId, appliedEndOffset } = this.#options;
+    const nowMs = clock.monotonic();
+    this.#fencing = isFenced ? (this.#fencing ?? { sinceMs: nowMs, isLogged: false }) : undefined;
+    if (this.#fencing === undefined) return heartbeatMs;
+    if (nowMs - this.#fencing.sinceMs < sessionMs) return Math.min(heartbeatMs, FENCED_MS);
+    if (!this.#fencing.isLogged) {
+      logger.warn(
+        `Broker ${nodeId} is still fenced after ${sessionMs} ms of heartbeats. It is unfenced ` +
+          `when its metadata, now at offset ${appliedEndOffset() - 1}, has caught up; see the ` +
+          "earlier log lines for errors in fetching or applying the metadata",
+      );
+    }
+    this.#fencing.isLogged = true;
+    return heartbeatMs;
   }
 
   /** Updates the registration when the cluster can store more of it. The broker's state is kept. */

@@ -18,6 +18,7 @@ interface Troubles {
   readonly directoryFailureMs?: number;
   /** How long the controller takes. */
   readonly answerMs?: number;
+  readonly isFenced?: (nowMs: number) => boolean;
 }
 
 /** Of a broker whose registrations are answered so, the last of them again and again. */
@@ -36,7 +37,7 @@ function bench(answers: readonly ErrorName[], troubles: Troubles = {}) {
     if (answerMs > 0) await sleep(clock, answerMs);
     const error = left.length > 1 ? left.shift() : left[0];
     const { code: errorCode } = errors[error ?? "NONE"];
-    return { errorCode, brokerEpoch: 7n, isFenced: false };
+    return { errorCode, brokerEpoch: 7n, isFenced: troubles.isFenced?.(clock.monotonic()) ?? false };
   };
   const lifecycle = new Lifecycle({
     nodeId: 3 as NodeId,
@@ -119,6 +120,17 @@ test("Lifecycle.keepAlive is silent while a thread stands still, and no longer",
   await clock.runFor(lifecycle.keepAlive());
   assert.equal(asked.map((ms) => Math.round(ms / 100) * 100), [2000, 15_000, 17_000]);
   assert.equal(lines, [`Heartbeat failed: ${why}`]);
+});
+
+test("a broker that stays fenced logs why, once, and returns to the regular interval", async () => {
+  const isFenced = (nowMs: number) => nowMs < 16_000 || nowMs > 18_000;
+  const { clock, lifecycle, lines, asked, stop } = bench(["NONE"], { isFenced });
+  clock.schedule(19_150, stop);
+  await clock.runFor(lifecycle.keepAlive());
+  assert.equal(asked.slice(0, 2), [2000, 2100]);
+  assert.equal(asked.slice(-7), [10_900, 11_000, 13_000, 15_000, 17_000, 19_000, 19_100]);
+  assert.is(lines.length, 1);
+  assert.match(lines.join(), /^Broker 3 is still fenced after 9000 ms .* now at offset -1,/);
 });
 
 test("Lifecycle.beatSoon has the next heartbeat come at once, and no other", async () => {
