@@ -50,6 +50,8 @@ interface Incomplete extends NamedReplica {
   leaderHighWatermark: number;
   /** Monotonic ms since when `areOthersLost` is true. */
   othersLostSinceMs?: number | undefined;
+  /** It was found while the broker was unfenced, and the controller may still trust it. */
+  isLate?: boolean | undefined;
 }
 
 /** Catching up changes no metadata, so it is checked at this interval. */
@@ -97,6 +99,16 @@ export class IncompleteReplicas {
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
   }
 
+  /** As `add`, but the replica is also withheld if it is the leader or in the ISR. */
+  addLate(named: NamedReplica, cause: string): void {
+    this.add(named, cause);
+    (this.#all.get(idKeyOf(named)) as Incomplete).isLate = hasDirectories(this.#image);
+  }
+
+  isLate(replica: PartitionRef): boolean {
+    return this.#all.get(idKeyOf(replica))?.isLate === true;
+  }
+
   /** Such a replica is never withheld, but its records are lost if it is the only one. */
   addShortened(replica: PartitionRef): void {
     this.#shortened.push(replica);
@@ -141,7 +153,8 @@ export class IncompleteReplicas {
   #lossMarks({ topicId, partition }: PartitionRef): MarkChange[] {
     const { nodeId, directories } = this.#options;
     const image = this.#image.topics.get(topicId)?.partitions[partition];
-    const isLoss = image?.leader === nodeId || image?.replicas.every((id) => id === nodeId);
+    const isLeader = image?.leader === nodeId && !this.isLate({ topicId, partition });
+    const isLoss = isLeader || image?.replicas.every((id) => id === nodeId);
     const path = directories.find((one) => !isOffline(one))?.path;
     return isLoss && path ? [{ topicId, partition, path, isMarked: true, isLoss }] : [];
   }
@@ -151,6 +164,7 @@ export class IncompleteReplicas {
     const verdict = this.#verdictOf(replica);
     const wasWithheld = replica.verdict === "withheld";
     replica.verdict = verdict;
+    replica.isLate &&= verdict === "withheld";
     if (verdict === "complete") this.#all.delete(idKeyOf(replica));
     if (verdict === "withheld" && !wasWithheld) {
       logger.warn(withheldText(replica));
@@ -172,6 +186,9 @@ export class IncompleteReplicas {
     const { topics, brokers, configs } = this.#image;
     const image = topics.get(replica.topicId)?.partitions[replica.partition];
     if (!image?.replicas.includes(nodeId) || !hasDirectories(this.#image)) return "complete";
+    replica.isLate &&= image.directories[image.replicas.indexOf(nodeId)] !== LOST_DIRECTORY;
+    if (replica.isLate && image.replicas.length > 1 && image.isr.includes(nodeId))
+      return "withheld";
     const overrides = configs.get(configKey(CONFIG_RESOURCE.topic, replica.topic)) ?? new Map();
     const nowMs = clock.monotonic();
     const isAlone = areOthersLost(image, { nodeId, brokers });

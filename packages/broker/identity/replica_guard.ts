@@ -21,6 +21,7 @@ import type { FollowerWatch } from "../replication/partition_answers.ts";
 import { retireOutdated } from "./duplicate_retirement.ts";
 import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
 import { IncompleteReplicas } from "./incomplete_replicas.ts";
+import { LateAudits } from "./late_audits.ts";
 import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
 import { type RestorationOptions, restoreStrays } from "./stray_restoration.ts";
 
@@ -41,6 +42,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   readonly #options: ReplicaGuardOptions;
   readonly #incomplete: IncompleteReplicas;
   readonly #audit: StartAudit;
+  readonly #late: LateAudits;
   /** Replicas that stay closed until the next start, by `idKeyOf`. */
   readonly #closed = new Map<string, PartitionRef>();
   #image = EMPTY_IMAGE;
@@ -55,6 +57,12 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     this.#incomplete = new IncompleteReplicas(options);
     const owns = (topicId: Uuid, partition: number): boolean => this.serves(topicId, partition);
     this.#audit = new StartAudit({ ...options, owns }, this.#incomplete);
+    this.#late = new LateAudits({
+      audit: this.#audit,
+      incomplete: this.#incomplete,
+      image: () => this.#image,
+      placed: (replica, directoryId) => this.placed(replica, directoryId),
+    });
   }
 
   /** Whether this reactor owns a partition and may open it. */
@@ -64,7 +72,16 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
 
   /** A replica stays on this reactor while the guard has state for it. */
   isMovable(replica: PartitionRef): boolean {
+    if (this.#audit.isUnopened(replica) || this.#late.holds(replica)) return false;
     return !this.#incomplete.has(replica) && !this.#isClosed(replica);
+  }
+
+  opened(replica: Replica): void {
+    this.#late.opened(replica);
+  }
+
+  mayLead(replica: Replica): boolean {
+    return !this.#late.holds(replica);
   }
 
   /** Whether the start has found that a replica may lack records, even if it is the only one. */
@@ -75,7 +92,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   /** Tells the controller the log directory of a replica, unless it has to stay LOST. */
   placed(replica: PartitionRef, directoryId: Uuid): void {
     if (this.#incomplete.isWithheld(replica) || this.#isClosed(replica)) return;
-    this.#options.assign(replica, directoryId);
+    if (!this.#late.holds(replica)) this.#options.assign(replica, directoryId);
   }
 
   /**
@@ -94,9 +111,11 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
       await this.#audit.beforeOpening(image);
       await this.#incomplete.follow(image);
     }
+    this.#audit.follow(image);
     await applyToPartitions();
     if (isFirst && !this.#options.isSpare) await this.#audit.afterOpening(image);
     const marked = this.#incomplete.follow(image);
+    this.#late.release();
     if (isFirst && this.#audit.losses > 0) await marked;
     if (!isFirst || this.#incomplete.withheldCount === 0) return;
     await marked;
@@ -123,8 +142,9 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     };
   }
 
-  stop(): Promise<void> {
-    return this.#incomplete.stop();
+  async stop(): Promise<void> {
+    await this.#late.settled;
+    await this.#incomplete.stop();
   }
 
   #isClosed(replica: PartitionRef): boolean {

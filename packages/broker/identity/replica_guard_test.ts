@@ -1,10 +1,12 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
-import { nodeId, seededRandom, type Uuid } from "@odradek/base";
+import { Fault, nodeId, seededRandom, type Uuid } from "@odradek/base";
+import { inlineJobs } from "@odradek/base/inline_jobs";
 import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { ReplicaFeatures } from "../replica/feature.ts";
 import { carryOutAnswer } from "../replication/partition_answers.ts";
 import { logDirectory } from "../testing/directories.ts";
 import { clusterImage, type PartitionSketch, testTopic, testUuid } from "../testing/images.ts";
@@ -25,7 +27,9 @@ function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOp
   const { directories = [{ ...logDirectory("/data"), ...found }] } = more;
   const [lines, assigned]: [string[], Uuid[]] = [[], []];
   const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
-  const owned = ownedPartitions({ world, directories, owns: (id, i) => guard.serves(id, i) });
+  const features = new ReplicaFeatures();
+  const owns = (id: Uuid, partition: number): boolean => guard.serves(id, partition);
+  const owned = ownedPartitions({ world, directories, features, owns });
   const guard: ReplicaGuard = new ReplicaGuard({
     ...world.context,
     nodeId: nodeId(1),
@@ -41,6 +45,7 @@ function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOp
     isSpare: false,
     ...more,
   });
+  features.attach("identity", guard);
   const apply = (partition: PartitionSketch, configs: Record<string, string> = {}) => {
     const topics = [{ ...testTopic(partition), configs }];
     const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });
@@ -326,6 +331,67 @@ test("a stray without a topic id is audited until its replica has a checkpoint",
     assignments.push(assigned);
   }
   assert.equal(assignments, [[LOST], [LOST], []]);
+});
+
+/** Starts with a log that cannot be listed, applies `meanwhile`, and lets the retry succeed. */
+async function retried(world: World, found: Partial<FoundDirectory>, meanwhile: PartitionSketch) {
+  const { files } = world.context;
+  let isFailing = true;
+  const fail = (path: string) =>
+    isFailing && path.startsWith("/data/t-0")
+      ? Promise.reject(new Fault("disk", "too many open files"))
+      : files.list(path);
+  const failing = new Proxy(files, {
+    get: (target, key) => (key === "list" ? fail : Reflect.get(target, key)?.bind(target)),
+  });
+  const context = { ...world.context, files: failing, jobs: inlineJobs(failing, world.clock) };
+  const node = started({ ...world, context }, found);
+  await node.apply({ ...meanwhile, leader: -1, isr: [], lastKnownElr: [1] });
+  await node.apply({ ...meanwhile, leaderEpoch: 1 });
+  assert.is(node.owned.partitions.get(TOPIC, 0), undefined);
+  isFailing = false;
+  await world.clock.runUntil(world.clock.monotonic() + 3000);
+  return node;
+}
+
+const ELECTED = { ...PAIR, leader: 1, isr: [1] };
+const LOSS_MARK = `/data/.odradek_lost.${TOPIC}.0`;
+
+for (const damage of ["shortened", "without a topic id"]) {
+  const damaged = async (): Promise<[World, Partial<FoundDirectory>]> => {
+    const world = await writtenWorld();
+    if (damage === "shortened") return [world, { ...checkpointed(9), hasAllWrites: true }];
+    await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
+    return [world, checkpointed(0)];
+  };
+
+  test(`an elected log that a retry opens ${damage} is withheld, and never leads`, async () => {
+    const [world, found] = await damaged();
+    const { apply, guard, owned, assigned } = await retried(world, found, ELECTED);
+    assert.equal([assigned, guard.totals().replicasStartedIncomplete], [[LOST], 1]);
+    assert.is(owned.find(TOPIC).role, "elected");
+    const withdrawn = { ...PAIR, directories: [LOST, THERE] };
+    await apply({ ...LAST_LEADER, ...withdrawn, leaderEpoch: 2 });
+    await apply({ ...withdrawn, leader: 2, isr: [2], leaderEpoch: 3 });
+    assert.equal(assigned, [LOST, HERE]);
+    await apply({ ...ELECTED, isr: [1, 2], leaderEpoch: 4 });
+    assert.is(owned.find(TOPIC).role, "leader");
+  });
+
+  test(`a loss is recorded if a retry opens the only log ${damage}`, async () => {
+    const [world, found] = await damaged();
+    const only = { ...ELECTED, replicas: [1], directories: [HERE] };
+    const { owned } = await retried(world, found, only);
+    assert.ok(world.disk.tree.find(LOSS_MARK));
+    assert.is(owned.find(TOPIC).role, "leader");
+  });
+}
+
+test("an intact log that a retry opens leads, and no loss is reported", async () => {
+  const world = await writtenWorld();
+  const { owned, lines, assigned, guard } = await retried(world, checkpointed(1), ELECTED);
+  assert.equal([lines, assigned.includes(LOST), owned.find(TOPIC).role], [[], false, "leader"]);
+  assert.ok(guard.isMovable(owned.find(TOPIC)));
 });
 
 test.run();

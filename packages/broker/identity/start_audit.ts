@@ -1,7 +1,7 @@
 // Compares the replicas that a reactor opens at a start with what the broker had before, and logs
 // each one that has lost records. `expected_replicas.ts` has the evidence.
 
-import { Fault, type Uuid } from "@odradek/base";
+import { Fault, idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
 import {
   doomedDirectoryName,
   markPath,
@@ -27,12 +27,21 @@ interface Entry {
   readonly name: string;
 }
 
+type Audited = NamedReplica & Pick<ExpectedReplica, "highWatermark" | "durableOffset">;
+
+/** A replica with the end offset that its log had when it was opened. */
+export type OpenedReplica = Audited & { readonly endOffset: number };
+
+type Withhold = (replica: NamedReplica, cause: string) => void;
+
 export class StartAudit {
   readonly #options: StartAuditOptions;
   readonly #incomplete: IncompleteReplicas;
   #present: ExpectedReplica[] = [];
   /** The names of the stray directories that an earlier start has audited. */
   #strays: ReadonlySet<string> = new Set();
+  /** The replicas whose first opening failed, by `idKeyOf`. Each is audited after its retry. */
+  readonly #unopened = new Map<string, Audited>();
   /** The number of replicas that started empty or shortened. */
   losses = 0;
 
@@ -91,14 +100,65 @@ export class StartAudit {
 
   /** Finds logs that end below their checkpointed high watermark, or were set aside. */
   async afterOpening(cluster: ClusterImage): Promise<void> {
-    const { partition, logger, directories } = this.#options;
-    const shortened = this.#present.flatMap((expected) => {
+    const { partition } = this.#options;
+    const shortened: OpenedReplica[] = [];
+    const opened: NamedReplica[] = [];
+    for (const replica of this.#ownReplicas(cluster)) {
+      if (partition(replica) !== undefined) opened.push(replica);
+      else if (this.#mayBeRetried(replica)) {
+        this.#unopened.set(idKeyOf(replica), { ...replica, highWatermark: 0, durableOffset: 0 });
+      }
+    }
+    for (const expected of this.#present.splice(0)) {
       const endOffset = partition(expected)?.log.endOffset ?? expected.highWatermark;
-      return endOffset < expected.highWatermark ? [{ ...expected, endOffset }] : [];
-    });
-    this.#present = [];
+      if (endOffset < expected.highWatermark) shortened.push({ ...expected, endOffset });
+      if (this.isUnopened(expected)) this.#unopened.set(idKeyOf(expected), expected);
+    }
+    await this.#audit(opened, shortened, (one, cause) => this.#incomplete.add(one, cause));
+  }
+
+  isUnopened(replica: PartitionRef): boolean {
+    return this.#unopened.size > 0 && this.#unopened.has(idKeyOf(replica));
+  }
+
+  /** Returns the argument for `afterRetry`; undefined if the replica needs no audit. */
+  opened(replica: PartitionRef, endOffset: number): OpenedReplica | undefined {
+    if (!this.isUnopened(replica)) return undefined;
+    const audited = this.#unopened.get(idKeyOf(replica)) as Audited;
+    this.#unopened.delete(idKeyOf(replica));
+    return { ...audited, endOffset };
+  }
+
+  /** As `afterOpening`, for replicas that a retry has opened. */
+  afterRetry(replicas: readonly OpenedReplica[]): Promise<void> {
+    const shortened = replicas.filter(({ endOffset, highWatermark }) => endOffset < highWatermark);
+    return this.#audit(replicas, shortened, (one, cause) => this.#incomplete.addLate(one, cause));
+  }
+
+  /** Forgets the unopened replicas that were deleted or reassigned. */
+  follow({ topics }: ClusterImage): void {
+    for (const [key, { topicId, partition }] of this.#unopened) {
+      const replicas = topics.get(topicId)?.partitions[partition]?.replicas;
+      if (!replicas?.includes(this.#options.nodeId)) this.#unopened.delete(key);
+    }
+  }
+
+  /** A replica that may be in an offline log directory stays closed until the next start. */
+  #mayBeRetried(replica: NamedReplica): boolean {
+    const { directories } = this.#options;
+    const name = partitionDirectoryName(replica);
+    const isFound = directories.some((one) => !isOffline(one) && one.replicas.has(name));
+    return isFound || !directories.some(isOffline);
+  }
+
+  async #audit(
+    opened: readonly NamedReplica[],
+    shortened: readonly OpenedReplica[],
+    withhold: Withhold,
+  ): Promise<void> {
+    const { logger, directories } = this.#options;
     if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
-    const moved = await this.#auditNewStrays(cluster);
+    const moved = await this.#auditNewStrays(opened, withhold);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;
       const { endOffset, highWatermark, durableOffset } = replica;
@@ -106,20 +166,20 @@ export class StartAudit {
       this.losses++;
       logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
       // After a power loss the registration is unclean, and the other replicas may have lost more.
-      if (endOffset < durableOffset) this.#incomplete.add(replica, cause);
+      if (endOffset < durableOffset) withhold(replica, cause);
       else this.#incomplete.addShortened(replica);
     }
   }
 
   /** Checks the directories that the opening has set aside. Returns their names without hex. */
-  async #auditNewStrays(cluster: ClusterImage): Promise<Set<string>> {
+  async #auditNewStrays(opened: readonly NamedReplica[], withhold: Withhold): Promise<Set<string>> {
     const ids = new Map<string, Uuid | "none" | undefined>();
     for (const { path, name } of await this.#list()) {
       if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
       const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
       ids.set(withoutHex(name), id);
     }
-    for (const replica of ids.size === 0 ? [] : this.#openReplicas(cluster)) {
+    for (const replica of ids.size === 0 ? [] : opened) {
       const name = doomedName(replica, "stray");
       const id = ids.get(name);
       // With a valid id, the directory and its checkpoints belonged to a deleted topic.
@@ -131,16 +191,18 @@ export class StartAudit {
       );
       // A torn file is an ordinary lost write, which all replicas may have.
       if (id === "none") this.#incomplete.addShortened(replica);
-      else this.#incomplete.add(replica, cause);
+      else withhold(replica, cause);
     }
     return new Set(ids.keys());
   }
 
-  *#openReplicas({ topics }: ClusterImage): Generator<NamedReplica> {
+  *#ownReplicas({ topics }: ClusterImage): Generator<NamedReplica> {
+    const { nodeId, owns } = this.#options;
     for (const { id: topicId, name: topic, partitions } of topics.values()) {
-      for (const { partition } of partitions) {
-        const replica = { topic, topicId, partition };
-        if (this.#options.partition(replica) !== undefined) yield replica;
+      for (const { partition, replicas } of partitions) {
+        if (replicas.includes(nodeId) && owns(topicId, partition)) {
+          yield { topic, topicId, partition };
+        }
       }
     }
   }
