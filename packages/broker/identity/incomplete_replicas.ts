@@ -63,6 +63,8 @@ export class IncompleteReplicas {
   readonly #added = new Set<string>();
   /** Replicas that a power loss has shortened, until the next `follow`. */
   readonly #shortened: PartitionRef[] = [];
+  /** The changes of the marks that have failed, in order. */
+  #unwritten: readonly MarkChange[] = [];
   #image = EMPTY_IMAGE;
   #marking: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -129,19 +131,25 @@ export class IncompleteReplicas {
       ...behind.flatMap((one) => this.#lossMarks(one)),
       ...all.flatMap((one) => this.#decide(one)),
     ];
-    if (changes.length > 0) this.#marking = this.#marking.then(() => this.#mark(changes));
-    if (this.#timer === undefined && !this.#isStopped && this.withheldCount > 0) {
-      this.#timer = this.#options.clock.schedule(CHECK_MS, () => {
-        this.#timer = undefined;
-        void this.follow(this.#image);
-      });
+    if (changes.length > 0 || this.#unwritten.length > 0) {
+      this.#marking = this.#marking.then(() => this.#mark(changes));
     }
+    if (this.withheldCount > 0) this.#followSoon();
     return this.#marking;
+  }
+
+  #followSoon(): void {
+    if (this.#timer !== undefined || this.#isStopped) return;
+    this.#timer = this.#options.clock.schedule(CHECK_MS, () => {
+      this.#timer = undefined;
+      void this.follow(this.#image);
+    });
   }
 
   stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#marking = this.#marking.then(() => this.#mark([]));
     return this.#marking;
   }
 
@@ -205,12 +213,19 @@ export class IncompleteReplicas {
   }
 
   async #mark(changes: readonly MarkChange[]): Promise<void> {
-    const { files, logger } = this.#options;
+    const { files, logger, directories } = this.#options;
+    const online = new Set(directories.filter((one) => !isOffline(one)).map(({ path }) => path));
+    const retried = this.#unwritten.filter(({ path }) => online.has(path));
+    const all = [...retried, ...changes];
+    this.#unwritten = [];
     try {
-      await changeMarks(files, changes);
+      await changeMarks(files, all);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      logger.error({ err: error }, `Cannot record the incomplete replicas: ${error.message}`);
+      this.#unwritten = all;
+      this.#followSoon();
+      if (retried.length > 0) return;
+      logger.error({ err: error }, `Cannot record the incomplete replicas yet: ${error.message}`);
     }
   }
 }

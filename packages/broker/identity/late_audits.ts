@@ -2,11 +2,12 @@
 // the controller may have elected them: they do not lead until it is known that they are complete,
 // or until the controller has withdrawn them.
 
-import { idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
+import { type Clock, Fault, idKeyOf, type PartitionRef, sleep, type Uuid } from "@odradek/base";
 import { type ClusterImage, hasDirectories } from "@odradek/metadata";
+import type { Logger } from "@odradek/network";
 import type { Replica } from "../replica/replica.ts";
 import type { IncompleteReplicas } from "./incomplete_replicas.ts";
-import type { OpenedReplica, StartAudit } from "./start_audit.ts";
+import type { AuditedLog, StartAudit } from "./start_audit.ts";
 
 export interface LateAuditParts {
   readonly audit: StartAudit;
@@ -15,22 +16,28 @@ export interface LateAuditParts {
   readonly image: () => ClusterImage;
   /** Reports the log directory of a replica to the controller, unless it is withheld. */
   readonly placed: (replica: PartitionRef, directoryId: Uuid) => void;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, "error">;
 }
+
+const RETRY_MS = 1000;
 
 export class LateAudits {
   readonly #parts: LateAuditParts;
   /** The replicas that must not lead yet, by `idKeyOf`. */
   readonly #held = new Map<string, Replica>();
   readonly #unaudited = new Set<string>();
-  readonly #queued: OpenedReplica[] = [];
+  readonly #queued: AuditedLog[] = [];
+  readonly #stopping = new AbortController();
   #settled: Promise<void> = Promise.resolve();
 
   constructor(parts: LateAuditParts) {
     this.#parts = parts;
   }
 
-  /** Resolves when the audits that have begun are complete. */
-  get settled(): Promise<void> {
+  /** Resolves when each audit that has begun has had its last attempt. */
+  stop(): Promise<void> {
+    this.#stopping.abort();
     return this.#settled;
   }
 
@@ -53,6 +60,9 @@ export class LateAudits {
     const { incomplete, image, placed } = this.#parts;
     for (const [key, replica] of this.#held) {
       if (this.#unaudited.has(key) || incomplete.isLate(replica)) continue;
+      // The metadata that has withdrawn the replica may not have reached it yet.
+      const newest = image().topics.get(replica.topicId)?.partitions[replica.partition];
+      if (!replica.isGone && replica.leaderEpoch !== newest?.leaderEpoch) continue;
       this.#held.delete(key);
       if (replica.isGone) continue;
       if (hasDirectories(image())) placed(replica, replica.directory.id);
@@ -61,11 +71,29 @@ export class LateAudits {
   }
 
   async #audit(): Promise<void> {
-    const { audit, incomplete, image } = this.#parts;
+    const { incomplete, image } = this.#parts;
     const replicas = this.#queued.splice(0);
-    await audit.afterRetry(replicas);
+    if (!(await this.#auditWithRetries(replicas))) return;
     await incomplete.follow(image());
     for (const replica of replicas) this.#unaudited.delete(idKeyOf(replica));
     this.release();
+  }
+
+  /** Returns false if the reactor stops before an attempt succeeds. */
+  async #auditWithRetries(replicas: readonly AuditedLog[]): Promise<boolean> {
+    const { audit, clock, logger } = this.#parts;
+    const { signal } = this.#stopping;
+    for (let attempt = 0; ; attempt++) {
+      try {
+        await audit.afterRetry(replicas);
+        return true;
+      } catch (error) {
+        if (!(error instanceof Fault)) throw error;
+        const what = `Cannot check ${replicas.length} reopened replicas, which do not lead`;
+        if (attempt === 0) logger.error({ err: error }, `${what} meanwhile: ${error.message}`);
+        if (signal.aborted) return false;
+        await sleep(clock, RETRY_MS, signal).catch(() => undefined);
+      }
+    }
   }
 }

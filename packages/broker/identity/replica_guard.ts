@@ -58,6 +58,8 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     const owns = (topicId: Uuid, partition: number): boolean => this.serves(topicId, partition);
     this.#audit = new StartAudit({ ...options, owns }, this.#incomplete);
     this.#late = new LateAudits({
+      clock: options.clock,
+      logger: options.logger,
       audit: this.#audit,
       incomplete: this.#incomplete,
       image: () => this.#image,
@@ -143,7 +145,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   }
 
   async stop(): Promise<void> {
-    await this.#late.settled;
+    await this.#late.stop();
     await this.#incomplete.stop();
   }
 

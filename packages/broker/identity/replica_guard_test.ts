@@ -333,23 +333,36 @@ test("a stray without a topic id is audited until its replica has a checkpoint",
   assert.equal(assignments, [[LOST], [LOST], []]);
 });
 
-/** Starts with a log that cannot be listed, applies `meanwhile`, and lets the retry succeed. */
-async function retried(world: World, found: Partial<FoundDirectory>, meanwhile: PartitionSketch) {
-  const { files } = world.context;
-  let isFailing = true;
-  const fail = (path: string) =>
-    isFailing && path.startsWith("/data/t-0")
-      ? Promise.reject(new Fault("disk", "too many open files"))
-      : files.list(path);
-  const failing = new Proxy(files, {
-    get: (target, key) => (key === "list" ? fail : Reflect.get(target, key)?.bind(target)),
+/** A world in which `list` and `writeWhole` fail for the paths that `fails` accepts. */
+function failingWorld(world: World, fails: (path: string) => boolean): World {
+  const files = new Proxy(world.context.files, {
+    get: (target, key) => {
+      const method = Reflect.get(target, key)?.bind(target);
+      if (key !== "list" && key !== "writeWhole") return method;
+      return (path: string, ...rest: unknown[]) =>
+        fails(path)
+          ? Promise.reject(new Fault("disk", "too many open files"))
+          : method(path, ...rest);
+    },
   });
-  const context = { ...world.context, files: failing, jobs: inlineJobs(failing, world.clock) };
-  const node = started({ ...world, context }, found);
+  return { ...world, context: { ...world.context, files, jobs: inlineJobs(files, world.clock) } };
+}
+
+/** Starts with a log that cannot be opened, applies `meanwhile`, and lets the retry succeed. */
+async function retried(
+  [world, found]: readonly [World, Partial<FoundDirectory>],
+  meanwhile: PartitionSketch,
+  failsLater: (path: string) => boolean = () => false,
+) {
+  let fails = (path: string): boolean => path.startsWith("/data/t-0");
+  const node = started(
+    failingWorld(world, (path) => fails(path)),
+    found,
+  );
   await node.apply({ ...meanwhile, leader: -1, isr: [], lastKnownElr: [1] });
   await node.apply({ ...meanwhile, leaderEpoch: 1 });
   assert.is(node.owned.partitions.get(TOPIC, 0), undefined);
-  isFailing = false;
+  fails = failsLater;
   await world.clock.runUntil(world.clock.monotonic() + 3000);
   return node;
 }
@@ -367,7 +380,7 @@ for (const damage of ["shortened", "without a topic id"]) {
 
   test(`an elected log that a retry opens ${damage} is withheld, and never leads`, async () => {
     const [world, found] = await damaged();
-    const { apply, guard, owned, assigned } = await retried(world, found, ELECTED);
+    const { apply, guard, owned, assigned } = await retried([world, found], ELECTED);
     assert.equal([assigned, guard.totals().replicasStartedIncomplete], [[LOST], 1]);
     assert.is(owned.find(TOPIC).role, "elected");
     const withdrawn = { ...PAIR, directories: [LOST, THERE] };
@@ -381,15 +394,44 @@ for (const damage of ["shortened", "without a topic id"]) {
   test(`a loss is recorded if a retry opens the only log ${damage}`, async () => {
     const [world, found] = await damaged();
     const only = { ...ELECTED, replicas: [1], directories: [HERE] };
-    const { owned } = await retried(world, found, only);
+    const { owned } = await retried([world, found], only);
     assert.ok(world.disk.tree.find(LOSS_MARK));
     assert.is(owned.find(TOPIC).role, "leader");
   });
+
+  for (const failing of ["/data", LOSS_MARK]) {
+    test(`the loss of a log ${damage} is recorded after "${failing}" has failed`, async () => {
+      const [world, found] = await damaged();
+      const only = { ...ELECTED, replicas: [1], directories: [HERE] };
+      let isFailing = true;
+      const { owned, lines } = await retried(
+        [world, found],
+        only,
+        (at) => isFailing && at === failing,
+      );
+      assert.not.ok(world.disk.tree.find(LOSS_MARK));
+      assert.is(lines.filter((line) => line.includes("too many open files")).length, 1);
+      isFailing = false;
+      await world.clock.runUntil(world.clock.monotonic() + 2000);
+      assert.ok(world.disk.tree.find(LOSS_MARK));
+      assert.is(owned.find(TOPIC).role, "leader");
+    });
+  }
 }
+
+test("a withheld replica does not lead before it has applied its withdrawal", async () => {
+  const world = await writtenWorld();
+  const found = { ...checkpointed(9), hasAllWrites: true };
+  const { guard, owned } = await retried([world, found], ELECTED);
+  const topics = [testTopic({ ...LAST_LEADER, directories: [LOST, THERE], leaderEpoch: 2 })];
+  const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });
+  await world.settle(guard.apply(image, () => Promise.resolve()));
+  assert.is(owned.find(TOPIC).role, "elected");
+});
 
 test("an intact log that a retry opens leads, and no loss is reported", async () => {
   const world = await writtenWorld();
-  const { owned, lines, assigned, guard } = await retried(world, checkpointed(1), ELECTED);
+  const { owned, lines, assigned, guard } = await retried([world, checkpointed(1)], ELECTED);
   assert.equal([lines, assigned.includes(LOST), owned.find(TOPIC).role], [[], false, "leader"]);
   assert.ok(guard.isMovable(owned.find(TOPIC)));
 });

@@ -30,9 +30,7 @@ interface Entry {
 type Audited = NamedReplica & Pick<ExpectedReplica, "highWatermark" | "durableOffset">;
 
 /** A replica with the end offset that its log had when it was opened. */
-export type OpenedReplica = Audited & { readonly endOffset: number };
-
-type Withhold = (replica: NamedReplica, cause: string) => void;
+export type AuditedLog = Audited & { readonly endOffset: number };
 
 export class StartAudit {
   readonly #options: StartAuditOptions;
@@ -101,7 +99,7 @@ export class StartAudit {
   /** Finds logs that end below their checkpointed high watermark, or were set aside. */
   async afterOpening(cluster: ClusterImage): Promise<void> {
     const { partition } = this.#options;
-    const shortened: OpenedReplica[] = [];
+    const shortened: AuditedLog[] = [];
     const opened: NamedReplica[] = [];
     for (const replica of this.#ownReplicas(cluster)) {
       if (partition(replica) !== undefined) opened.push(replica);
@@ -114,7 +112,7 @@ export class StartAudit {
       if (endOffset < expected.highWatermark) shortened.push({ ...expected, endOffset });
       if (this.isUnopened(expected)) this.#unopened.set(idKeyOf(expected), expected);
     }
-    await this.#audit(opened, shortened, (one, cause) => this.#incomplete.add(one, cause));
+    await this.#audit(opened, shortened, false);
   }
 
   isUnopened(replica: PartitionRef): boolean {
@@ -122,17 +120,17 @@ export class StartAudit {
   }
 
   /** Returns the argument for `afterRetry`; undefined if the replica needs no audit. */
-  opened(replica: PartitionRef, endOffset: number): OpenedReplica | undefined {
+  opened(replica: PartitionRef, endOffset: number): AuditedLog | undefined {
     if (!this.isUnopened(replica)) return undefined;
     const audited = this.#unopened.get(idKeyOf(replica)) as Audited;
     this.#unopened.delete(idKeyOf(replica));
     return { ...audited, endOffset };
   }
 
-  /** As `afterOpening`, for replicas that a retry has opened. */
-  afterRetry(replicas: readonly OpenedReplica[]): Promise<void> {
+  /** As `afterOpening`, for retried replicas. After a Fault nothing is recorded: call it again. */
+  afterRetry(replicas: readonly AuditedLog[]): Promise<void> {
     const shortened = replicas.filter(({ endOffset, highWatermark }) => endOffset < highWatermark);
-    return this.#audit(replicas, shortened, (one, cause) => this.#incomplete.addLate(one, cause));
+    return this.#audit(replicas, shortened, true);
   }
 
   /** Forgets the unopened replicas that were deleted or reassigned. */
@@ -153,12 +151,12 @@ export class StartAudit {
 
   async #audit(
     opened: readonly NamedReplica[],
-    shortened: readonly OpenedReplica[],
-    withhold: Withhold,
+    shortened: readonly AuditedLog[],
+    isLate: boolean,
   ): Promise<void> {
     const { logger, directories } = this.#options;
     if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
-    const moved = await this.#auditNewStrays(opened, withhold);
+    const moved = await this.#auditNewStrays(opened, isLate);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;
       const { endOffset, highWatermark, durableOffset } = replica;
@@ -166,15 +164,15 @@ export class StartAudit {
       this.losses++;
       logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
       // After a power loss the registration is unclean, and the other replicas may have lost more.
-      if (endOffset < durableOffset) withhold(replica, cause);
+      if (endOffset < durableOffset) this.#withhold(replica, cause, isLate);
       else this.#incomplete.addShortened(replica);
     }
   }
 
   /** Checks the directories that the opening has set aside. Returns their names without hex. */
-  async #auditNewStrays(opened: readonly NamedReplica[], withhold: Withhold): Promise<Set<string>> {
+  async #auditNewStrays(opened: readonly NamedReplica[], isLate: boolean): Promise<Set<string>> {
     const ids = new Map<string, Uuid | "none" | undefined>();
-    for (const { path, name } of await this.#list()) {
+    for (const { path, name } of await this.#list({ mustSucceed: isLate })) {
       if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
       const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
       ids.set(withoutHex(name), id);
@@ -191,9 +189,14 @@ export class StartAudit {
       );
       // A torn file is an ordinary lost write, which all replicas may have.
       if (id === "none") this.#incomplete.addShortened(replica);
-      else withhold(replica, cause);
+      else this.#withhold(replica, cause, isLate);
     }
     return new Set(ids.keys());
+  }
+
+  #withhold(replica: NamedReplica, cause: string, isLate: boolean): void {
+    if (isLate) this.#incomplete.addLate(replica, cause);
+    else this.#incomplete.add(replica, cause);
   }
 
   *#ownReplicas({ topics }: ClusterImage): Generator<NamedReplica> {
@@ -236,14 +239,14 @@ export class StartAudit {
     return obsolete;
   }
 
-  async #list(): Promise<Entry[]> {
+  async #list({ mustSucceed = false } = {}): Promise<Entry[]> {
     const { directories, files, logger } = this.#options;
     const lists: Entry[][] = [];
     for (const { path } of directories.filter((directory) => !isOffline(directory))) {
       try {
         lists.push(((await files.list(path)) ?? []).map(({ name }) => ({ path, name })));
       } catch (error) {
-        if (!(error instanceof Fault)) throw error;
+        if (mustSucceed || !(error instanceof Fault)) throw error;
         logger.error({ err: error }, `Cannot check the replicas in "${path}": ${error.message}`);
       }
     }

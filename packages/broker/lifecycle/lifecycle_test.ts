@@ -37,7 +37,8 @@ function bench(answers: readonly ErrorName[], troubles: Troubles = {}) {
     if (answerMs > 0) await sleep(clock, answerMs);
     const error = left.length > 1 ? left.shift() : left[0];
     const { code: errorCode } = errors[error ?? "NONE"];
-    return { errorCode, brokerEpoch: 7n, isFenced: troubles.isFenced?.(clock.monotonic()) ?? false };
+    const isFenced = troubles.isFenced?.(clock.monotonic()) ?? false;
+    return { errorCode, brokerEpoch: 7n, isFenced };
   };
   const lifecycle = new Lifecycle({
     nodeId: 3 as NodeId,

@@ -341,5 +341,7 @@ export class DataPlane {
     this.#assignments.stop();
     this.partitions.reader.close();
     await this.partitions.close();
+    // A retry may have opened a log meanwhile, and the next start needs the result of its audit.
+    await this.#guard.stop();
   }
 }
