@@ -4,6 +4,7 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type Clock, systemClock, type Timer } from "@odradek/base";
+import { SlowGarbage } from "./slow_garbage.ts";
 
 /** V8 heap sizes, in bytes. */
 export interface Heap {
@@ -81,7 +82,10 @@ const INCREMENTAL_ROUNDS = 2;
 const LARGE_GAIN_PART = 1 / 8;
 const PRESSURE_BYTES_MIN = 256 * 1024 * 1024;
 
-/** Collects garbage whenever the thread is idle. Cancel it, or its timer keeps the thread alive. */
+/**
+ * Collects garbage whenever the thread is idle, and every few minutes while it is busy. Cancel it,
+ * or its timer keeps the thread alive.
+ */
 export function collectAtRest(options: AtRestOptions): Timer {
   const { clock, heap = ownHeap, busy = busyShare(), collect = ownCollect(), trim } = options;
   const { hasHelpers = () => false, answered = () => 0 } = options;
@@ -100,9 +104,11 @@ export function collectAtRest(options: AtRestOptions): Timer {
   /** They have ended since the last collection. */
   let areHelpersGone = false;
   let busyLooks = 0;
-  const large = largeHeapCollector(options.beginCollection ?? beginCollection);
+  const begin = options.beginCollection ?? beginCollection;
+  const [large, slow] = [largeHeapCollector(begin), new SlowGarbage(begin)];
   const look = (): void => {
     const now = heap();
+    slow.sample(now.used);
     const grown = now.used - before.used;
     // Less is there where V8 has collected some: a start's garbage, or what light work makes.
     const made = kept.total === 0 ? grown : Math.abs(grown);
@@ -117,10 +123,7 @@ export function collectAtRest(options: AtRestOptions): Timer {
     // Not at the first: on a busy machine their heaps are there for longer than they are.
     areHelpersGone ||= looksAlone === 2;
     const hasRested = kept.total === 0 || areHelpersGone || quietLooks >= REST_LOOKS;
-    const gainMin = hasWorked ? WORK_GAIN_BYTES_MIN : GAIN_BYTES_MIN;
-    const isWorthIt = answered() >= PRACTICE_REQUESTS
-      ? gain >= PRACTISED_GAIN_BYTES_MIN
-      : gain >= gainMin || areHelpersGone;
+    const isWorthIt = gain >= minimumGain(answered(), hasWorked, areHelpersGone);
     if (isQuiet && hasRested && isWorthIt && now.used <= USED_BYTES_MAX && collect("all")) {
       [hasWorked, areHelpersGone] = [false, false];
       looksSince = 0;
@@ -141,6 +144,13 @@ export function collectAtRest(options: AtRestOptions): Timer {
   };
   let timer = clock.schedule(LOOK_MS, look);
   return { cancel: () => timer.cancel() };
+}
+
+/** The bytes that a full collection of an idle thread must be expected to free. */
+function minimumGain(requests: number, hasWorked: boolean, areHelpersGone: boolean): number {
+  if (requests >= PRACTICE_REQUESTS) return PRACTISED_GAIN_BYTES_MIN;
+  if (areHelpersGone) return Number.NEGATIVE_INFINITY;
+  return hasWorked ? WORK_GAIN_BYTES_MIN : GAIN_BYTES_MIN;
 }
 
 /**

@@ -187,4 +187,31 @@ test("an idle thread counts as busy while its process is", () => {
   assert.is(busy(), 0);
 });
 
+/** Returns the minutes of an hour in which a busy thread begins a collection. */
+async function busyHour(liveMb: number, garbageMbPerMinute: number): Promise<number[]> {
+  const { look, state, done } = bench({ used: 0, total: 0 });
+  const minutes: number[] = [];
+  let garbageMb = 0;
+  for (let i = 1; i <= 1800; i++) {
+    garbageMb += garbageMbPerMinute / 30;
+    const youngMb = (i % 3) * 6;
+    await look((liveMb + garbageMb + youngMb) * MB, 400 * MB, 0.5);
+    if (state.begun === minutes.length) continue;
+    minutes.push(i / 30);
+    garbageMb = 0;
+  }
+  assert.is(done.collected, 0, "a busy thread must not pause for a whole collection");
+  return minutes;
+}
+
+test("a busy thread collects slow garbage, at most every five minutes", async () => {
+  assert.equal(await busyHour(32, 0.45), [10, 20, 30, 40, 50, 60]);
+  assert.equal((await busyHour(32, 10)).slice(0, 3), [5, 10, 15]);
+});
+
+test("a busy thread leaves young garbage and large heaps to V8", async () => {
+  assert.equal(await busyHour(32, 0), []);
+  assert.equal(await busyHour(500, 10), []);
+});
+
 test.run();
