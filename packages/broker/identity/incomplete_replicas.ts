@@ -214,9 +214,13 @@ export class IncompleteReplicas {
 
   async #mark(changes: readonly MarkChange[]): Promise<void> {
     const { files, logger, directories } = this.#options;
-    const online = new Set(directories.filter((one) => !isOffline(one)).map(({ path }) => path));
-    const retried = this.#unwritten.filter(({ path }) => online.has(path));
-    const all = [...retried, ...changes];
+    const online = directories.filter((one) => !isOffline(one)).map(({ path }) => path);
+    const isRetry = this.#unwritten.length > 0;
+    const all = [...this.#unwritten, ...changes].flatMap((change) => {
+      // A mark is valid in any log directory. Its later removal is redirected in the same way.
+      const path = online.includes(change.path) ? change.path : online[0];
+      return path === undefined ? [] : [{ ...change, path }];
+    });
     this.#unwritten = [];
     try {
       await changeMarks(files, all);
@@ -224,7 +228,7 @@ export class IncompleteReplicas {
       if (!(error instanceof Fault)) throw error;
       this.#unwritten = all;
       this.#followSoon();
-      if (retried.length > 0) return;
+      if (isRetry) return;
       logger.error({ err: error }, `Cannot record the incomplete replicas yet: ${error.message}`);
     }
   }

@@ -21,6 +21,8 @@ export interface LateAuditParts {
 }
 
 const RETRY_MS = 1000;
+/** Checkpoints soon overwrite the evidence of a shortened log, and its partition is unavailable. */
+const ATTEMPTS_MAX = 5;
 
 export class LateAudits {
   readonly #parts: LateAuditParts;
@@ -73,27 +75,25 @@ export class LateAudits {
   async #audit(): Promise<void> {
     const { incomplete, image } = this.#parts;
     const replicas = this.#queued.splice(0);
-    if (!(await this.#auditWithRetries(replicas))) return;
+    await this.#auditWithRetries(replicas);
     await incomplete.follow(image());
     for (const replica of replicas) this.#unaudited.delete(idKeyOf(replica));
     this.release();
   }
 
-  /** Returns false if the reactor stops before an attempt succeeds. */
-  async #auditWithRetries(replicas: readonly AuditedLog[]): Promise<boolean> {
+  async #auditWithRetries(replicas: readonly AuditedLog[]): Promise<void> {
     const { audit, clock, logger } = this.#parts;
     const { signal } = this.#stopping;
-    for (let attempt = 0; ; attempt++) {
+    for (let attempt = 1; attempt < ATTEMPTS_MAX && !signal.aborted; attempt++) {
       try {
-        await audit.afterRetry(replicas);
-        return true;
+        return await audit.afterRetry(replicas, false);
       } catch (error) {
         if (!(error instanceof Fault)) throw error;
         const what = `Cannot check ${replicas.length} reopened replicas, which do not lead`;
-        if (attempt === 0) logger.error({ err: error }, `${what} meanwhile: ${error.message}`);
-        if (signal.aborted) return false;
+        if (attempt === 1) logger.error({ err: error }, `${what} meanwhile: ${error.message}`);
         await sleep(clock, RETRY_MS, signal).catch(() => undefined);
       }
     }
+    await audit.afterRetry(replicas, true);
   }
 }

@@ -6,6 +6,7 @@ import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { takeOffline } from "../directories/log_directories.ts";
 import { ReplicaFeatures } from "../replica/feature.ts";
 import { carryOutAnswer } from "../replication/partition_answers.ts";
 import { logDirectory } from "../testing/directories.ts";
@@ -418,6 +419,34 @@ for (const damage of ["shortened", "without a topic id"]) {
     });
   }
 }
+
+for (const end of ["a timeout", "a shutdown"]) {
+  test(`a shortened log is reported after ${end} if its directory cannot be listed`, async () => {
+    const world = await writtenWorld();
+    const found = { ...checkpointed(9), hasAllWrites: true };
+    const only = { ...ELECTED, replicas: [1], directories: [HERE] };
+    const { guard, owned } = await retried([world, found], only, (path) => path === "/data");
+    if (end === "a shutdown") await world.settle(guard.stop());
+    else await world.clock.runUntil(world.clock.monotonic() + 5000);
+    assert.ok(world.disk.tree.find(LOSS_MARK));
+    assert.is(owned.find(TOPIC).role, "leader");
+  });
+}
+
+test("a mark that a failed log directory could not store is written to another one", async () => {
+  const world = await emptyWorld();
+  const directories = [
+    logDirectory("/failing"),
+    { ...logDirectory("/data"), ...checkpointed(9, []) },
+  ];
+  await world.settle(world.context.files.makeDirectory("/failing"));
+  const failing = failingWorld(world, (path) => path.startsWith("/failing/.odradek"));
+  const { apply } = started(failing, {}, { directories });
+  await apply(LAST_LEADER);
+  takeOffline(directories[0] as FoundDirectory);
+  await world.clock.runUntil(world.clock.monotonic() + 1000);
+  assert.ok(world.disk.tree.find(`/data/.odradek_incomplete.${TOPIC}.0`));
+});
 
 test("a withheld replica does not lead before it has applied its withdrawal", async () => {
   const world = await writtenWorld();

@@ -32,6 +32,9 @@ type Audited = NamedReplica & Pick<ExpectedReplica, "highWatermark" | "durableOf
 /** A replica with the end offset that its log had when it was opened. */
 export type AuditedLog = Audited & { readonly endOffset: number };
 
+/** An "attempt" fails if a file cannot be read. The other modes use what they can read. */
+type AuditMode = "start" | "attempt" | "last attempt";
+
 export class StartAudit {
   readonly #options: StartAuditOptions;
   readonly #incomplete: IncompleteReplicas;
@@ -112,7 +115,7 @@ export class StartAudit {
       if (endOffset < expected.highWatermark) shortened.push({ ...expected, endOffset });
       if (this.isUnopened(expected)) this.#unopened.set(idKeyOf(expected), expected);
     }
-    await this.#audit(opened, shortened, false);
+    await this.#audit(opened, shortened, "start");
   }
 
   isUnopened(replica: PartitionRef): boolean {
@@ -128,9 +131,9 @@ export class StartAudit {
   }
 
   /** As `afterOpening`, for retried replicas. After a Fault nothing is recorded: call it again. */
-  afterRetry(replicas: readonly AuditedLog[]): Promise<void> {
+  afterRetry(replicas: readonly AuditedLog[], isLastAttempt: boolean): Promise<void> {
     const shortened = replicas.filter(({ endOffset, highWatermark }) => endOffset < highWatermark);
-    return this.#audit(replicas, shortened, true);
+    return this.#audit(replicas, shortened, isLastAttempt ? "last attempt" : "attempt");
   }
 
   /** Forgets the unopened replicas that were deleted or reassigned. */
@@ -152,11 +155,11 @@ export class StartAudit {
   async #audit(
     opened: readonly NamedReplica[],
     shortened: readonly AuditedLog[],
-    isLate: boolean,
+    mode: AuditMode,
   ): Promise<void> {
     const { logger, directories } = this.#options;
     if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
-    const moved = await this.#auditNewStrays(opened, isLate);
+    const moved = await this.#auditNewStrays(opened, mode);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;
       const { endOffset, highWatermark, durableOffset } = replica;
@@ -164,18 +167,19 @@ export class StartAudit {
       this.losses++;
       logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
       // After a power loss the registration is unclean, and the other replicas may have lost more.
-      if (endOffset < durableOffset) this.#withhold(replica, cause, isLate);
+      if (endOffset < durableOffset) this.#withhold(replica, cause, mode);
       else this.#incomplete.addShortened(replica);
     }
   }
 
   /** Checks the directories that the opening has set aside. Returns their names without hex. */
-  async #auditNewStrays(opened: readonly NamedReplica[], isLate: boolean): Promise<Set<string>> {
+  async #auditNewStrays(opened: readonly NamedReplica[], mode: AuditMode): Promise<Set<string>> {
     const ids = new Map<string, Uuid | "none" | undefined>();
-    for (const { path, name } of await this.#list({ mustSucceed: isLate })) {
+    const mustSucceed = mode === "attempt";
+    for (const { path, name } of await this.#list({ mustSucceed })) {
       if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
-      const id = await readTopicId(this.#options.files, `${path}/${name}`).catch(() => undefined);
-      ids.set(withoutHex(name), id);
+      const reading = readTopicId(this.#options.files, `${path}/${name}`);
+      ids.set(withoutHex(name), await (mustSucceed ? reading : reading.catch(() => undefined)));
     }
     for (const replica of ids.size === 0 ? [] : opened) {
       const name = doomedName(replica, "stray");
@@ -189,13 +193,13 @@ export class StartAudit {
       );
       // A torn file is an ordinary lost write, which all replicas may have.
       if (id === "none") this.#incomplete.addShortened(replica);
-      else this.#withhold(replica, cause, isLate);
+      else this.#withhold(replica, cause, mode);
     }
     return new Set(ids.keys());
   }
 
-  #withhold(replica: NamedReplica, cause: string, isLate: boolean): void {
-    if (isLate) this.#incomplete.addLate(replica, cause);
+  #withhold(replica: NamedReplica, cause: string, mode: AuditMode): void {
+    if (mode !== "start") this.#incomplete.addLate(replica, cause);
     else this.#incomplete.add(replica, cause);
   }
 
