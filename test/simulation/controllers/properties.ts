@@ -21,6 +21,12 @@ export const FETCH_TIMEOUT_MS = 3000;
 const LISTENER = "CONTROLLER";
 /** Of a listener that a controller has in some of its lives: voters must hear of that. */
 const SECOND_PORT = 9094;
+/** Keeps only seconds of the metadata log, so that a node needs a snapshot after most outages. */
+const SHORT_LOG = {
+  "metadata.log.segment.ms": 2000,
+  "metadata.log.max.record.bytes.between.snapshots": 500,
+  "metadata.max.retention.bytes": 1000,
+};
 
 export function hostOf(id: number): string {
   return `node-${id}`;
@@ -77,7 +83,7 @@ export function planOf(random: Random): Plan {
 }
 
 function sharedProperties(random: Random) {
-  return {
+  const properties = {
     "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
     "log.dirs": "/data",
     "broker.session.timeout.ms": SESSION_MS,
@@ -94,6 +100,9 @@ function sharedProperties(random: Random) {
     "metadata.max.idle.interval.ms": between(random, 4000, 20_000),
     "internal.metadata.log.segment.bytes": between(random, 4000, 100_000),
   };
+  // Derived from another value, because one more draw would change the history of every seed.
+  const hasShortLog = properties["internal.metadata.log.segment.bytes"] % 4 === 0;
+  return hasShortLog ? { ...properties, ...SHORT_LOG } : properties;
 }
 
 function rolesOf(id: number, hasSecond: boolean) {
