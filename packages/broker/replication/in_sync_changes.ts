@@ -33,6 +33,8 @@ export interface InSyncChangesOptions {
 interface Wish {
   readonly partition: Replica;
   readonly change: InSyncChange;
+  /** The ISR size at the request. The new metadata can arrive before the response. */
+  readonly sizeBefore: number;
 }
 
 type Answer = Response<typeof AlterPartition>;
@@ -102,7 +104,8 @@ export class InSyncChanges {
     return named.flatMap((ref) => {
       const partition = this.#options.partition(ref);
       const change = partition?.wantedInSync();
-      return partition === undefined || change === undefined ? [] : [{ partition, change }];
+      if (partition === undefined || change === undefined) return [];
+      return [{ partition, change, sizeBefore: partition.inSyncCount }];
     });
   }
 
@@ -131,7 +134,7 @@ export class InSyncChanges {
 
   /** Returns whether the change has ended. */
   #settle(wish: Wish, answer: PartitionAnswer | undefined): boolean {
-    const before = wish.partition.inSyncCount;
+    const before = wish.sizeBefore;
     const end = settle(wish, answer);
     const after = wish.change.isr.length;
     if (end !== undefined && end !== "taken") this.counts.failures++;

@@ -17,12 +17,13 @@ const test = suite("replication/in_sync_changes");
 type Answer = ErrorName | "silence" | { readonly whole: ErrorName };
 
 /** A partition that a second replica has caught up with, and a controller that answers so. */
-async function bench(answers: Answer[]) {
+async function bench(answers: Answer[], beforeResponse = (_: Replica): void => {}) {
   const world = simulatedWorld();
   const asked: AlterPartitionRequest[] = [];
   const warnings: string[] = [];
   const ask = (_api: unknown, _version: number, request: AlterPartitionRequest) => {
     asked.push(request);
+    beforeResponse(partition);
     const answer = answers.shift() ?? "NONE";
     if (answer === "silence") return Promise.reject(new Fault("network", "nobody is there"));
     const isWhole = typeof answer === "object";
@@ -72,6 +73,21 @@ test("InSyncChanges asks for who has caught up, and takes the answer", async () 
   fetch();
   await world.clock.runUntil(world.clock.monotonic() + 1000);
   assert.is(asked.length, 1, "all is as it should be");
+});
+
+test("InSyncChanges counts changes whose metadata arrives before the response", async () => {
+  let partitionEpoch = 0;
+  const { changes, partition, world } = await bench([], (replica) => {
+    const members = partitionEpoch === 0 ? [1, 2] : [1];
+    const image = partitionImage({ replicas: [1, 2], isr: members, leaderEpoch: 4 });
+    replica.follow({ ...image, partitionEpoch: ++partitionEpoch });
+  });
+  assert.equal(changes.counts, { shrinks: 0, expands: 1, failures: 0 });
+  const isr = [{ id: nodeId(1), brokerEpoch: 70 }];
+  partition.wantedInSync = () => ({ leaderEpoch: 4, partitionEpoch, isr });
+  changes.add(partition);
+  await world.clock.runUntil(world.clock.monotonic() + 1000);
+  assert.equal(changes.counts, { shrinks: 1, expands: 1, failures: 0 });
 });
 
 test("InSyncChanges asks again until something is known", async () => {
