@@ -28,7 +28,7 @@ async function dropping() {
     if (failure instanceof Fault) assert.match(failure.message, /no response within \d+ ms$/);
     return clock.monotonic() - beganMs;
   };
-  return { network, tookMs };
+  return { network, tookMs, clock, transport };
 }
 
 test("limitedTransport gives each attempt longer, up to the most, until one succeeds", async () => {
@@ -62,6 +62,15 @@ test("limitedTransport gives up when it is told to, and that is no failure", asy
   const tcp = limitedTransport(tcpTransport(), { clock, random: seededRandom(1), limits: LIMITS });
   const stopped = tcp.connect(ADDRESS, AbortSignal.abort(reason)).catch((error: unknown) => error);
   assert.is(await clock.runFor(stopped), reason);
+});
+
+test("a cancelled attempt ends at once on the simulated network, as with TCP", async () => {
+  const { clock, transport } = await dropping();
+  const stopping = new AbortController();
+  const ended = transport.connect(ADDRESS, stopping.signal).catch((error: unknown) => error);
+  stopping.abort();
+  assert.instance(await clock.runFor(ended), Fault);
+  assert.ok(clock.monotonic() < 100);
 });
 
 test("setupTimeoutMs is the first where it may not grow, as in Kafka", () => {

@@ -228,9 +228,10 @@ export class SimulatedNetwork {
     signal: AbortSignal | undefined,
   ): Promise<void> {
     return new Promise((resolve, reject) => {
-      signal?.addEventListener("abort", () => {
+      const cancel = (): void =>
         reject(new Fault("network", `Connecting to ${addressText(address)} was given up`));
-      }, { once: true });
+      if (signal?.aborted) return cancel();
+      signal?.addEventListener("abort", cancel, { once: true });
       const back = { from: to, to: owner, arrive: resolve };
       this.#pass({ from: owner, to, arrive: () => this.#pass(back) });
     });
