@@ -114,6 +114,29 @@ test("the reset of one partition skips one record", async () => {
   await user.isAudited("--topic orders:1 --shift-by=1");
 });
 
+test("a plan that arrives just after a field has changed is discarded", async () => {
+  await user.visit("/topics/orders");
+  await user.page.evaluate(() => {
+    const original = globalThis.fetch;
+    globalThis.fetch = async (url, options) => {
+      const response = await original(url, options);
+      if (!`${url}`.includes("planDeletion")) return response;
+      globalThis.fetch = original;
+      const text = await response.text();
+      response.text = () => Promise.resolve(text);
+      response.json = () => Promise.resolve(JSON.parse(text));
+      const field = document.querySelector("dialog [name=partition]") as HTMLInputElement;
+      field.value = "0";
+      field.dispatchEvent(new Event("input", { bubbles: true }));
+      return response;
+    };
+  });
+  await user.open("Delete records");
+  await user.sees("deletes about 6 records");
+  await user.click("Cancel");
+  await user.page.locator("dialog").waitFor({ state: "detached" });
+});
+
 test("a deletion of records names the groups that need them, and keeps later ones", async () => {
   await user.visit("/topics/orders");
   await user.open("Delete records", { Partition: "0" });

@@ -1,7 +1,7 @@
 // Previews an operation with its equivalent command, and executes exactly the previewed plan.
 
 import type { ComponentChild, VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { PlanPreview } from "../../server/routes/operations.ts";
 import { asApiError, call, type QueryState, refreshAll } from "../lib/api.ts";
 import { div, form, h, h3, input, label, li, ol, p } from "../lib/dom.ts";
@@ -62,7 +62,8 @@ function usePreview<Plan extends PlanPreview>(options: PlanOptions<Plan>) {
   const ref = useRef<HTMLFormElement>(null);
   const [values, setValues] = useState<FormValues | undefined>(undefined);
   const [shown, setPreview] = useState<Preview<Plan>>({});
-  useEffect(() => {
+  // A deferred effect would cancel too late, and show the plan of the previous values.
+  useLayoutEffect(() => {
     const controller = new AbortController();
     const show = (state: Preview<Plan>) => controller.signal.aborted || setPreview(state);
     const preview = async (): Promise<void> => {
