@@ -267,6 +267,45 @@ test("tiering continues after moves between reactors", async () => {
   await cluster.expectRecords(0, count);
 });
 
+/** Produces until the partition has moved `count` times, and calls `check` after each append. */
+async function moveAround(cluster: TieredCluster, count: number, check = () => {}): Promise<void> {
+  const owners = new Set([cluster.leader]);
+  for (let i = 0; owners.size <= count; i++) {
+    assert.ok(i < 2000, "the partition moves");
+    await cluster.produce(1);
+    await cluster.pass(200);
+    owners.add(cluster.leader);
+    check();
+  }
+}
+
+test("moves between reactors neither delay nor hide the halt of a fenced leader", async () => {
+  const cluster = await filled({ settings: { "odradek.reactors": 3 } });
+  const { clock } = cluster.world;
+  const [prefix = ""] = partitionPrefixes(cluster.bucket.objects);
+  const fence = manifestKey(prefix, { term: termOf(9, 0, 0), sequence: FENCE_SEQUENCE });
+  cluster.bucket.objects.set(fence, new Uint8Array(0));
+  const startMs = clock.monotonic();
+  while (clock.monotonic() - startMs < 20_000) await moveAround(cluster, 1);
+  const isHalted = () => assert.match(cluster.status.haltReason ?? "", /has taken over/);
+  isHalted();
+  await moveAround(cluster, 3, isHalted);
+  assert.is(cluster.logged(/is halted/).length, 1);
+});
+
+test("a move between reactors keeps the last error while the store hangs", async () => {
+  const cluster = await filled({ settings: { "odradek.reactors": 3 } });
+  cluster.bucket.faults = { errorRate: 1 };
+  await cluster.produce(5);
+  await cluster.until("an upload fails", () => cluster.status.storeError !== null);
+  const release = hang(cluster);
+  await moveAround(cluster, 3, () => assert.is.not(cluster.status.storeError, null));
+  cluster.bucket.faults = {};
+  release();
+  await cluster.tiered();
+  await cluster.until("the error is cleared", () => cluster.status.storeError === null);
+});
+
 function manifestsOf({ bucket }: TieredCluster): [string, Uint8Array][] {
   return [...bucket.objects].filter(([key]) => key.includes("/manifest/"));
 }

@@ -7,13 +7,23 @@ import { partitionDirectoryName, TaskCancelled } from "@odradek/log";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { RemoteLogState } from "@odradek/tiered/contract";
 import { backoffMs, StoreFault, type TieringContext } from "./context.ts";
-import { type LedPartition, ManifestWriter } from "./manifest_writer.ts";
+import { type LedPartition, ManifestWriter, type WriterHandover } from "./manifest_writer.ts";
 
 export interface TierLeaderOptions extends LedPartition {
   /** Present if the replica serves only after its log was checked against the store. */
   readonly beginServing: (() => void) | undefined;
   /** Applies local retention. */
   readonly retain: () => Promise<void>;
+}
+
+/** A leader's problems between two reactors, so that a move does not hide them. */
+export interface TierLeaderHandover {
+  readonly writer: WriterHandover;
+  readonly storeError: string | undefined;
+  /** A duration, because each reactor has its own monotonic clock. */
+  readonly fencedForMs: number | undefined;
+  readonly lockout: string | undefined;
+  readonly loggedHalt: string | undefined;
 }
 
 /** A successor can fence this leader shortly before the metadata of its election arrives. */
@@ -61,6 +71,27 @@ export class TierLeader {
 
   get isDeleting(): boolean {
     return this.#isDeleting || this.#deletions.size > 0;
+  }
+
+  handOver(): TierLeaderHandover {
+    const nowMs = this.#context.clock.monotonic();
+    return {
+      writer: this.#writer.handOver(),
+      storeError: this.storeError,
+      fencedForMs: this.#fencedAtMs === undefined ? undefined : nowMs - this.#fencedAtMs,
+      lockout: this.#lockout,
+      loggedHalt: this.#loggedHalt,
+    };
+  }
+
+  /** Must be called in the turn that has created this leader. */
+  resume({ writer, storeError, fencedForMs, lockout, loggedHalt }: TierLeaderHandover): void {
+    const nowMs = this.#context.clock.monotonic();
+    this.#writer.resume(writer);
+    this.storeError = storeError;
+    this.#fencedAtMs = fencedForMs === undefined ? undefined : nowMs - fencedForMs;
+    this.#lockout = lockout;
+    this.#loggedHalt = loggedHalt;
   }
 
   /** Starts a pass, or another one after the current. A backoff is not cut short. */

@@ -25,6 +25,13 @@ export interface LedPartition {
   readonly leadership: RemoteLeadership;
 }
 
+/** The problems that a writer has found. They stand until the next one has read the manifest. */
+export interface WriterHandover {
+  readonly conflict: string | undefined;
+  readonly contradiction: string | undefined;
+  readonly readError: string | undefined;
+}
+
 const OWN_UPLOAD: HistoryComparison = { contradiction: undefined, lastSharedBatch: "same" };
 
 export function wakeAll({ waiters, followers }: Replica): void {
@@ -53,6 +60,17 @@ export class ManifestWriter {
     this.#context = context;
     this.#led = led;
     this.#signal = signal;
+  }
+
+  handOver(): WriterHandover {
+    const { conflict, readError } = this;
+    return { conflict, contradiction: this.#contradiction, readError };
+  }
+
+  resume({ conflict, contradiction, readError }: WriterHandover): void {
+    this.conflict = conflict;
+    this.#contradiction = contradiction;
+    this.readError = readError;
   }
 
   /**

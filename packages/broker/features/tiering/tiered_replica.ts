@@ -18,7 +18,7 @@ import {
 import { isFull } from "../../directories/free_space.ts";
 import type { TieringContext } from "./context.ts";
 import { TierFollower } from "./follower.ts";
-import { TierLeader } from "./leader.ts";
+import { TierLeader, type TierLeaderHandover } from "./leader.ts";
 import { storedOutcome } from "./lost_markers.ts";
 import { wakeAll } from "./manifest_writer.ts";
 
@@ -102,6 +102,14 @@ export class TieredReplica implements ReplicaTiering {
     this.#checkedEpoch = leaderEpoch;
     this.#isSuspect = false;
     this.partition.tryToLead();
+  }
+
+  handOver(): TierLeaderHandover | undefined {
+    return this.#leader?.handOver();
+  }
+
+  resume(handover: TierLeaderHandover): void {
+    this.#leader?.resume(handover);
   }
 
   /** Leaves the storage thread's writer as it is, so that another reactor can continue. */

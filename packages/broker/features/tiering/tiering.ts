@@ -12,6 +12,7 @@ import type { Replica } from "../../replica/replica.ts";
 import { remotePartitionOf } from "../../replica/tiering.ts";
 import { Slices } from "../../calls/slices.ts";
 import type { TieringContext } from "./context.ts";
+import type { TierLeaderHandover } from "./leader.ts";
 import { LATEST_TIERED, listLeaderOffsets } from "./leader_offsets.ts";
 import { wakeAll } from "./manifest_writer.ts";
 import { TieredReplica } from "./tiered_replica.ts";
@@ -22,7 +23,7 @@ const INTERVAL_MS_MIN = 50;
 /** The manifests that the followers of one leader read at a time. */
 const MANIFEST_READS_MAX = 8;
 
-export class Tiering implements ReplicaFeature {
+export class Tiering implements ReplicaFeature<TierLeaderHandover | undefined> {
   readonly #context: TieringContext;
   readonly #replicas = new Map<Replica, TieredReplica>();
   /** The leaders to which a poll is in flight. */
@@ -85,8 +86,14 @@ export class Tiering implements ReplicaFeature {
   }
 
   /** The leadership continues in the storage thread, where the next reactor finds it. */
-  handOver(partition: Replica): void {
+  handOver(partition: Replica): TierLeaderHandover | undefined {
+    const handover = this.#replicas.get(partition)?.handOver();
     this.#release(partition);
+    return handover;
+  }
+
+  adopt(partition: Replica, handover: TierLeaderHandover | undefined): void {
+    if (handover !== undefined) this.#replicas.get(partition)?.resume(handover);
   }
 
   #release(partition: Replica): void {
