@@ -14,6 +14,8 @@ export type ClassicState = "Empty" | "PreparingRebalance" | "CompletingRebalance
 export interface OfferedProtocol {
   readonly name: string;
   readonly metadata: Uint8Array;
+  /** It was loaded from a group record, which omits the other protocols of the member. */
+  readonly isLoaded?: true;
 }
 
 export interface ClassicMember {

@@ -81,5 +81,5 @@ function protocolsOf(
     before.every((byte, i) => byte === chosen.metadata[i]) &&
     known?.protocols.some(({ name }) => name === chosen.name);
   if (known !== undefined && isKnown) return known.protocols;
-  return [{ name: chosen.name, metadata: chosen.metadata.slice() }];
+  return [{ name: chosen.name, metadata: chosen.metadata.slice(), isLoaded: true }];
 }

@@ -20,7 +20,8 @@ export function decideSyncGroup(draft: DecisionDraft, { request }: SyncGroupComm
   if (differs(request.protocolName, group.protocol)) {
     // A consumer group responds to JoinGroup with the member's first protocol, and a downgrade can
     // then choose another. INCONSISTENT_GROUP_PROTOCOL would stop the client.
-    const mayBeOutdated = request.protocolName === member.protocols[0]?.name;
+    const [first] = member.protocols;
+    const mayBeOutdated = first?.isLoaded === true || request.protocolName === first?.name;
     throw new Refusal(mayBeOutdated ? "REBALANCE_IN_PROGRESS" : "INCONSISTENT_GROUP_PROTOCOL");
   }
   if (group.state === "PreparingRebalance") throw new Refusal("REBALANCE_IN_PROGRESS");
