@@ -157,11 +157,16 @@ export async function removeLeftovers(
   const unfinishedFrom = Math.min(...cleaned.map(offsetOf));
   const swaps = names.filter((name) => name.endsWith(SWAP));
   const finished = swaps.filter((name) => offsetOf(name) < unfinishedFrom);
-  await remove(swaps.filter((name) => !finished.includes(name)));
-  // Only the `.cleaned` files show the next recovery that those swaps were unfinished.
-  if (hasChanged) await files.syncDirectory(directory);
-  await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
   const own = names.filter((name) => OWN_FILE.test(name));
+  const logs = new Set(
+    [...own, ...finished].filter((name) => /\.log(\.swap)?$/.test(name)).map(offsetOf),
+  );
+  const orphans = own.filter((name) => /index$/.test(name) && !logs.has(offsetOf(name)));
+  await remove(swaps.filter((name) => !finished.includes(name)));
+  // Only the `.cleaned` files show the next recovery that those swaps were unfinished. And after a
+  // kill, a power loss could still undo the renames that justify the following removals.
+  if (swaps.length > 0 || orphans.length > 0) await files.syncDirectory(directory);
+  await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
   const covered = await coveredBy(files, directory, finished);
   const renamed = await renamedTransactionIndexes(files, directory, { own, finished });
   await remove(own.filter((name) => covered(offsetOf(name)) && !renamed.includes(name)));
@@ -174,10 +179,7 @@ export async function removeLeftovers(
     }
     await files.syncDirectory(directory);
   }
-  const logs = new Set(
-    [...own, ...finished].filter((name) => /\.log(\.swap)?$/.test(name)).map(offsetOf),
-  );
-  await remove(own.filter((name) => /index$/.test(name) && !logs.has(offsetOf(name))));
+  await remove(orphans);
   return hasChanged ? await files.list(directory) ?? [] : entries;
 }
 

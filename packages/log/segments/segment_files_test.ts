@@ -213,4 +213,51 @@ test("removeLeftovers puts the compacted log where the old one was", async () =>
   assert.is((await log.contents()).get(names[0] as string)?.toHex(), swap.toHex());
 });
 
+/**
+ * The names that are left if a kill follows an unsynced rename, and the power fails as soon as
+ * the next start has removed `removed`.
+ */
+async function afterKillAndPowerLoss(seed, { contents, rename: [from, to], removed }) {
+  const log = new SimulatedLog(seed);
+  const { directory, disk, files } = log;
+  await log.format();
+  await log.settle(files.makeDirectory(directory));
+  for (const [name, bytes] of Object.entries(contents)) await log.put(name, bytes);
+  for (const path of ["/data", directory]) await log.settle(files.syncDirectory(path));
+  await log.settle(files.rename(`${directory}/${from}`, `${directory}/${to}`));
+  const remove = disk.tree.remove.bind(disk.tree);
+  const crashed = Promise.withResolvers();
+  disk.tree.remove = (path) => {
+    remove(path);
+    if (!path.endsWith(removed)) return;
+    disk.tree.remove = remove;
+    log.crash({ losesPower: true });
+    crashed.resolve();
+  };
+  void removeLeftovers(files, directory);
+  await log.settle(crashed.promise);
+  await log.settle(removeLeftovers(log.files, directory));
+  return await namesIn(log);
+}
+
+test("a deletion that a start has completed does not bring back a part of the segment", async () => {
+  const [segment, index] = [at(0, ".log"), at(0, ".txnindex")];
+  const contents = { [segment]: aborting, [index]: Uint8Array.of(1) };
+  const rename = [segment, `${segment}.deleted`];
+  for (let seed = 1; seed <= 20; seed++) {
+    const left = await afterKillAndPowerLoss(seed, { contents, rename, removed: index });
+    assert.ok(left.includes(index) || !left.includes(segment), `seed ${seed}`);
+  }
+});
+
+test("a swap that a start has completed does not lose both segments", async () => {
+  const segment = at(0, ".log");
+  const contents = { [segment]: batches(0, 8), [`${segment}.cleaned`]: batches(0, 8) };
+  const rename = [`${segment}.cleaned`, `${segment}.swap`];
+  for (let seed = 1; seed <= 20; seed++) {
+    const left = await afterKillAndPowerLoss(seed, { contents, rename, removed: segment });
+    assert.equal(left, [segment], `seed ${seed}`);
+  }
+});
+
 test.run();

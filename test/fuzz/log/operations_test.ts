@@ -51,4 +51,7 @@ test("a truncation to the log start does not read a torn segment below it", () =
 test("a flush waits for a deletion that began during it", () =>
   fuzzLog({ seed: 8523, steps: 95, interrupts: true }));
 
+test("a segment whose deletion a start has completed does not return without its index", () =>
+  fuzzLog({ seed: 519461867, steps: 120, interrupts: true }));
+
 test.run();
