@@ -11,6 +11,7 @@ async function fuzzLog(options: FuzzOptions): Promise<void> {
   const operations = await import("./operations.ts");
   await operations.fuzzLog(options);
   await operations.fuzzLog({ ...options, interrupts: true });
+  await operations.fuzzLog({ ...options, interrupts: true, killsFirst: true });
 }
 
 async function main(): Promise<number> {

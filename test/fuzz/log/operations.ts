@@ -19,6 +19,8 @@ export interface FuzzOptions {
   readonly steps: number;
   /** Also crashes between the file operations of truncations, rolls, repairs and recoveries. */
   readonly interrupts?: boolean;
+  /** Precedes each power loss with a kill and a part of the recovery from it. */
+  readonly killsFirst?: boolean;
   /** Hears of every operation. */
   readonly print?: (line: string) => void;
 }
@@ -160,16 +162,21 @@ class Run {
   }
 
   async #interruptRecovery(): Promise<void> {
+    const losesPower = this.#random.below(2) === 0;
+    await this.#crashAndBeginRecovery(losesPower);
+    const cutOffset = losesPower ? this.#log.recoveryPoint : Infinity;
+    await this.#crash(this.#random.below(2) === 0, undefined, cutOffset);
+  }
+
+  /** The caller must crash again. */
+  async #crashAndBeginRecovery(losesPower: boolean): Promise<void> {
     const [world, random] = [this.#world, this.#random];
-    const losesPower = random.below(2) === 0;
     world.crash({ losesPower });
     const { atStart } = await FuzzedCheckpoints.read(world);
     const { clock, directory, files } = world;
     const request = { directory, wasClean: false, config: this.#config(), ...atStart };
     const context = { ...world.taskContext, files, clock };
     await runUntilCrashPoint(world, random.below(60), () => openLog(request, context));
-    const cutOffset = losesPower ? this.#log.recoveryPoint : Infinity;
-    await this.#crash(random.below(2) === 0, undefined, cutOffset);
   }
 
   #config(): LogConfig {
@@ -350,6 +357,7 @@ class Run {
   ): Promise<void> {
     this.#held = [];
     const { recoveryPoint } = this.#log;
+    if (losesPower && this.#options.killsFirst === true) await this.#crashAndBeginRecovery(false);
     this.#world.crash({ losesPower });
     await this.#start(false);
     await restarted?.();
