@@ -63,6 +63,8 @@ export class IncompleteReplicas {
   readonly #added = new Set<string>();
   /** Replicas that a power loss has shortened, until the next `follow`. */
   readonly #shortened: PartitionRef[] = [];
+  /** The changes of `markEarly` that wait, so that one sync covers many. */
+  readonly #early: MarkChange[] = [];
   /** The changes of the marks that have failed, in order. */
   #unwritten: readonly MarkChange[] = [];
   #image = EMPTY_IMAGE;
@@ -114,6 +116,24 @@ export class IncompleteReplicas {
   /** Such a replica is never withheld, but its records are lost if it is the only one. */
   addShortened(replica: PartitionRef): void {
     this.#shortened.push(replica);
+  }
+
+  /**
+   * Marks an added replica before its verdict, which may remove the mark again. Any other replica
+   * counts as shortened by a power loss. Resolves as `follow`.
+   */
+  markEarly(replica: PartitionRef): Promise<void> {
+    const known = this.#all.get(idKeyOf(replica));
+    const path = this.#options.directories.find((one) => !isOffline(one))?.path;
+    if (known === undefined) this.#early.push(...this.#lossMarks(replica));
+    else if (known.markPath === undefined && path !== undefined) {
+      known.markPath = path;
+      this.#early.push({ ...known, path, isMarked: true });
+    }
+    this.#marking = this.#marking.then(async () => {
+      if (this.#early.length > 0) await this.#mark(this.#early.splice(0));
+    });
+    return this.#marking;
   }
 
   /** Called for each fetch response whose leader agrees with the replica's log. */

@@ -78,6 +78,11 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     return !this.#incomplete.has(replica) && !this.#isClosed(replica);
   }
 
+  /** Resolves when the evidence of a shortened log no longer depends on its checkpoint. */
+  shortened(replica: PartitionRef, endOffset: number): Promise<void> {
+    return this.#audit.beforeLowering(replica, endOffset);
+  }
+
   opened(replica: Replica): void {
     this.#late.opened(replica);
   }

@@ -1,9 +1,10 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
-import { Fault, nodeId, seededRandom, type Uuid } from "@odradek/base";
+import { Fault, nodeId, type PartitionRef, seededRandom, type Uuid } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
+import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { takeOffline } from "../directories/log_directories.ts";
@@ -30,7 +31,9 @@ function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOp
   const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
   const features = new ReplicaFeatures();
   const owns = (id: Uuid, partition: number): boolean => guard.serves(id, partition);
-  const owned = ownedPartitions({ world, directories, features, owns });
+  const shortened = (...args: [PartitionRef, number]) => guard.shortened(...args);
+  const { forget = () => Promise.resolve() } = more;
+  const owned = ownedPartitions({ world, directories, features, owns, shortened, forget });
   const guard: ReplicaGuard = new ReplicaGuard({
     ...world.context,
     nodeId: nodeId(1),
@@ -463,6 +466,39 @@ test("an intact log that a retry opens leads, and no loss is reported", async ()
   const { owned, lines, assigned, guard } = await retried([world, checkpointed(1)], ELECTED);
   assert.equal([lines, assigned.includes(LOST), owned.find(TOPIC).role], [[], false, "leader"]);
   assert.ok(guard.isMovable(owned.find(TOPIC)));
+});
+
+/** A start whose process makes no progress after it has lowered the checkpoint of the log. */
+async function killedAfterLowering(
+  world: World,
+  found: Partial<FoundDirectory>,
+  partition: PartitionSketch,
+) {
+  const lowered = Promise.withResolvers<number>();
+  const forget: MoreOptions["forget"] = ({ above = -1 }) => {
+    lowered.resolve(above);
+    return new Promise(() => undefined);
+  };
+  // It rejects when the simulation has nothing left to do.
+  const applying = started(world, found, { forget }).apply(partition);
+  await applying.catch(() => undefined);
+  return await lowered.promise;
+}
+
+test("a shortened replica is withheld although a start was killed before its audit", async () => {
+  const world = await writtenWorld();
+  const found = (offset: number) => ({ ...checkpointed(offset), hasAllWrites: true });
+  const endOffset = await killedAfterLowering(world, found(9), LAST_LEADER);
+  const { apply, assigned } = started(world, found(endOffset));
+  await apply(LAST_LEADER);
+  assert.equal(assigned, [LOST]);
+});
+
+test("a loss in a power failure is recorded before the checkpoint is lowered", async () => {
+  const world = await writtenWorld();
+  await killedAfterLowering(world, { ...checkpointed(9), hasAllWrites: false }, {});
+  const entries = await world.settle(world.context.files.list("/data"));
+  assert.ok(entries?.some(({ name }) => name.startsWith(LOSS_MARK_PREFIX)));
 });
 
 test.run();

@@ -38,7 +38,8 @@ type AuditMode = "start" | "attempt" | "last attempt";
 export class StartAudit {
   readonly #options: StartAuditOptions;
   readonly #incomplete: IncompleteReplicas;
-  #present: ExpectedReplica[] = [];
+  /** The replicas whose directories were found, by `idKeyOf`, until they are opened. */
+  readonly #present = new Map<string, ExpectedReplica>();
   /** The names of the stray directories that an earlier start has audited. */
   #strays: ReadonlySet<string> = new Set();
   /** The replicas whose first opening failed, by `idKeyOf`. Each is audited after its retry. */
@@ -78,7 +79,7 @@ export class StartAudit {
         // An abandoned move leaves such a name too, but in its destination.
         const isDeletedFrom = (path: string): boolean =>
           paths.has(`${path}/${doomedName(expected, "delete")}`);
-        if (absence === undefined) this.#present.push(expected);
+        if (absence === undefined) this.#present.set(idKeyOf(expected), expected);
         else if (!expected.mayBeDeletedFrom.some(isDeletedFrom))
           this.#startsEmpty(expected, absence);
       }
@@ -110,12 +111,25 @@ export class StartAudit {
         this.#unopened.set(idKeyOf(replica), { ...replica, highWatermark: 0, durableOffset: 0 });
       }
     }
-    for (const expected of this.#present.splice(0)) {
+    for (const expected of this.#present.values()) {
       const endOffset = partition(expected)?.log.endOffset ?? expected.highWatermark;
       if (endOffset < expected.highWatermark) shortened.push({ ...expected, endOffset });
       if (this.isUnopened(expected)) this.#unopened.set(idKeyOf(expected), expected);
     }
+    this.#present.clear();
     await this.#audit(opened, shortened, "start");
+  }
+
+  /** Marks a shortened replica, in case the process dies between its opening and its audit. */
+  async beforeLowering(replica: PartitionRef, endOffset: number): Promise<void> {
+    const atStart = this.#present.get(idKeyOf(replica));
+    const expected = atStart ?? this.#unopened.get(idKeyOf(replica));
+    if (expected === undefined || endOffset >= expected.highWatermark) return;
+    if (endOffset < expected.durableOffset) {
+      const mode = atStart === undefined ? "attempt" : "start";
+      this.#withhold(expected, shortenedText({ ...expected, endOffset }), mode);
+    }
+    await this.#incomplete.markEarly(replica);
   }
 
   isUnopened(replica: PartitionRef): boolean {
@@ -162,8 +176,8 @@ export class StartAudit {
     const moved = await this.#auditNewStrays(opened, mode);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;
-      const { endOffset, highWatermark, durableOffset } = replica;
-      const cause = `its log ends at offset ${endOffset}, below high watermark ${highWatermark}`;
+      const { endOffset, durableOffset } = replica;
+      const cause = shortenedText(replica);
       this.losses++;
       logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
       // After a power loss the registration is unclean, and the other replicas may have lost more.
@@ -256,6 +270,10 @@ export class StartAudit {
     }
     return lists.flat();
   }
+}
+
+function shortenedText({ endOffset, highWatermark }: AuditedLog): string {
+  return `its log ends at offset ${endOffset}, below high watermark ${highWatermark}`;
 }
 
 const NO_HEX = "0".repeat(32);

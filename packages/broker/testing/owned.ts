@@ -11,6 +11,7 @@ import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
 import { ProducerLimit } from "../partitions/serving/producer_limit.ts";
 import { Partitions } from "../partitions/partitions.ts";
+import type { PartitionsOptions } from "../partitions/partitions_options.ts";
 import type { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { ReplicaFeatures } from "../replica/feature.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -30,6 +31,7 @@ export interface OwnedDraft {
   readonly config?: Readonly<Record<string, string>>;
   /** As `PartitionsOptions.forget`. */
   readonly forget?: (entry: CheckpointEntry) => Promise<void>;
+  readonly shortened?: PartitionsOptions["shortened"];
   /** There are other reactors. */
   readonly drops?: Drops;
   /** As `PartitionsOptions.opening`. */
@@ -74,6 +76,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       warn: (message) => void warnings.push(message),
       forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),
+      shortened: draft.shortened,
       drops: draft.drops,
       features: draft.features ?? new ReplicaFeatures(),
       placed: ({ topic, partition }, id) => void placed.set(`${topic}-${partition}`, id),

@@ -1,7 +1,7 @@
 // Opens the log of a replica, or creates it if there is none. A directory with the same name may be
 // left from a deleted topic. It is then renamed, and kept.
 
-import { type Random, type Uuid, ZERO_UUID } from "@odradek/base";
+import { type PartitionRef, type Random, type Uuid, ZERO_UUID } from "@odradek/base";
 import {
   closedLog,
   type LogConfig,
@@ -42,6 +42,8 @@ export interface ReplicaDisk {
   readonly image: () => ClusterImage;
   /** As `CheckpointFiles.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
+  /** A log ends below its checkpoint, which is lowered as soon as this resolves. */
+  readonly shortened?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
   /** Resolves when all reactors have dropped their deleted replicas: see `Drops`. */
   readonly untilDropped: () => Promise<void>;
 }
@@ -93,6 +95,9 @@ export async function openReplicaLog(
       context.note?.(`"${directory}" ${cause}: renamed to "${stray}"`);
       return await openReplicaLog(replica, disk);
     }
+  }
+  if (survey !== undefined && survey.endOffset < (kept.highWatermark ?? 0)) {
+    await disk.shortened?.({ topicId: topic.id, partition }, survey.endOffset);
   }
   const isAsClosed = survey !== undefined && survey === closed;
   const log = await openLog({ ...kept, isAsClosed }, context, survey);
