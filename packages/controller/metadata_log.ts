@@ -38,6 +38,8 @@ export async function openMetadataLog(
   const { directory, snapshot } = request;
   const log = await open(request, context);
   if (snapshot !== undefined && isReplacedBy(snapshot, log)) {
+    // After a kill, the snapshot's name may not be durable yet.
+    await context.files.syncDirectory(directory);
     await log.truncateFully(snapshot.endOffset);
   }
   if (snapshot !== undefined && log.endOffset === snapshot.endOffset) {

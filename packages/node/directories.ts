@@ -46,6 +46,8 @@ export async function lockDirectories(
       await makeDurably(files, path);
       locks.push(await lockDirectory(files, path));
       await makeSpaceForStart(files, path);
+      // The start relies on the names that it finds, and a killed process may not have synced them.
+      await files.syncDirectory(path);
     } catch (error) {
       if (error instanceof Fault && error.kind === "disk") throw unusable(path, error);
       throw error;
@@ -91,6 +93,12 @@ async function makeDurably(files: Files, path: string): Promise<void> {
   for (let at = path; await files.list(at) === undefined; at = parentOf(at)) made.push(at);
   await files.makeDirectory(path);
   for (const one of made) await files.syncDirectory(parentOf(one));
+  if (made.length > 0) return;
+  // A killed process may have created it. A parent that is unreadable or read-only cannot be
+  // synced, which must not prevent a start.
+  await files.syncDirectory(parentOf(path)).catch((error: unknown) => {
+    if (!(error instanceof Fault)) throw error;
+  });
 }
 
 function parentOf(path: string): string {

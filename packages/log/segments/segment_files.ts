@@ -164,8 +164,8 @@ export async function removeLeftovers(
   const orphans = own.filter((name) => /index$/.test(name) && !logs.has(offsetOf(name)));
   await remove(swaps.filter((name) => !finished.includes(name)));
   // Only the `.cleaned` files show the next recovery that those swaps were unfinished. And after a
-  // kill, a power loss could still undo the renames that justify the following removals.
-  if (swaps.length > 0 || orphans.length > 0) await files.syncDirectory(directory);
+  // kill, a power loss could still undo the changes that justify the following removals.
+  if (swaps.length + cleaned.length + orphans.length > 0) await files.syncDirectory(directory);
   await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
   const covered = await coveredBy(files, directory, finished);
   const renamed = await renamedTransactionIndexes(files, directory, { own, finished });

@@ -213,11 +213,18 @@ test("removeLeftovers puts the compacted log where the old one was", async () =>
   assert.is((await log.contents()).get(names[0] as string)?.toHex(), swap.toHex());
 });
 
+interface DoubleCrash {
+  readonly contents: Readonly<Record<string, Uint8Array>>;
+  readonly rename: readonly string[];
+  readonly removed: string;
+}
+
 /**
  * The names that are left if a kill follows an unsynced rename, and the power fails as soon as
  * the next start has removed `removed`.
  */
-async function afterKillAndPowerLoss(seed, { contents, rename: [from, to], removed }) {
+async function afterKillAndPowerLoss(seed: number, { contents, rename, removed }: DoubleCrash) {
+  const [from, to] = rename;
   const log = new SimulatedLog(seed);
   const { directory, disk, files } = log;
   await log.format();
@@ -226,7 +233,7 @@ async function afterKillAndPowerLoss(seed, { contents, rename: [from, to], remov
   for (const path of ["/data", directory]) await log.settle(files.syncDirectory(path));
   await log.settle(files.rename(`${directory}/${from}`, `${directory}/${to}`));
   const remove = disk.tree.remove.bind(disk.tree);
-  const crashed = Promise.withResolvers();
+  const crashed = Promise.withResolvers<void>();
   disk.tree.remove = (path) => {
     remove(path);
     if (!path.endsWith(removed)) return;
@@ -240,7 +247,7 @@ async function afterKillAndPowerLoss(seed, { contents, rename: [from, to], remov
   return await namesIn(log);
 }
 
-test("a deletion that a start has completed does not bring back a part of the segment", async () => {
+test("a deletion that a start has completed brings back no part of the segment", async () => {
   const [segment, index] = [at(0, ".log"), at(0, ".txnindex")];
   const contents = { [segment]: aborting, [index]: Uint8Array.of(1) };
   const rename = [segment, `${segment}.deleted`];
