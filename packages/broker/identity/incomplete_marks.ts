@@ -2,7 +2,7 @@
 // its checkpoints agree again. It contains the id of the replica's missing log directory, if there
 // is one. Kafka and older releases ignore these files.
 
-import { type Files, isUuid, type PartitionRef, type Uuid } from "@odradek/base";
+import { Fault, type Files, isUuid, type PartitionRef, type Uuid } from "@odradek/base";
 import { readText } from "@odradek/log";
 import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 
@@ -26,24 +26,47 @@ export async function readMark(files: Files, path: string): Promise<Uuid | undef
 }
 
 export interface MarkChange extends PartitionRef {
-  /** The path of the log directory. */
-  readonly path: string;
   readonly isMarked: boolean;
   /** The mark is that of a loss, which withholds nothing: see `LOSS_MARK_PREFIX`. */
   readonly isLoss?: boolean;
   readonly missingDirectory?: Uuid | undefined;
 }
 
-/** Resolves when the changes survive a power loss. Fault if a disk fails. */
-export async function changeMarks(files: Files, changes: readonly MarkChange[]): Promise<void> {
-  for (const { path, topicId, partition, isMarked, isLoss, missingDirectory = "" } of changes) {
+/**
+ * Resolves when the changes survive a power loss. A mark is valid in any of the `online` log
+ * directories, so it is written to the first that accepts it, and removed from all. Fault if none
+ * does, or a removal fails.
+ */
+export async function changeMarks(
+  files: Files,
+  online: readonly string[],
+  changes: readonly MarkChange[],
+): Promise<void> {
+  for (const [i, target] of online.entries()) {
+    try {
+      return await changeMarksIn(files, { target, online }, changes);
+    } catch (error) {
+      if (!(error instanceof Fault) || i === online.length - 1) throw error;
+    }
+  }
+}
+
+async function changeMarksIn(
+  files: Files,
+  { target, online }: { readonly target: string; readonly online: readonly string[] },
+  changes: readonly MarkChange[],
+): Promise<void> {
+  const changed = new Set<string>();
+  for (const { topicId, partition, isMarked, isLoss, missingDirectory = "" } of changes) {
     const name = isLoss
       ? `${LOSS_MARK_PREFIX}${topicId}.${partition}`
       : markName({ topicId, partition });
-    const file = `${path}/${name}`;
     const content = new TextEncoder().encode(missingDirectory);
-    if (isMarked) await files.writeWhole(file, content, { isSynced: false });
-    else await files.remove(file);
+    for (const path of isMarked ? [target] : online) {
+      if (isMarked) await files.writeWhole(`${path}/${name}`, content, { isSynced: false });
+      else await files.remove(`${path}/${name}`);
+      changed.add(path);
+    }
   }
-  for (const path of new Set(changes.map((one) => one.path))) await files.syncDirectory(path);
+  for (const path of changed) await files.syncDirectory(path);
 }

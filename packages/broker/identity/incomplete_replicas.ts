@@ -44,8 +44,7 @@ interface Incomplete extends NamedReplica {
   readonly cause: string;
   /** Undefined before the first decision. */
   verdict: Withholding | undefined;
-  /** The log directory that has its mark, if any. */
-  markPath: string | undefined;
+  isMarked: boolean;
   /** From the last fetch response. */
   leaderHighWatermark: number;
   /** Monotonic ms since when `areOthersLost` is true. */
@@ -93,13 +92,13 @@ export class IncompleteReplicas {
     return this.#all.size > 0 && this.#all.get(idKeyOf(replica))?.verdict === "withheld";
   }
 
-  /** Takes effect with the next `follow`. `markPath`: where an earlier run left its mark. */
-  add(named: NamedReplica, cause: string, markPath?: string): void {
+  /** Takes effect with the next `follow`. `isMarked`: an earlier run has left a mark. */
+  add(named: NamedReplica, cause: string, isMarked = false): void {
     const { topic, topicId, partition, missingDirectory } = named;
     const replica = { topic, topicId, partition, missingDirectory };
     if (this.#all.has(idKeyOf(replica))) return;
     this.#added.add(idKeyOf(replica));
-    const state = { verdict: undefined, markPath, leaderHighWatermark: Number.POSITIVE_INFINITY };
+    const state = { verdict: undefined, isMarked, leaderHighWatermark: Number.POSITIVE_INFINITY };
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
   }
 
@@ -120,20 +119,23 @@ export class IncompleteReplicas {
 
   /**
    * Marks an added replica before its verdict, which may remove the mark again. Any other replica
-   * counts as shortened by a power loss. Resolves as `follow`.
+   * counts as shortened by a power loss. Fault "disk" if no log directory accepts the mark.
    */
-  markEarly(replica: PartitionRef): Promise<void> {
+  async markEarly(replica: PartitionRef): Promise<void> {
     const known = this.#all.get(idKeyOf(replica));
-    const path = this.#options.directories.find((one) => !isOffline(one))?.path;
+    const isOwn = (change: MarkChange): boolean => idKeyOf(change) === idKeyOf(replica);
     if (known === undefined) this.#early.push(...this.#lossMarks(replica));
-    else if (known.markPath === undefined && path !== undefined) {
-      known.markPath = path;
-      this.#early.push({ ...known, path, isMarked: true });
+    else if (!known.isMarked) {
+      known.isMarked = true;
+      this.#early.push({ ...known });
     }
     this.#marking = this.#marking.then(async () => {
       if (this.#early.length > 0) await this.#mark(this.#early.splice(0));
     });
-    return this.#marking;
+    await this.#marking;
+    if (this.#unwritten.some((change) => change.isMarked && isOwn(change))) {
+      throw new Fault("disk", "it has lost records, which no log directory can record");
+    }
   }
 
   /** Called for each fetch response whose leader agrees with the replica's log. */
@@ -179,16 +181,15 @@ export class IncompleteReplicas {
 
   /** A leader, or the only replica, cannot fetch the records that it lacks. */
   #lossMarks({ topicId, partition }: PartitionRef): MarkChange[] {
-    const { nodeId, directories } = this.#options;
+    const { nodeId } = this.#options;
     const image = this.#image.topics.get(topicId)?.partitions[partition];
     const isLeader = image?.leader === nodeId && !this.isLate({ topicId, partition });
     const isLoss = isLeader || image?.replicas.every((id) => id === nodeId);
-    const path = directories.find((one) => !isOffline(one))?.path;
-    return isLoss && path ? [{ topicId, partition, path, isMarked: true, isLoss }] : [];
+    return isLoss ? [{ topicId, partition, isMarked: true, isLoss }] : [];
   }
 
   #decide(replica: Incomplete): MarkChange[] {
-    const { assign, logger, directories, partition } = this.#options;
+    const { assign, logger, partition } = this.#options;
     const verdict = this.#verdictOf(replica);
     const wasWithheld = replica.verdict === "withheld";
     replica.verdict = verdict;
@@ -203,10 +204,9 @@ export class IncompleteReplicas {
       if (open !== undefined) assign(replica, open.directory.id);
     }
     const isMarked = verdict === "withheld";
-    if (isMarked === (replica.markPath !== undefined)) return [];
-    const path = replica.markPath ?? directories.find((one) => !isOffline(one))?.path;
-    replica.markPath = isMarked ? path : undefined;
-    return path === undefined ? [] : [{ ...replica, path, isMarked }];
+    if (isMarked === replica.isMarked) return [];
+    replica.isMarked = isMarked;
+    return [{ ...replica }];
   }
 
   #verdictOf(replica: Incomplete): Withholding {
@@ -236,14 +236,10 @@ export class IncompleteReplicas {
     const { files, logger, directories } = this.#options;
     const online = directories.filter((one) => !isOffline(one)).map(({ path }) => path);
     const isRetry = this.#unwritten.length > 0;
-    const all = [...this.#unwritten, ...changes].flatMap((change) => {
-      // A mark is valid in any log directory. Its later removal is redirected in the same way.
-      const path = online.includes(change.path) ? change.path : online[0];
-      return path === undefined ? [] : [{ ...change, path }];
-    });
-    this.#unwritten = [];
+    const all = [...this.#unwritten, ...changes];
     try {
-      await changeMarks(files, all);
+      await changeMarks(files, online, all);
+      this.#unwritten = [];
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       this.#unwritten = all;

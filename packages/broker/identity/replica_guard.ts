@@ -79,7 +79,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   }
 
   /** Resolves when the evidence of a shortened log no longer depends on its checkpoint. */
-  shortened(replica: PartitionRef, endOffset: number): Promise<void> {
+  surveyed(replica: PartitionRef, endOffset: number): Promise<void> {
     return this.#audit.beforeLowering(replica, endOffset);
   }
 

@@ -31,9 +31,9 @@ function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOp
   const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
   const features = new ReplicaFeatures();
   const owns = (id: Uuid, partition: number): boolean => guard.serves(id, partition);
-  const shortened = (...args: [PartitionRef, number]) => guard.shortened(...args);
+  const surveyed = (...args: [PartitionRef, number]) => guard.surveyed(...args);
   const { forget = () => Promise.resolve() } = more;
-  const owned = ownedPartitions({ world, directories, features, owns, shortened, forget });
+  const owned = ownedPartitions({ world, directories, features, owns, surveyed, forget });
   const guard: ReplicaGuard = new ReplicaGuard({
     ...world.context,
     nodeId: nodeId(1),
@@ -499,6 +499,81 @@ test("a loss in a power failure is recorded before the checkpoint is lowered", a
   await killedAfterLowering(world, { ...checkpointed(9), hasAllWrites: false }, {});
   const entries = await world.settle(world.context.files.list("/data"));
   assert.ok(entries?.some(({ name }) => name.startsWith(LOSS_MARK_PREFIX)));
+});
+
+/** A checkpointed high watermark, which the partitions lower through `forget`. */
+function checkpointAt(offset: number) {
+  let lowest = offset;
+  return {
+    offset: () => lowest,
+    found: () => ({ ...checkpointed(lowest), hasAllWrites: true }),
+    forget: ({ above = lowest }: { above?: number | undefined }): Promise<void> => {
+      lowest = Math.min(lowest, above);
+      return Promise.resolve();
+    },
+  };
+}
+
+test("a replica that has lost records when it was reopened is withheld at a start", async () => {
+  const world = await emptyWorld();
+  const checkpoint = checkpointAt(1);
+  const { apply, owned, guard } = started(world, {}, { forget: checkpoint.forget });
+  await apply({ ...PAIR, leader: 1, isr: [1] });
+  await writeTo(owned, TOPIC, "a");
+  owned.partitions.offline.logFailed(owned.find(TOPIC), new Fault("disk full", "full"));
+  const segment = "/data/t-0/00000000000000000000.log";
+  await world.settle(world.context.files.writeWhole(segment, new Uint8Array(0)));
+  await world.clock.runUntil(world.clock.monotonic() + 3000);
+  assert.match(owned.warnings.join(), "recovery kept only");
+  await world.settle(guard.stop());
+  const next = started(world, checkpoint.found());
+  await next.apply(LAST_LEADER);
+  assert.equal(next.assigned, [LOST]);
+});
+
+for (const [where, failing] of [
+  ["the first log directory", "/full/.odradek"],
+  ["any log directory", "/.odradek"],
+] as const) {
+  test(`a shortened replica stays withheld if it cannot be marked in ${where}`, async () => {
+    const world = await writtenWorld();
+    await world.settle(world.context.files.makeDirectory("/full"));
+    const checkpoint = checkpointAt(9);
+    const directories = () => [
+      { ...logDirectory("/full", { id: testUuid(905) }), hasAllWrites: true },
+      { ...logDirectory("/data"), ...checkpoint.found() },
+    ];
+    const options = { directories: directories(), forget: checkpoint.forget };
+    const faulty = failingWorld(world, (path) => path.includes(failing));
+    const first = started(faulty, {}, options);
+    await first.apply(LAST_LEADER);
+    await world.clock.runUntil(world.clock.monotonic() + 10_000);
+    assert.is(checkpoint.offset(), failing === "/.odradek" ? 9 : 1);
+    await world.settle(Promise.all([first.guard.stop(), first.owned.partitions.close()]));
+    const next = started(world, {}, { directories: directories() });
+    await next.apply({ ...LAST_LEADER, directories: [LOST, THERE] });
+    assert.is(next.guard.totals().withheldReplicas, 1);
+    await next.apply({ replicas: [2] });
+    await world.settle(next.guard.stop());
+    assert.not.ok(world.disk.tree.find(`/data/.odradek_incomplete.${TOPIC}.0`));
+  });
+}
+
+test("a shortened replica is marked early if its checkpoint is in another directory", async () => {
+  const world = await writtenWorld();
+  await world.settle(world.context.files.makeDirectory("/old"));
+  const checkpoints = { highWatermarks: new Map([["t 0", 9]]) };
+  const directories = [
+    { ...logDirectory("/data", { replicas: ["t-0"] }), hasAllWrites: true },
+    { ...logDirectory("/old", { id: testUuid(905), checkpoints }), hasAllWrites: true },
+  ];
+  const { guard, owned } = started(world, {}, { directories });
+  const topics = [testTopic(LAST_LEADER)];
+  const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });
+  const killed = () => owned.partitions.apply(image).then(() => new Promise<void>(() => undefined));
+  await world.settle(guard.apply(image, killed)).catch(() => undefined);
+  assert.ok(owned.find(TOPIC));
+  assert.ok(world.disk.tree.find(`/data/.odradek_incomplete.${TOPIC}.0`));
 });
 
 test.run();

@@ -252,7 +252,7 @@ export class StartAudit {
       const own = partitionDirectoryName(replica);
       const isBack = original?.replicas.has(own) || original?.duplicates?.has(own);
       if (isBack) obsolete.push(`${path}/${name}`);
-      else this.#incomplete.add(replica, "it was incomplete at an earlier startup", path);
+      else this.#incomplete.add(replica, "it was incomplete at an earlier startup", true);
     }
     return obsolete;
   }

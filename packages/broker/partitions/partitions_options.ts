@@ -30,8 +30,8 @@ export interface PartitionsOptions {
   readonly opening?: (left: number) => void;
   /** Called after each replica that an apply has opened or dropped. */
   readonly stepped?: (() => void) | undefined;
-  /** As `ReplicaDisk.shortened`. */
-  readonly shortened?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
+  /** As `ReplicaDisk.surveyed`. */
+  readonly surveyed?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
   /** As `ReplicaDisk.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Knows other reactors that have replicas in the same directories. Absent: there are none. */

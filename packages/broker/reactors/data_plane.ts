@@ -289,7 +289,7 @@ export class DataPlane {
         usage: (shared.bounds ?? NodeBounds.of()).usage,
         features: this.features,
         cluster: this.#replication.cluster,
-        shortened: (replica, endOffset) => this.#guard.shortened(replica, endOffset),
+        surveyed: (replica, endOffset) => this.#guard.surveyed(replica, endOffset),
         placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),
       },
       EMPTY_IMAGE,

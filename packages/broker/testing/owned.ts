@@ -31,7 +31,7 @@ export interface OwnedDraft {
   readonly config?: Readonly<Record<string, string>>;
   /** As `PartitionsOptions.forget`. */
   readonly forget?: (entry: CheckpointEntry) => Promise<void>;
-  readonly shortened?: PartitionsOptions["shortened"];
+  readonly surveyed?: PartitionsOptions["surveyed"];
   /** There are other reactors. */
   readonly drops?: Drops;
   /** As `PartitionsOptions.opening`. */
@@ -76,7 +76,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       warn: (message) => void warnings.push(message),
       forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),
-      shortened: draft.shortened,
+      surveyed: draft.surveyed,
       drops: draft.drops,
       features: draft.features ?? new ReplicaFeatures(),
       placed: ({ topic, partition }, id) => void placed.set(`${topic}-${partition}`, id),

@@ -85,7 +85,7 @@ export class PartitionOpener {
     try {
       const previous = table.get(topic.id, partition);
       const log = await (previous === undefined
-        ? this.#openLog(replica, directory, config)
+        ? this.#openLog(replica, { directory, config })
         : this.#reopenLog(replica, previous, config));
       const newest = this.#newest(replica);
       const current = configs.of(newest.cluster, topic.name);
@@ -151,17 +151,28 @@ export class PartitionOpener {
   ): Promise<PartitionLog> {
     const { nodeId, context } = this.#options;
     const found = await closeForReopening(previous, context.files);
-    const log = await this.#openLog(replica, found, config);
-    const { image } = this.#newest(replica);
-    if (isElectable(image, nodeId) && hasLostRecords(previous, log, image.leader === nodeId)) {
-      await log.abandon();
+    const isLoss = (endOffset: number): boolean => {
+      const { image } = this.#newest(replica);
+      const isLeader = image.leader === nodeId;
+      return isElectable(image, nodeId) && hasLostRecords(previous, endOffset, isLeader);
+    };
+    const fail = (endOffset: number): never => {
       takeOffline(previous.directory);
-      const loss = `recovery kept only the records below offset ${log.endOffset}`;
+      const loss = `recovery kept only the records below offset ${endOffset}`;
       throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
+    };
+    // The checkpoint must stay as it is, since it shows the loss to the next start.
+    const surveyed: ReplicaDisk["surveyed"] = (_, endOffset) =>
+      isLoss(endOffset) ? fail(endOffset) : Promise.resolve();
+    const disk = { ...this.#parts.disk, surveyed };
+    const log = await this.#openLog(replica, { directory: found, config }, disk);
+    if (isLoss(log.endOffset)) {
+      await log.abandon();
+      fail(log.endOffset);
     }
     // A truncation may have failed before it had lowered the checkpoint files.
     const key = offsetsKey(previous.topic, previous.partition);
-    await this.#parts.disk.forget({ directory: found.id, key, above: log.endOffset });
+    await disk.forget({ directory: found.id, key, above: log.endOffset });
     return log;
   }
 
@@ -178,10 +189,10 @@ export class PartitionOpener {
 
   async #openLog(
     { topic, image, isOneOfMany, isFromBefore }: AssignedReplica,
-    directory: LogDirectory,
-    config: TopicConfig,
+    { directory, config }: Pick<Replica, "directory" | "config">,
+    disk: ReplicaDisk = this.#parts.disk,
   ): Promise<PartitionLog> {
-    const { configs, disk } = this.#parts;
+    const { configs } = this.#parts;
     const { partition } = image;
     const name = partitionDirectoryName({ topic: topic.name, partition });
     // The first image did not assign this directory, so the main thread takes it for a stray.

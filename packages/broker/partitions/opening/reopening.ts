@@ -2,12 +2,7 @@
 // the broker runs. The log is recovered as after a crash of the process.
 
 import { Fault, type Files } from "@odradek/base";
-import {
-  offsetsKey,
-  partitionDirectoryName,
-  type PartitionLog,
-  tieredStartKey,
-} from "@odradek/log";
+import { offsetsKey, partitionDirectoryName, tieredStartKey } from "@odradek/log";
 import type { LogDirectory } from "../../directories/log_directories.ts";
 import type { Replica } from "../../replica/replica.ts";
 
@@ -51,10 +46,6 @@ export async function closeForReopening(previous: Replica, files: Files): Promis
  * Whether recovery has dropped records that the replica is trusted to have. A leader must also keep
  * its uncommitted records, because followers may have them in the same leader epoch.
  */
-export function hasLostRecords(
-  previous: Replica,
-  { endOffset }: PartitionLog,
-  isLeader: boolean,
-): boolean {
+export function hasLostRecords(previous: Replica, endOffset: number, isLeader: boolean): boolean {
   return endOffset < (isLeader ? previous.log.endOffset : previous.highWatermark);
 }

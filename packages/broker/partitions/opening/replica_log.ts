@@ -42,8 +42,11 @@ export interface ReplicaDisk {
   readonly image: () => ClusterImage;
   /** As `CheckpointFiles.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
-  /** A log ends below its checkpoint, which is lowered as soon as this resolves. */
-  readonly shortened?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
+  /**
+   * Receives the end of an existing log before a checkpoint above it is lowered. If it rejects, the
+   * log is not opened.
+   */
+  readonly surveyed?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
   /** Resolves when all reactors have dropped their deleted replicas: see `Drops`. */
   readonly untilDropped: () => Promise<void>;
 }
@@ -96,9 +99,7 @@ export async function openReplicaLog(
       return await openReplicaLog(replica, disk);
     }
   }
-  if (survey !== undefined && survey.endOffset < (kept.highWatermark ?? 0)) {
-    await disk.shortened?.({ topicId: topic.id, partition }, survey.endOffset);
-  }
+  if (survey) await disk.surveyed?.({ topicId: topic.id, partition }, survey.endOffset);
   const isAsClosed = survey !== undefined && survey === closed;
   const log = await openLog({ ...kept, isAsClosed }, context, survey);
   if (survey?.topicId === undefined) await writeTopicId(context.files, directory, topic.id);
