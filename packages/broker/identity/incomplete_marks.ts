@@ -32,41 +32,45 @@ export interface MarkChange extends PartitionRef {
   readonly missingDirectory?: Uuid | undefined;
 }
 
+/** The last change of each file. */
+export function latestChanges(changes: readonly MarkChange[]): MarkChange[] {
+  return [...new Map(changes.map((change) => [fileNameOf(change), change])).values()];
+}
+
 /**
- * Resolves when the changes survive a power loss. A mark is valid in any of the `online` log
- * directories, so it is written to the first that accepts it, and removed from all. Fault if none
- * does, or a removal fails.
+ * Writes marks durably to the first of the `online` log directories that accepts them, since they
+ * are valid in any. Fault if none does.
  */
-export async function changeMarks(
+export async function writeMarks(
   files: Files,
   online: readonly string[],
-  changes: readonly MarkChange[],
+  marks: readonly MarkChange[],
 ): Promise<void> {
-  for (const [i, target] of online.entries()) {
+  for (const [i, path] of marks.length === 0 ? [] : online.entries()) {
     try {
-      return await changeMarksIn(files, { target, online }, changes);
+      for (const mark of marks) {
+        const content = new TextEncoder().encode(mark.missingDirectory ?? "");
+        await files.writeWhole(`${path}/${fileNameOf(mark)}`, content, { isSynced: false });
+      }
+      return await files.syncDirectory(path);
     } catch (error) {
       if (!(error instanceof Fault) || i === online.length - 1) throw error;
     }
   }
 }
 
-async function changeMarksIn(
+/** Removes marks durably from all `online` log directories. Fault if a disk fails. */
+export async function removeMarks(
   files: Files,
-  { target, online }: { readonly target: string; readonly online: readonly string[] },
-  changes: readonly MarkChange[],
+  online: readonly string[],
+  marks: readonly MarkChange[],
 ): Promise<void> {
-  const changed = new Set<string>();
-  for (const { topicId, partition, isMarked, isLoss, missingDirectory = "" } of changes) {
-    const name = isLoss
-      ? `${LOSS_MARK_PREFIX}${topicId}.${partition}`
-      : markName({ topicId, partition });
-    const content = new TextEncoder().encode(missingDirectory);
-    for (const path of isMarked ? [target] : online) {
-      if (isMarked) await files.writeWhole(`${path}/${name}`, content, { isSynced: false });
-      else await files.remove(`${path}/${name}`);
-      changed.add(path);
-    }
+  for (const path of marks.length === 0 ? [] : online) {
+    for (const mark of marks) await files.remove(`${path}/${fileNameOf(mark)}`);
+    await files.syncDirectory(path);
   }
-  for (const path of changed) await files.syncDirectory(path);
+}
+
+function fileNameOf({ topicId, partition, isLoss }: MarkChange): string {
+  return isLoss ? `${LOSS_MARK_PREFIX}${topicId}.${partition}` : markName({ topicId, partition });
 }

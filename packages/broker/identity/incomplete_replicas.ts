@@ -24,7 +24,13 @@ import type { Logger } from "@odradek/network";
 import { isOffline, type LogDirectory } from "../directories/log_directories.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { NamedReplica } from "./expected_replicas.ts";
-import { changeMarks, type MarkChange, markName } from "./incomplete_marks.ts";
+import {
+  latestChanges,
+  type MarkChange,
+  markName,
+  removeMarks,
+  writeMarks,
+} from "./incomplete_marks.ts";
 import { areOthersLost, verdictOf, type Withholding } from "./withholding.ts";
 
 export interface IncompleteReplicasOptions {
@@ -62,7 +68,7 @@ export class IncompleteReplicas {
   readonly #added = new Set<string>();
   /** Replicas that a power loss has shortened, until the next `follow`. */
   readonly #shortened: PartitionRef[] = [];
-  /** The changes of `markEarly` that wait, so that one sync covers many. */
+  /** The changes from outside `follow` that wait, so that one sync covers many. */
   readonly #early: MarkChange[] = [];
   /** The changes of the marks that have failed, in order. */
   #unwritten: readonly MarkChange[] = [];
@@ -129,13 +135,23 @@ export class IncompleteReplicas {
       known.isMarked = true;
       this.#early.push({ ...known });
     }
-    this.#marking = this.#marking.then(async () => {
-      if (this.#early.length > 0) await this.#mark(this.#early.splice(0));
-    });
-    await this.#marking;
+    await this.#writeEarly();
     if (this.#unwritten.some((change) => change.isMarked && isOwn(change))) {
       throw new Fault("disk", "it has lost records, which no log directory can record");
     }
+  }
+
+  /** For a replica that stays offline until the next start, which gives the verdict. */
+  markForNextStart({ topicId, partition }: PartitionRef): Promise<void> {
+    this.#early.push({ topicId, partition, isMarked: true });
+    return this.#writeEarly();
+  }
+
+  #writeEarly(): Promise<void> {
+    this.#marking = this.#marking.then(async () => {
+      if (this.#early.length > 0) await this.#mark(this.#early.splice(0));
+    });
+    return this.#marking;
   }
 
   /** Called for each fetch response whose leader agrees with the replica's log. */
@@ -236,13 +252,17 @@ export class IncompleteReplicas {
     const { files, logger, directories } = this.#options;
     const online = directories.filter((one) => !isOffline(one)).map(({ path }) => path);
     const isRetry = this.#unwritten.length > 0;
-    const all = [...this.#unwritten, ...changes];
+    let left = latestChanges([...this.#unwritten, ...changes]);
     try {
-      await changeMarks(files, online, all);
+      // A loss mark must be durable before the mark that it replaces is removed.
+      const marks = left.filter(({ isMarked }) => isMarked);
+      await writeMarks(files, online, marks);
+      left = left.filter(({ isMarked }) => !isMarked);
+      await removeMarks(files, online, left);
       this.#unwritten = [];
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      this.#unwritten = all;
+      this.#unwritten = left;
       this.#followSoon();
       if (isRetry) return;
       logger.error({ err: error }, `Cannot record the incomplete replicas yet: ${error.message}`);

@@ -83,6 +83,11 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     return this.#audit.beforeLowering(replica, endOffset);
   }
 
+  /** As `PartitionsOptions.lostRecords`. */
+  lostRecords(replica: PartitionRef): Promise<void> {
+    return this.#incomplete.markForNextStart(replica);
+  }
+
   opened(replica: Replica): void {
     this.#late.opened(replica);
   }

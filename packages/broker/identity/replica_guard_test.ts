@@ -1,83 +1,29 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
-import { Fault, nodeId, type PartitionRef, seededRandom, type Uuid } from "@odradek/base";
-import { inlineJobs } from "@odradek/base/inline_jobs";
+import type { Uuid } from "@odradek/base";
 import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
-import { configOf } from "@odradek/metadata/configs/mod";
-import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { takeOffline } from "../directories/log_directories.ts";
-import { ReplicaFeatures } from "../replica/feature.ts";
 import { carryOutAnswer } from "../replication/partition_answers.ts";
 import { logDirectory } from "../testing/directories.ts";
+import {
+  checkpointed,
+  emptyWorld,
+  failingWorld,
+  HERE,
+  LAST_LEADER,
+  PAIR,
+  started,
+  THERE,
+  TOPIC,
+  writtenWorld,
+} from "../testing/guard_bench.ts";
 import { clusterImage, type PartitionSketch, testTopic, testUuid } from "../testing/images.ts";
-import { ownedPartitions, writeTo } from "../testing/owned.ts";
-import { simulatedWorld, type World } from "../testing/world.ts";
+import type { World } from "../testing/world.ts";
 import type { FoundDirectory } from "./found_directory.ts";
-import { ReplicaGuard, type ReplicaGuardOptions } from "./replica_guard.ts";
 
 const test = suite("ReplicaGuard");
-
-const [TOPIC, HERE, THERE] = [testUuid(1), testUuid(900), testUuid(901)];
-const PAIR = { replicas: [1, 2], directories: [HERE, THERE] };
-const LAST_LEADER = { ...PAIR, leader: -1, isr: [], lastKnownElr: [1] };
-
-type MoreOptions = Partial<ReplicaGuardOptions>;
-
-function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOptions = {}) {
-  const { directories = [{ ...logDirectory("/data"), ...found }] } = more;
-  const [lines, assigned]: [string[], Uuid[]] = [[], []];
-  const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
-  const features = new ReplicaFeatures();
-  const owns = (id: Uuid, partition: number): boolean => guard.serves(id, partition);
-  const surveyed = (...args: [PartitionRef, number]) => guard.surveyed(...args);
-  const { forget = () => Promise.resolve() } = more;
-  const owned = ownedPartitions({ world, directories, features, owns, surveyed, forget });
-  const guard: ReplicaGuard = new ReplicaGuard({
-    ...world.context,
-    nodeId: nodeId(1),
-    directories,
-    config: () => configOf({}),
-    logger: { info: log, warn: log, error: log },
-    owns: () => true,
-    random: seededRandom(1),
-    forget: () => Promise.resolve(),
-    partition: ({ topicId, partition }) => owned.partitions.get(topicId, partition),
-    assign: (_, id) => void assigned.push(id),
-    assigned: () => Promise.resolve(),
-    isSpare: false,
-    ...more,
-  });
-  features.attach("identity", guard);
-  const apply = (partition: PartitionSketch, configs: Record<string, string> = {}) => {
-    const topics = [{ ...testTopic(partition), configs }];
-    const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });
-    return world.settle(guard.apply(image, () => owned.partitions.apply(image)));
-  };
-  return { guard, owned, lines, assigned, apply };
-}
-
-async function emptyWorld(): Promise<World> {
-  const world = simulatedWorld();
-  await world.settle(world.context.files.makeDirectory("/data"));
-  return world;
-}
-
-/** The replica has one record. */
-async function writtenWorld(): Promise<World> {
-  const world = await emptyWorld();
-  const { apply, owned } = started(world);
-  await apply({});
-  await writeTo(owned, TOPIC, "a");
-  await world.settle(owned.partitions.close());
-  return world;
-}
-
-function checkpointed(highWatermark: number, replicas = ["t-0"]): Partial<FoundDirectory> {
-  const checkpoints = { highWatermarks: new Map([["t 0", highWatermark]]) };
-  return logDirectory("/data", { checkpoints, replicas });
-}
 
 const CASES: readonly (readonly [string, () => Partial<FoundDirectory>, RegExp, Uuid[]])[] = [
   ["an intact replica", () => ({ ...checkpointed(1), hasAllWrites: true }), /^$/, []],
@@ -337,21 +283,6 @@ test("a stray without a topic id is audited until its replica has a checkpoint",
   assert.equal(assignments, [[LOST], [LOST], []]);
 });
 
-/** A world in which `list` and `writeWhole` fail for the paths that `fails` accepts. */
-function failingWorld(world: World, fails: (path: string) => boolean): World {
-  const files = new Proxy(world.context.files, {
-    get: (target, key) => {
-      const method = Reflect.get(target, key)?.bind(target);
-      if (key !== "list" && key !== "writeWhole") return method;
-      return (path: string, ...rest: unknown[]) =>
-        fails(path)
-          ? Promise.reject(new Fault("disk", "too many open files"))
-          : method(path, ...rest);
-    },
-  });
-  return { ...world, context: { ...world.context, files, jobs: inlineJobs(files, world.clock) } };
-}
-
 /** Starts with a log that cannot be opened, applies `meanwhile`, and lets the retry succeed. */
 async function retried(
   [world, found]: readonly [World, Partial<FoundDirectory>],
@@ -466,114 +397,6 @@ test("an intact log that a retry opens leads, and no loss is reported", async ()
   const { owned, lines, assigned, guard } = await retried([world, checkpointed(1)], ELECTED);
   assert.equal([lines, assigned.includes(LOST), owned.find(TOPIC).role], [[], false, "leader"]);
   assert.ok(guard.isMovable(owned.find(TOPIC)));
-});
-
-/** A start whose process makes no progress after it has lowered the checkpoint of the log. */
-async function killedAfterLowering(
-  world: World,
-  found: Partial<FoundDirectory>,
-  partition: PartitionSketch,
-) {
-  const lowered = Promise.withResolvers<number>();
-  const forget: MoreOptions["forget"] = ({ above = -1 }) => {
-    lowered.resolve(above);
-    return new Promise(() => undefined);
-  };
-  // It rejects when the simulation has nothing left to do.
-  const applying = started(world, found, { forget }).apply(partition);
-  await applying.catch(() => undefined);
-  return await lowered.promise;
-}
-
-test("a shortened replica is withheld although a start was killed before its audit", async () => {
-  const world = await writtenWorld();
-  const found = (offset: number) => ({ ...checkpointed(offset), hasAllWrites: true });
-  const endOffset = await killedAfterLowering(world, found(9), LAST_LEADER);
-  const { apply, assigned } = started(world, found(endOffset));
-  await apply(LAST_LEADER);
-  assert.equal(assigned, [LOST]);
-});
-
-test("a loss in a power failure is recorded before the checkpoint is lowered", async () => {
-  const world = await writtenWorld();
-  await killedAfterLowering(world, { ...checkpointed(9), hasAllWrites: false }, {});
-  const entries = await world.settle(world.context.files.list("/data"));
-  assert.ok(entries?.some(({ name }) => name.startsWith(LOSS_MARK_PREFIX)));
-});
-
-/** A checkpointed high watermark, which the partitions lower through `forget`. */
-function checkpointAt(offset: number) {
-  let lowest = offset;
-  return {
-    offset: () => lowest,
-    found: () => ({ ...checkpointed(lowest), hasAllWrites: true }),
-    forget: ({ above = lowest }: { above?: number | undefined }): Promise<void> => {
-      lowest = Math.min(lowest, above);
-      return Promise.resolve();
-    },
-  };
-}
-
-test("a replica that has lost records when it was reopened is withheld at a start", async () => {
-  const world = await emptyWorld();
-  const checkpoint = checkpointAt(1);
-  const { apply, owned, guard } = started(world, {}, { forget: checkpoint.forget });
-  await apply({ ...PAIR, leader: 1, isr: [1] });
-  await writeTo(owned, TOPIC, "a");
-  owned.partitions.offline.logFailed(owned.find(TOPIC), new Fault("disk full", "full"));
-  const segment = "/data/t-0/00000000000000000000.log";
-  await world.settle(world.context.files.writeWhole(segment, new Uint8Array(0)));
-  await world.clock.runUntil(world.clock.monotonic() + 3000);
-  assert.match(owned.warnings.join(), "recovery kept only");
-  await world.settle(guard.stop());
-  const next = started(world, checkpoint.found());
-  await next.apply(LAST_LEADER);
-  assert.equal(next.assigned, [LOST]);
-});
-
-for (const [where, failing] of [
-  ["the first log directory", "/full/.odradek"],
-  ["any log directory", "/.odradek"],
-] as const) {
-  test(`a shortened replica stays withheld if it cannot be marked in ${where}`, async () => {
-    const world = await writtenWorld();
-    await world.settle(world.context.files.makeDirectory("/full"));
-    const checkpoint = checkpointAt(9);
-    const directories = () => [
-      { ...logDirectory("/full", { id: testUuid(905) }), hasAllWrites: true },
-      { ...logDirectory("/data"), ...checkpoint.found() },
-    ];
-    const options = { directories: directories(), forget: checkpoint.forget };
-    const faulty = failingWorld(world, (path) => path.includes(failing));
-    const first = started(faulty, {}, options);
-    await first.apply(LAST_LEADER);
-    await world.clock.runUntil(world.clock.monotonic() + 10_000);
-    assert.is(checkpoint.offset(), failing === "/.odradek" ? 9 : 1);
-    await world.settle(Promise.all([first.guard.stop(), first.owned.partitions.close()]));
-    const next = started(world, {}, { directories: directories() });
-    await next.apply({ ...LAST_LEADER, directories: [LOST, THERE] });
-    assert.is(next.guard.totals().withheldReplicas, 1);
-    await next.apply({ replicas: [2] });
-    await world.settle(next.guard.stop());
-    assert.not.ok(world.disk.tree.find(`/data/.odradek_incomplete.${TOPIC}.0`));
-  });
-}
-
-test("a shortened replica is marked early if its checkpoint is in another directory", async () => {
-  const world = await writtenWorld();
-  await world.settle(world.context.files.makeDirectory("/old"));
-  const checkpoints = { highWatermarks: new Map([["t 0", 9]]) };
-  const directories = [
-    { ...logDirectory("/data", { replicas: ["t-0"] }), hasAllWrites: true },
-    { ...logDirectory("/old", { id: testUuid(905), checkpoints }), hasAllWrites: true },
-  ];
-  const { guard, owned } = started(world, {}, { directories });
-  const topics = [testTopic(LAST_LEADER)];
-  const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });
-  const killed = () => owned.partitions.apply(image).then(() => new Promise<void>(() => undefined));
-  await world.settle(guard.apply(image, killed)).catch(() => undefined);
-  assert.ok(owned.find(TOPIC));
-  assert.ok(world.disk.tree.find(`/data/.odradek_incomplete.${TOPIC}.0`));
 });
 
 test.run();

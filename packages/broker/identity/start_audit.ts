@@ -241,17 +241,21 @@ export class StartAudit {
   async #resume(entries: readonly Entry[], { topics }: ClusterImage): Promise<string[]> {
     const { owns, files, directories } = this.#options;
     const obsolete: string[] = [];
-    for (const { path, name } of entries) {
+    const marks = entries.filter(({ name }) => parseMarkName(name) !== undefined);
+    for (const [name, copies] of Map.groupBy(marks, (entry) => entry.name)) {
       const marked = parseMarkName(name);
       if (marked === undefined || !owns(marked.topicId, marked.partition)) continue;
       const topic = topics.get(marked.topicId)?.name ?? marked.topicId;
-      const missingDirectory = await readMark(files, `${path}/${name}`);
+      const paths = copies.map(({ path }) => `${path}/${name}`);
+      // A full log directory keeps an empty file, and another one then has the complete mark.
+      let missingDirectory: Uuid | undefined;
+      for (const path of paths) missingDirectory ??= await readMark(files, path);
       const replica = { ...marked, topic, missingDirectory };
       const original = directories.find(({ id }) => id === missingDirectory);
       // A duplicate that has superseded the original lacks none of its committed records.
       const own = partitionDirectoryName(replica);
       const isBack = original?.replicas.has(own) || original?.duplicates?.has(own);
-      if (isBack) obsolete.push(`${path}/${name}`);
+      if (isBack) obsolete.push(...paths);
       else this.#incomplete.add(replica, "it was incomplete at an earlier startup", true);
     }
     return obsolete;

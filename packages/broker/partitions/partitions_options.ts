@@ -32,6 +32,8 @@ export interface PartitionsOptions {
   readonly stepped?: (() => void) | undefined;
   /** As `ReplicaDisk.surveyed`. */
   readonly surveyed?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
+  /** Records for the next start that a reopened replica has lost records. It does not reject. */
+  readonly lostRecords?: ((replica: PartitionRef) => Promise<void>) | undefined;
   /** As `ReplicaDisk.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Knows other reactors that have replicas in the same directories. Absent: there are none. */

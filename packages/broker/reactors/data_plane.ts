@@ -290,6 +290,7 @@ export class DataPlane {
         features: this.features,
         cluster: this.#replication.cluster,
         surveyed: (replica, endOffset) => this.#guard.surveyed(replica, endOffset),
+        lostRecords: (replica) => this.#guard.lostRecords(replica),
         placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),
       },
       EMPTY_IMAGE,

@@ -32,6 +32,7 @@ export interface OwnedDraft {
   /** As `PartitionsOptions.forget`. */
   readonly forget?: (entry: CheckpointEntry) => Promise<void>;
   readonly surveyed?: PartitionsOptions["surveyed"];
+  readonly lostRecords?: PartitionsOptions["lostRecords"];
   /** There are other reactors. */
   readonly drops?: Drops;
   /** As `PartitionsOptions.opening`. */
@@ -77,6 +78,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),
       surveyed: draft.surveyed,
+      lostRecords: draft.lostRecords,
       drops: draft.drops,
       features: draft.features ?? new ReplicaFeatures(),
       placed: ({ topic, partition }, id) => void placed.set(`${topic}-${partition}`, id),

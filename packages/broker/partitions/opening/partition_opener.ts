@@ -149,26 +149,27 @@ export class PartitionOpener {
     previous: Replica,
     config: TopicConfig,
   ): Promise<PartitionLog> {
-    const { nodeId, context } = this.#options;
+    const { nodeId, context, lostRecords } = this.#options;
     const found = await closeForReopening(previous, context.files);
     const isLoss = (endOffset: number): boolean => {
       const { image } = this.#newest(replica);
       const isLeader = image.leader === nodeId;
       return isElectable(image, nodeId) && hasLostRecords(previous, endOffset, isLeader);
     };
-    const fail = (endOffset: number): never => {
+    const fail = async (endOffset: number): Promise<never> => {
+      await lostRecords?.(previous);
       takeOffline(previous.directory);
       const loss = `recovery kept only the records below offset ${endOffset}`;
       throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
     };
-    // The checkpoint must stay as it is, since it shows the loss to the next start.
+    // The loss is recorded before the checkpoint is lowered.
     const surveyed: ReplicaDisk["surveyed"] = (_, endOffset) =>
       isLoss(endOffset) ? fail(endOffset) : Promise.resolve();
     const disk = { ...this.#parts.disk, surveyed };
     const log = await this.#openLog(replica, { directory: found, config }, disk);
     if (isLoss(log.endOffset)) {
       await log.abandon();
-      fail(log.endOffset);
+      await fail(log.endOffset);
     }
     // A truncation may have failed before it had lowered the checkpoint files.
     const key = offsetsKey(previous.topic, previous.partition);
