@@ -164,9 +164,10 @@ export async function removeLeftovers(
   const orphans = own.filter((name) => /index$/.test(name) && !logs.has(offsetOf(name)));
   await remove(swaps.filter((name) => !finished.includes(name)));
   // Only the `.cleaned` files show the next recovery that those swaps were unfinished. And after a
-  // kill, a power loss could still undo the changes that justify the following removals.
-  if (swaps.length + cleaned.length + orphans.length > 0) await files.syncDirectory(directory);
-  await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
+  // kill, a power loss could still undo the renames on which these removals and recovery rely.
+  const obsolete = [...cleaned, ...names.filter((name) => name.endsWith(DELETED))];
+  if (swaps.length + obsolete.length + orphans.length > 0) await files.syncDirectory(directory);
+  await remove(obsolete);
   const covered = await coveredBy(files, directory, finished);
   const renamed = await renamedTransactionIndexes(files, directory, { own, finished });
   await remove(own.filter((name) => covered(offsetOf(name)) && !renamed.includes(name)));

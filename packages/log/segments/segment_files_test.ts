@@ -257,6 +257,15 @@ test("a deletion that a start has completed brings back no part of the segment",
   }
 });
 
+test("a segment that recovery has found deleted does not return", async () => {
+  const segment = at(0, ".log");
+  const [contents, rename] = [{ [segment]: aborting }, [segment, `${segment}.deleted`]];
+  for (let seed = 1; seed <= 20; seed++) {
+    const left = await afterKillAndPowerLoss(seed, { contents, rename, removed: ".deleted" });
+    assert.equal(left, [], `seed ${seed}`);
+  }
+});
+
 test("a swap that a start has completed does not lose both segments", async () => {
   const segment = at(0, ".log");
   const contents = { [segment]: batches(0, 8), [`${segment}.cleaned`]: batches(0, 8) };
