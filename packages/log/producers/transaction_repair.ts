@@ -3,7 +3,7 @@
 
 import type { DirectoryEntry, Files } from "@odradek/base";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import { segmentOffsetsAmong } from "../segments/segment_files.ts";
+import { replaceIndex, segmentOffsetsAmong } from "../segments/segment_files.ts";
 import {
   type AbortedTransaction,
   decodeAborted,
@@ -37,7 +37,7 @@ export async function repairTransactions(
       aborted: (transaction) => aborted.push(transaction),
     });
     const own = aborted.filter(({ lastOffset }) => lastOffset >= baseOffset);
-    await files.writeWhole(path, encodeAborted(own));
+    await replaceIndex(files, path, encodeAborted(own));
     hasRepaired = true;
   }
   return hasRepaired;

@@ -9,6 +9,7 @@ import { readLastEntry } from "./last_entry.ts";
 import { OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import { scan } from "./scan.ts";
 import { segmentFileName } from "./parts.ts";
+import { replaceIndex } from "./segment_files.ts";
 import { TIME_ENTRY_BYTES } from "./time_index.ts";
 
 /**
@@ -91,7 +92,6 @@ async function rebuild(
   } finally {
     await file.close();
   }
-  // Synced: the recovery point may lie behind the segment already.
-  await files.writeWhole(path("index"), index.offsetIndex());
-  await files.writeWhole(path("timeindex"), index.timeIndex());
+  await replaceIndex(files, path("timeindex"), index.timeIndex());
+  await replaceIndex(files, path("index"), index.offsetIndex());
 }

@@ -78,6 +78,15 @@ export async function removeSegmentFiles(
   }
 }
 
+/**
+ * Replaces a damaged index so that a crash leaves the old file or the new one. An empty or torn
+ * file could pass the checks of the next start, which removes a `.cleaned` file.
+ */
+export async function replaceIndex(files: Files, path: string, content: Uint8Array): Promise<void> {
+  await files.writeWhole(`${path}.cleaned`, content);
+  await files.rename(`${path}.cleaned`, path);
+}
+
 /** Whether only its file tells how old it is. */
 export function isUntimed({ sizeBytes, largestTimestamp }: Segment): boolean {
   return sizeBytes > 0 && largestTimestamp.timestamp < 0;

@@ -3,8 +3,10 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { repairTransactions } from "../producers/transaction_repair.ts";
 import { markerBatch, textBatch } from "../testing/batches.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
+import { repairIndexes } from "./index_repair.ts";
 import { segmentFileName } from "./parts.ts";
 import {
   doomSegments,
@@ -275,5 +277,28 @@ test("a swap that a start has completed does not lose both segments", async () =
     assert.equal(left, [segment], `seed ${seed}`);
   }
 });
+
+for (const suffix of [".timeindex", ".txnindex"]) {
+  test(`a kill during the repair of a ${suffix} file leaves no empty one`, async () => {
+    const [name, content] = [at(0, suffix), Uint8Array.of(1)];
+    const contents = { [at(0, ".log")]: aborting, [name]: content };
+    const log = await directoryOf(Object.keys(contents), contents);
+    const { directory, files } = log;
+    const entries = (await log.settle(files.list(directory))) ?? [];
+    // The process dies after it has opened, and thereby emptied, the file that it writes.
+    const writeWhole = files.writeWhole.bind(files);
+    files.writeWhole = async (path, bytes) => {
+      if (!path.includes(suffix)) return await writeWhole(path, bytes);
+      await writeWhole(path, new Uint8Array(0));
+      throw new Error("killed");
+    };
+    const request = { directory, entries, intervalBytes: 4096, logStartOffset: 0 };
+    const repair = suffix === ".txnindex" ? repairTransactions : repairIndexes;
+    assert.match(String(await log.settle(repair(files, request)).catch(String)), /killed/);
+    await log.settle(removeLeftovers(files, directory));
+    assert.equal((await log.contents()).get(name), content);
+    assert.not.ok((await namesIn(log)).some((one) => one.endsWith(".cleaned")));
+  });
+}
 
 test.run();

@@ -54,7 +54,7 @@ test("a flush waits for a deletion that began during it", () =>
 test("a segment whose deletion a start has completed does not return without its index", () =>
   fuzzLog({ seed: 519461867, steps: 120, interrupts: true }));
 
-for (const seed of [124, 230, 273, 519461047, 519461653]) {
+for (const seed of [124, 230, 273, 701874, 519461047, 519461653]) {
   test(`a power loss during the recovery from a kill loses nothing (${seed})`, () =>
     fuzzLog({ seed, steps: 115, interrupts: true, killsFirst: true }));
 }
