@@ -50,16 +50,14 @@ function sync(draft: DecisionDraft, group: ConsumerGroup, { request }: SyncGroup
   const protocols = member.classic?.protocols ?? [];
   const isSame = (sent: string | null, own: string) => sent === null || sent === own;
   const protocol = protocols.find(({ name }) => isSame(protocolName, name));
-  // The upgrade of a group that was loaded from its record knows only one protocol of each member.
-  const isUnknown = protocol === undefined && protocols.length > 1;
-  if (!isSame(protocolType, CONSUMER_PROTOCOL_TYPE) || isUnknown) {
+  if (!isSame(protocolType, CONSUMER_PROTOCOL_TYPE) || protocol === undefined) {
     throw new Refusal("INCONSISTENT_GROUP_PROTOCOL");
   }
   const response = { protocolType: null, protocolName: null, assignment: NO_BYTES };
   // A member that is revoking needs its reduced assignment to know what to give up.
   const isBehind = member.epoch < group.assignmentEpoch && member.state !== "unrevoked";
   // Only a classic group, before its upgrade, chooses a protocol other than the member's first.
-  if (isBehind || protocol === undefined || protocol !== protocols[0]) {
+  if (isBehind || protocol !== protocols[0]) {
     awaitJoin(draft, group, member);
     return draft.reply(draft.call, { ...response, errorCode: errors.REBALANCE_IN_PROGRESS.code });
   }

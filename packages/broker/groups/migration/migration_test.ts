@@ -191,20 +191,16 @@ test("a member rejoins if a downgrade changes its protocol before its SyncGroup"
   assert.is(second.sync(), "INCONSISTENT_GROUP_PROTOCOL");
 });
 
-for (const isUpgraded of [false, true]) {
-  const then = isUpgraded ? "a new coordinator and an upgrade" : "a new coordinator";
-  test(`a member rejoins if a downgrade and ${then} precede its SyncGroup`, () => {
-    const bench = new ConsumerGroupBench();
-    classicGroup(bench, { protocols: { other: "" } });
-    bench.joinAs("a", { instanceId: "one" });
-    const second = new Classic(bench, { instanceId: "one", protocols: { range: "", other: "" } });
-    assert.equal([second.join(), second.protocolName], ["NONE", "range"]);
-    bench.restart();
-    if (isUpgraded) bench.joinAs("b");
-    assert.is(second.sync(), "REBALANCE_IN_PROGRESS");
-    assert.is.not(second.join(), "INCONSISTENT_GROUP_PROTOCOL");
-  });
-}
+test("a member rejoins if a downgrade and a new coordinator precede its SyncGroup", () => {
+  const bench = new ConsumerGroupBench();
+  classicGroup(bench, { protocols: { other: "" } });
+  bench.joinAs("a", { instanceId: "one" });
+  const second = new Classic(bench, { instanceId: "one", protocols: { range: "", other: "" } });
+  assert.equal([second.join(), second.protocolName], ["NONE", "range"]);
+  bench.restart();
+  assert.is(second.sync(), "REBALANCE_IN_PROGRESS");
+  assert.is.not(second.join(), "INCONSISTENT_GROUP_PROTOCOL");
+});
 
 test("a member rejoins if an upgrade changes its protocol before its SyncGroup", () => {
   const bench = new ConsumerGroupBench();
