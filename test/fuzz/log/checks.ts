@@ -66,6 +66,8 @@ function checkProducers(log: PartitionLog, model: LogModel): void {
     const last = batches.at(-1);
     if (last === undefined || last.firstOffset < model.startOffset) continue;
     const own = log.producers.get(producerId)?.batches.at(-1);
+    // A crash can bring back deleted records, but not the producers that were forgotten with them.
+    if (own === undefined && last.firstOffset < model.forgottenTo) continue;
     // A snapshot rightly remembers a later batch that compaction has removed.
     const isRemembered = model.history.some((batch) =>
       batch.producerId === producerId && batch.lastOffset > last.lastOffset &&

@@ -261,6 +261,7 @@ test("tiering continues after moves between reactors", async () => {
     assert.ok(count < 500, "the partition moves");
     await cluster.produce(1);
     await cluster.pass(200);
+    await cluster.leads(1);
     owners.add(cluster.leader);
   }
   await cluster.tiered();
@@ -274,6 +275,7 @@ async function moveAround(cluster: TieredCluster, count: number, check = () => {
     assert.ok(i < 2000, "the partition moves");
     await cluster.produce(1);
     await cluster.pass(200);
+    await cluster.leads(1);
     owners.add(cluster.leader);
     check();
   }
