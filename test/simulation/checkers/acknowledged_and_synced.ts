@@ -33,9 +33,7 @@ export class AcknowledgedAndSynced implements MachineWatcher {
   /** A producer has been told that its record is in the log. */
   acknowledged(truth: LogTruth, offset: number, origin: Origin): void {
     const { log, name, flushMessages } = truth;
-    // A reactor may serve clients before its process knows that. The start may have cut files.
-    if (this.#isServing) log.refresh();
-    else log.reread();
+    log.refresh();
     const text = originText(origin);
     const found = log.recordAt(offset)?.origin;
     this.#expect(found !== undefined && originText(found) === text, () => {
@@ -64,7 +62,7 @@ export class AcknowledgedAndSynced implements MachineWatcher {
   }
 
   ended(how: End): void {
-    this.#isServing = false;
+    this.#setServing(false);
     if (how !== "power loss") return;
     for (const [truth, left] of this.#left) {
       const { log } = truth;
@@ -77,12 +75,18 @@ export class AcknowledgedAndSynced implements MachineWatcher {
   }
 
   ready(): void {
-    this.#isServing = true;
+    this.#setServing(true);
     this.#checkAll("after the start");
     for (const { log: { problem }, name } of this.#logs()) {
       this.#expect(problem === undefined, () => `${name} after the start: ${problem}`);
     }
     this.#left.clear();
+  }
+
+  /** A reactor may respond to clients before its process reports that it serves. */
+  #setServing(isServing: boolean): void {
+    this.#isServing = isServing;
+    for (const { log } of this.#logs()) log.isRecovering = !isServing;
   }
 
   #checkAll(when: string): void {

@@ -34,6 +34,8 @@ export class DiskLog {
   /** The one that would follow, by the offset it would begin with: asked for at each look. */
   #nextFile: readonly [baseOffset: number, names: FileNames] = [-1, namesOf(-1)];
   #problem: string | undefined;
+  /** Set while a start may still truncate or replace files. Each `refresh` then reads them all. */
+  isRecovering = false;
 
   constructor(disk: SimulatedDisk, directory: () => string | undefined) {
     this.#disk = disk;
@@ -68,6 +70,11 @@ export class DiskLog {
 
   /** Takes in what was appended since. */
   refresh(): void {
+    if (this.isRecovering) this.reread();
+    else this.#readAppended();
+  }
+
+  #readAppended(): void {
     if (this.#problem !== undefined) return;
     if (this.#segments.length === 0) this.#open();
     for (let segment = this.#segments.at(-1); segment !== undefined;) {
@@ -85,7 +92,7 @@ export class DiskLog {
     this.#records = [];
     this.#durableSegments = 0;
     this.#problem = undefined;
-    this.refresh();
+    this.#readAppended();
     this.#problem ??= this.#strayProblem();
   }
 
