@@ -80,11 +80,13 @@ export async function removeSegmentFiles(
 
 /**
  * Replaces a damaged index so that a crash leaves the old file or the new one. An empty or torn
- * file could pass the checks of the next start, which removes a `.cleaned` file.
+ * file could pass the checks of the next start, which removes a `.cleaned` file. The rename
+ * is synced, because a damaged time index can pass them too once its offset index is repaired.
  */
 export async function replaceIndex(files: Files, path: string, content: Uint8Array): Promise<void> {
   await files.writeWhole(`${path}.cleaned`, content);
   await files.rename(`${path}.cleaned`, path);
+  await files.syncDirectory(path.slice(0, path.lastIndexOf("/")));
 }
 
 /** Whether only its file tells how old it is. */

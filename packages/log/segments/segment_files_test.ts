@@ -301,4 +301,22 @@ for (const suffix of [".timeindex", ".txnindex"]) {
   });
 }
 
+test("a power loss after a repair does not bring back one of two zeroed indexes", async () => {
+  const zeroed = new Uint8Array(12);
+  const contents = { ".log": aborting, ".index": new Uint8Array(8), ".timeindex": zeroed };
+  for (let seed = 1; seed <= 20; seed++) {
+    const log = new SimulatedLog(seed);
+    const { directory, files } = log;
+    await log.format();
+    await log.settle(files.makeDirectory(directory));
+    for (const [suffix, bytes] of Object.entries(contents)) await log.put(at(0, suffix), bytes);
+    for (const path of ["/data", directory]) await log.settle(files.syncDirectory(path));
+    const entries = (await log.settle(files.list(directory))) ?? [];
+    const request = { directory, entries, intervalBytes: 4096 };
+    assert.ok(await log.settle(repairIndexes(files, request)));
+    log.crash({ losesPower: true });
+    assert.not.equal((await log.contents()).get(at(0, ".timeindex")), zeroed, `seed ${seed}`);
+  }
+});
+
 test.run();
