@@ -3,10 +3,12 @@
 // is one. Kafka and older releases ignore these files.
 
 import { Fault, type Files, isUuid, type PartitionRef, type Uuid } from "@odradek/base";
-import { readText } from "@odradek/log";
+import { readText, replaceFile } from "@odradek/log";
 import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 
 const PREFIX = ".odradek_incomplete";
+/** A file system commits concurrent syncs together. */
+const CONCURRENT_WRITES = 16;
 
 export function markName({ topicId, partition }: PartitionRef): string {
   return `${PREFIX}.${topicId}.${partition}`;
@@ -39,24 +41,44 @@ export function latestChanges(changes: readonly MarkChange[]): MarkChange[] {
 
 /**
  * Writes marks durably to the first of the `online` log directories that accepts them, since they
- * are valid in any. Fault if none does.
+ * are valid in any. Returns the failures of those before it. Fault if none accepts them.
  */
 export async function writeMarks(
   files: Files,
   online: readonly string[],
   marks: readonly MarkChange[],
-): Promise<void> {
-  for (const [i, path] of marks.length === 0 ? [] : online.entries()) {
+): Promise<readonly Fault[]> {
+  const failures: Fault[] = [];
+  if (marks.length === 0) return failures;
+  for (const path of online) {
     try {
-      for (const mark of marks) {
-        const content = new TextEncoder().encode(mark.missingDirectory ?? "");
-        await files.writeWhole(`${path}/${fileNameOf(mark)}`, content, { isSynced: false });
-      }
-      return await files.syncDirectory(path);
+      await writeMarksTo(files, path, marks);
+      return failures;
     } catch (error) {
-      if (!(error instanceof Fault) || i === online.length - 1) throw error;
+      if (!(error instanceof Fault)) throw error;
+      failures.push(error);
     }
   }
+  throw failures.at(-1) ?? new Fault("disk", "no log directory is online");
+}
+
+async function writeMarksTo(
+  files: Files,
+  path: string,
+  marks: readonly MarkChange[],
+): Promise<void> {
+  const write = (mark: MarkChange): Promise<void> => {
+    const file = `${path}/${fileNameOf(mark)}`;
+    // An empty file is a valid mark, so a crash must not leave one instead of an id.
+    if (mark.missingDirectory !== undefined) return replaceFile(files, file, mark.missingDirectory);
+    return files.writeWhole(file, new Uint8Array(0), { isSynced: false });
+  };
+  for (let i = 0; i < marks.length; i += CONCURRENT_WRITES) {
+    // No write may outlast a failure, since it could recreate a mark that is removed later.
+    const results = await Promise.allSettled(marks.slice(i, i + CONCURRENT_WRITES).map(write));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+  }
+  await files.syncDirectory(path);
 }
 
 /** Removes marks durably from all `online` log directories. Fault if a disk fails. */

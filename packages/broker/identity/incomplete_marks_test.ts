@@ -22,8 +22,9 @@ import {
 } from "../testing/guard_bench.ts";
 import { clusterImage, type PartitionSketch, testTopic, testUuid } from "../testing/images.ts";
 import { writeTo } from "../testing/owned.ts";
-import type { World } from "../testing/world.ts";
+import { simulatedWorld, type World } from "../testing/world.ts";
 import type { FoundDirectory } from "./found_directory.ts";
+import { markName, readMark, writeMarks } from "./incomplete_marks.ts";
 
 const test = suite("incomplete marks");
 
@@ -107,6 +108,7 @@ for (const [where, failing] of [
     const first = started(faulty, {}, options);
     await first.apply(LAST_LEADER);
     await world.clock.runUntil(world.clock.monotonic() + 10_000);
+    assert.match(first.lines.join(), "too many open files");
     assert.is(checkpoint.offset(), failing === "/.odradek" ? 9 : 1);
     await world.settle(Promise.all([first.guard.stop(), first.owned.partitions.close()]));
     const next = started(world, {}, { directories: directories() });
@@ -224,6 +226,45 @@ test("a loss at a reopen is recognized although the incarnation mark was revoked
   await world.settle(next.guard.stop());
   const hasLossMark = world.disk.tree.find(`/data/${LOSS_MARK_PREFIX}${TOPIC}.0`) !== undefined;
   assert.equal([next.assigned[0], hasLossMark], [LOST, true]);
+});
+
+test("a kill while a mark is written does not lose its missing directory", async () => {
+  const world = await emptyWorld();
+  const killed = patched(world, (files) => ({
+    writeWhole: async (path: string, content: Uint8Array, options?: { isSynced?: boolean }) => {
+      if (!path.includes("/.odradek_incomplete")) return files.writeWhole(path, content, options);
+      await files.writeWhole(path, new Uint8Array(0));
+      return new Promise(() => undefined);
+    },
+  }));
+  const away = { ...LAST_LEADER, directories: [MISSING, THERE] };
+  const first = started(killed);
+  await first.apply(away).catch(() => undefined);
+  assert.equal(first.assigned, [], "the metadata has the only copy of the id");
+  const second = started(world);
+  await second.apply(away);
+  assert.equal(second.assigned, [LOST]);
+  await second.apply({ ...LAST_LEADER, directories: [LOST, LOST] });
+  await wait(world, 6000);
+  assert.is(second.guard.totals().withheldReplicas, 1);
+});
+
+test("a mark still names its missing directory after a power loss", async () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const { context, disk, settle } = simulatedWorld(seed);
+    const mark = { topicId: TOPIC, partition: 0, isMarked: true, missingDirectory: MISSING };
+    await settle(context.files.makeDirectory("/data"));
+    await settle(context.files.syncDirectory("/"));
+    await settle(writeMarks(context.files, ["/data"], [mark]));
+    disk.losePower();
+    assert.is(await settle(readMark(disk.mount(), `/data/${markName(mark)}`)), MISSING);
+  }
+});
+
+test("a mark is not written if no log directory is online", async () => {
+  const { context, settle } = await emptyWorld();
+  const writing = writeMarks(context.files, [], [{ topicId: TOPIC, partition: 0, isMarked: true }]);
+  assert.instance(await settle(writing.catch((error: unknown) => error)), Fault);
 });
 
 test.run();

@@ -70,6 +70,8 @@ export class IncompleteReplicas {
   readonly #shortened: PartitionRef[] = [];
   /** The changes from outside `follow` that wait, so that one sync covers many. */
   readonly #early: MarkChange[] = [];
+  /** Withheld replicas that are reported to the controller after their marks. */
+  readonly #unassigned: PartitionRef[] = [];
   /** The changes of the marks that have failed, in order. */
   #unwritten: readonly MarkChange[] = [];
   #image = EMPTY_IMAGE;
@@ -170,7 +172,13 @@ export class IncompleteReplicas {
       ...all.flatMap((one) => this.#decide(one)),
     ];
     if (changes.length > 0 || this.#unwritten.length > 0) {
-      this.#marking = this.#marking.then(() => this.#mark(changes));
+      const unassigned = this.#unassigned.splice(0);
+      this.#marking = this.#marking.then(async () => {
+        await this.#mark(changes);
+        for (const replica of unassigned) {
+          if (this.isWithheld(replica)) this.#options.assign(replica, LOST_DIRECTORY);
+        }
+      });
     }
     if (this.withheldCount > 0) this.#followSoon();
     return this.#marking;
@@ -213,7 +221,10 @@ export class IncompleteReplicas {
     if (verdict === "complete") this.#all.delete(idKeyOf(replica));
     if (verdict === "withheld" && !wasWithheld) {
       logger.warn(withheldText(replica));
-      assign(replica, LOST_DIRECTORY);
+      // LOST overwrites the id of a missing directory in the metadata, so its mark comes first.
+      const needsMark = replica.missingDirectory !== undefined && !replica.isMarked;
+      if (needsMark) this.#unassigned.push(replica);
+      else assign(replica, LOST_DIRECTORY);
     } else if (verdict !== "withheld" && wasWithheld) {
       logger.info(`Replica ${replica.topic}-${replica.partition} is no longer withheld`);
       const open = partition(replica);
@@ -256,7 +267,9 @@ export class IncompleteReplicas {
     try {
       // A loss mark must be durable before the mark that it replaces is removed.
       const marks = left.filter(({ isMarked }) => isMarked);
-      await writeMarks(files, online, marks);
+      for (const err of await writeMarks(files, online, marks)) {
+        logger.warn({ err }, `Recorded incomplete replicas in another directory: ${err.message}`);
+      }
       left = left.filter(({ isMarked }) => !isMarked);
       await removeMarks(files, online, left);
       this.#unwritten = [];

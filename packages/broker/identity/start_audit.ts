@@ -247,7 +247,7 @@ export class StartAudit {
       if (marked === undefined || !owns(marked.topicId, marked.partition)) continue;
       const topic = topics.get(marked.topicId)?.name ?? marked.topicId;
       const paths = copies.map(({ path }) => `${path}/${name}`);
-      // A full log directory keeps an empty file, and another one then has the complete mark.
+      // Several log directories can have the mark, and one copy may be unreadable.
       let missingDirectory: Uuid | undefined;
       for (const path of paths) missingDirectory ??= await readMark(files, path);
       const replica = { ...marked, topic, missingDirectory };
