@@ -17,6 +17,7 @@ import {
   writeClosedLogs,
 } from "@odradek/log/directories/mod";
 import {
+  type BrokerImage,
   type ClusterImage,
   hasCordonedDirectories,
   type MetadataSnapshot,
@@ -89,6 +90,8 @@ export class Broker {
   #quorumEpoch = -1;
   #isServing = false;
   #hasCheckedReplicas = false;
+  /** The registration for which the start has last asked to be unfenced. */
+  #fencedAs: BrokerImage | undefined;
   /** Checkpoints were written since the copy marks were renewed. */
   #hasChangedFiles = false;
   /** Logs that may have lost writes are not open yet. A start after a kill must distrust them. */
@@ -289,23 +292,34 @@ export class Broker {
     const { appliedEndOffset, directories, nodeId, incarnationId } = this.#options;
     if (this.#hasCheckedReplicas) return appliedEndOffset();
     const { image } = this;
-    if (image.brokers.get(nodeId)?.incarnationId !== incarnationId) {
-      return Math.min(appliedEndOffset(), image.endOffset);
-    }
+    const self = image.brokers.get(nodeId);
+    if (self?.incarnationId !== incarnationId) return Math.min(appliedEndOffset(), image.endOffset);
+    this.#fencedAs = self;
     rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
     rejectDuplicates(directories, image, nodeId);
     this.#hasCheckedReplicas = true;
     return appliedEndOffset();
   }
 
-  /** Resolves with an image that every reactor has applied, and that has unfenced this broker. */
+  /**
+   * Resolves with an image that every reactor has applied, and that has unfenced this broker. It
+   * sends no heartbeats meanwhile, so that a broker that cannot serve yet loses its leaderships.
+   */
   async #caughtUp(): Promise<ClusterImage> {
-    const { appliedEndOffset, clock, nodeId, incarnationId } = this.#options;
+    const { appliedEndOffset, clock, nodeId, incarnationId, heartbeatMs, logger } = this.#options;
+    const dueMs = clock.monotonic() + heartbeatMs;
     for (;;) {
       const { image } = this;
       const self = image.brokers.get(nodeId);
       const isUnfenced = self?.incarnationId === incarnationId && !self.isFenced;
-      if (isUnfenced && appliedEndOffset() >= image.endOffset) return image;
+      const isApplied = appliedEndOffset() >= image.endOffset;
+      if (isUnfenced && isApplied) return image;
+      // An image keeps the object of a registration until a record changes it.
+      if (isApplied && self !== this.#fencedAs && clock.monotonic() >= dueMs) {
+        logger.warn(`Broker ${nodeId} was fenced during its start, and asks to be unfenced again`);
+        this.#fencedAs = self;
+        await this.#lifecycle.unfence();
+      }
       await sleep(clock, CATCH_UP_CHECK_MS, this.#stopping.signal);
     }
   }

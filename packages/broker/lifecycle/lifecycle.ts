@@ -102,6 +102,8 @@ export class Lifecycle {
   #isFenced = true;
   /** Undefined unless the running broker is fenced. `sinceMs` is monotonic. */
   #fencing: { readonly sinceMs: number; isLogged: boolean } | undefined;
+  /** Undefined unless the controller rejects the broker's epoch. */
+  #rejection: { readonly sinceMs: number; isLogged: boolean } | undefined;
   /** Failed directories of which the controller has heard. */
   #told: readonly Uuid[] = [];
   /** Resolves when the next heartbeat should not wait for its time. */
@@ -119,6 +121,12 @@ export class Lifecycle {
   /** Resolves when the broker is unfenced. Throws Fault "configuration" if it is rejected. */
   async join(): Promise<void> {
     await this.#register();
+    await this.unfence();
+  }
+
+  /** Sends heartbeats until the controller unfences the broker. */
+  async unfence(): Promise<void> {
+    this.#isFenced = true;
     while (this.#isFenced) {
       const applied = this.#options.appliedEndOffset();
       await this.#beat({ wantShutDown: false });
@@ -307,7 +315,22 @@ export class Lifecycle {
       this.#told = offlineLogDirs;
       this.#options.sessionRenewed?.(answer.isFenced ? 0 : sessionEndMs);
     }
+    if (answer.errorCode === 0) this.#rejection = undefined;
+    else if (answer.errorCode === errors.STALE_BROKER_EPOCH.code) this.#logStaleEpoch();
     return answer;
+  }
+
+  /** Waits for a session first, because a heartbeat can overlap with `registerAgain`. */
+  #logStaleEpoch(): void {
+    const { clock, sessionMs, logger, nodeId } = this.#options;
+    this.#rejection ??= { sinceMs: clock.monotonic(), isLogged: false };
+    if (this.#rejection.isLogged || clock.monotonic() - this.#rejection.sinceMs < sessionMs) return;
+    this.#rejection.isLogged = true;
+    logger.warn(
+      `The controller rejects the heartbeats of broker ${nodeId} (STALE_BROKER_EPOCH): it was ` +
+        "unregistered, or another process has registered with its id. To use this broker again, " +
+        "stop any such process, and restart this one",
+    );
   }
 
   #pause(ms: number): Promise<void> {

@@ -123,6 +123,16 @@ test("Lifecycle.keepAlive is silent while a thread stands still, and no longer",
   assert.equal(lines, [`Heartbeat failed: ${why}`]);
 });
 
+test("a broker whose registration was removed or replaced logs that once", async () => {
+  const stale = "STALE_BROKER_EPOCH";
+  const { clock, lifecycle, lines, stop } = bench([stale, "NONE", stale]);
+  clock.schedule(15_000, () => assert.equal(lines, []));
+  clock.schedule(60_000, stop);
+  await clock.runFor(lifecycle.keepAlive(), 70_000);
+  assert.is(lines.length, 1);
+  assert.match(lines.join(), /^The controller rejects the heartbeats of broker 3 .*restart/);
+});
+
 test("a broker that stays fenced logs why, once, and returns to the regular interval", async () => {
   const isFenced = (nowMs: number) => nowMs < 16_000 || nowMs > 18_000;
   const { clock, lifecycle, lines, asked, stop } = bench(["NONE"], { isFenced });
