@@ -180,7 +180,7 @@ final class Node {
 
   /** These tests rewrite a running broker's truststore in place, and Odradek reloads changes. */
   private static boolean isEmptyTruststore(String line) {
-    return Runner.request.className().contains(".MultipleListenersWith")
+    return Runner.request.className().matches(".*(MultipleListenersWith|DelegationTokenEndToEnd).*")
         && line.matches(".*keeps old TLS material.*ssl.truststore.location.*it is empty.*");
   }
 
