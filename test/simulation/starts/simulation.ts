@@ -24,7 +24,7 @@ interface Mistake {
   readonly settings?: Readonly<Record<string, unknown>>;
   /** Voters cannot or need not know what they have lost, so no other voter may lag behind them. */
   readonly electsAnyLog?: true;
-  /** The correction removes a log directory, in which a last leader may have had its replica. */
+  /** The correction removes or hides a log directory, which may hold a last leader's replica. */
   readonly removesLogDirectory?: true;
 }
 
@@ -38,7 +38,7 @@ const MISTAKES: readonly Mistake[] = [
     electsAnyLog: true,
   },
   { unmounted: ["/meta"], settings: { [OVERRIDE]: true }, electsAnyLog: true },
-  { unmounted: ["/b"] },
+  { unmounted: ["/b"], removesLogDirectory: true },
   { unmounted: ["/a", "/b"] },
   { unmounted: ["/meta", "/a"] },
   { unmounted: ["/meta", "/a", "/b"], electsAnyLog: true },
