@@ -109,6 +109,8 @@ export class LogCore {
   isAsClosed: boolean;
   /** Set once the log is being closed or abandoned. It never rejects. */
   closing: Promise<void> | undefined;
+  /** The number of removals whose segments a crash can still bring back. */
+  unsyncedRemovals = 0;
   /** The number of files of removed segments that still exist. */
   doomedFiles = 0;
   /** The paths of those files that wait for the deletion delay, one list for each removal. */

@@ -115,6 +115,14 @@ export class PartitionLog {
     return this.#core.localStartOffset;
   }
 
+  /** Whether a start needs no checkpoint of `localStartOffset`, even after a crash. */
+  get isStartImplied(): boolean {
+    const { localStartOffset, list, unsyncedRemovals, tier } = this.#core;
+    if (localStartOffset > list.startOffset) return false;
+    // A tiered log checkpoints its log start anyway, and needs the snapshot at its first segment.
+    return unsyncedRemovals === 0 || tier !== undefined;
+  }
+
   /** @deprecated Use `logStartOffset` or `localStartOffset`. */
   get startOffset(): number {
     return this.localStartOffset;

@@ -96,8 +96,10 @@ export function removeFirst(core: LogCore, segments: readonly Segment[]): readon
   if (core.tier === undefined) core.advanceStart(core.list.startOffset);
   else core.advanceLocalStart(core.list.startOffset);
   let doomed: readonly string[] = [];
+  core.unsyncedRemovals++;
   core.durability.beforeSync(async () => {
     doomed = await doom(core, removed);
+    core.unsyncedRemovals--;
   });
   core.durability.afterSync(() => close(core, removed, doomed));
   return removed;

@@ -21,7 +21,7 @@ export async function checkpointLines(
     highWatermarks += line(Math.min(highWatermark, log.endOffset));
     if (log.compactedTo !== undefined) compactedTo += line(log.compactedTo);
     const { localStartOffset, tier } = log;
-    if (localStartOffset > (log.segments[0]?.baseOffset ?? 0)) logStarts += line(localStartOffset);
+    if (!log.isStartImplied) logStarts += line(localStartOffset);
     if (tier?.isAttached) {
       logStarts += `${tieredStartKey(topic, partition, tier.id)} ${tier.startOffset}\n`;
     }

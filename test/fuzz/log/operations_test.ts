@@ -54,6 +54,9 @@ test("a flush waits for a deletion that began during it", () =>
 test("a segment whose deletion a start has completed does not return without its index", () =>
   fuzzLog({ seed: 519461867, steps: 120, interrupts: true }));
 
+test("a checkpoint during a deletion does not let aborted records return", () =>
+  fuzzLog({ seed: 361434910, steps: 115, interrupts: true, killsFirst: true }));
+
 for (const seed of [124, 230, 273, 701874, 519461047, 519461653]) {
   test(`a power loss during the recovery from a kill loses nothing (${seed})`, () =>
     fuzzLog({ seed, steps: 115, interrupts: true, killsFirst: true }));
