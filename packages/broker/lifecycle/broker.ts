@@ -302,18 +302,20 @@ export class Broker {
   }
 
   /**
-   * Resolves with an image that every reactor has applied, and that has unfenced this broker. It
-   * sends no heartbeats meanwhile, so that a broker that cannot serve yet loses its leaderships.
+   * Resolves with an image that every reactor has applied, once this broker was unfenced. It sends
+   * no heartbeats meanwhile, so that a broker that cannot serve yet loses its leaderships.
    */
   async #caughtUp(): Promise<ClusterImage> {
     const { appliedEndOffset, clock, nodeId, incarnationId, heartbeatMs, logger } = this.#options;
     const dueMs = clock.monotonic() + heartbeatMs;
+    let wasUnfenced = false;
     for (;;) {
       const { image } = this;
       const self = image.brokers.get(nodeId);
-      const isUnfenced = self?.incarnationId === incarnationId && !self.isFenced;
+      wasUnfenced ||= self?.incarnationId === incarnationId && !self.isFenced;
       const isApplied = appliedEndOffset() >= image.endOffset;
-      if (isUnfenced && isApplied) return image;
+      // It may be fenced again by now, but a second unfencing could take just as long to apply.
+      if (wasUnfenced && isApplied) return image;
       // An image keeps the object of a registration until a record changes it.
       if (isApplied && self !== this.#fencedAs && clock.monotonic() >= dueMs) {
         logger.warn(`Broker ${nodeId} was fenced during its start, and asks to be unfenced again`);

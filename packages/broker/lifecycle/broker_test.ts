@@ -21,7 +21,7 @@ const UNFENCE = { type: "UnfenceBrokerRecord", id: 1, epoch: EPOCH } as const;
 /** The controller accepts every heartbeat. The test decides when the metadata arrives. */
 function bench() {
   const { clock, context } = simulatedWorld();
-  const state = { endOffset: 0, requests: 0, warnings: [] as string[] };
+  const state = { endOffset: 0, appliedMax: Infinity, requests: 0, warnings: [] as string[] };
   const ask = () => {
     state.requests++;
     return Promise.resolve({ errorCode: 0, brokerEpoch: EPOCH, isFenced: false });
@@ -38,7 +38,7 @@ function bench() {
     heartbeatMs: 2000,
     sessionMs: 9000,
     checkpointMs: 60_000,
-    appliedEndOffset: () => state.endOffset,
+    appliedEndOffset: () => Math.min(state.endOffset, state.appliedMax),
     registered: () => commit(brokerRecord({ id: 1, isFenced: true })),
     cordoned: () => [],
     standstill: () => undefined,
@@ -80,6 +80,21 @@ test("a broker that is fenced again during its start completes it", async () => 
   await wait(10);
   assert.ok(broker.isServing);
   assert.match(state.warnings.join(), "Broker 1 was fenced during its start");
+});
+
+test("a broker that needs more than a session to apply its unfencing starts", async () => {
+  const { broker, state, commit, wait } = bench();
+  void broker.start();
+  await wait(10);
+  state.appliedMax = state.endOffset;
+  commit(UNFENCE);
+  await wait(10_000);
+  commit(FENCE);
+  await wait(1000);
+  assert.not.ok(broker.isServing);
+  state.appliedMax = state.endOffset;
+  await wait(10);
+  assert.ok(broker.isServing);
 });
 
 test.run();
