@@ -15,7 +15,10 @@ import { isNextInLine } from "./withholding.ts";
 
 export interface NamedReplica extends PartitionRef {
   readonly topic: string;
-  /** The log directory with its records, if that is missing. It may only be unmounted. */
+  /**
+   * The log directory with its records, if that is missing. It may only be unmounted.
+   * `LOST_DIRECTORY` if its id is unknown.
+   */
   readonly missingDirectory?: Uuid | undefined;
 }
 

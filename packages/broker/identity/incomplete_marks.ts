@@ -41,7 +41,8 @@ export function latestChanges(changes: readonly MarkChange[]): MarkChange[] {
 
 /**
  * Writes marks durably to the first of the `online` log directories that accepts them, since they
- * are valid in any. Returns the failures of those before it. Fault if none accepts them.
+ * are valid in any. The mark of a missing directory goes to all, because mounting a volume hides
+ * the marks under its mount point. Returns the failures. Fault if no directory accepts the marks.
  */
 export async function writeMarks(
   files: Files,
@@ -49,16 +50,18 @@ export async function writeMarks(
   marks: readonly MarkChange[],
 ): Promise<readonly Fault[]> {
   const failures: Fault[] = [];
-  if (marks.length === 0) return failures;
+  let left = marks;
   for (const path of online) {
+    if (left.length === 0) break;
     try {
-      await writeMarksTo(files, path, marks);
-      return failures;
+      await writeMarksTo(files, path, left);
+      left = left.filter(({ missingDirectory }) => missingDirectory !== undefined);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       failures.push(error);
     }
   }
+  if (marks.length === 0 || failures.length < online.length) return failures;
   throw failures.at(-1) ?? new Fault("disk", "no log directory is online");
 }
 

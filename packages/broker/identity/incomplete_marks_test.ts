@@ -249,6 +249,51 @@ test("a kill while a mark is written does not lose its missing directory", async
   assert.is(second.guard.totals().withheldReplicas, 1);
 });
 
+test("a mount over one log directory does not hide the mark of a missing one", async () => {
+  const world = await markedWhileFull(false);
+  const mark = `/first/${markName({ topicId: TOPIC, partition: 0 })}`;
+  await world.settle(world.context.files.remove(mark));
+  await world.settle(world.context.files.makeDirectory("/data/t-0"));
+  const directories = [two()[0] as FoundDirectory, logDirectory("/data", { replicas: ["t-0"] })];
+  const { apply, guard } = started(world, {}, { directories });
+  await apply({ ...LAST_LEADER, directories: [LOST, THERE] });
+  assert.is(guard.totals().withheldReplicas, 1);
+});
+
+test("the metadata keeps the id of a missing directory until its mark is written", async () => {
+  const world = await emptyWorld();
+  let isFull = true;
+  const { apply, assigned } = started(failingWorld(world, (path) => isFull && /incom/.test(path)));
+  await apply({ ...LAST_LEADER, directories: [MISSING, THERE] });
+  await wait(world, 2000);
+  assert.equal(assigned, []);
+  isFull = false;
+  await wait(world, 1000);
+  assert.equal(assigned, [LOST]);
+});
+
+for (const [history, directory, hasMark] of [
+  ["it had an earlier mark", MISSING, true],
+  ["it was offline", LOST, false],
+  ["it was offline and had a mark", LOST, true],
+] as const) {
+  test(`an empty replica waits for its volume although ${history}`, async () => {
+    const world = await emptyWorld();
+    const mark = { topicId: TOPIC, partition: 0, isMarked: true };
+    if (hasMark) await world.settle(writeMarks(world.context.files, ["/data"], [mark]));
+    for (const [own, replicas] of [
+      [directory, []],
+      [LOST, ["t-0"]],
+    ] as const) {
+      const { apply, guard, owned } = started(world, { replicas: new Set(replicas) });
+      await apply({ ...LAST_LEADER, directories: [own, LOST] });
+      await wait(world, 6000);
+      assert.is(guard.totals().withheldReplicas, 1);
+      await world.settle(Promise.all([guard.stop(), owned.partitions.close()]));
+    }
+  });
+}
+
 test("a mark still names its missing directory after a power loss", async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const { context, disk, settle } = simulatedWorld(seed);

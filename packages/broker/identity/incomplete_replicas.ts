@@ -50,7 +50,8 @@ interface Incomplete extends NamedReplica {
   readonly cause: string;
   /** Undefined before the first decision. */
   verdict: Withholding | undefined;
-  isMarked: boolean;
+  /** Undefined if it has a mark that is outdated. */
+  isMarked: boolean | undefined;
   /** From the last fetch response. */
   leaderHighWatermark: number;
   /** Monotonic ms since when `areOthersLost` is true. */
@@ -104,7 +105,14 @@ export class IncompleteReplicas {
   add(named: NamedReplica, cause: string, isMarked = false): void {
     const { topic, topicId, partition, missingDirectory } = named;
     const replica = { topic, topicId, partition, missingDirectory };
-    if (this.#all.has(idKeyOf(replica))) return;
+    const known = this.#all.get(idKeyOf(replica));
+    if (known !== undefined) {
+      if (missingDirectory === undefined || known.missingDirectory !== undefined) return;
+      // The mark must not name the directory, whose return would cancel the earlier loss.
+      const merged = { ...known, missingDirectory: LOST_DIRECTORY, isMarked: undefined };
+      if (known.verdict === undefined) this.#all.set(idKeyOf(replica), merged);
+      return;
+    }
     this.#added.add(idKeyOf(replica));
     const state = { verdict: undefined, isMarked, leaderHighWatermark: Number.POSITIVE_INFINITY };
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
@@ -131,14 +139,13 @@ export class IncompleteReplicas {
    */
   async markEarly(replica: PartitionRef): Promise<void> {
     const known = this.#all.get(idKeyOf(replica));
-    const isOwn = (change: MarkChange): boolean => idKeyOf(change) === idKeyOf(replica);
     if (known === undefined) this.#early.push(...this.#lossMarks(replica));
     else if (!known.isMarked) {
       known.isMarked = true;
-      this.#early.push({ ...known });
+      this.#early.push({ ...known, isMarked: true });
     }
     await this.#writeEarly();
-    if (this.#unwritten.some((change) => change.isMarked && isOwn(change))) {
+    if (this.#unmarked().has(idKeyOf(replica))) {
       throw new Fault("disk", "it has lost records, which no log directory can record");
     }
   }
@@ -147,6 +154,11 @@ export class IncompleteReplicas {
   markForNextStart({ topicId, partition }: PartitionRef): Promise<void> {
     this.#early.push({ topicId, partition, isMarked: true });
     return this.#writeEarly();
+  }
+
+  /** The keys of the replicas whose marks could not be written. */
+  #unmarked(): Set<string> {
+    return new Set(this.#unwritten.filter(({ isMarked }) => isMarked).map(idKeyOf));
   }
 
   #writeEarly(): Promise<void> {
@@ -171,12 +183,15 @@ export class IncompleteReplicas {
       ...behind.flatMap((one) => this.#lossMarks(one)),
       ...all.flatMap((one) => this.#decide(one)),
     ];
-    if (changes.length > 0 || this.#unwritten.length > 0) {
+    if (changes.length + this.#unwritten.length + this.#unassigned.length > 0) {
       const unassigned = this.#unassigned.splice(0);
       this.#marking = this.#marking.then(async () => {
         await this.#mark(changes);
-        for (const replica of unassigned) {
-          if (this.isWithheld(replica)) this.#options.assign(replica, LOST_DIRECTORY);
+        const unmarked = this.#unmarked();
+        for (const replica of unassigned.filter((one) => this.isWithheld(one))) {
+          // Meanwhile the controller does not elect it, because its directory is not registered.
+          if (unmarked.has(idKeyOf(replica))) this.#unassigned.push(replica);
+          else this.#options.assign(replica, LOST_DIRECTORY);
         }
       });
     }
@@ -233,7 +248,7 @@ export class IncompleteReplicas {
     const isMarked = verdict === "withheld";
     if (isMarked === replica.isMarked) return [];
     replica.isMarked = isMarked;
-    return [{ ...replica }];
+    return [{ ...replica, isMarked }];
   }
 
   #verdictOf(replica: Incomplete): Withholding {
@@ -268,7 +283,7 @@ export class IncompleteReplicas {
       // A loss mark must be durable before the mark that it replaces is removed.
       const marks = left.filter(({ isMarked }) => isMarked);
       for (const err of await writeMarks(files, online, marks)) {
-        logger.warn({ err }, `Recorded incomplete replicas in another directory: ${err.message}`);
+        logger.warn({ err }, `Recorded incomplete replicas in other directories: ${err.message}`);
       }
       left = left.filter(({ isMarked }) => !isMarked);
       await removeMarks(files, online, left);
