@@ -3,7 +3,7 @@
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, truncate, writeFile } from "node:fs/promises";
+import { mkdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { failLoopDevice } from "../../harness/faults/loop_device.ts";
@@ -82,6 +82,8 @@ export class Volume implements AsyncDisposable {
   /** Replaces the device with an empty one. No process may have files open on it. */
   async replaceDevice(): Promise<void> {
     await run("umount", [this.#mountPoint]);
+    // `mount` reuses the device of the same file, which another mount namespace can keep busy.
+    await rm(this.#image);
     await this.#mountNewImage();
   }
 
