@@ -249,6 +249,15 @@ test("a kill while a mark is written does not lose its missing directory", async
   assert.is(second.guard.totals().withheldReplicas, 1);
 });
 
+test("a replica in a registered directory is LOST although it cannot be marked", async () => {
+  const world = await emptyWorld();
+  const { apply, assigned } = started(failingWorld(world, (path) => /incom/.test(path)));
+  await apply({ ...PAIR, leader: 2, isr: [2], directories: [MISSING, THERE] });
+  await apply({ ...LAST_LEADER, lastKnownElr: [2] });
+  await wait(world, 1000);
+  assert.is(assigned.at(-1), LOST);
+});
+
 test("a mount over one log directory does not hide the mark of a missing one", async () => {
   const world = await markedWhileFull(false);
   const mark = `/first/${markName({ topicId: TOPIC, partition: 0 })}`;

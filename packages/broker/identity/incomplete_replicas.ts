@@ -189,14 +189,22 @@ export class IncompleteReplicas {
         await this.#mark(changes);
         const unmarked = this.#unmarked();
         for (const replica of unassigned.filter((one) => this.isWithheld(one))) {
-          // Meanwhile the controller does not elect it, because its directory is not registered.
-          if (unmarked.has(idKeyOf(replica))) this.#unassigned.push(replica);
+          const waits = unmarked.has(idKeyOf(replica)) && this.#isAway(replica);
+          if (waits) this.#unassigned.push(replica);
           else this.#options.assign(replica, LOST_DIRECTORY);
         }
       });
     }
     if (this.withheldCount > 0) this.#followSoon();
     return this.#marking;
+  }
+
+  /** Whether its directory in the metadata is not registered, so that it cannot be elected. */
+  #isAway({ topicId, partition }: PartitionRef): boolean {
+    const { nodeId, directories } = this.#options;
+    const image = this.#image.topics.get(topicId)?.partitions[partition];
+    const assigned = image?.directories[image.replicas.indexOf(nodeId)];
+    return !directories.some(({ id }) => id === assigned);
   }
 
   #followSoon(): void {
