@@ -187,6 +187,8 @@ export class ClusterWatch implements Witness {
   /** A replica is on no reactor while it moves, so its last high watermark is recorded now. */
   released(name: string, partition: Replica, wasLeader: boolean): void {
     const node = this.#nodes.find(({ machine }) => machine.name === name) as Watched;
+    // A killed process still runs its pending microtasks.
+    if (node.partitions === undefined) return;
     this.#lookAtReplica(node, this.#seenOf(partition).name, partition);
     node.owners.released(partition, wasLeader);
     allowLateClose(node.machine.disk, partition.log.directory);
