@@ -123,8 +123,10 @@ export class Manifests {
   garbage(): string[] {
     const { objects } = this.#options;
     const live = new Set(this.#live.map(({ prefix }) => prefix));
+    // Orphans stay until the first upload, because an empty manifest may be that of a wiped bucket.
+    const swept = this.#live.filter(({ highest }) => highest.endOffset > 0);
     return [
-      ...live.values().flatMap((prefix) => inspectPartition(objects, prefix).unreferencedKeys),
+      ...swept.flatMap(({ prefix }) => inspectPartition(objects, prefix).unreferencedKeys),
       ...objects
         .keys()
         .filter((key) => key.startsWith(CLUSTER))
