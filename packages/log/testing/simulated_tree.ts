@@ -48,6 +48,13 @@ export class SimulatedTree extends FileTree<FileNode, FolderNode> {
     for (const [name, node] of entries) {
       if (old.has(node) && !kept.has(node)) survivors.set(name, node);
     }
+    // A file may keep both names, like a hard link. A directory cannot.
+    const stayed = [...synced].filter(([name, node]) => survivors.get(name) === node);
+    const unmoved = new Set(stayed.map(([, node]) => node));
+    for (const [name, node] of survivors) {
+      const isSecond = node.kind === "directory" && unmoved.has(node) && synced.get(name) !== node;
+      if (isSecond) survivors.delete(name);
+    }
     return survivors;
   }
 
