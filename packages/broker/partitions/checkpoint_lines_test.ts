@@ -1,3 +1,5 @@
+// Which log start offsets a checkpoint contains.
+
 import { SimulatedLog } from "@odradek/log/testing/simulated_log";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";

@@ -1,3 +1,5 @@
+// What a simulated power loss leaves of names.
+
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { SimulatedLog } from "./simulated_log.ts";
