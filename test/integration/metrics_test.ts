@@ -74,8 +74,11 @@ async function scrapeUntil(
 test("GET /metrics tells what clients did, whichever thread served them", async (house) => {
   const { base, cluster, node } = house;
   await exerciseMetrics(cluster, node.port);
-  // Each reactor tells of its partitions when it has time.
+  // Each reactor reports its partitions when it has time. The quorum thread reports twice a second,
+  // so on a fast machine it has not reported its election yet.
   const series = await scrapeUntil(base, (one) =>
+    one.get("kafka_controller_kafkacontroller_activecontrollercount") === 1 &&
+    one.get("odradek_metadata_stale") === 0 &&
     sumOf(one, /requests_total\{request="Heartbeat"/) > 0 &&
     one.get("kafka_server_brokertopicmetrics_messagesin_total") === APPENDED
   );
@@ -94,7 +97,6 @@ test("GET /metrics tells what clients did, whichever thread served them", async 
   assert.ok(sumOf(series, /connection_count\{listener="PLAINTEXT"/) >= 1);
   assert.ok(sumOf(series, /creation_total\{listener="PLAINTEXT"/) >= 2);
   assert.is(series.get('kafka_server_raftmetrics_current_state{current_state="leader"}'), 1);
-  assert.is(series.get("kafka_controller_kafkacontroller_activecontrollercount"), 1);
   assert.is(series.get("kafka_server_kafkaserver_brokerstate"), 3);
   assert.is(series.get('kafka_topic_partitions{topic="counted"}'), 6);
   assert.is(series.get("odradek_bugs_total"), 0);
