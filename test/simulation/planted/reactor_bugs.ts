@@ -15,7 +15,7 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
   {
     // A partition keeps its high watermark when it moves to another reactor.
     name: "move_resets_high_watermark",
-    seed: 31003,
+    seed: 31005,
     file: "packages/broker/partitions/opening/partition_opener.ts",
     text: "      highWatermark: replica.highWatermark,",
     instead: "      highWatermark: 0,",
