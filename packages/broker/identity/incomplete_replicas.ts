@@ -67,6 +67,8 @@ export class IncompleteReplicas {
   readonly #options: IncompleteReplicasOptions;
   readonly #all = new Map<string, Incomplete>();
   readonly #added = new Set<string>();
+  /** The leader's high watermark in the last fetch response before a replica's audit. */
+  readonly #fetchedBeforeAudit = new WeakMap<Replica, number>();
   /** Replicas that a power loss has shortened, until the next `follow`. */
   readonly #shortened: PartitionRef[] = [];
   /** The changes from outside `follow` that wait, so that one sync covers many. */
@@ -114,7 +116,10 @@ export class IncompleteReplicas {
       return;
     }
     this.#added.add(idKeyOf(replica));
-    const state = { verdict: undefined, isMarked, leaderHighWatermark: Number.POSITIVE_INFINITY };
+    const open = this.#options.partition(replica);
+    const fetched = open === undefined ? undefined : this.#fetchedBeforeAudit.get(open);
+    const leaderHighWatermark = fetched ?? Number.POSITIVE_INFINITY;
+    const state = { verdict: undefined, isMarked, leaderHighWatermark };
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
   }
 
@@ -172,6 +177,14 @@ export class IncompleteReplicas {
   fetched(replica: PartitionRef, leaderHighWatermark: number): void {
     const known = this.#all.size > 0 ? this.#all.get(idKeyOf(replica)) : undefined;
     if (known !== undefined) known.leaderHighWatermark = leaderHighWatermark;
+  }
+
+  /**
+   * Keeps the value for a replica that its audit may still add. If the partition is idle, no later
+   * response of the fetch session has it.
+   */
+  fetchedBeforeAudit(replica: Replica, leaderHighWatermark: number): void {
+    this.#fetchedBeforeAudit.set(replica, leaderHighWatermark);
   }
 
   /** Resolves when the marks are on disk. */

@@ -50,6 +50,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   readonly #tiered = new Set<string>();
   readonly #budget: TurnBudget;
   #truncations = 0;
+  #isStartAudited = false;
 
   constructor(options: ReplicaGuardOptions) {
     this.#options = options;
@@ -126,6 +127,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     this.#audit.follow(image);
     await applyToPartitions();
     if (isFirst && !this.#options.isSpare) await this.#audit.afterOpening(image);
+    if (isFirst) this.#isStartAudited = true;
     const marked = this.#incomplete.follow(image);
     this.#late.release();
     if (isFirst && this.#audit.losses > 0) await marked;
@@ -136,6 +138,8 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
 
   fetched(partition: Replica, leaderHighWatermark: number): void {
     this.#incomplete.fetched(partition, leaderHighWatermark);
+    if (this.#isStartAudited && !this.#late.holds(partition)) return;
+    this.#incomplete.fetchedBeforeAudit(partition, leaderHighWatermark);
   }
 
   truncated({ topic, partition, log, leaderId }: Replica, highWatermark: number): void {

@@ -40,6 +40,11 @@ export class StartAudit {
   readonly #incomplete: IncompleteReplicas;
   /** The replicas whose directories were found, by `idKeyOf`, until they are opened. */
   readonly #present = new Map<string, ExpectedReplica>();
+  /**
+   * The end offset at which each of those logs was opened. A follower does not wait for the other
+   * logs: before the audit it may fetch, or empty its log to rebuild it from tiered storage.
+   */
+  readonly #openedEnds = new Map<string, number>();
   /** The names of the stray directories that an earlier start has audited. */
   #strays: ReadonlySet<string> = new Set();
   /** The replicas whose first opening failed, by `idKeyOf`. Each is audited after its retry. */
@@ -111,12 +116,14 @@ export class StartAudit {
         this.#unopened.set(idKeyOf(replica), { ...replica, highWatermark: 0, durableOffset: 0 });
       }
     }
-    for (const expected of this.#present.values()) {
-      const endOffset = partition(expected)?.log.endOffset ?? expected.highWatermark;
+    for (const [key, expected] of this.#present) {
+      const openedEnd = partition(expected) === undefined ? undefined : this.#openedEnds.get(key);
+      const endOffset = openedEnd ?? expected.highWatermark;
       if (endOffset < expected.highWatermark) shortened.push({ ...expected, endOffset });
-      if (this.isUnopened(expected)) this.#unopened.set(idKeyOf(expected), expected);
+      if (this.isUnopened(expected)) this.#unopened.set(key, expected);
     }
     this.#present.clear();
+    this.#openedEnds.clear();
     await this.#audit(opened, shortened, "start");
   }
 
@@ -136,8 +143,9 @@ export class StartAudit {
     return this.#unopened.size > 0 && this.#unopened.has(idKeyOf(replica));
   }
 
-  /** Returns the argument for `afterRetry`; undefined if the replica needs no audit. */
+  /** Returns the argument for `afterRetry`; undefined if the replica needs no later audit. */
   opened(replica: PartitionRef, endOffset: number): AuditedLog | undefined {
+    if (this.#present.has(idKeyOf(replica))) this.#openedEnds.set(idKeyOf(replica), endOffset);
     if (!this.isUnopened(replica)) return undefined;
     const audited = this.#unopened.get(idKeyOf(replica)) as Audited;
     this.#unopened.delete(idKeyOf(replica));
