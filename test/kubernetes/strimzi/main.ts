@@ -6,7 +6,13 @@ import { reason } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import { Cluster, externalImage, type Namespace } from "../cluster.ts";
 import { checkExample, EXAMPLES } from "./examples.ts";
-import { type Built, findBuilt, installOperator, removeArchives } from "./operator.ts";
+import {
+  type Built,
+  findBuilt,
+  installOperator,
+  removeArchives,
+  restartOperator,
+} from "./operator.ts";
 import { checkPage } from "./page.ts";
 import { removeClusters } from "./resources.ts";
 import { checkShop } from "./shop.ts";
@@ -24,7 +30,11 @@ const PARTS: Readonly<Record<string, (ground: Ground, only: readonly string[]) =
   {
     page: checkPage,
     tls: async (ground) => await checkShop({ ...ground, isOpen: false }),
-    open: async (ground) => await checkShop({ ...ground, isOpen: true }),
+    open: async (ground) => {
+      // With the status of the previous "shop", the operator would reject the change of security.
+      await restartOperator(ground.namespace);
+      await checkShop({ ...ground, isOpen: true });
+    },
     examples: checkExamples,
   };
 

@@ -78,6 +78,15 @@ export async function installOperator(
   ]);
 }
 
+/**
+ * Ends the reconciliations that are in progress. The operator writes a status by name, so that of a
+ * deleted cluster can reach a new one.
+ */
+export async function restartOperator(namespace: Namespace): Promise<void> {
+  const selector = "--selector=name=strimzi-cluster-operator";
+  await namespace.kubectl(["delete", "pod", selector, `--timeout=${READY_S_MAX}s`]);
+}
+
 function imageOf(namespace: string): string {
   return `${namespace}-operator`;
 }
