@@ -9,6 +9,7 @@ import { BrokerRefused } from "../refused.ts";
 import type { HeldPartitions } from "./held_partitions.ts";
 import { type Membership, NotOwner } from "./membership.ts";
 import { commitOffsets, type GroupOffset } from "./offsets.ts";
+import { REPEAT_INTERVAL_MS_MIN, UnansweredCommits } from "./unanswered_commits.ts";
 
 /** Timeout of an automatic commit, which holds up the next record. */
 const PASSING_MS_MAX = 5000;
@@ -40,11 +41,13 @@ export interface CommitOptions {
 
 export class Commits {
   readonly #options: CommitsOptions;
+  readonly #unanswered: UnansweredCommits;
   #lastMs = 0;
   #underWay: Promise<unknown> = Promise.resolve();
 
   constructor(options: CommitsOptions) {
     this.#options = options;
+    this.#unanswered = new UnansweredCommits(options.cluster.clock, options.held);
     this.restart();
   }
 
@@ -56,8 +59,11 @@ export class Commits {
   /** Monotonic ms of the next automatic commit; infinite: there is nothing to commit. */
   get dueMs(): number {
     const { autoCommitMs, held } = this.#options;
-    const isWanted = autoCommitMs !== false && held.hasUncommitted;
-    if (!isWanted) return Number.POSITIVE_INFINITY;
+    if (autoCommitMs === false) return Number.POSITIVE_INFINITY;
+    if (!held.hasUncommitted) {
+      if (this.#unanswered.isEmpty) return Number.POSITIVE_INFINITY;
+      return this.#lastMs + Math.max(autoCommitMs, REPEAT_INTERVAL_MS_MIN);
+    }
     const minMs = held.settling === undefined ? 0 : RUN_INTERVAL_MS_MIN;
     return this.#lastMs + Math.max(autoCommitMs, minMs);
   }
@@ -71,7 +77,10 @@ export class Commits {
     this.restart();
     if (autoCommitMs === false || membership.isLost) return;
     try {
-      await this.commitAll({ timeoutMs: PASSING_MS_MAX }, inHand);
+      const options = { timeoutMs: PASSING_MS_MAX };
+      await this.commitAll(options, inHand);
+      if (this.#unanswered.isEmpty) return;
+      await this.exclusively(() => this.#prepare(this.#unanswered.takeDue(), options)());
     } catch (error) {
       if (!isPassing(error)) throw error;
       if (!(error instanceof BrokerRefused) || REBALANCE_ERRORS.has(error.error)) return;
@@ -121,7 +130,7 @@ export class Commits {
     options: CommitOptions,
   ): Promise<void> {
     if (offsets.length === 0) return;
-    const { cluster, held, membership } = this.#options;
+    const { autoCommitMs, cluster, held, membership } = this.#options;
     const { clock } = cluster;
     const { aside } = membership;
     const deadlineMs = clock.monotonic() + (options.timeoutMs ?? cluster.settings.callTimeoutMs);
@@ -129,7 +138,10 @@ export class Commits {
     const attempt = async (): Promise<void> => {
       if (membership.isLost || !isOwner()) throw notOurs(aside.key);
       sentAs = membership.committer;
-      const outcomes = [...await commitOffsets(aside, offsets, sentAs)];
+      const outcomes = await commitOffsets(aside, offsets, sentAs).catch((error: unknown) => {
+        if (autoCommitMs !== false && isNetworkFailure(error)) this.#unanswered.add(offsets);
+        throw error;
+      });
       for (const [offset, outcome] of outcomes) if (outcome === true) held.committed(offset);
       for (const [, outcome] of outcomes) if (outcome !== true) throw outcome;
     };
@@ -167,5 +179,9 @@ export async function passing(action: () => Promise<void>): Promise<void> {
 }
 
 function isPassing(error: unknown): boolean {
-  return error instanceof BrokerRefused || (error instanceof Fault && error.kind === "network");
+  return error instanceof BrokerRefused || isNetworkFailure(error);
+}
+
+function isNetworkFailure(error: unknown): boolean {
+  return error instanceof Fault && error.kind === "network";
 }
