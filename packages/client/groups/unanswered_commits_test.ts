@@ -33,7 +33,7 @@ async function consumed(loop: string, { isLost = true, autoCommitMs = 1000 }) {
 }
 
 for (const loop of Object.keys(LOOPS)) {
-  test(`${loop} restores the offset of an idle partition that a late commit sets back`, async () => {
+  test(`${loop} restores an idle partition after a late commit has set it back`, async () => {
     const { bench, close } = await consumed(loop, {});
     bench.group.offsets.set("t 0", 2);
     await bench.pass(3000);
