@@ -13,8 +13,8 @@ import { REPEAT_INTERVAL_MS_MIN, UnansweredCommits } from "./unanswered_commits.
 
 /** Timeout of an automatic commit, which holds up the next record. */
 const PASSING_MS_MAX = 5000;
-/** During `run` a commit is always possible, so an interval of 0 would be a busy loop. */
-const RUN_INTERVAL_MS_MIN = 10;
+/** A commit can stay due, as during `run`, so an interval of 0 would be a busy loop. */
+export const IDLE_INTERVAL_MS_MIN = 10;
 /** Backoff of a commit whose generation or epoch is stale. The new one is usually in flight. */
 export const CROSSED_BACKOFF_MS = 50;
 
@@ -47,7 +47,7 @@ export class Commits {
 
   constructor(options: CommitsOptions) {
     this.#options = options;
-    this.#unanswered = new UnansweredCommits(options.cluster.clock, options.held);
+    this.#unanswered = new UnansweredCommits(options.cluster, options.held);
     this.restart();
   }
 
@@ -64,7 +64,7 @@ export class Commits {
       if (this.#unanswered.isEmpty) return Number.POSITIVE_INFINITY;
       return this.#lastMs + Math.max(autoCommitMs, REPEAT_INTERVAL_MS_MIN);
     }
-    const minMs = held.settling === undefined ? 0 : RUN_INTERVAL_MS_MIN;
+    const minMs = held.settling === undefined ? 0 : IDLE_INTERVAL_MS_MIN;
     return this.#lastMs + Math.max(autoCommitMs, minMs);
   }
 
@@ -83,6 +83,8 @@ export class Commits {
       await this.exclusively(() => this.#prepare(this.#unanswered.takeDue(), options)());
     } catch (error) {
       if (!isPassing(error)) throw error;
+      // The retries may have taken the whole interval, in which no record was delivered.
+      this.restart();
       if (!(error instanceof BrokerRefused) || REBALANCE_ERRORS.has(error.error)) return;
       events.warn("ODRADEK_REFUSED", `Auto-commit failed with ${error.error}: ${error.message}`);
     }
@@ -134,12 +136,14 @@ export class Commits {
     const { clock } = cluster;
     const { aside } = membership;
     const deadlineMs = clock.monotonic() + (options.timeoutMs ?? cluster.settings.callTimeoutMs);
+    const topicIds = this.#unanswered.topicIds(offsets);
     let sentAs = membership.committer;
     const attempt = async (): Promise<void> => {
       if (membership.isLost || !isOwner()) throw notOurs(aside.key);
       sentAs = membership.committer;
       const outcomes = await commitOffsets(aside, offsets, sentAs).catch((error: unknown) => {
-        if (autoCommitMs !== false && isNetworkFailure(error)) this.#unanswered.add(offsets);
+        const mayArriveLate = autoCommitMs !== false && isNetworkFailure(error);
+        if (mayArriveLate) this.#unanswered.add(offsets, topicIds);
         throw error;
       });
       for (const [offset, outcome] of outcomes) if (outcome === true) held.committed(offset);

@@ -8,7 +8,7 @@ import type { Chunk } from "../consumer/chunk.ts";
 import type { Fetcher } from "../consumer/fetcher.ts";
 import { SubscribedTopics, type TopicSelection } from "../consumer/subscribed_topics.ts";
 import { checkTopics } from "../settings.ts";
-import type { Commits } from "./commits.ts";
+import { type Commits, IDLE_INTERVAL_MS_MIN } from "./commits.ts";
 import type { ConcurrentHandlers, Handling } from "./handling.ts";
 import type { Membership } from "./membership.ts";
 import type { Rebalancing } from "./rebalancing.ts";
@@ -136,7 +136,7 @@ export class MemberReader {
 
   /** The next records for a loop; undefined: call it again. `run` gets them by `take`. */
   async next(signal: AbortSignal): Promise<Chunk | undefined> {
-    const { cluster, commits, fetcher, handling } = this.#options;
+    const { cluster, commits, fetcher, handling, rebalancing } = this.#options;
     const { clock } = cluster;
     if (this.isSomethingDue(clock.monotonic(), signal)) await this.attend(signal);
     const ready = fetcher.take();
@@ -145,10 +145,13 @@ export class MemberReader {
       handling.handlers?.take(ready);
       return handling.handlers === undefined ? ready : undefined;
     }
-    if (this.isSomethingDue(clock.monotonic(), signal)) return undefined;
-    // Topics are only looked for when the member takes a breath.
+    const nowMs = clock.monotonic();
+    if (nowMs >= this.#breathDueMs || signal.aborted || rebalancing.isDue) return undefined;
+    // Only waiting sends fetches, so a commit that is due again must not prevent it.
+    const commitMs = Math.max(commits.dueMs, nowMs + IDLE_INTERVAL_MS_MIN);
+    // The subscribed topics are checked only in `#breathe`.
     const lookMs = Math.max(this.#topics?.dueMs ?? 0, this.#breathDueMs);
-    await fetcher.wait(signal, Math.min(commits.dueMs, lookMs));
+    await fetcher.wait(signal, Math.min(commitMs, lookMs));
     return undefined;
   }
 

@@ -7,16 +7,23 @@ import type { GroupConsumer } from "./group_consumer.ts";
 
 const test = suite("groups/unanswered_commits");
 
-const LOOPS: Record<string, (consumer: GroupConsumer) => Promise<unknown>> = {
-  run: (consumer) => consumer.run(letters, () => undefined),
-  batches: (consumer) => Array.fromAsync(consumer.batches(letters), () => undefined),
+type Loop = (consumer: GroupConsumer, delivered: unknown[]) => Promise<unknown>;
+
+const LOOPS: Record<string, Loop> = {
+  run: (consumer, delivered) => consumer.run(letters, ({ value }) => void delivered.push(value)),
+  batches: async (consumer, delivered) => {
+    for await (const records of consumer.batches(letters)) {
+      delivered.push(...Array.from(records, ({ value }) => value));
+    }
+  },
 };
 
 /** Consumes and commits four records. The response to the commit of the first two may be lost. */
 async function consumed(loop: string, { isLost = true, autoCommitMs = 1000 }) {
   const bench = new ConsumerBench();
   const consumer = bench.consumer({ autoCommitMs });
-  bench.watch(LOOPS[loop]?.(consumer) ?? Promise.reject(new Error(loop)));
+  const delivered: unknown[] = [];
+  bench.watch(LOOPS[loop]?.(consumer, delivered) ?? Promise.reject(new Error(loop)));
   await bench.pass(5000);
   if (isLost) bench.fake.plan("OffsetCommit", "lose");
   bench.write("ab");
@@ -29,7 +36,7 @@ async function consumed(loop: string, { isLost = true, autoCommitMs = 1000 }) {
     await bench.pass(ms);
     return bench.fake.asked.slice(from).filter((api) => api === "OffsetCommit").length;
   };
-  return { bench, commitsWithin, close: () => bench.time(consumer.close()) };
+  return { bench, delivered, commitsWithin, close: () => bench.time(consumer.close()) };
 }
 
 for (const loop of Object.keys(LOOPS)) {
@@ -53,6 +60,35 @@ for (const loop of Object.keys(LOOPS)) {
   test(`${loop} repeats no commit while each has had a response`, async () => {
     const { commitsWithin, close } = await consumed(loop, { isLost: false });
     assert.is(await commitsWithin(10_000), 0);
+    await close();
+  });
+
+  test(`${loop} stops repeating an offset when its topic is recreated`, async () => {
+    const { bench, close } = await consumed(loop, {});
+    bench.fake.addTopic("t", 1);
+    await bench.pass(30_000);
+    bench.group.offsets.clear();
+    await bench.pass(10_000);
+    assert.is.not(bench.committed(), 4);
+    await close();
+  });
+
+  test(`${loop} delivers records while every repeated commit fails`, async () => {
+    const { bench, delivered, close } = await consumed(loop, {});
+    bench.fake.plan("OffsetCommit", "COORDINATOR_LOAD_IN_PROGRESS", 1_000_000);
+    await bench.pass(20_000);
+    for (const letter of "efg") {
+      bench.write(letter);
+      await bench.pass(15_000);
+    }
+    assert.is(delivered.join(""), "abcdefg");
+    bench.fake.unplan();
+    await close();
+  });
+
+  test(`${loop} delivers and commits with an auto-commit interval of 0`, async () => {
+    const { delivered, close } = await consumed(loop, { isLost: false, autoCommitMs: 0 });
+    assert.is(delivered.join(""), "abcd");
     await close();
   });
 }
