@@ -52,8 +52,6 @@ interface Incomplete extends NamedReplica {
   verdict: Withholding | undefined;
   /** Undefined if it has a mark that is outdated. */
   isMarked: boolean | undefined;
-  /** From the last fetch response. */
-  leaderHighWatermark: number;
   /** Monotonic ms since when `areOthersLost` is true. */
   othersLostSinceMs?: number | undefined;
   /** It was found while the broker was unfenced, and the controller may still trust it. */
@@ -67,8 +65,10 @@ export class IncompleteReplicas {
   readonly #options: IncompleteReplicasOptions;
   readonly #all = new Map<string, Incomplete>();
   readonly #added = new Set<string>();
-  /** The leader's high watermark in the last fetch response before a replica's audit. */
-  readonly #fetchedBeforeAudit = new WeakMap<Replica, number>();
+  /** The lowest end offset that a leader has reported, also for replicas before their audit. */
+  readonly #leaderEnds = new WeakMap<Replica, number>();
+  /** Replicas whose last fetch response before their audit showed nothing more to fetch. */
+  readonly #idle = new WeakSet<Replica>();
   /** Replicas that a power loss has shortened, until the next `follow`. */
   readonly #shortened: PartitionRef[] = [];
   /** The changes from outside `follow` that wait, so that one sync covers many. */
@@ -116,11 +116,7 @@ export class IncompleteReplicas {
       return;
     }
     this.#added.add(idKeyOf(replica));
-    const open = this.#options.partition(replica);
-    const fetched = open === undefined ? undefined : this.#fetchedBeforeAudit.get(open);
-    const leaderHighWatermark = fetched ?? Number.POSITIVE_INFINITY;
-    const state = { verdict: undefined, isMarked, leaderHighWatermark };
-    this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
+    this.#all.set(idKeyOf(replica), { ...replica, cause, verdict: undefined, isMarked });
   }
 
   /** As `add`, but the replica is also withheld if it is the leader or in the ISR. */
@@ -173,18 +169,25 @@ export class IncompleteReplicas {
     return this.#marking;
   }
 
-  /** Called for each fetch response whose leader agrees with the replica's log. */
-  fetched(replica: PartitionRef, leaderHighWatermark: number): void {
-    const known = this.#all.size > 0 ? this.#all.get(idKeyOf(replica)) : undefined;
-    if (known !== undefined) known.leaderHighWatermark = leaderHighWatermark;
+  /**
+   * As `FollowerWatch.fetched`, for a replica that is added or that its audit may still add. The
+   * latter cannot wait, because no later response of the fetch session has an idle partition.
+   */
+  fetched(replica: Replica, isIdle: boolean): boolean {
+    // A request for each of thousands of empty partitions would delay the start.
+    if (isIdle && !this.has(replica)) this.#idle.add(replica);
+    else this.#idle.delete(replica);
+    return !this.#isAtLeaderEnd(replica);
   }
 
-  /**
-   * Keeps the value for a replica that its audit may still add. If the partition is idle, no later
-   * response of the fetch session has it.
-   */
-  fetchedBeforeAudit(replica: Replica, leaderHighWatermark: number): void {
-    this.#fetchedBeforeAudit.set(replica, leaderHighWatermark);
+  /** The lowest offset counts, so that new writes cannot keep the replica behind. */
+  leaderEndsAt(replica: Replica, endOffset: number): void {
+    this.#leaderEnds.set(replica, Math.min(endOffset, this.#leaderEnds.get(replica) ?? Infinity));
+  }
+
+  #isAtLeaderEnd(replica: Replica): boolean {
+    const leaderEnd = this.#leaderEnds.get(replica) ?? Infinity;
+    return this.#idle.has(replica) || replica.log.endOffset >= leaderEnd;
   }
 
   /** Resolves when the marks are on disk. */
@@ -236,7 +239,8 @@ export class IncompleteReplicas {
   }
 
   #hasCaughtUp(replica: Incomplete): boolean {
-    return (this.#options.partition(replica)?.log.endOffset ?? -1) >= replica.leaderHighWatermark;
+    const open = this.#options.partition(replica);
+    return open !== undefined && this.#isAtLeaderEnd(open);
   }
 
   /** A leader, or the only replica, cannot fetch the records that it lacks. */

@@ -51,6 +51,8 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   readonly #budget: TurnBudget;
   #truncations = 0;
   #isStartAudited = false;
+  /** The replicas that the start's audit may find incomplete, until it has ended. */
+  readonly #suspects = new Set<Replica>();
 
   constructor(options: ReplicaGuardOptions) {
     this.#options = options;
@@ -90,6 +92,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   }
 
   opened(replica: Replica): void {
+    if (!this.#isStartAudited && this.#audit.isSuspect(replica)) this.#suspects.add(replica);
     this.#late.opened(replica);
   }
 
@@ -127,7 +130,10 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     this.#audit.follow(image);
     await applyToPartitions();
     if (isFirst && !this.#options.isSpare) await this.#audit.afterOpening(image);
-    if (isFirst) this.#isStartAudited = true;
+    if (isFirst) {
+      this.#isStartAudited = true;
+      this.#suspects.clear();
+    }
     const marked = this.#incomplete.follow(image);
     this.#late.release();
     if (isFirst && this.#audit.losses > 0) await marked;
@@ -136,10 +142,14 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     await this.#options.assigned();
   }
 
-  fetched(partition: Replica, leaderHighWatermark: number): void {
-    this.#incomplete.fetched(partition, leaderHighWatermark);
-    if (this.#isStartAudited && !this.#late.holds(partition)) return;
-    this.#incomplete.fetchedBeforeAudit(partition, leaderHighWatermark);
+  fetched(replica: Replica, isIdle: boolean): boolean {
+    const isWatched =
+      this.#incomplete.has(replica) || this.#suspects.has(replica) || this.#late.holds(replica);
+    return isWatched && this.#incomplete.fetched(replica, isIdle);
+  }
+
+  leaderEndsAt(replica: Replica, endOffset: number): void {
+    this.#incomplete.leaderEndsAt(replica, endOffset);
   }
 
   truncated({ topic, partition, log, leaderId }: Replica, highWatermark: number): void {

@@ -154,10 +154,13 @@ test("an empty eligible replica is withheld across restarts until it has caught 
   const { apply, guard, owned, assigned } = started(world, checkpointed(0));
   await apply(eligible);
   guard.placed(owned.find(TOPIC), HERE);
-  guard.fetched(owned.find(TOPIC), 9);
+  assert.ok(guard.fetched(owned.find(TOPIC), true), "it asks although the partition seems idle");
+  await apply(eligible);
+  guard.leaderEndsAt(owned.find(TOPIC), 9);
   await apply(eligible);
   assert.equal([assigned, guard.totals().withheldReplicas], [[LOST], 1]);
-  guard.fetched(owned.find(TOPIC), 0);
+  guard.leaderEndsAt(owned.find(TOPIC), 0);
+  guard.leaderEndsAt(owned.find(TOPIC), 5);
   await apply(eligible);
   assert.equal([assigned, guard.totals().withheldReplicas], [[LOST, HERE], 0]);
   await world.settle(guard.stop());

@@ -11,6 +11,7 @@ import {
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
 import { isOffline } from "../directories/log_directories.ts";
+import type { Replica } from "../replica/replica.ts";
 import { type ExpectedReplica, expectedReplica, type NamedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { parseMarkName, readMark } from "./incomplete_marks.ts";
@@ -139,13 +140,21 @@ export class StartAudit {
     await this.#incomplete.markEarly(replica);
   }
 
+  /** Whether a newly opened log is shortened, or may replace one that was set aside. */
+  isSuspect(replica: Replica): boolean {
+    const { endOffset, logStartOffset } = replica.log;
+    const expectedEnd = this.#present.get(idKeyOf(replica))?.highWatermark ?? 0;
+    return endOffset <= logStartOffset || endOffset < expectedEnd;
+  }
+
   isUnopened(replica: PartitionRef): boolean {
     return this.#unopened.size > 0 && this.#unopened.has(idKeyOf(replica));
   }
 
   /** Returns the argument for `afterRetry`; undefined if the replica needs no later audit. */
   opened(replica: PartitionRef, endOffset: number): AuditedLog | undefined {
-    if (this.#present.has(idKeyOf(replica))) this.#openedEnds.set(idKeyOf(replica), endOffset);
+    const key = idKeyOf(replica);
+    if (this.#present.has(key) && !this.#openedEnds.has(key)) this.#openedEnds.set(key, endOffset);
     if (!this.isUnopened(replica)) return undefined;
     const audited = this.#unopened.get(idKeyOf(replica)) as Audited;
     this.#unopened.delete(idKeyOf(replica));

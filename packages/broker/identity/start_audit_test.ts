@@ -29,9 +29,9 @@ async function startFollower(world: World, highWatermark: number, change: Change
 }
 
 /** Brings the log to offset 20. The partition is idle, so no later response has it. */
-function fetching(leaderHighWatermark: number): Change {
+function fetching(leaderEnd: number): Change {
   return (replica, guard) => {
-    guard.fetched(replica, leaderHighWatermark);
+    if (guard.fetched(replica, false)) guard.leaderEndsAt(replica, leaderEnd);
     return replica.log.truncateFully(20);
   };
 }
@@ -41,7 +41,7 @@ test("a log that a rebuild from tiered storage empties is not reported as lost",
   assert.equal(outcome, { logged: "", counts: [0, 0] });
 });
 
-for (const [leaderHighWatermark, withheld] of [
+for (const [leaderEnd, withheld] of [
   [20, 0],
   [21, 1],
 ] as const) {
@@ -49,7 +49,7 @@ for (const [leaderHighWatermark, withheld] of [
 
   test(`a shortened log is reported, and ${fate}`, async () => {
     const world = await writtenWorld();
-    const { logged, counts } = await startFollower(world, 9, fetching(leaderHighWatermark));
+    const { logged, counts } = await startFollower(world, 9, fetching(leaderEnd));
     assert.match(logged, "t-0 starts shortened: its log ends at offset 1, below high watermark 9");
     assert.equal(counts, [1, withheld]);
   });
@@ -57,10 +57,19 @@ for (const [leaderHighWatermark, withheld] of [
   test(`a log without a topic id is reported, and ${fate}`, async () => {
     const world = await writtenWorld();
     await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
-    const { logged, counts } = await startFollower(world, 0, fetching(leaderHighWatermark));
+    const { logged, counts } = await startFollower(world, 0, fetching(leaderEnd));
     assert.match(logged, "t-0 starts empty: its records were set aside");
     assert.equal(counts, [1, withheld]);
   });
 }
+
+test("an empty log of an empty partition needs no ListOffsets request", async () => {
+  const world = await writtenWorld();
+  await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
+  const { counts } = await startFollower(world, 0, async (replica, guard) => {
+    assert.not(guard.fetched(replica, true));
+  });
+  assert.equal(counts, [1, 0]);
+});
 
 test.run();

@@ -31,7 +31,7 @@ export interface IncompleteStatus {
   readonly nodeId: NodeId;
   readonly image: PartitionImage;
   readonly brokers: ClusterImage["brokers"];
-  /** The log has reached the high watermark of a leader. */
+  /** The log has reached an end offset that a leader has reported. */
   readonly hasCaughtUp: boolean;
   readonly allowsUnclean: boolean;
   /** Its records are in a missing log directory, which an operator may bring back. */

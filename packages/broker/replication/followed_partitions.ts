@@ -84,9 +84,13 @@ export class FollowedPartitions {
     this.#news.add(followed);
   }
 
-  /** Also ends the session, since only a full fetch returns the offsets of idle partitions. */
-  forgetLags(): void {
+  /** Makes the next fetch a full one, which also returns the offsets of idle partitions. */
+  endSession(): void {
     this.#session.failed();
+  }
+
+  forgetLags(): void {
+    this.endSession();
     for (const { partition } of this.#all.values()) partition.forgetLag();
   }
 

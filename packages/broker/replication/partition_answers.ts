@@ -1,7 +1,7 @@
 // Handles a leader's answer for one partition: appends its records, or truncates the log if it
 // differs from the leader's. `fetcher.ts` calls it.
 
-import { safeInteger } from "@odradek/base";
+import { Fault, safeInteger } from "@odradek/base";
 import { errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Replica } from "../replica/replica.ts";
@@ -16,8 +16,13 @@ const NO_RECORDS = new Uint8Array(0);
 
 /** Observes what leaders' responses mean for the completeness of replicas. */
 export interface FollowerWatch {
-  /** The leader agrees with the replica's log so far. */
-  fetched(partition: Replica, leaderHighWatermark: number): void;
+  /**
+   * The leader agrees with the replica's log so far. `isIdle`: the response shows nothing that the
+   * log lacks. Returns whether to call `leaderEndsAt` if the log reaches the high watermark.
+   */
+  fetched(partition: Replica, isIdle: boolean): boolean;
+  /** A log that reaches this offset has all records that were committed before the response. */
+  leaderEndsAt(partition: Replica, endOffset: number): void;
   /** The log now ends below `highWatermark`, which it had before: committed records are gone. */
   truncated(partition: Replica, highWatermark: number): void;
 }
@@ -25,7 +30,7 @@ export interface FollowerWatch {
 interface FetcherParts {
   readonly leader: Pick<LeaderLink, "endOf">;
   readonly watch: FollowerWatch | undefined;
-  readonly partitions: Pick<FollowedPartitions, "get">;
+  readonly partitions: Pick<FollowedPartitions, "get" | "endSession">;
 }
 
 /**
@@ -53,14 +58,39 @@ export function carryOutAnswer(
     return watched(partition, watch, () => cutDiverging(partition, leaderEpoch, end));
   }
   const highWatermark = safeInteger(answer.highWatermark);
-  watch?.fetched(partition, highWatermark);
-  return takeFetched(partition, {
+  const needsEnd = watch?.fetched(partition, !records?.length && highWatermark <= fetchOffset);
+  const taking = takeFetched(partition, {
     fetchOffset,
     leaderEpoch,
     records: records ?? NO_RECORDS,
     highWatermark,
     logStartOffset: safeInteger(answer.logStartOffset),
   });
+  if (!needsEnd) return taking;
+  return Promise.resolve(taking).then(() => reportLeaderEnd(fetcher, followed, highWatermark));
+}
+
+/** The high watermark does not suffice: below the minimum ISR, a new leader's stays outdated. */
+async function reportLeaderEnd(
+  { leader, partitions, watch }: FetcherParts,
+  followed: Followed,
+  highWatermark: number,
+): Promise<void> {
+  const { partition, leaderEpoch } = followed;
+  if (partition.log.endOffset < highWatermark) return;
+  const endOffset = await leader.endOf(followed, LATEST).catch((error: unknown) => {
+    // A Kafka leader requires Describe on the topic, which a broker does not need to replicate.
+    const isDenied = error instanceof Refusal && error.error === "TOPIC_AUTHORIZATION_FAILED";
+    if (isDenied) return highWatermark;
+    // The next attempt needs another response for this partition.
+    partitions.endSession();
+    // The next fetch logs a broken connection once for all partitions.
+    if (error instanceof Fault && error.kind === "network") return undefined;
+    throw error;
+  });
+  const isCurrent = partitions.get(partition) === followed && partition.isFollowerIn(leaderEpoch);
+  if (!isCurrent) partitions.endSession();
+  else if (endOffset !== undefined) watch?.leaderEndsAt(partition, endOffset);
 }
 
 /** Runs a truncation, and reports it if it removes committed records. */

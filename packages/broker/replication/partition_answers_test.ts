@@ -1,6 +1,8 @@
-// What a follower does when its fetch offset is outside the leader's log.
+// When a follower asks its leader for offsets, and what it does with them.
 
+import { Fault } from "@odradek/base";
 import { errors } from "@odradek/protocol/errors";
+import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { openPartition, simulatedWorld } from "../testing/world.ts";
@@ -27,7 +29,8 @@ async function truncations(endOffset: number, handOverAt = Infinity): Promise<st
     requests++;
     return Promise.resolve(timestamp === LATEST ? 200 : 100);
   };
-  const partitions = { get: () => (requests < handOverAt ? followed : undefined) };
+  const get = () => (requests < handOverAt ? followed : undefined);
+  const partitions = { get, endSession: () => undefined };
   await carryOutAnswer(followed, OUT_OF_RANGE, { leader: { endOf }, watch: undefined, partitions });
   return done;
 }
@@ -38,6 +41,42 @@ test("a log outside the leader's is truncated", async () => {
 
 test("a fetcher does not truncate a replica that another one has taken over", async () => {
   assert.equal([await truncations(300, 1), await truncations(0, 2)], [[], []]);
+});
+
+/** The offsets that a watch is told after a response to an empty replica. */
+async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>) {
+  const partition = await openPartition(simulatedWorld(), {
+    image: { replicas: [1, 2], leader: 2, leaderEpoch: 1 },
+  });
+  const followed = { partition, leaderEpoch: 1 } as unknown as Followed;
+  const ends: unknown[] = [];
+  const watch = {
+    fetched: () => true,
+    leaderEndsAt: (_: unknown, endOffset: number) => void ends.push(endOffset),
+    truncated: () => undefined,
+  };
+  const divergingEpoch = { epoch: -1, endOffset: -1n };
+  const response = { errorCode: 0, highWatermark, logStartOffset: 0n, divergingEpoch } as never;
+  const partitions = { get: () => followed, endSession: () => void ends.push("full fetch") };
+  const fetcher = { leader: { endOf }, watch, partitions };
+  await carryOutAnswer(followed, response, fetcher)?.catch(() => ends.push("backoff"));
+  return ends;
+}
+
+test("an incomplete replica must reach the leader's log end, not its high watermark", async () => {
+  assert.equal(await leaderEnds(0n, async () => 9), [9]);
+  assert.equal(await leaderEnds(5n, async () => 9), [], "it does not ask while it is behind");
+});
+
+test("the high watermark counts if a Kafka leader denies ListOffsets", async () => {
+  const deny = () => Promise.reject(new Refusal("TOPIC_AUTHORIZATION_FAILED"));
+  assert.equal(await leaderEnds(0n, deny), [0]);
+});
+
+test("a failed ListOffsets is repeated after a full fetch, which has idle partitions", async () => {
+  const after = (error: Error) => leaderEnds(0n, () => Promise.reject(error));
+  assert.equal(await after(new Fault("network", "Closed")), ["full fetch"]);
+  assert.equal(await after(new Refusal("UNKNOWN_LEADER_EPOCH")), ["full fetch", "backoff"]);
 });
 
 test("a full response is not exempt from the throttle, however small the fetch size is", () => {
