@@ -57,6 +57,7 @@ import { BrokerPlaces } from "./sessions/broker_places.ts";
 import { Fencing } from "./sessions/fencing.ts";
 import type { BootstrapState } from "./snapshots/bootstrap.ts";
 import { ownIntervalMs, type SnapshotLimits } from "./snapshots/snapshots.ts";
+import { uncleanElectionsText } from "./unclean_elections.ts";
 
 export interface MetadataReplicaOptions {
   readonly node: NodeConfig;
@@ -136,6 +137,7 @@ export function makeController(
       counters?.violatedPolicy();
       lines.write(kind, { level: "warn", fields: {}, text: `Rejected a change: ${message}` });
     },
+    onUncleanElections: (elections) => logger.warn(uncleanElectionsText(elections)),
     claims: [
       (next) => (bootstrap.needsRepair ? decideBootstrapRepair(next) : NO_CHANGE),
       (next) => decideBootstrap(next, bootstrap.formatted),

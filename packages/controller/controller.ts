@@ -27,7 +27,6 @@ import { LiveConfig, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { GuardViolation } from "@odradek/metadata/guards/check";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import {
   BATCH_RECORDS_MAX,
   type Circumstances,
@@ -41,6 +40,7 @@ import type { ExtensionMonitor } from "./gauges/extension_monitor.ts";
 import { type Proposal, proposal } from "./proposals.ts";
 import type { Quorum } from "./quorum/quorum.ts";
 import type { LoadedSnapshot } from "./snapshots/load.ts";
+import { type UncleanElection, uncleanElectionsIn } from "./unclean_elections.ts";
 
 /** Who follows the metadata: the reactors of this node, its main thread. */
 export interface MetadataFollower {
@@ -66,6 +66,8 @@ export interface ControllerOptions {
   readonly activity: (isActive: boolean) => void;
   /** Called for each change that a guard rejects. */
   readonly onViolation?: (violation: GuardViolation) => void;
+  /** Called when a batch with unclean elections is appended. */
+  readonly onUncleanElections?: (elections: readonly UncleanElection[]) => void;
   readonly extensions?: ExtensionMonitor;
 }
 
@@ -85,7 +87,6 @@ interface Appended<Reply> {
 
 type Preparation = (image: ClusterImage) => Steps<unknown>;
 
-const RECOVERING = 1;
 const CLAIM_BACKOFF_MS = 20;
 
 /** What an active controller that ended in the middle of a transaction has left (KIP-868). */
@@ -216,7 +217,9 @@ export class Controller implements Committed {
       while (quorum.rolling !== undefined) await quorum.rolling;
       checkLeadership(quorum, nextOffset + at, signal);
       committed = this.#append(quorum, batch, now);
-      this.uncleanElections += drafts.filter(isUncleanElection).length;
+      const unclean = uncleanElectionsIn(drafts, this.#next.image);
+      this.uncleanElections += unclean.length;
+      if (unclean.length > 0) this.#options.onUncleanElections?.(unclean);
     }
     if (committed !== undefined) return { reply, committed };
     checkLeadership(quorum, nextOffset, signal);
@@ -350,9 +353,4 @@ function withRemedy(error: unknown): unknown {
     "restored or emptied. If the other controllers are healthy, delete this node's " +
     `${METADATA_TOPIC}-0 directory and restart it`;
   return new Fault("corrupt", `${error.message}. ${remedy}`, { cause: error });
-}
-
-/** Its new leader has to recover what it was not in sync with (KIP-704). */
-function isUncleanElection(draft: MetadataRecordDraft): boolean {
-  return draft.type === "PartitionChangeRecord" && draft.leaderRecoveryState === RECOVERING;
 }

@@ -1,6 +1,8 @@
 // How a new leader of the quorum becomes the active controller.
 
+import { topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { openParts } from "./quorum_parts.ts";
@@ -23,6 +25,32 @@ test("Controller retries a claim that is rejected while its epoch lasts", async 
   assert.ok(rejections > 2, `${rejections} attempts`);
   assert.ok(controller.isActive);
   assert.is(world.failure, undefined);
+});
+
+test("Controller logs the unclean elections of any decision, in one line per batch", async () => {
+  const world = new ReplicaWorld([]);
+  await world.format();
+  const {
+    replica: { controller },
+    warnings,
+  } = await world.settle(world.start());
+  const decide = (records: MetadataRecordDraft[]) =>
+    world.settle(controller.decide(() => ({ records, reply: undefined })));
+  const change = {
+    type: "PartitionChangeRecord" as const,
+    topicId: uuidOf(1),
+    leader: 2,
+    isr: [2],
+  };
+  const unclean = (partitionId: number) => ({ ...change, partitionId, leaderRecoveryState: 1 });
+  await decide(topicRecords("t", 1, new Array(105).fill({ replicas: [1, 2] })));
+  await decide([{ ...change, partitionId: 0 }]);
+  assert.equal(warnings, []);
+  await decide([unclean(1), { ...change, partitionId: 2 }]);
+  assert.equal(warnings, ["Unclean leader election, which may lose records: t-1 (leader 2)"]);
+  await decide(Array.from({ length: 102 }, (_, i) => unclean(3 + i)));
+  assert.match(`${warnings[1]}`, /: t-3 \(leader 2\), .*, t-102 \(leader 2\), and 2 more$/);
+  assert.is(controller.uncleanElections, 103);
 });
 
 test.run();
