@@ -1,5 +1,5 @@
 // Kills, restarts and pauses one node at a time. A restart would hide a leak, so node 1 is never
-// restarted, and node 2 only in the first quarter, before the growth of resources is measured.
+// restarted, and node 2 only early, so that it warms up before the growth of resources is measured.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TestCluster } from "../harness/cluster.ts";
@@ -21,13 +21,16 @@ const DOWN_MS = 20_000;
 /** Without faults at the end, so that the final checks see a whole cluster. */
 const QUIET_END_MS = 40_000;
 const IN_SYNC_MS_MAX = 120_000;
+/** In a longer soak, later restarts would leave node 2 much less warm-up than node 1. */
+const EARLY_MS_MAX = 15 * 60_000;
 
 export function planFaults({ durationMs, faultIntervalMs }: SoakSettings): SoakFault[] {
   const faults: SoakFault[] = [];
+  const earlyMs = Math.min(durationMs / 4, EARLY_MS_MAX);
   for (let atMs = faultIntervalMs / 2; atMs <= durationMs - QUIET_END_MS; atMs += faultIntervalMs) {
     const kind = KINDS[faults.length % KINDS.length] as SoakFault["kind"];
     const round = Math.floor(faults.length / KINDS.length);
-    const restarted = atMs < durationMs / 4 && faults.length % 2 === 0 ? 2 : 3;
+    const restarted = atMs < earlyMs && faults.length % 2 === 0 ? 2 : 3;
     faults.push({ atMs, kind, node: kind === "pause" ? 1 + (round % 3) : restarted });
   }
   return faults;

@@ -127,4 +127,20 @@ test("planFaults restarts neither node 1 nor node 2 while growth is measured", (
   assert.equal([...new Set(measured.map(({ node }) => node))], [3]);
 });
 
+test("planFaults gives node 2 at least 25 minutes of warm-up in a soak of two hours", () => {
+  const settings = {
+    durationMs: 2 * HOUR_MS,
+    faultIntervalMs: 180_000,
+    bytesPerSecond: 1,
+    seed: 1,
+  };
+  const faults = planFaults(settings);
+  assert.is(faults.length, 40);
+  const restarts = faults.filter(({ kind, node }) => kind !== "pause" && node === 2);
+  assert.equal(
+    restarts.map(({ kind, atMs }) => `${kind} ${atMs / 60_000}`),
+    ["kill 1.5", "restart 7.5"],
+  );
+});
+
 test.run();
