@@ -6,6 +6,7 @@ import { failOver } from "@odradek/operations/mirroring/cutover";
 import { waitForLeaders } from "@odradek/operations/mirroring/leader_wait";
 import { abortSwitch } from "@odradek/operations/mirroring/switch/abort";
 import { planUnfence, unfence } from "@odradek/operations/mirroring/switch/fences";
+import { planResync, resync } from "@odradek/operations/mirroring/switch/resync";
 import type { OperationContext } from "@odradek/operations/operation";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -37,6 +38,15 @@ scenario("a failover waits for the leaders", { b: THREE }, async (a, b) => {
   await failOver(recording(b, warnings), { link: a.name });
   assertWritable(b);
   assert.equal(warnings, []);
+});
+
+scenario("a failed resync waits for the leaders", { b: THREE }, async (a, b) => {
+  await linkAllBrokers(a, b);
+  await b.promote();
+  const plan = await planResync(b.context, a.name, { topic: TOPIC });
+  await b.produce("x");
+  await assertFails(resync(b.context, plan), /Nothing was deleted/);
+  assertWritable(b);
 });
 
 scenario("a promotion waits for the leaders", { b: THREE }, async (a, b) => {

@@ -53,7 +53,10 @@ export async function unfenceTopics(
     context.report({ type: "step", message: `Lifted the fence of ${topicNames(topics)}` });
 }
 
-export async function unfence(context: OperationContext, { topics }: UnfencePlan): Promise<void> {
+export async function unfence(
+  context: OperationContext,
+  { topics }: Pick<UnfencePlan, "topics">,
+): Promise<void> {
   await unfenceTopics(context, topics);
   await waitForLeaders(
     context,

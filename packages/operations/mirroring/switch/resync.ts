@@ -25,7 +25,7 @@ import { failoverRemedy } from "../health.ts";
 import { alterLink, describeLink, findingsOf, send } from "../requests.ts";
 import { lostOffsetsText } from "./deleted_offsets.ts";
 import { offsetCount, unsharedRanges } from "./difference.ts";
-import { fenceTopics, unfenceTopics } from "./fences.ts";
+import { fenceTopics, unfence } from "./fences.ts";
 import { compareTopic, failureOf, type LinkSource, readSwitchTopics } from "./requests.ts";
 
 export interface ResyncRequest {
@@ -117,12 +117,11 @@ export async function resync(context: OperationContext, plan: ResyncPlan): Promi
     await alterLink(context, { ...request, leaderEpochs: local.leaderEpochs });
   } catch (error) {
     // An interruption must not leave the producers fenced either.
-    await unfenceTopics({ ...context, signal: new AbortController().signal }, writable).catch(
-      () => {
-        const message = `Topic ${plan.topic} may still be fenced: run odradek mirror unfence`;
-        context.report({ type: "warning", message });
-      },
-    );
+    const uninterrupted = { ...context, signal: new AbortController().signal };
+    await unfence(uninterrupted, { topics: writable }).catch(() => {
+      const message = `Topic ${plan.topic} may still be fenced: run odradek mirror unfence`;
+      context.report({ type: "warning", message });
+    });
     throw error;
   }
 }
