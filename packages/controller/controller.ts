@@ -216,8 +216,8 @@ export class Controller implements Committed {
       const batch = await runInSlices(proposal(this.#next, drafts), clock, signal);
       while (quorum.rolling !== undefined) await quorum.rolling;
       checkLeadership(quorum, nextOffset + at, signal);
-      committed = this.#append(quorum, batch, now);
       const unclean = uncleanElectionsIn(drafts, this.#next.image);
+      committed = this.#append(quorum, batch, now);
       this.uncleanElections += unclean.length;
       if (unclean.length > 0) this.#options.onUncleanElections?.(unclean);
     }

@@ -51,6 +51,16 @@ test("Controller logs the unclean elections of any decision, in one line per bat
   await decide(Array.from({ length: 102 }, (_, i) => unclean(3 + i)));
   assert.match(`${warnings[1]}`, /: t-3 \(leader 2\), .*, t-102 \(leader 2\), and 2 more$/);
   assert.is(controller.uncleanElections, 103);
+
+  // The partition is still recovering, so these records do not change its recovery state.
+  await decide([{ type: change.type, topicId: change.topicId, partitionId: 1, leader: -1 }]);
+  await decide([{ ...change, partitionId: 1 }]);
+  assert.is(controller.uncleanElections, 103);
+  await decide([{ ...change, partitionId: 1, leader: 1, isr: [1] }]);
+  assert.equal(warnings.slice(2), [
+    "Unclean leader election, which may lose records: t-1 (leader 1)",
+  ]);
+  assert.is(controller.uncleanElections, 104);
 });
 
 test.run();
