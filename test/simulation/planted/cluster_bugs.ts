@@ -212,7 +212,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // A new coordinator has read what it does not know to be committed.
     name: "offsets_told_before_current",
-    seed: 58,
+    seed: 68,
     plantedIn: "focused",
     file: "packages/broker/groups/fold.ts",
     text: '  mustBeCurrent: ({ type }) => type === "fetchOffsets",\n',

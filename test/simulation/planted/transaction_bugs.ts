@@ -149,7 +149,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // KIP-447: who is no member any more commits nothing.
     name: "offsets_of_former_members",
-    seed: 37,
+    seed: 97,
     plantedIn: "focused",
     file: "packages/broker/groups/classic/group_type.ts",
     text: "  memberOfGeneration(group, { memberId, groupInstanceId: instanceId,",
