@@ -13,6 +13,7 @@ import type { LogCore } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
 import { withEmptyingMark } from "./opening/emptying_mark.ts";
 import { removeGaplessMark } from "./opening/gapless_mark.ts";
+import { withTruncationMark } from "./opening/roll_marks.ts";
 import { loadProducers } from "./producers/load.ts";
 import { ProducerStates } from "./producers/producers.ts";
 import { removeSnapshots } from "./producers/snapshot_files.ts";
@@ -66,10 +67,12 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
   await durability.exclusively(async () => {
     // From last to first, so that a crash leaves a shorter log instead of a hole.
     await discard(core, list.removeFrom(endOffset).toReversed());
-    await list.active.truncate(endOffset);
-    core.isBeingCut = false;
-    // Else what went would be back after a loss of power, behind what was written since.
-    await list.active.sync().catch(throwLostWrite);
+    await withTruncationMark(core, list.active.baseOffset, async () => {
+      await list.active.truncate(endOffset);
+      core.isBeingCut = false;
+      // Otherwise a power loss could bring back the removed records, after newer ones.
+      await list.active.sync().catch(throwLostWrite);
+    });
     durability.cutTo(endOffset);
     await forget(core, endOffset);
     core.producers = await producersAt(core, endOffset);

@@ -1,6 +1,6 @@
 // Logs that are cut: what is left is what was there, and nothing of what went comes back.
 
-import { type Files, type Lease, systemClock } from "@odradek/base";
+import { Fault, type Files, type Lease, systemClock } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "./disk/files.ts";
@@ -254,6 +254,41 @@ test("a kill at any step of a truncation leaves no hole", async () => {
   }
   assert.ok(ends.size > 2, "the kills interrupt the removal of segments");
 });
+
+test("a truncation that a kill interrupts before its sync survives a power loss", async () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const { world, log } = await filled(seed);
+    await world.settle(log.flush());
+    const resume = world.disk.faults.hang(`${world.directory}/${await lastSegment(world)}`, ["sync"]);
+    void log.truncateTo(COUNT - 2);
+    await world.clock.runUntil(world.clock.monotonic() + 100);
+    world.crash();
+    resume();
+    // The repeated truncation finds nothing to remove, and its caller relies on the result.
+    const restarted = await world.open({ recoveryPoint: COUNT });
+    assert.is(restarted.endOffset, COUNT - 2);
+    await world.settle(restarted.truncateTo(COUNT - 2));
+    world.crash({ losesPower: true });
+    assert.is((await world.open({ recoveryPoint: COUNT - 2 })).endOffset, COUNT - 2, `seed ${seed}`);
+  }
+});
+
+test("a truncation needs no free inode for its mark", async () => {
+  const { world, log } = await filled();
+  await world.settle(log.flush());
+  await world.clock.runUntil(world.clock.monotonic() + 100);
+  const writeWhole = world.files.writeWhole.bind(world.files);
+  world.files.writeWhole = (path, ...rest) =>
+    path.includes(".odradek_rolled_")
+      ? Promise.reject(new Fault("disk full", "No space left on device"))
+      : writeWhole(path, ...rest);
+  await world.settle(log.truncateTo(4));
+  assert.equal(await offsetsOf(world, log), upTo(4));
+});
+
+async function lastSegment(world: SimulatedLog) {
+  return [...(await world.contents()).keys()].findLast((name) => name.endsWith(".log"));
+}
 
 test("a producer snapshot above a truncation does not return after a power loss", async () => {
   for (let seed = 1; seed <= 10; seed++) {

@@ -7,8 +7,10 @@
 // Recovery ends the log at a segment that is shorter than its mark. It cuts a compacted log at a
 // gap only if `gapless_mark.ts` excludes that gap: Kafka and earlier releases write no marks (and
 // ignore them), and their checkpoints can lag behind compaction.
+//
+// Recovery syncs every marked segment. A truncation uses a mark of 0 bytes for that alone.
 
-import type { DirectoryEntry, Files } from "@odradek/base";
+import { type DirectoryEntry, Fault, type Files } from "@odradek/base";
 
 export interface RollMark {
   readonly baseOffset: number;
@@ -28,6 +30,24 @@ export async function writeRollMark(
   mark: RollMark,
 ): Promise<void> {
   await files.writeWhole(pathOf(directory, mark), new Uint8Array(0), { isSynced: false });
+}
+
+/**
+ * Runs `cut`, which truncates and syncs a segment. If a kill comes between the two, recovery syncs
+ * the segment: otherwise a later power loss could bring back the removed records.
+ */
+export async function withTruncationMark(
+  { files, directory }: { readonly files: Files; readonly directory: string },
+  baseOffset: number,
+  cut: () => Promise<void>,
+): Promise<void> {
+  const mark = { baseOffset, sizeBytes: 0 };
+  await writeRollMark(files, directory, mark).catch((error: unknown) => {
+    // The truncation may be the only way to free space.
+    if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+  });
+  await cut();
+  await removeRollMarks(files, directory, [mark]);
 }
 
 export function rollMarksAmong(entries: readonly DirectoryEntry[]): RollMark[] {
