@@ -65,10 +65,9 @@ export class IncompleteReplicas {
   readonly #options: IncompleteReplicasOptions;
   readonly #all = new Map<string, Incomplete>();
   readonly #added = new Set<string>();
-  /** The lowest end offset that a leader has reported, also for replicas before their audit. */
+  /** The lowest end offset that a leader has reported. */
   readonly #leaderEnds = new WeakMap<Replica, number>();
-  /** Replicas whose last fetch response before their audit showed nothing more to fetch. */
-  readonly #idle = new WeakSet<Replica>();
+  #addedCount = 0;
   /** Replicas that a power loss has shortened, until the next `follow`. */
   readonly #shortened: PartitionRef[] = [];
   /** The changes from outside `follow` that wait, so that one sync covers many. */
@@ -88,6 +87,11 @@ export class IncompleteReplicas {
 
   get withheldCount(): number {
     return [...this.#all.values()].filter(({ verdict }) => verdict === "withheld").length;
+  }
+
+  /** As `FollowerWatch.incompleteCount`. */
+  get addedCount(): number {
+    return this.#addedCount;
   }
 
   has(replica: PartitionRef): boolean {
@@ -116,6 +120,7 @@ export class IncompleteReplicas {
       return;
     }
     this.#added.add(idKeyOf(replica));
+    this.#addedCount++;
     this.#all.set(idKeyOf(replica), { ...replica, cause, verdict: undefined, isMarked });
   }
 
@@ -169,15 +174,9 @@ export class IncompleteReplicas {
     return this.#marking;
   }
 
-  /**
-   * As `FollowerWatch.fetched`, for a replica that is added or that its audit may still add. The
-   * latter cannot wait, because no later response of the fetch session has an idle partition.
-   */
-  fetched(replica: Replica, isIdle: boolean): boolean {
-    // A request for each of thousands of empty partitions would delay the start.
-    if (isIdle && !this.has(replica)) this.#idle.add(replica);
-    else this.#idle.delete(replica);
-    return !this.#isAtLeaderEnd(replica);
+  /** As `FollowerWatch.needsLeaderEnd`. */
+  needsLeaderEnd(replica: Replica): boolean {
+    return this.has(replica) && !this.#isAtLeaderEnd(replica);
   }
 
   /** The lowest offset counts, so that new writes cannot keep the replica behind. */
@@ -186,8 +185,7 @@ export class IncompleteReplicas {
   }
 
   #isAtLeaderEnd(replica: Replica): boolean {
-    const leaderEnd = this.#leaderEnds.get(replica) ?? Infinity;
-    return this.#idle.has(replica) || replica.log.endOffset >= leaderEnd;
+    return replica.log.endOffset >= (this.#leaderEnds.get(replica) ?? Infinity);
   }
 
   /** Resolves when the marks are on disk. */

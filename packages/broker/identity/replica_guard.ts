@@ -50,9 +50,6 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   readonly #tiered = new Set<string>();
   readonly #budget: TurnBudget;
   #truncations = 0;
-  #isStartAudited = false;
-  /** The replicas that the start's audit may find incomplete, until it has ended. */
-  readonly #suspects = new Set<Replica>();
 
   constructor(options: ReplicaGuardOptions) {
     this.#options = options;
@@ -92,7 +89,6 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   }
 
   opened(replica: Replica): void {
-    if (!this.#isStartAudited && this.#audit.isSuspect(replica)) this.#suspects.add(replica);
     this.#late.opened(replica);
   }
 
@@ -130,10 +126,6 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     this.#audit.follow(image);
     await applyToPartitions();
     if (isFirst && !this.#options.isSpare) await this.#audit.afterOpening(image);
-    if (isFirst) {
-      this.#isStartAudited = true;
-      this.#suspects.clear();
-    }
     const marked = this.#incomplete.follow(image);
     this.#late.release();
     if (isFirst && this.#audit.losses > 0) await marked;
@@ -142,10 +134,12 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     await this.#options.assigned();
   }
 
-  fetched(replica: Replica, isIdle: boolean): boolean {
-    const isWatched =
-      this.#incomplete.has(replica) || this.#suspects.has(replica) || this.#late.holds(replica);
-    return isWatched && this.#incomplete.fetched(replica, isIdle);
+  get incompleteCount(): number {
+    return this.#incomplete.addedCount;
+  }
+
+  needsLeaderEnd(replica: Replica): boolean {
+    return this.#incomplete.needsLeaderEnd(replica);
   }
 
   leaderEndsAt(replica: Replica, endOffset: number): void {

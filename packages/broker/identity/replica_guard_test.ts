@@ -154,7 +154,7 @@ test("an empty eligible replica is withheld across restarts until it has caught 
   const { apply, guard, owned, assigned } = started(world, checkpointed(0));
   await apply(eligible);
   guard.placed(owned.find(TOPIC), HERE);
-  assert.ok(guard.fetched(owned.find(TOPIC), true), "it asks although the partition seems idle");
+  assert.ok(guard.needsLeaderEnd(owned.find(TOPIC)));
   await apply(eligible);
   guard.leaderEndsAt(owned.find(TOPIC), 9);
   await apply(eligible);

@@ -11,7 +11,6 @@ import {
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
 import { isOffline } from "../directories/log_directories.ts";
-import type { Replica } from "../replica/replica.ts";
 import { type ExpectedReplica, expectedReplica, type NamedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { parseMarkName, readMark } from "./incomplete_marks.ts";
@@ -138,13 +137,6 @@ export class StartAudit {
       this.#withhold(expected, shortenedText({ ...expected, endOffset }), mode);
     }
     await this.#incomplete.markEarly(replica);
-  }
-
-  /** Whether a newly opened log is shortened, or may replace one that was set aside. */
-  isSuspect(replica: Replica): boolean {
-    const { endOffset, logStartOffset } = replica.log;
-    const expectedEnd = this.#present.get(idKeyOf(replica))?.highWatermark ?? 0;
-    return endOffset <= logStartOffset || endOffset < expectedEnd;
   }
 
   isUnopened(replica: PartitionRef): boolean {

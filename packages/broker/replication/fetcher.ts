@@ -71,6 +71,8 @@ export class ReplicaFetcher {
   #isStale = false;
   #isFetching = false;
   #interruption: Timer | undefined;
+  /** `FollowerWatch.incompleteCount` at the last request. */
+  #incompleteCount = 0;
 
   constructor(options: ReplicaFetcherOptions) {
     const { clock, throttle, session } = options;
@@ -191,6 +193,7 @@ export class ReplicaFetcher {
     try {
       leader = this.#connection?.isOpen ? this.#connection : await this.#connect();
       if (this.#isStale) return;
+      this.#endSessionIfNewlyIncomplete();
       const named = this.#partitions.takeNamed();
       if (named.length === 0 && !session.isOpen) return;
       for (const one of named) one.fetchOffset = one.partition.log.endOffset;
@@ -207,6 +210,13 @@ export class ReplicaFetcher {
     const taking = this.#takeAll(leader, answer);
     if (taking.length > 0) await Promise.all(taking);
     leader.letGo();
+  }
+
+  /** An idle partition is only in the response to a full fetch. */
+  #endSessionIfNewlyIncomplete(): void {
+    const count = this.#options.watch?.incompleteCount ?? 0;
+    if (count !== this.#incompleteCount) this.#partitions.endSession();
+    this.#incompleteCount = count;
   }
 
   async #connect(): Promise<LeaderLink> {

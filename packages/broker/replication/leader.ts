@@ -8,6 +8,7 @@ import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
 import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { ListOffsets } from "@odradek/protocol/messages/list_offsets";
+import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Replica } from "../replica/replica.ts";
@@ -43,6 +44,7 @@ export type PartitionAnswer = LeaderFetchResponse["responses"][number]["partitio
 
 const FETCH_VERSION = 18;
 const LIST_OFFSETS_VERSION = 9;
+const EPOCH_END_VERSION = 4;
 /** A high watermark that stands for no need to hear of a higher one at once (KIP-1166). */
 const NOT_TOLD = 0x7fff_ffff_ffff_ffffn;
 /** The timestamps by which ListOffsets finds the end and the start of a log. */
@@ -153,8 +155,9 @@ export class LeaderLink {
     return found?.records ?? new Uint8Array(0);
   }
 
-  /** Returns the start or the end of the leader's log. Refuses like the leader. */
-  async endOf({ partition, leaderEpoch }: FollowedPartition, timestamp: number): Promise<number> {
+  /** Returns the start or the end of the leader's log. Rejects with the leader's error. */
+  async endOf(followed: FollowedPartition, timestamp: number): Promise<number> {
+    const { partition, leaderEpoch } = followed;
     const { nodeId, config } = this.#options;
     const { topic: name, partition: partitionIndex } = partition;
     const asked = {
@@ -169,8 +172,27 @@ export class LeaderLink {
     const answer = await this.#peer.ask(ListOffsets, request, { timeoutMs });
     const found = answer.topics[0]?.partitions[0];
     if (found === undefined) throw new Refusal("UNKNOWN_SERVER_ERROR", "The response is empty");
-    if (found.errorCode !== 0) throw new Refusal(errorName(found.errorCode));
+    const error = errorName(found.errorCode);
+    // A Kafka leader requires Describe on the topic, which a broker does not need to replicate.
+    const isDenied = error === "TOPIC_AUTHORIZATION_FAILED";
+    if (isDenied && timestamp === LATEST) return await this.#endOfCurrentEpoch(followed);
+    if (error !== "NONE") throw new Refusal(error);
     return safeInteger(found.offset);
+  }
+
+  /** The leader's current epoch ends at its log end offset. ClusterAction authorizes this. */
+  async #endOfCurrentEpoch({ partition, leaderEpoch }: FollowedPartition): Promise<number> {
+    const { nodeId, config } = this.#options;
+    const asked = { partition: partition.partition, currentLeaderEpoch: leaderEpoch, leaderEpoch };
+    const body = { replicaId: nodeId, topics: [{ topic: partition.topic, partitions: [asked] }] };
+    const timeoutMs = config().value("replica.socket.timeout.ms");
+    const request = { version: EPOCH_END_VERSION, body };
+    const response = await this.#peer.ask(OffsetForLeaderEpoch, request, { timeoutMs });
+    const found = response.topics[0]?.partitions[0];
+    if (found === undefined) throw new Refusal("UNKNOWN_SERVER_ERROR", "The response is empty");
+    if (found.errorCode !== 0) throw new Refusal(errorName(found.errorCode));
+    if (found.endOffset < 0n) throw new Refusal("OFFSET_NOT_AVAILABLE");
+    return safeInteger(found.endOffset);
   }
 }
 

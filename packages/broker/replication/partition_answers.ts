@@ -16,11 +16,10 @@ const NO_RECORDS = new Uint8Array(0);
 
 /** Observes what leaders' responses mean for the completeness of replicas. */
 export interface FollowerWatch {
-  /**
-   * The leader agrees with the replica's log so far. `isIdle`: the response shows nothing that the
-   * log lacks. Returns whether to call `leaderEndsAt` if the log reaches the high watermark.
-   */
-  fetched(partition: Replica, isIdle: boolean): boolean;
+  /** The number of replicas found incomplete so far. Each needs a later response. */
+  readonly incompleteCount: number;
+  /** Whether to call `leaderEndsAt` once the log reaches the leader's high watermark. */
+  needsLeaderEnd(partition: Replica): boolean;
   /** A log that reaches this offset has all records that were committed before the response. */
   leaderEndsAt(partition: Replica, endOffset: number): void;
   /** The log now ends below `highWatermark`, which it had before: committed records are gone. */
@@ -58,7 +57,7 @@ export function carryOutAnswer(
     return watched(partition, watch, () => cutDiverging(partition, leaderEpoch, end));
   }
   const highWatermark = safeInteger(answer.highWatermark);
-  const needsEnd = watch?.fetched(partition, !records?.length && highWatermark <= fetchOffset);
+  const needsEnd = watch?.needsLeaderEnd(partition);
   const taking = takeFetched(partition, {
     fetchOffset,
     leaderEpoch,
@@ -79,9 +78,6 @@ async function reportLeaderEnd(
   const { partition, leaderEpoch } = followed;
   if (partition.log.endOffset < highWatermark) return;
   const endOffset = await leader.endOf(followed, LATEST).catch((error: unknown) => {
-    // A Kafka leader requires Describe on the topic, which a broker does not need to replicate.
-    const isDenied = error instanceof Refusal && error.error === "TOPIC_AUTHORIZATION_FAILED";
-    if (isDenied) return highWatermark;
     // The next attempt needs another response for this partition.
     partitions.endSession();
     // The next fetch logs a broken connection once for all partitions.

@@ -51,7 +51,8 @@ async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>) {
   const followed = { partition, leaderEpoch: 1 } as unknown as Followed;
   const ends: unknown[] = [];
   const watch = {
-    fetched: () => true,
+    incompleteCount: 0,
+    needsLeaderEnd: () => true,
     leaderEndsAt: (_: unknown, endOffset: number) => void ends.push(endOffset),
     truncated: () => undefined,
   };
@@ -68,9 +69,9 @@ test("an incomplete replica must reach the leader's log end, not its high waterm
   assert.equal(await leaderEnds(5n, async () => 9), [], "it does not ask while it is behind");
 });
 
-test("the high watermark counts if a Kafka leader denies ListOffsets", async () => {
+test("the high watermark does not count if the leader denies its log end", async () => {
   const deny = () => Promise.reject(new Refusal("TOPIC_AUTHORIZATION_FAILED"));
-  assert.equal(await leaderEnds(0n, deny), [0]);
+  assert.equal(await leaderEnds(0n, deny), ["full fetch", "backoff"]);
 });
 
 test("a failed ListOffsets is repeated after a full fetch, which has idle partitions", async () => {

@@ -1,0 +1,48 @@
+// How a follower finds the end of a Kafka leader's log without Describe on the topic.
+
+import { configOf } from "@odradek/metadata/configs/mod";
+import { errors } from "@odradek/protocol/errors";
+import type { Refusal } from "@odradek/protocol/refusal";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { EARLIEST, type FollowedPartition, LATEST, LeaderLink } from "./leader.ts";
+
+const test = suite("replication/leader");
+
+const FOLLOWED = { partition: { topic: "t", partition: 2 }, leaderEpoch: 7 } as FollowedPartition;
+
+/** Returns the offset or the error, and the partitions of each OffsetForLeaderEpoch request. */
+async function deniedOffset(timestamp: number, epochEnd: object) {
+  const asked: unknown[] = [];
+  const denial = { errorCode: errors.TOPIC_AUTHORIZATION_FAILED.code };
+  const ask = async ({ name }: { name: string }, { body }: { body: { topics: unknown[] } }) => {
+    if (name === "ListOffsets") return { topics: [{ partitions: [denial] }] };
+    asked.push(...body.topics);
+    return { topics: [{ partitions: [{ errorCode: 0, ...epochEnd }] }] };
+  };
+  const options = { nodeId: 1, config: () => configOf({}) };
+  const link: LeaderLink = Reflect.construct(LeaderLink, [options, { ask }]);
+  const result = await link.endOf(FOLLOWED, timestamp).catch(({ error }: Refusal) => error);
+  return { result, asked };
+}
+
+test("the end of the current epoch is the log end if ListOffsets is denied", async () => {
+  const partitions = [{ partition: 2, currentLeaderEpoch: 7, leaderEpoch: 7 }];
+  assert.equal(await deniedOffset(LATEST, { leaderEpoch: 7, endOffset: 9n }), {
+    result: 9,
+    asked: [{ topic: "t", partitions }],
+  });
+});
+
+test("an error or an unknown end is not an offset", async () => {
+  const fenced = { errorCode: errors.FENCED_LEADER_EPOCH.code };
+  assert.is((await deniedOffset(LATEST, fenced)).result, "FENCED_LEADER_EPOCH");
+  assert.is((await deniedOffset(LATEST, { endOffset: -1n })).result, "OFFSET_NOT_AVAILABLE");
+});
+
+test("the log start offset has no such fallback", async () => {
+  const denied = { result: "TOPIC_AUTHORIZATION_FAILED", asked: [] };
+  assert.equal(await deniedOffset(EARLIEST, {}), denied);
+});
+
+test.run();
