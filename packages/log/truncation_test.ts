@@ -259,7 +259,8 @@ test("a truncation that a kill interrupts before its sync survives a power loss"
   for (let seed = 1; seed <= 10; seed++) {
     const { world, log } = await filled(seed);
     await world.settle(log.flush());
-    const resume = world.disk.faults.hang(`${world.directory}/${await lastSegment(world)}`, ["sync"]);
+    const last = [...(await world.contents()).keys()].findLast((name) => name.endsWith(".log"));
+    const resume = world.disk.faults.hang(`${world.directory}/${last}`, ["sync"]);
     void log.truncateTo(COUNT - 2);
     await world.clock.runUntil(world.clock.monotonic() + 100);
     world.crash();
@@ -269,7 +270,8 @@ test("a truncation that a kill interrupts before its sync survives a power loss"
     assert.is(restarted.endOffset, COUNT - 2);
     await world.settle(restarted.truncateTo(COUNT - 2));
     world.crash({ losesPower: true });
-    assert.is((await world.open({ recoveryPoint: COUNT - 2 })).endOffset, COUNT - 2, `seed ${seed}`);
+    const { endOffset } = await world.open({ recoveryPoint: COUNT - 2 });
+    assert.is(endOffset, COUNT - 2, `seed ${seed}`);
   }
 });
 
@@ -285,10 +287,6 @@ test("a truncation needs no free inode for its mark", async () => {
   await world.settle(log.truncateTo(4));
   assert.equal(await offsetsOf(world, log), upTo(4));
 });
-
-async function lastSegment(world: SimulatedLog) {
-  return [...(await world.contents()).keys()].findLast((name) => name.endsWith(".log"));
-}
 
 test("a producer snapshot above a truncation does not return after a power loss", async () => {
   for (let seed = 1; seed <= 10; seed++) {

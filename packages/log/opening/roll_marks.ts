@@ -47,7 +47,8 @@ export async function withTruncationMark(
     if (!(error instanceof Fault && error.kind === "disk full")) throw error;
   });
   await cut();
-  await removeRollMarks(files, directory, [mark]);
+  // No sync is needed: if this mark returns, it cuts nothing and sorts before a roll's mark.
+  await files.remove(pathOf(directory, mark));
 }
 
 export function rollMarksAmong(entries: readonly DirectoryEntry[]): RollMark[] {
