@@ -9,13 +9,20 @@ import type { World } from "../testing/world.ts";
 
 const test = suite("StartAudit");
 
-type Change = (replica: Replica) => Promise<void>;
+interface Start {
+  readonly change: (replica: Replica) => Promise<void>;
+  readonly leaderEnd?: number;
+}
 
 /**
  * Starts an eligible follower, and calls `change` between its opening and the audit. The full fetch
  * after the audit finds `leaderEnd`.
  */
-async function startFollower(world: World, highWatermark: number, change: Change, leaderEnd = 0) {
+async function startFollower(
+  world: World,
+  highWatermark: number,
+  { change, leaderEnd = 0 }: Start,
+) {
   const found = { ...checkpointed(highWatermark), hasAllWrites: highWatermark > 0 };
   const { guard, owned, lines } = started(world, found);
   const topics = [testTopic({ ...PAIR, leader: 2, isr: [2], eligibleLeaderReplicas: [1] })];
@@ -37,10 +44,13 @@ async function startFollower(world: World, highWatermark: number, change: Change
 }
 
 /** Brings the log to offset 20 before the audit. */
-const fetching: Change = ({ log }) => log.truncateFully(20);
+function fetching(leaderEnd: number): Start {
+  return { change: ({ log }) => log.truncateFully(20), leaderEnd };
+}
 
 test("a log that a rebuild from tiered storage empties is not reported as lost", async () => {
-  const outcome = await startFollower(await writtenWorld(), 1, ({ log }) => log.truncateFully(0));
+  const change = ({ log }: Replica) => log.truncateFully(0);
+  const outcome = await startFollower(await writtenWorld(), 1, { change });
   assert.equal(outcome, { logged: "", counts: [0, 0] });
 });
 
@@ -52,7 +62,7 @@ for (const [leaderEnd, withheld] of [
 
   test(`a shortened log is reported, and ${fate}`, async () => {
     const world = await writtenWorld();
-    const { logged, counts } = await startFollower(world, 9, fetching, leaderEnd);
+    const { logged, counts } = await startFollower(world, 9, fetching(leaderEnd));
     assert.match(logged, "t-0 starts shortened: its log ends at offset 1, below high watermark 9");
     assert.equal(counts, [1, withheld]);
   });
@@ -60,7 +70,7 @@ for (const [leaderEnd, withheld] of [
   test(`a log without a topic id is reported, and ${fate}`, async () => {
     const world = await writtenWorld();
     await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
-    const { logged, counts } = await startFollower(world, 0, fetching, leaderEnd);
+    const { logged, counts } = await startFollower(world, 0, fetching(leaderEnd));
     assert.match(logged, "t-0 starts empty: its records were set aside");
     assert.equal(counts, [1, withheld]);
   });

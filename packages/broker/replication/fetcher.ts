@@ -193,11 +193,13 @@ export class ReplicaFetcher {
     try {
       leader = this.#connection?.isOpen ? this.#connection : await this.#connect();
       if (this.#isStale) return;
-      this.#endSessionIfNewlyIncomplete();
+      // Only the response to a full fetch has the idle partitions.
+      const isUrgent = this.#hasNewIncomplete();
+      if (isUrgent) this.#partitions.endSession();
       const named = this.#partitions.takeNamed();
       if (named.length === 0 && !session.isOpen) return;
       for (const one of named) one.fetchOffset = one.partition.log.endOffset;
-      const waitMsMax = this.#partitions.nextDueInMs;
+      const waitMsMax = isUrgent ? 0 : this.#partitions.nextDueInMs;
       const bytesMax = this.isInitialCopy ? throttle.responseBytesMax : Infinity;
       answer = await leader.fetch(named, { session, waitMsMax, bytesMax });
     } finally {
@@ -212,11 +214,11 @@ export class ReplicaFetcher {
     leader.letGo();
   }
 
-  /** An idle partition is only in the response to a full fetch. */
-  #endSessionIfNewlyIncomplete(): void {
-    const count = this.#options.watch?.incompleteCount ?? 0;
-    if (count !== this.#incompleteCount) this.#partitions.endSession();
-    this.#incompleteCount = count;
+  /** Whether a replica was found incomplete since the last call. */
+  #hasNewIncomplete(): boolean {
+    const previous = this.#incompleteCount;
+    this.#incompleteCount = this.#options.watch?.incompleteCount ?? 0;
+    return this.#incompleteCount !== previous;
   }
 
   async #connect(): Promise<LeaderLink> {

@@ -183,8 +183,9 @@ export class LeaderLink {
   /** The leader's current epoch ends at its log end offset. ClusterAction authorizes this. */
   async #endOfCurrentEpoch({ partition, leaderEpoch }: FollowedPartition): Promise<number> {
     const { nodeId, config } = this.#options;
-    const asked = { partition: partition.partition, currentLeaderEpoch: leaderEpoch, leaderEpoch };
-    const body = { replicaId: nodeId, topics: [{ topic: partition.topic, partitions: [asked] }] };
+    const { topic, partition: index } = partition;
+    const partitions = [{ partition: index, currentLeaderEpoch: leaderEpoch, leaderEpoch }];
+    const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
     const timeoutMs = config().value("replica.socket.timeout.ms");
     const request = { version: EPOCH_END_VERSION, body };
     const response = await this.#peer.ask(OffsetForLeaderEpoch, request, { timeoutMs });

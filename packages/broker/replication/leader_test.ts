@@ -13,24 +13,24 @@ const FOLLOWED = { partition: { topic: "t", partition: 2 }, leaderEpoch: 7 } as 
 
 /** Returns the offset or the error, and the partitions of each OffsetForLeaderEpoch request. */
 async function deniedOffset(timestamp: number, epochEnd: object) {
-  const asked: unknown[] = [];
+  const requested: unknown[] = [];
   const denial = { errorCode: errors.TOPIC_AUTHORIZATION_FAILED.code };
   const ask = async ({ name }: { name: string }, { body }: { body: { topics: unknown[] } }) => {
     if (name === "ListOffsets") return { topics: [{ partitions: [denial] }] };
-    asked.push(...body.topics);
+    requested.push(...body.topics);
     return { topics: [{ partitions: [{ errorCode: 0, ...epochEnd }] }] };
   };
   const options = { nodeId: 1, config: () => configOf({}) };
   const link: LeaderLink = Reflect.construct(LeaderLink, [options, { ask }]);
   const result = await link.endOf(FOLLOWED, timestamp).catch(({ error }: Refusal) => error);
-  return { result, asked };
+  return { result, requested };
 }
 
 test("the end of the current epoch is the log end if ListOffsets is denied", async () => {
   const partitions = [{ partition: 2, currentLeaderEpoch: 7, leaderEpoch: 7 }];
   assert.equal(await deniedOffset(LATEST, { leaderEpoch: 7, endOffset: 9n }), {
     result: 9,
-    asked: [{ topic: "t", partitions }],
+    requested: [{ topic: "t", partitions }],
   });
 });
 
@@ -41,7 +41,7 @@ test("an error or an unknown end is not an offset", async () => {
 });
 
 test("the log start offset has no such fallback", async () => {
-  const denied = { result: "TOPIC_AUTHORIZATION_FAILED", asked: [] };
+  const denied = { result: "TOPIC_AUTHORIZATION_FAILED", requested: [] };
   assert.equal(await deniedOffset(EARLIEST, {}), denied);
 });
 

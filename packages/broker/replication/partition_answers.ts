@@ -45,7 +45,7 @@ export function carryOutAnswer(
   const { partition, leaderEpoch, fetchOffset = 0 } = followed;
   const error = errorName(answer.errorCode);
   if (error === "OFFSET_OUT_OF_RANGE") {
-    return watched(partition, watch, () => comeWithin(fetcher, followed));
+    return watched(partition, fetcher, () => comeWithin(fetcher, followed));
   }
   if (error !== "NONE") throw new Refusal(error);
   const {
@@ -54,7 +54,7 @@ export function carryOutAnswer(
   } = answer;
   if (endOffset >= 0n) {
     const end = { epoch, endOffset: Number(endOffset) };
-    return watched(partition, watch, () => cutDiverging(partition, leaderEpoch, end));
+    return watched(partition, fetcher, () => cutDiverging(partition, leaderEpoch, end));
   }
   const highWatermark = safeInteger(answer.highWatermark);
   const needsEnd = watch?.needsLeaderEnd(partition);
@@ -92,7 +92,7 @@ async function reportLeaderEnd(
 /** Runs a truncation, and reports it if it removes committed records. */
 async function watched(
   partition: Replica,
-  watch: FollowerWatch | undefined,
+  { partitions, watch }: FetcherParts,
   truncate: () => Promise<void>,
 ): Promise<void> {
   const { highWatermark } = partition;
@@ -102,6 +102,8 @@ async function watched(
     // A switch has saved the records that it truncates.
     const isLoss = partition.log.endOffset < highWatermark && partition.origin !== "truncated";
     if (isLoss) watch?.truncated(partition, highWatermark);
+    // If the log now ends at the leader's end, no later response of the session has the partition.
+    if (watch?.needsLeaderEnd(partition)) partitions.endSession();
   }
 }
 

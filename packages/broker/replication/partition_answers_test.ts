@@ -44,7 +44,7 @@ test("a fetcher does not truncate a replica that another one has taken over", as
 });
 
 /** The offsets that a watch is told after a response to an empty replica. */
-async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>) {
+async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>, divergesAt = -1n) {
   const partition = await openPartition(simulatedWorld(), {
     image: { replicas: [1, 2], leader: 2, leaderEpoch: 1 },
   });
@@ -56,7 +56,7 @@ async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>) {
     leaderEndsAt: (_: unknown, endOffset: number) => void ends.push(endOffset),
     truncated: () => undefined,
   };
-  const divergingEpoch = { epoch: -1, endOffset: -1n };
+  const divergingEpoch = { epoch: -1, endOffset: divergesAt };
   const response = { errorCode: 0, highWatermark, logStartOffset: 0n, divergingEpoch } as never;
   const partitions = { get: () => followed, endSession: () => void ends.push("full fetch") };
   const fetcher = { leader: { endOf }, watch, partitions };
@@ -67,6 +67,10 @@ async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>) {
 test("an incomplete replica must reach the leader's log end, not its high watermark", async () => {
   assert.equal(await leaderEnds(0n, async () => 9), [9]);
   assert.equal(await leaderEnds(5n, async () => 9), [], "it does not ask while it is behind");
+});
+
+test("an incomplete replica that has diverged gets another response without a write", async () => {
+  assert.equal(await leaderEnds(0n, async () => 0, 0n), ["full fetch"]);
 });
 
 test("the high watermark does not count if the leader denies its log end", async () => {
