@@ -1,16 +1,13 @@
 // Finds the unclean leader elections in a batch of metadata records, and words their log line.
 
 import { NO_NODE, type TopicPartition } from "@odradek/base";
-import type { ClusterImage, PartitionImage } from "@odradek/metadata";
+import { type ClusterImage, type PartitionImage, RECOVERED, RECOVERING } from "@odradek/metadata";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 
 export interface UncleanElection extends TopicPartition {
   readonly leader: number;
 }
 
-const RECOVERED = 0;
-/** The leader recovery state of a leader that was elected from outside the ISR (KIP-704). */
-const RECOVERING = 1;
 const PARTITIONS_LOGGED_MAX = 100;
 
 /** `before` is the image without the batch. */

@@ -34,6 +34,10 @@ export interface PartitionImage {
   readonly lastKnownElr: readonly NodeId[];
 }
 
+/** The leader recovery states in records and requests (KIP-704): see `isRecovering`. */
+export const RECOVERED = 0;
+export const RECOVERING = 1;
+
 export interface TopicImage {
   readonly id: Uuid;
   readonly name: string;

@@ -3,7 +3,13 @@
 
 import { NO_NODE, type NodeId, safeInteger, type Uuid } from "@odradek/base";
 import { mapInSteps } from "@odradek/base/steps";
-import { type ClusterImage, isActive, isOnDisk, type PartitionImage } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  isActive,
+  isOnDisk,
+  type PartitionImage,
+  RECOVERING,
+} from "@odradek/metadata";
 import { changedPartition } from "@odradek/metadata/apply/topics";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { errors } from "@odradek/protocol/errors";
@@ -33,8 +39,6 @@ interface Member {
   /** -1: not told. */
   readonly brokerEpoch: number;
 }
-
-const RECOVERING = 1;
 
 /** Refuses the whole with STALE_BROKER_EPOCH. */
 export function* decideAlterPartition(

@@ -7,7 +7,7 @@
 // have everything, the last leader is the one to wait for.
 
 import { NO_NODE, type NodeId, type Uuid } from "@odradek/base";
-import type { PartitionImage } from "@odradek/metadata";
+import { type PartitionImage, RECOVERED, RECOVERING } from "@odradek/metadata";
 import type { PartitionChangeDraft } from "@odradek/metadata/apply/topics";
 import { leaderCandidates } from "@odradek/metadata/maintenance";
 
@@ -68,9 +68,6 @@ interface Fields {
   lastKnownElr?: NodeId[];
   leaderRecoveryState?: number;
 }
-
-const RECOVERED = 0;
-const RECOVERING = 1;
 
 /** Undefined: nothing changes. */
 export function partitionChange(

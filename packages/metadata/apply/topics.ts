@@ -15,6 +15,7 @@ import {
   CONFIG_RESOURCE,
   configKey,
   type PartitionImage,
+  RECOVERING,
   type TopicImage,
   topicNamed,
 } from "../image.ts";
@@ -162,7 +163,6 @@ export function applyRemoveTopic(image: ClusterImage, record: RemoveTopicRecord)
   };
 }
 
-const RECOVERING = 1;
 const NO_CHANGE = -1;
 /** In a change record: the leader stays. */
 const NO_LEADER_CHANGE = -2;
