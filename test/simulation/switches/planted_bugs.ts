@@ -16,7 +16,7 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
       }
       ${APPEND}`,
     caughtBy: ["true_health", "last_copy"],
-    seed: 62,
+    seed: 11,
   },
   {
     name: "late_record_drops_log",
@@ -41,6 +41,6 @@ export const SWITCH_BUGS: readonly PlantedBug[] = [
     text: "await resetDivergedGroups(reversal, compared);",
     instead: "",
     caughtBy: ["skipped_records"],
-    seed: 4,
+    seed: 9,
   },
 ];
