@@ -173,9 +173,10 @@ function ourReader(addresses: string): Reader {
 
 function programReader(name: string, [command = "", ...args]: readonly string[]): Reader {
   const arrivals: Arrivals = [];
-  const child = spawn(command, args, { stdio: ["pipe", "pipe", "ignore"] });
+  const child = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });
   createInterface(child.stdout).on("line", (line) => {
     if (line.startsWith("r near")) arrivals.push(Date.now());
+    else console.error(`${name}: ${line}`);
   });
   return { name, arrivals, stop: () => void child.kill("SIGKILL") };
 }
