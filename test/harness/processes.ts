@@ -1,7 +1,7 @@
 // Runs single nodes as child processes, which never outlive the test. See also `cluster.ts`.
 
 import { type ChildProcess, spawn, type StdioOptions } from "node:child_process";
-import { tmpdir } from "node:os";
+import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -154,9 +154,18 @@ process.once("exit", () => {
   for (const child of children) child.kill("SIGKILL");
 });
 
+/** By default SIGTERM skips the "exit" event. A program with its own handler decides itself. */
+function exitOnSigterm(): void {
+  if (process.listenerCount("SIGTERM") === 1) process.exit(128 + constants.signals.SIGTERM);
+}
+
 function killAtExit(child: ChildProcess): void {
+  if (children.size === 0) process.prependListener("SIGTERM", exitOnSigterm);
   children.add(child);
-  child.once("exit", () => children.delete(child));
+  child.once("exit", () => {
+    children.delete(child);
+    if (children.size === 0) process.off("SIGTERM", exitOnSigterm);
+  });
 }
 
 function ready(
