@@ -30,6 +30,8 @@ export interface PlannedCommand<Plan extends OperationPlan, Context = OperationC
   execute(plan: Plan, context: Context): Promise<unknown>;
   /** How to continue after an interruption. Default: run the same command again. */
   readonly resumeHint?: string | (() => string);
+  /** Whether a failure is still reported if Ctrl-C interrupts the cleanup that follows it. */
+  readonly keepsFailure?: boolean;
 }
 
 export interface OperationRun {
@@ -109,7 +111,8 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
       if (!isJson) terminal.print("Done.");
     } else await finish(status);
   } catch (error) {
-    if (signal.aborted) {
+    const isKept = command.keepsFailure === true && plan !== null && error !== signal.reason;
+    if (signal.aborted && !isKept) {
       const { resumeHint = RESUME } = command;
       const hint = typeof resumeHint === "string" ? resumeHint : resumeHint();
       await finish("interrupted");

@@ -14,7 +14,7 @@ const test = suite("run operation");
 const PLAN: OperationPlan = { steps: ["Move it"], warnings: [], obstacles: [] };
 
 async function outcome(
-  flags: OperationFlags,
+  { keepsFailure = false, ...flags }: OperationFlags & { keepsFailure?: boolean },
   plan: OperationPlan,
   during: (terminal: MemoryTerminal) => void = () => undefined,
 ) {
@@ -24,6 +24,7 @@ async function outcome(
     {},
     { flags, terminal },
     {
+      keepsFailure,
       plan: () => Promise.resolve(plan),
       execute(_, { report, signal }) {
         executions++;
@@ -64,6 +65,20 @@ test("--json prints one document, however the command ends", async () => {
   const interrupted = await outcome(flags, PLAN, (terminal) => terminal.interrupt());
   assert.equal(JSON.parse(interrupted.output), { status: "interrupted", plan: PLAN });
   assert.is((interrupted.error as Failure).exitCode, 130);
+});
+
+test("a command can keep a failure whose cleanup is interrupted", async () => {
+  const statusOf = async (during: (terminal: MemoryTerminal) => void, keepsFailure: boolean) => {
+    const { output } = await outcome({ execute: true, json: true, keepsFailure }, PLAN, during);
+    return (JSON.parse(output) as { status: string }).status;
+  };
+  const fail = (terminal: MemoryTerminal): never => {
+    terminal.interrupt();
+    throw new OperationFailed("It broke");
+  };
+  assert.is(await statusOf(fail, true), "failed");
+  assert.is(await statusOf(fail, false), "interrupted");
+  assert.is(await statusOf((terminal) => terminal.interrupt(), true), "interrupted");
 });
 
 test("progress has the rate and the time left, and is logged rarely in a pipe", async () => {

@@ -49,6 +49,28 @@ scenario("a failed resync waits for the leaders", { b: THREE }, async (a, b) => 
   assertWritable(b);
 });
 
+scenario("a failed resync keeps its error if the wait is interrupted", {}, async (a, b) => {
+  const warnings: string[] = [];
+  await linkAllBrokers(a, b);
+  await b.promote();
+  const plan = await planResync(b.context, a.name, { topic: TOPIC });
+  await b.produce("x");
+  const interruption = new AbortController();
+  let liftedMs = NaN;
+  const report: OperationContext["report"] = (event) => {
+    if (event.type === "warning") warnings.push(event.message);
+    if (event.type !== "step" || !event.message.startsWith("Lifted")) return;
+    liftedMs = b.world.clock.monotonic();
+    b.world.network.sever(() => true);
+    void b.pass(1000).then(() => interruption.abort(new Error("Interrupted")));
+  };
+  const context = { ...b.context, signal: interruption.signal, report };
+  await assertFails(resync(context, plan), /Nothing was deleted/);
+  assert.ok(b.world.clock.monotonic() - liftedMs < 2000, "The interruption was ignored");
+  assert.equal(warnings, ["Writes to 1 topic (orders) may still fail. Interrupted"]);
+  assertWritable(b);
+});
+
 scenario("a promotion waits for the leaders", { b: THREE }, async (a, b) => {
   await linkAllBrokers(a, b);
   await b.promote([TOPIC]);

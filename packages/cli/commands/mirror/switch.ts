@@ -75,6 +75,7 @@ export function resyncTopic(flags: LinkFlags & ResyncRequest, terminal: Terminal
     plan: (context) => planResync(context, flags.link, flags),
     execute: (plan, context) => resync(context, plan),
     resumeHint: "odradek mirror status shows whether the topic was replaced.",
+    keepsFailure: true,
   });
 }
 

@@ -20,12 +20,14 @@ import { previewChange } from "../../assessment/assess.ts";
 import { recordsText } from "../../assessment/expiry.ts";
 import { ifAvailable } from "../../assessment/reads.ts";
 import { type OperationContext, OperationFailed, type OperationPlan } from "../../operation.ts";
+import { ifResponding } from "../../snapshot/responding.ts";
 import { counted } from "../../texts.ts";
 import { failoverRemedy } from "../health.ts";
+import { waitForLeaders } from "../leader_wait.ts";
 import { alterLink, describeLink, findingsOf, send } from "../requests.ts";
 import { lostOffsetsText } from "./deleted_offsets.ts";
 import { offsetCount, unsharedRanges } from "./difference.ts";
-import { fenceTopics, unfence } from "./fences.ts";
+import { fenceTopics, readFencedNames, unfenceTopics } from "./fences.ts";
 import { compareTopic, failureOf, type LinkSource, readSwitchTopics } from "./requests.ts";
 
 export interface ResyncRequest {
@@ -88,13 +90,14 @@ export async function planResync(
     source,
   };
   const deletion = `Delete topic ${topic} in this cluster, with its records and group offsets`;
+  const findings: Findings =
+    local && obstacles.length === 0 ? await assess(context, resync) : { warnings: [], obstacles };
+  if (local) findings.warnings.push(...(await fenceWarnings(context, topic)));
   return {
     ...resync,
     clusterId: cluster.view.clusterId,
     steps: [...(local ? [deletion] : []), `Mirror ${topic} from the start of the source's log`],
-    ...(local && obstacles.length === 0
-      ? await assess(context, resync)
-      : { warnings: [], obstacles }),
+    ...findings,
   };
 }
 
@@ -104,9 +107,9 @@ export async function resync(context: OperationContext, plan: ResyncPlan): Promi
   const isForced = plan.discardWrites && plan.isUnchecked === true;
   if (isForced) return await alterLink(context, { ...request, endOffsetSum: FORCED_RESYNC });
   if (topicId === ZERO_UUID) return await alterLink(context, request);
-  const writable = [await readTopic(context, plan)].filter(isWritable);
+  const before = await readTopic(context, plan);
   try {
-    await fenceTopics(context, writable);
+    await fenceTopics(context, [before].filter(isWritable));
     const local = await readTopic(context, plan);
     const { obstacles } = await compare(context, plan, local);
     if (!plan.discardWrites) obstacles.push(...(await compareOffsets(context, plan)).obstacles);
@@ -116,14 +119,52 @@ export async function resync(context: OperationContext, plan: ResyncPlan): Promi
       throw new OperationFailed(`Nothing was deleted. ${obstacles.join(". ")}`);
     await alterLink(context, { ...request, leaderEpochs: local.leaderEpochs });
   } catch (error) {
-    // An interruption must not leave the producers fenced either.
-    const uninterrupted = { ...context, signal: new AbortController().signal };
-    await unfence(uninterrupted, { topics: writable }).catch(() => {
-      const message = `Topic ${plan.topic} may still be fenced: run odradek mirror unfence`;
-      context.report({ type: "warning", message });
-    });
+    if (before.mirrorLink === null) await cleanUp(context, before);
     throw error;
   }
+}
+
+/** Never rejects, so that the caller reports the failure of the resync. */
+async function cleanUp(context: OperationContext, before: SwitchTopic): Promise<void> {
+  const { name } = before;
+  // An interruption must not leave the producers fenced either.
+  const uninterrupted = { ...context, signal: new AbortController().signal };
+  // An earlier fence stays, because it may belong to a switch.
+  if (before.fenceId === null) {
+    const isLifted = await unfenceTopics(uninterrupted, [before]).then(
+      () => true,
+      () => false,
+    );
+    // The wait rejects only if it is interrupted, and has then reported a warning.
+    if (isLifted) return await waitForLeaders(context, [name]).catch(() => undefined);
+  }
+  const isFenced = await readIsFenced(context, name);
+  if (isFenced === false) return;
+  const message = `Topic ${name} ${isFenced ? "is still" : "may still be"} fenced`;
+  context.report({ type: "warning", message: `${message}: ${fenceRemedy(name)}` });
+}
+
+/** Undefined if unknown. It has a short timeout, because an interruption does not end it. */
+async function readIsFenced(context: OperationContext, name: string): Promise<boolean | undefined> {
+  const ended = new AbortController();
+  const read = readSwitchTopics({ ...context, signal: ended.signal }, "");
+  const topics = await ifResponding(context.cluster, read).catch(() => undefined);
+  ended.abort();
+  return topics && typeof topics.get(name)?.fenceId === "string";
+}
+
+function fenceRemedy(topic: string): string {
+  return `complete the resync or switch, or run odradek mirror unfence --topic ${topic}`;
+}
+
+/** A plan that has obstacles is never executed, so it must name the fence itself. */
+async function fenceWarnings(
+  { cluster, signal }: OperationContext,
+  topic: string,
+): Promise<string[]> {
+  const fenced = await unlessAborted(ifAvailable(cluster, readFencedNames(cluster)), signal);
+  if (!fenced?.includes(topic)) return [];
+  return [`Topic ${topic} is still fenced by an earlier command: ${fenceRemedy(topic)}`];
 }
 
 async function assess(context: OperationContext, resync: Resync): Promise<Findings> {

@@ -2,8 +2,12 @@
 // Runs in test:full.
 
 import { alterLink } from "@odradek/operations/mirroring/requests";
+import { fenceTopics } from "@odradek/operations/mirroring/switch/fences";
+import { readSwitchTopics } from "@odradek/operations/mirroring/switch/requests";
 import { planResync, resync } from "@odradek/operations/mirroring/switch/resync";
+import type { OperationContext } from "@odradek/operations/operation";
 import { Fetch } from "@odradek/protocol/messages/fetch";
+import { AlterMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { CompareMirror } from "@odradek/protocol/messages/odradek/switches";
 import { suite } from "uvu";
@@ -14,6 +18,14 @@ import { commit, committed, interruptedAt, link, split } from "./steps.ts";
 
 const test = suite("resync");
 const scenario = scenariosOf(test);
+
+function recording(context: OperationContext, warnings: string[]): OperationContext {
+  const report: OperationContext["report"] = (event) => {
+    if (event.type === "warning") warnings.push(event.message);
+    context.report(event);
+  };
+  return { ...context, report };
+}
 
 scenario("a primary is never replaced with its own mirror", {}, async (a, b) => {
   await link(a, b);
@@ -48,6 +60,55 @@ scenario("a write after the plan stops it, and no fence remains", {}, async (a, 
   await b.eventually(() => b.produce("y"));
   assert.is(await b.readCommitted(), "abcxy");
 });
+
+scenario("an interruption after the replacement reports no fence", {}, async (a, b) => {
+  const warnings: string[] = [];
+  await link(a, b);
+  await b.promote([TOPIC]);
+  const plan = await planResync(b.context, "a", { topic: TOPIC });
+  const interruption = new AbortController();
+  b.edit(AlterMirror, (response) => {
+    interruption.abort(new Error("Interrupted"));
+    return response;
+  });
+  const context = recording({ ...b.context, signal: interruption.signal }, warnings);
+  await assertFails(resync(context, plan), /Interrupted/);
+  await assertIdentical(a, b);
+  assert.equal(warnings, []);
+});
+
+scenario("it warns if it cannot lift its fence", {}, async (a, b) => {
+  const warnings: string[] = [];
+  await link(a, b);
+  await b.promote();
+  const plan = await planResync(b.context, "a", { topic: TOPIC });
+  const context = interruptedAt(b, /Fenced/);
+  context.signal.addEventListener("abort", () => b.world.network.sever(() => true));
+  await assertFails(resync(recording(context, warnings), plan), /Interrupted/);
+  assert.match(warnings.join(), /orders may still be fenced.*mirror unfence/);
+});
+
+for (const phase of ["plan", "execution"]) {
+  scenario(`a failed ${phase} reports the fence of a killed resync`, {}, async (a, b) => {
+    const warnings: string[] = [];
+    await link(a, b);
+    await b.promote([TOPIC]);
+    const plan = await planResync(b.context, "a", { topic: TOPIC });
+    await b.produce("x");
+    const topics = [...(await readSwitchTopics(b.context, "a")).values()];
+    const orders = topics.filter(({ name }) => name === TOPIC);
+    await fenceTopics(b.context, orders);
+    if (phase === "plan") {
+      const blocked = await planResync(b.context, "a", { topic: TOPIC });
+      assert.match(blocked.obstacles.join(), /up to 1 record/);
+      warnings.push(...blocked.warnings);
+    } else await assertFails(resync(recording(b.context, warnings), plan), /Nothing was deleted/);
+    assert.match(warnings.join(), /orders is still fenced.*mirror unfence --topic orders/);
+    await assertFails(b.produce("y"), /fenced/);
+    await b.resync(TOPIC, true);
+    await assertIdentical(a, b);
+  });
+}
 
 scenario("it needs the flag only while it cannot compare the logs", {}, async (a, b) => {
   await link(a, b);
