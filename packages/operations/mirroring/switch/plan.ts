@@ -21,6 +21,7 @@ import { planLink } from "../links.ts";
 import { assessDeletedOffsets } from "./deleted_offsets.ts";
 import { offsetCount } from "./difference.ts";
 import { COMMIT_GRACE_MS, topicNames, type UnfencePlan } from "./fences.ts";
+import { creationObstacles } from "./new_mirrors.ts";
 import { failureOf } from "./requests.ts";
 import { createSavedTopic, savedTopicName } from "./saved_records.ts";
 import {
@@ -86,6 +87,7 @@ export async function planReversal(
     await planDifference(reversal, topic, draft);
   }
   draft.warnings.push(...(await policyWarnings(old, [...deleted], truncated)));
+  draft.obstacles.push(...(await creationObstacles(old, state, { deleted, sourceOf })));
   addLosses(reversal, await assessDeletedOffsets(reversal, settings, deleted), draft);
   await assessConfigs(
     reversal,

@@ -88,6 +88,22 @@ scenario("a failback saves, truncates and resets", SECURED, async (a, b) => {
   assert.equal([await b.readCommitted(saved?.savedTopic), await committed(a, "local")], ["xy", 3]);
 });
 
+scenario("a failback checks and creates a topic without Create", SECURED, async (a, b) => {
+  const configure = async (set: Record<string, string>): Promise<void> => {
+    (await a.admin.alterConfigs([{ type: "broker", name: "", set }])).forEach(unwrap);
+  };
+  await link(a, b);
+  await split(b, async () => (await a.admin.deleteTopics([TOPIC])).forEach(unwrap));
+  await configure({ "odradek.topic.policies": "orders:partitions=2.." });
+  await grant(a, ORDERS, ["read", "delete"]);
+  const request = { source: (await operatorAt(a)).cluster };
+  const context = await operatorAt(b);
+  await assertFails(b.reverse(a, request, context), /cannot create topic orders.*partition count/);
+  await configure({ "odradek.guards.exempt": TOPIC });
+  await b.reverse(a, request, context);
+  await assertIdentical(b, a);
+});
+
 scenario("a failover warns only of the topics that it cannot describe", SECURED, async (a, b) => {
   const warnings: string[] = [];
   await a.createTopic("hidden");
