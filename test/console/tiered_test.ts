@@ -154,7 +154,12 @@ test("the commands and the console report a failing store", async () => {
   await writeFile(root, "");
   await produce(2);
   const fault = /tiered storage fails for 1 partition \(orders-0\)/i;
-  assert.match(await eventually(() => odradek("tiered status", { exit: 1 })), fault);
+  await eventually(async () => {
+    const status = await odradek("tiered status", { exit: 1 });
+    assert.match(status, fault);
+    // The previous test's read errors can still be reported, and end before an upload fails.
+    assert.not.match(status, "is unreadable");
+  });
   assert.match(await odradek("doctor", { exit: 1 }), fault);
   await using browser = await launchBrowser();
   const { page, problems } = await openTab(browser, consoleUrlOf(node.output()));
