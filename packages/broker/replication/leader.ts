@@ -1,5 +1,5 @@
 // The requests of a follower to its leader: Fetch for the records of many partitions at once, and
-// ListOffsets for the start and the end of a log. `fetcher.ts` makes them.
+// ListOffsets or OffsetForLeaderEpoch for the start and the end of a log. `fetcher.ts` sends them.
 
 import { type Address, type Clock, Fault, int64Of, type NodeId, safeInteger } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";

@@ -89,7 +89,7 @@ async function reportLeaderEnd(
   else if (endOffset !== undefined) watch?.leaderEndsAt(partition, endOffset);
 }
 
-/** Runs a truncation, and reports it if it removes committed records. */
+/** Runs a truncation, reports removed committed records, and refetches an incomplete replica. */
 async function watched(
   partition: Replica,
   { partitions, watch }: FetcherParts,
