@@ -2,6 +2,7 @@
 
 import { setFlagsFromString } from "node:v8";
 import { Hosts } from "@odradek/node/hosts";
+import { isPiped } from "./piped_properties.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Resolves with the exit status when the node has stopped. */
@@ -12,7 +13,8 @@ export async function runNode(
 ): Promise<number> {
   // The launcher's limit is for this thread. It would override the workers' `resourceLimits`.
   setFlagsFromString("--max-semi-space-size=0");
-  const hosts = Hosts.begin();
+  // Piped properties may still be rejected, so no thread starts before they are read.
+  const hosts = isPiped(properties) ? new Hosts() : Hosts.begin();
   const { start } = await import("./commands/start.ts");
   const failed = (line: string): void => terminal.remark(line, "bad");
   return await start({ hosts, properties, overrides, failed });

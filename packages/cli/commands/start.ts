@@ -7,10 +7,11 @@ import { brokerDefinition, type ResolvedConfig } from "@odradek/metadata/configs
 import { type Hosts, type RunningNode, startNode } from "@odradek/node";
 import { readSources } from "../flags/node_sources.ts";
 import { lookUpFor } from "../flags/references.ts";
+import { pipeRemedy } from "../piped_properties.ts";
 import { toldToStop } from "../signals.ts";
 
 export interface StartOptions {
-  /** Begun before anything of a node was loaded. */
+  /** The threads of the node, which may already be loading their modules. */
   readonly hosts: Hosts;
   /** Path of a properties file. */
   readonly properties: string | undefined;
@@ -41,6 +42,8 @@ export async function start(options: StartOptions): Promise<number> {
     node = await startNode({ hosts, sources, lookUp, isTerminal, died, halted });
   } catch (error) {
     failed(`odradek: ${error instanceof Fault ? error.message : describe(error)}`);
+    const remedy = pipeRemedy(properties, error);
+    if (remedy !== undefined) failed(`odradek: ${remedy}`);
     await hosts.dismiss();
     return process.exit(1);
   }

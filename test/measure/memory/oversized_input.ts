@@ -98,6 +98,7 @@ async function startCases(): Promise<Case[]> {
   return [
     row("3 GB as server.properties", await file("server", "", 3e9), /3000000000/, /4194304/),
     row("/dev/zero as server.properties", "/dev/zero", /4194304/),
+    { ...row("1 GB of properties on a pipe", "-", /4194304/), lineBytes: 1e9 },
     row("100,000 unknown keys", await file("keys", keys), /100000 /, /limit is 10000\b/),
     row("broker.rack of 50 MB", await rack(5e7), /50000012/, /4194304/),
     row("broker.rack of 4 MB", await rack(4e6), /4000000/, /32767/),
