@@ -59,6 +59,20 @@ test("askHealth tells the reasons, and asks where the node's configuration says"
     })
   ));
 
+test("askHealth queries no other node if it cannot read the named properties", () =>
+  answering((address) =>
+    inTemporaryDirectory(async (directory) => {
+      const environment = { KAFKA_ODRADEK_METRICS_LISTENER: address };
+      const malformed = join(directory, "malformed");
+      await writeFile(malformed, "node.id=\\u12");
+      for (const properties of [join(directory, "typo"), directory, malformed]) {
+        const { isWell, line } = await askHealth({ isLive: true, properties }, environment);
+        assert.is(isWell, false, line);
+        assert.match(line, /^Cannot read .*; use --url host:port/);
+      }
+    })
+  ));
+
 test("askHealth takes no other server for a node", async () => {
   const server = createServer((_, response) => response.end("up 1\n")).listen(0, "127.0.0.1");
   await once(server, "listening");

@@ -55,7 +55,11 @@ function readPlace(args, isLive) {
  * @returns {Promise<{ isWell: boolean, line: string }>}
  */
 export async function askHealth({ isLive, url, properties }, env) {
-  const { text, node: meant } = url === undefined ? configured(properties, env) : { text: url };
+  const target = url === undefined ? configured(properties, env) : { text: url, node: undefined };
+  if ("problem" in target) {
+    return { isWell: false, line: `${target.problem}; use --url host:port to name the address` };
+  }
+  const { text, node: meant } = target;
   if (text === "") return { isWell: false, line: `Health endpoint disabled: ${KEY} is empty` };
   const address = addressOf(text);
   const what = isLive ? "alive" : "ready";
@@ -85,12 +89,18 @@ export async function askHealth({ isLive, url, properties }, env) {
 }
 
 /**
- * Where the node is asked, and its number if that is known.
+ * The address to query, and the node's id if it is known. A named file must be readable, because
+ * another node may have the default address.
  * @param {string | undefined} properties
  * @param {Record<string, string | undefined>} env
+ * @returns {{ text: string, node: string | undefined } | { problem: string }}
  */
 function configured(properties, env) {
-  const { values } = readSettings(properties === undefined ? [] : [properties], env);
+  const args = properties === undefined ? [] : [properties];
+  const { values, isFileUnread, problem } = readSettings(args, env);
+  if (properties !== undefined && isFileUnread) {
+    return { problem: problem ?? `Cannot read "${properties}": it is not a readable regular file` };
+  }
   const text = values.get(KEY) ?? `${THIS_MACHINE}:${PORT}`;
   const isSecure = (values.get(TLS_KEY) ?? "") !== "" && text !== "";
   return { text: isSecure ? `https://${text}` : text, node: values.get("node.id") };
