@@ -2,6 +2,18 @@
 // be read only once: it has neither checked their size nor seen the directories that they name.
 
 import { statSync } from "node:fs";
+import { resolve } from "node:path";
+import { Fault } from "@odradek/base";
+import { shellWord } from "@odradek/base/texts/shell_word";
+import type { NodeConfig } from "@odradek/metadata/configs/mod";
+
+/** With `log.dirs`, the keys from which the launcher derives the node's write permissions. */
+const DIRECTORY_KEYS = [
+  "metadata.log.dir",
+  "odradek.audit.log.dir",
+  "rsm.config.storage.root",
+  "odradek.backup.storage.root",
+] as const;
 
 /** False if the path cannot be examined: reading it then reports why. */
 export function isPiped(path: string | undefined): boolean {
@@ -14,18 +26,24 @@ export function isPiped(path: string | undefined): boolean {
   }
 }
 
-/** The remedy, if a start failed because the launcher could not allow the node's directories. */
-export function pipeRemedy(path: string | undefined, error: unknown): string | undefined {
-  if (!isPiped(path) || !isDenied(error)) return undefined;
-  return (
-    `"${path}" is not a regular file, so the node may not write to the directories that it ` +
-    "names. Use a regular file, or pass each directory with --override, as in " +
-    "--override log.dirs=DIR"
+/**
+ * Throws Fault "configuration" if the permission model denies a configured directory. The error
+ * gives every override in full, because a partial `log.dirs` would hide replicas.
+ */
+export function checkPipedDirectories({ logDirs, config }: NodeConfig): void {
+  const settings = new Map<string, readonly string[]>([["log.dirs", logDirs]]);
+  for (const key of DIRECTORY_KEYS) {
+    const dir = config.value(key);
+    if (dir) settings.set(key, [dir]);
+  }
+  const isDenied = (dir: string) => process.permission?.has("fs.write", resolve(dir)) === false;
+  if (![...settings.values()].flat().some(isDenied)) return;
+  const overrides = [...settings].map(
+    ([key, dirs]) => `--override ${shellWord(`${key}=${dirs.join(",")}`)}`,
   );
-}
-
-/** Whether Node.js's permission model caused the error. */
-function isDenied(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return ("code" in error && error.code === "ERR_ACCESS_DENIED") || isDenied(error.cause);
+  throw new Fault(
+    "configuration",
+    "The node is not allowed to write to directories that only a pipe names. Put the properties " +
+      `in a regular file, or add ${overrides.join(" ")}`,
+  );
 }

@@ -3,11 +3,15 @@
 import { createHash } from "node:crypto";
 import { addressText, Bug, Fault } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
-import { brokerDefinition, type ResolvedConfig } from "@odradek/metadata/configs/mod";
+import {
+  brokerDefinition,
+  readNodeConfig,
+  type ResolvedConfig,
+} from "@odradek/metadata/configs/mod";
 import { type Hosts, type RunningNode, startNode } from "@odradek/node";
 import { readSources } from "../flags/node_sources.ts";
 import { lookUpFor } from "../flags/references.ts";
-import { pipeRemedy } from "../piped_properties.ts";
+import { checkPipedDirectories, isPiped } from "../piped_properties.ts";
 import { toldToStop } from "../signals.ts";
 
 export interface StartOptions {
@@ -39,11 +43,10 @@ export async function start(options: StartOptions): Promise<number> {
   try {
     const sources = await readSources(properties, overrides);
     const lookUp = lookUpFor(sources);
+    if (isPiped(properties)) checkPipedDirectories(readNodeConfig(sources, lookUp).node);
     node = await startNode({ hosts, sources, lookUp, isTerminal, died, halted });
   } catch (error) {
     failed(`odradek: ${error instanceof Fault ? error.message : describe(error)}`);
-    const remedy = pipeRemedy(properties, error);
-    if (remedy !== undefined) failed(`odradek: ${remedy}`);
     await hosts.dismiss();
     return process.exit(1);
   }

@@ -1,6 +1,7 @@
 // The shape of an API route. The page imports the types of all routes, so the compiler checks every
 // call against its handler.
 
+import { shellWord } from "@odradek/base/texts/shell_word";
 import type { Cluster } from "@odradek/client";
 import type { AuditResource } from "@odradek/network/audit/event";
 import type { InputParser } from "./input.ts";
@@ -65,7 +66,5 @@ export function commandLine(
   words: readonly (string | number)[],
 ): string {
   const all = ["odradek", ...words.map(String), ...connectionFlags];
-  const quote = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
-  return all.map(quote).join(" ");
+  return all.map(shellWord).join(" ");
 }
