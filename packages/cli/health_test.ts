@@ -65,10 +65,15 @@ test("askHealth queries no other node if it cannot read the named properties", (
       const environment = { KAFKA_ODRADEK_METRICS_LISTENER: address };
       const malformed = join(directory, "malformed");
       await writeFile(malformed, "node.id=\\u12");
-      for (const properties of [join(directory, "typo"), directory, malformed]) {
+      for (const [properties, cause] of [
+        [join(directory, "typo"), "no such file"],
+        [directory, "not a regular file"],
+        [malformed, "line 1"],
+      ] as const) {
         const { isWell, line } = await askHealth({ isLive: true, properties }, environment);
         assert.is(isWell, false, line);
         assert.match(line, /^Cannot read .*; use --url host:port/);
+        assert.match(line, cause);
       }
     })
   ));

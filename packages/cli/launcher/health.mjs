@@ -2,6 +2,7 @@
 // the launcher does it itself: nothing of the program is loaded, and no second Node is started.
 
 import { connect } from "node:net";
+import { accessSync, constants } from "./fs.mjs";
 import { readSettings } from "./settings.mjs";
 
 const KEY = "odradek.metrics.listener";
@@ -99,11 +100,23 @@ function configured(properties, env) {
   const args = properties === undefined ? [] : [properties];
   const { values, isFileUnread, problem } = readSettings(args, env);
   if (properties !== undefined && isFileUnread) {
-    return { problem: problem ?? `Cannot read "${properties}": it is not a readable regular file` };
+    return { problem: problem ?? `Cannot read "${properties}": ${whyUnread(properties)}` };
   }
   const text = values.get(KEY) ?? `${THIS_MACHINE}:${PORT}`;
   const isSecure = (values.get(TLS_KEY) ?? "") !== "" && text !== "";
   return { text: isSecure ? `https://${text}` : text, node: values.get("node.id") };
+}
+
+/** @param {string} path */
+function whyUnread(path) {
+  try {
+    accessSync(path, constants.R_OK);
+    return "it is not a regular file";
+  } catch (error) {
+    const { code } = /** @type {NodeJS.ErrnoException} */ (error);
+    if (code === "ENOENT") return "no such file or directory";
+    return code === "EACCES" ? "permission denied" : String(code);
+  }
 }
 
 /**
