@@ -36,7 +36,9 @@ export function checkPipedDirectories({ logDirs, config }: NodeConfig): void {
     const dir = config.value(key);
     if (dir) settings.set(key, [dir]);
   }
-  const isDenied = (dir: string) => process.permission?.has("fs.write", resolve(dir)) === false;
+  // For the directory itself, `has` is false if its name is a prefix of another allowed one.
+  const isDenied = (dir: string) =>
+    process.permission?.has("fs.write", resolve(dir, "file")) === false;
   if (![...settings.values()].flat().some(isDenied)) return;
   const overrides = [...settings].map(
     ([key, dirs]) => `--override ${shellWord(`${key}=${dirs.join(",")}`)}`,

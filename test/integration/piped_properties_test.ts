@@ -39,7 +39,8 @@ async function remedy(settings: readonly string[], flags: string) {
 
 testOnLinux("the recommended overrides start the node with all its directories", () =>
   inTemporaryDirectory(async (folder) => {
-    const [first, second, metadata] = ["a", "it's b", "m"].map((name) => join(folder, name));
+    // Node.js denies the path "a" itself if it is a prefix of another allowed one.
+    const [first, second, metadata] = ["a", "it's b", "a-meta"].map((name) => join(folder, name));
     const settings = [`log.dirs=${first},${second}`, `metadata.log.dir=${metadata}`];
     // Without it, the launcher would create the default directory.
     const flags = `--override log.dir=${first}`;
