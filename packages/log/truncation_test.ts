@@ -1,8 +1,9 @@
 // Logs that are cut: what is left is what was there, and nothing of what went comes back.
 
-import { Fault, type Files, type Lease, systemClock } from "@odradek/base";
+import { Fault, type Files, type Lease, systemClock, ZERO_UUID } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { writeTopicId } from "./directories/partition_directory.ts";
 import { diskFiles } from "./disk/files.ts";
 import type { PartitionLog } from "./log.ts";
 import { openLog } from "./opening/open.ts";
@@ -255,28 +256,10 @@ test("a kill at any step of a truncation leaves no hole", async () => {
   assert.ok(ends.size > 2, "the kills interrupt the removal of segments");
 });
 
-test("a truncation that a kill interrupts before its sync survives a power loss", async () => {
-  for (let seed = 1; seed <= 10; seed++) {
-    const { world, log } = await filled(seed);
-    await world.settle(log.flush());
-    const last = [...(await world.contents()).keys()].findLast((name) => name.endsWith(".log"));
-    const resume = world.disk.faults.hang(`${world.directory}/${last}`, ["sync"]);
-    void log.truncateTo(COUNT - 2);
-    await world.clock.runUntil(world.clock.monotonic() + 100);
-    world.crash();
-    resume();
-    // The repeated truncation finds nothing to remove, and its caller relies on the result.
-    const restarted = await world.open({ recoveryPoint: COUNT });
-    assert.is(restarted.endOffset, COUNT - 2);
-    await world.settle(restarted.truncateTo(COUNT - 2));
-    world.crash({ losesPower: true });
-    const { endOffset } = await world.open({ recoveryPoint: COUNT - 2 });
-    assert.is(endOffset, COUNT - 2, `seed ${seed}`);
-  }
-});
-
-test("a truncation needs no free inode for its mark", async () => {
-  const { world, log } = await filled();
+/** A log with a topic id, as a node opens it, on a volume without a free inode for the mark. */
+async function filledWithoutInodes(seed = 1) {
+  const { world, log } = await filled(seed);
+  await world.settle(writeTopicId(world.files, world.directory, ZERO_UUID));
   await world.settle(log.flush());
   await world.clock.runUntil(world.clock.monotonic() + 100);
   const writeWhole = world.files.writeWhole.bind(world.files);
@@ -284,6 +267,33 @@ test("a truncation needs no free inode for its mark", async () => {
     path.includes(".odradek_rolled_")
       ? Promise.reject(new Fault("disk full", "No space left on device"))
       : writeWhole(path, ...rest);
+  return { world, log };
+}
+
+for (const [volume, prepare] of Object.entries({ usual: filled, full: filledWithoutInodes })) {
+  test(`a kill before a truncation's sync and a power loss keep it: ${volume} volume`, async () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const { world, log } = await prepare(seed);
+      await world.settle(log.flush());
+      const last = [...(await world.contents()).keys()].findLast((name) => name.endsWith(".log"));
+      const resume = world.disk.faults.hang(`${world.directory}/${last}`, ["sync"]);
+      void log.truncateTo(COUNT - 2);
+      await world.clock.runUntil(world.clock.monotonic() + 100);
+      world.crash();
+      resume();
+      // The repeated truncation finds nothing to remove, and its caller relies on the result.
+      const restarted = await world.open({ recoveryPoint: COUNT });
+      assert.is(restarted.endOffset, COUNT - 2);
+      await world.settle(restarted.truncateTo(COUNT - 2));
+      world.crash({ losesPower: true });
+      const { endOffset } = await world.open({ recoveryPoint: COUNT - 2 });
+      assert.is(endOffset, COUNT - 2, `seed ${seed}`);
+    }
+  });
+}
+
+test("a truncation needs no free inode for its mark", async () => {
+  const { world, log } = await filledWithoutInodes();
   await world.settle(log.truncateTo(4));
   assert.equal(await offsetsOf(world, log), upTo(4));
 });

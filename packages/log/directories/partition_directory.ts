@@ -10,7 +10,7 @@ import {
 } from "@odradek/base";
 import { readText, replaceFile } from "./checkpoints.ts";
 
-const METADATA_FILE = "partition.metadata";
+export const METADATA_FILE = "partition.metadata";
 /** The longest file name on the usual file systems. */
 export const NAME_BYTES_MAX = 255;
 

@@ -12,7 +12,7 @@ import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
 import { gaplessMarksAmong } from "./gapless_mark.ts";
-import { rollMarksAmong } from "./roll_marks.ts";
+import { hasTruncationTime, rollMarksAmong } from "./roll_marks.ts";
 import { scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
 import {
@@ -75,6 +75,9 @@ class Recovery {
     this.#endOffset = request.logStartOffset;
     this.#mayHaveGaps = request.mayHaveGaps;
     const marks = rollMarksAmong(request.entries);
+    if (hasTruncationTime(request.entries)) {
+      marks.unshift({ baseOffset: segmentOffsetsAmong(request.entries).at(-1) ?? 0, sizeBytes: 0 });
+    }
     this.#marks = new Map(marks.map(({ baseOffset, sizeBytes }) => [baseOffset, sizeBytes]));
     const gapless = request.wasCompacted ? [] : gaplessMarksAmong(request.entries);
     this.#gaplessFrom = Math.min(...gapless);

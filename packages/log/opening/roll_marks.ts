@@ -8,9 +8,12 @@
 // gap only if `gapless_mark.ts` excludes that gap: Kafka and earlier releases write no marks (and
 // ignore them), and their checkpoints can lag behind compaction.
 //
-// Recovery syncs every marked segment. A truncation uses a mark of 0 bytes for that alone.
+// Recovery syncs every marked segment. A truncation uses a mark of 0 bytes for that alone. On a
+// volume that cannot create even an empty file, it sets a fixed modification time on
+// `partition.metadata` instead, which makes recovery sync the last segment.
 
 import { type DirectoryEntry, Fault, type Files } from "@odradek/base";
+import { METADATA_FILE } from "../directories/partition_directory.ts";
 
 export interface RollMark {
   readonly baseOffset: number;
@@ -18,6 +21,9 @@ export interface RollMark {
 }
 
 const NAME = /^\.odradek_rolled_(\d+)_(\d+)$/;
+
+/** A whole, even second in 2001, which file systems with coarse timestamps store unchanged. */
+const TRUNCATING_MS = 1e12;
 
 function pathOf(directory: string, { baseOffset, sizeBytes }: RollMark): string {
   return `${directory}/.odradek_rolled_${baseOffset}_${sizeBytes}`;
@@ -42,9 +48,11 @@ export async function withTruncationMark(
   cut: () => Promise<void>,
 ): Promise<void> {
   const mark = { baseOffset, sizeBytes: 0 };
-  await writeRollMark(files, directory, mark).catch((error: unknown) => {
+  await writeRollMark(files, directory, mark).catch(async (error: unknown) => {
     // The truncation may be the only way to free space.
     if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+    // This mark stays, since it costs only one sync at each recovery.
+    await files.setModified(`${directory}/${METADATA_FILE}`, TRUNCATING_MS);
   });
   await cut();
   // No sync is needed: if this mark returns, it cuts nothing and sorts before a roll's mark.
@@ -56,6 +64,11 @@ export function rollMarksAmong(entries: readonly DirectoryEntry[]): RollMark[] {
     const match = NAME.exec(name);
     return match === null ? [] : [{ baseOffset: Number(match[1]), sizeBytes: Number(match[2]) }];
   });
+}
+
+/** Whether a truncation on a full volume may have left the last segment unsynced. */
+export function hasTruncationTime(entries: readonly DirectoryEntry[]): boolean {
+  return entries.some((one) => one.modifiedMs === TRUNCATING_MS && one.name === METADATA_FILE);
 }
 
 /** Durably: a mark that came back after a compaction or truncation would cut the log. */
