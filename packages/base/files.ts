@@ -205,6 +205,11 @@ export interface Files {
   /** Resolves when creations, renames and removals in a directory survive a machine crash. */
   syncDirectory(path: string): Promise<void>;
   /**
+   * Syncs the volume that contains a directory. Rejects with Fault "disk" if any write to it has
+   * failed since the last such sync by any process. Absent where the OS cannot do that.
+   */
+  readonly syncVolume?: ((path: string) => Promise<void>) | undefined;
+  /**
    * Identifies the boot of the machine. While it stays the same and a volume stays mounted, all
    * writes are preserved, synced or not, however processes have ended. Undefined: the OS does not
    * provide it.

@@ -34,6 +34,7 @@ import { ignoredConfigWarnings } from "../identity/ignored_configs.ts";
 import { StraySweep } from "../identity/strays.ts";
 import { rejectTieredReplicas, tieredReplicas } from "../identity/tiered_topics.ts";
 import { IncarnationMarks } from "../directories/incarnation_marks.ts";
+import { WritebackCheck } from "./writeback_check.ts";
 import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
 import { MetadataFeed } from "../cluster/metadata_feed.ts";
 import { newsIn } from "./news.ts";
@@ -77,6 +78,7 @@ export class Broker {
   readonly #stopping = new AbortController();
   readonly #checkpoints: CheckpointFiles;
   readonly #marks: IncarnationMarks;
+  readonly #writeback: WritebackCheck;
   readonly #strays: StraySweep;
   readonly #attention: Attention;
   #background: Promise<unknown> = Promise.resolve();
@@ -107,6 +109,7 @@ export class Broker {
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
     this.#marks = new IncarnationMarks(options);
+    this.#writeback = new WritebackCheck(options, () => this.#marks.revoke());
     this.#isRecovering = directories.some((one) => !one.hasAllWrites && one.replicas.size > 0);
     this.#strays = new StraySweep(options);
     const failed = new FailedDirectories(options);
@@ -267,6 +270,7 @@ export class Broker {
     const { reactors, directories, files, controlledShutdown, logger } = this.#options;
     this.#stopping.abort(new Fault("in use", "The broker is stopping"));
     await this.#background;
+    if (this.#writeback.completion !== undefined) await this.#writeback.completion;
     if (controlledShutdown && this.brokerEpoch >= 0) await this.#lifecycle.leave(LEAVE_MS_MAX);
     if (reactors.length > 1) await reactors[0]?.suspendMoves();
     await Promise.all(reactors.map((reactor) => reactor.stopListening()));
@@ -275,7 +279,7 @@ export class Broker {
     const closed = await Promise.all(reactors.map((reactor) => reactor.closedLogs()));
     const { brokerEpoch } = this;
     for (const [i, directory] of directories.entries()) {
-      if (!isInOrder(directory)) continue;
+      if (!isInOrder(directory) || this.#writeback.isUnverified(directory)) continue;
       await renewCopyMarks([directory], { files, logger, stoppedEpoch: brokerEpoch });
       await writeCleanShutdown(files, directory.path, { brokerEpoch });
       const lines = closed.map((one) => one[i]).join("");
@@ -290,15 +294,18 @@ export class Broker {
    */
   #checkedEndOffset(): number {
     const { appliedEndOffset, directories, nodeId, incarnationId } = this.#options;
-    if (this.#hasCheckedReplicas) return appliedEndOffset();
-    const { image } = this;
-    const self = image.brokers.get(nodeId);
-    if (self?.incarnationId !== incarnationId) return Math.min(appliedEndOffset(), image.endOffset);
-    this.#fencedAs = self;
-    rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
-    rejectDuplicates(directories, image, nodeId);
-    this.#hasCheckedReplicas = true;
-    return appliedEndOffset();
+    if (!this.#hasCheckedReplicas) {
+      const { image } = this;
+      const self = image.brokers.get(nodeId);
+      const isRegistered = self?.incarnationId === incarnationId;
+      if (!isRegistered) return Math.min(appliedEndOffset(), image.endOffset);
+      this.#fencedAs = self;
+      rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
+      rejectDuplicates(directories, image, nodeId);
+      this.#hasCheckedReplicas = true;
+      this.#writeback.begin(image);
+    }
+    return this.#writeback.hasPassed() ? appliedEndOffset() : 0;
   }
 
   /**

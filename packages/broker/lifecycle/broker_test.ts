@@ -1,7 +1,13 @@
 // A broker's start against a scripted controller.
 
-import { nodeId, seededRandom } from "@odradek/base";
-import { brokerRecord, uuidOf } from "@odradek/metadata/testing/image_of";
+import { Fault, nodeId, seededRandom } from "@odradek/base";
+import { markedIncarnation, readCheckpoints } from "@odradek/log/directories/mod";
+import {
+  brokerRecord,
+  type PartitionDraft,
+  topicRecords,
+  uuidOf,
+} from "@odradek/metadata/testing/image_of";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import {
   encodeMetadataRecord,
@@ -9,22 +15,25 @@ import {
 } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { directoryState } from "../directories/log_directories.ts";
 import { simulatedWorld } from "../testing/world.ts";
 import { Broker, type BrokerOptions } from "./broker.ts";
 
 const test = suite("Broker");
 
 const EPOCH = 101n;
+const VERSIONS: Record<string, number> = { RegisterBrokerRecord: 3, PartitionRecord: 2 };
 const FENCE = { type: "FenceBrokerRecord", id: 1, epoch: EPOCH } as const;
 const UNFENCE = { type: "UnfenceBrokerRecord", id: 1, epoch: EPOCH } as const;
 
 /** The controller accepts every heartbeat. The test decides when the metadata arrives. */
-function bench() {
-  const { clock, context } = simulatedWorld();
+function bench(overrides = {}, { clock, context } = simulatedWorld()) {
   const state = { endOffset: 0, appliedMax: Infinity, requests: 0, warnings: [] as string[] };
-  const ask = () => {
+  const heartbeat = { offset: -1n };
+  const ask = (_api: unknown, _version: number, { currentMetadataOffset = -1n }) => {
     state.requests++;
-    return Promise.resolve({ errorCode: 0, brokerEpoch: EPOCH, isFenced: false });
+    heartbeat.offset = currentMetadataOffset;
+    return Promise.resolve({ errorCode: 0, brokerEpoch: EPOCH, isFenced: heartbeat.offset < 0n });
   };
   const options = {
     ...context,
@@ -42,19 +51,24 @@ function bench() {
     registered: () => commit(brokerRecord({ id: 1, isFenced: true })),
     cordoned: () => [],
     standstill: () => undefined,
-    logger: { warn: (...parts: unknown[]) => state.warnings.push(String(parts.at(-1))) },
+    logger: {
+      warn: (...parts: unknown[]) => state.warnings.push(String(parts.at(-1))),
+      info: () => undefined,
+      debug: () => undefined,
+    },
+    ...overrides,
   };
   const broker = new Broker(options as unknown as BrokerOptions);
   function commit(...records: MetadataRecordDraft[]): void {
     const values = records.map((record) => ({
-      value: encodeMetadataRecord(record, record.type === "RegisterBrokerRecord" ? 3 : 0),
+      value: encodeMetadataRecord(record, VERSIONS[record.type] ?? 0),
     }));
     const batch = buildBatch(values, { baseOffset: state.endOffset });
     state.endOffset += records.length;
     broker.follow(batch, state.endOffset);
   }
   const wait = (ms: number) => clock.runUntil(clock.monotonic() + ms);
-  return { broker, state, commit, wait };
+  return { broker, state, commit, wait, heartbeat };
 }
 
 test("a starting broker sends no heartbeats while its metadata is late", async () => {
@@ -95,6 +109,92 @@ test("a broker that needs more than a session to apply its unfencing starts", as
   state.appliedMax = state.endOffset;
   await wait(10);
   assert.ok(broker.isServing);
+});
+
+interface LastRun {
+  readonly wasClean?: boolean;
+  readonly previousBrokerEpoch?: number;
+}
+
+/** Starts a killed broker with one partition. The test ends the sync of its volume. */
+async function startAfterKill(partition: PartitionDraft, lastRun: LastRun = {}) {
+  const world = simulatedWorld();
+  const { files } = world.context;
+  const settle = <T>(promise: Promise<T>) => world.clock.runFor(promise);
+  await settle(files.makeDirectory("/data"));
+  const checkpoints = await settle(readCheckpoints(files, "/data"));
+  const { wasClean = false, previousBrokerEpoch = 7 } = lastRun;
+  const found = { path: "/data", id: uuidOf(1001), wasClean, hasAllWrites: true, checkpoints };
+  const sync = Promise.withResolvers<void>();
+  const synced: string[] = [];
+  const syncVolume = (path: string) => {
+    synced.push(path);
+    return sync.promise;
+  };
+  Object.assign(files, { syncVolume });
+  const directories = [{ ...found, ...directoryState(new Set()) }];
+  const started = bench({ directories, previousBrokerEpoch }, world);
+  started.commit(...topicRecords("t", 1, [partition]));
+  const outcome = started.broker.start().catch((error) => error);
+  await started.wait(60_000);
+  /** Stops the broker, and returns what the next start finds. */
+  async function stop() {
+    await settle(started.broker.stop());
+    const names = ((await settle(files.list("/data"))) ?? []).map(({ name }) => name);
+    const epoch = await settle(markedIncarnation(files, "/data"));
+    return { isClean: names.includes(".kafka_cleanshutdown"), epoch };
+  }
+  return { ...started, sync, synced, outcome, stop };
+}
+
+const ELIGIBLE = { replicas: [1, 2], isr: [], eligibleLeaderReplicas: [1] };
+
+test("a killed broker that may be elected stays fenced until its volume is synced", async () => {
+  for (const partition of [ELIGIBLE, { replicas: [1, 2], isr: [1], leader: -1 }]) {
+    const { heartbeat, sync, synced, wait, stop } = await startAfterKill(partition);
+    assert.equal([synced, heartbeat.offset], [["/data"], -1n]);
+    sync.resolve();
+    await wait(100);
+    assert.is(heartbeat.offset, 2n);
+    assert.is((await stop()).isClean, true);
+  }
+});
+
+test("a broker syncs no volume unless an election relies on a killed replica", async () => {
+  const cases: [PartitionDraft, LastRun?][] = [
+    [{ replicas: [1, 2], isr: [2] }],
+    [{ replicas: [1], isr: [], eligibleLeaderReplicas: [1] }],
+    [ELIGIBLE, { wasClean: true }],
+    [ELIGIBLE, { previousBrokerEpoch: -1 }],
+  ];
+  for (const [partition, lastRun] of cases) {
+    const { heartbeat, synced } = await startAfterKill(partition, lastRun);
+    assert.equal([synced, heartbeat.offset], [[], 2n]);
+  }
+});
+
+test("a failed write fails the start, and makes the next one unclean", async () => {
+  const { heartbeat, sync, outcome, wait, stop } = await startAfterKill(ELIGIBLE);
+  sync.reject(new Fault("disk", "EIO"));
+  await wait(100);
+  assert.match((await outcome).message, /Cannot verify log directory "\/data" \(EIO\)/);
+  assert.equal([heartbeat.offset, await stop()], [-1n, { isClean: false, epoch: -1 }]);
+});
+
+test("a shutdown waits for the sync of the volume, and records its failure", async () => {
+  const { sync, wait, stop } = await startAfterKill(ELIGIBLE);
+  const stopped = stop();
+  await wait(1000);
+  sync.reject(new Fault("disk", "EIO"));
+  assert.equal(await stopped, { isClean: false, epoch: -1 });
+});
+
+test("a sync that could not run is repeated by the next start", async () => {
+  const { sync, outcome, wait, stop } = await startAfterKill(ELIGIBLE);
+  sync.reject(new Fault("process", "too many open files"));
+  await wait(100);
+  assert.match((await outcome).message, /too many open files/);
+  assert.equal(await stop(), { isClean: false, epoch: Number(EPOCH) });
 });
 
 test.run();

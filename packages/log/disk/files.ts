@@ -17,7 +17,7 @@ import { type Kernel, kernel } from "@odradek/native/files/kernel";
 import { tryLock } from "@odradek/native/files/lock";
 import { birthTimeOf, mountOf } from "@odradek/native/files/mount";
 import { volumeSpace } from "@odradek/native/files/space";
-import { syncWhole } from "@odradek/native/files/sync";
+import { hasSyncfs, syncVolume, syncWhole } from "@odradek/native/files/sync";
 import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
@@ -101,7 +101,11 @@ export function diskFiles(options: DiskOptions): Files {
         path,
         () => rm(path, { recursive: true, force: true }),
       ),
-    syncDirectory: (path) => onDiskAsync("sync", path, () => names(() => syncDirectory(path))),
+    syncDirectory: (path) =>
+      onDiskAsync("sync", path, () => names(() => syncDirectory(path, syncWhole))),
+    syncVolume: hasSyncfs()
+      ? (path) => onDiskAsync("sync", path, () => syncDirectory(path, syncVolume))
+      : undefined,
     bootId: async () => {
       const text = await absent("read", BOOT_ID_FILE, () => readFile(BOOT_ID_FILE, "utf8"));
       return text?.trim() || undefined;
@@ -235,10 +239,10 @@ async function list(path: string): Promise<DirectoryEntry[]> {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-async function syncDirectory(path: string): Promise<void> {
+async function syncDirectory(path: string, sync: (fd: number) => Promise<void>): Promise<void> {
   const handle = await open(path, "r");
   try {
-    await syncWhole(handle.fd);
+    await sync(handle.fd);
   } finally {
     await handle.close();
   }

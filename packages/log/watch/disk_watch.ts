@@ -93,6 +93,8 @@ export class DiskWatch {
       setModified: (path, modifiedMs) => change(path, () => files.setModified(path, modifiedMs)),
       remove: (path) => this.#run("background", path, () => files.remove(path)),
       syncDirectory: (path) => change(path, () => files.syncDirectory(path)),
+      // It has no deadline, because its duration depends on the writes of all processes.
+      syncVolume: files.syncVolume,
       bootId: () => files.bootId(),
       mountOf: (path) => read(path, () => files.mountOf(path)),
       fileId: (path) => read(path, () => files.fileId(path)),

@@ -10,7 +10,7 @@ import { hasStatx } from "../files/mount.ts";
 import { HAS_SENDFILE } from "../files/page_cache.ts";
 import { hasPriorities, hasSchedSetattr } from "../process/background.ts";
 import { HAS_LSEEK } from "../files/size.ts";
-import { hasFdatasync } from "../files/sync.ts";
+import { hasFdatasync, hasSyncfs } from "../files/sync.ts";
 import { CAN_TRIM } from "../process/trim.ts";
 import { canLimitUnsent } from "../sockets/unsent.ts";
 
@@ -26,6 +26,7 @@ const OPTIONAL_CALLS: readonly OptionalCall[] = [
   ["mincore", () => kernel.isMappingInMemory !== undefined, "more reads may use the thread pool"],
   ["sync_file_range or fadvise", () => kernel.eviction !== undefined, "no page cache eviction"],
   ["fdatasync", hasFdatasync, "fsync is used"],
+  ["syncfs", hasSyncfs, "a write that fails while a killed broker is down may go undetected"],
   ["lseek", () => HAS_LSEEK, "fstat is used"],
   ["F_OFD_SETLK", hasOpenFileLocks, "directories are locked with F_SETLK"],
   ["F_DUPFD_CLOEXEC", canDuplicate, "connections are not moved, nor closed by the watchdog"],

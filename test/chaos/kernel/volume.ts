@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { failLoopDevice } from "../../harness/faults/loop_device.ts";
 import { temporaryFolder } from "../../harness/folders.ts";
-import { SmallVolume } from "../single/clusters/small_volume.ts";
+import { SmallVolume } from "../../harness/faults/small_volume.ts";
 
 const run = promisify(execFile);
 

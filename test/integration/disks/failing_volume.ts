@@ -21,7 +21,7 @@ export class FailingVolume implements Disposable {
   readonly #device: string;
 
   /** Creates the directory `path`, and mounts a new file system on it. */
-  constructor(path: string) {
+  constructor(path: string, mountOptions: readonly string[] = []) {
     this.path = path;
     this.#image = `${path}.img`;
     mkdirSync(path);
@@ -31,7 +31,7 @@ export class FailingVolume implements Disposable {
     run("mkfs.ext4", "-q", "-O", "^has_journal", this.#image);
     this.#device = run("losetup", "--find", "--show", this.#image);
     process.once("exit", this.#remove);
-    run("mount", "-o", "noatime", this.#device, path);
+    run("mount", "-o", ["noatime", ...mountOptions].join(), this.#device, path);
   }
 
   /**

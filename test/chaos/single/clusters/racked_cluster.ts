@@ -3,7 +3,7 @@
 
 import type { Links } from "../../../harness/faults/links.ts";
 import type { SlowProxy } from "./slow_proxy.ts";
-import type { SmallVolume } from "./small_volume.ts";
+import type { SmallVolume } from "../../../harness/faults/small_volume.ts";
 
 export const RACKS = [1, 2, 3] as const;
 /** Each has its rack's number. */

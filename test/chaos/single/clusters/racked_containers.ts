@@ -17,7 +17,7 @@ import {
   type Surroundings,
 } from "./racked_cluster.ts";
 import { SlowProxy } from "./slow_proxy.ts";
-import { SmallVolume } from "./small_volume.ts";
+import { SmallVolume } from "../../../harness/faults/small_volume.ts";
 
 const FILE = "docker-compose.yml";
 const RUNNING = "odradek";

@@ -7,7 +7,7 @@ import type { NodeSpec } from "../../../harness/layout.ts";
 import { CLIENTS } from "../../../harness/faults/links.ts";
 import { NODES, type RackedCluster, RACKS, rackOf, type Surroundings } from "./racked_cluster.ts";
 import { SlowProxy } from "./slow_proxy.ts";
-import { SmallVolume } from "./small_volume.ts";
+import { SmallVolume } from "../../../harness/faults/small_volume.ts";
 
 /** As in docker-compose.yml. */
 const CONFIG = ["default.replication.factor=3", "min.insync.replicas=2"];

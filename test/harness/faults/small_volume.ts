@@ -20,7 +20,7 @@ export class SmallVolume implements AsyncDisposable {
     this.#ballast = join(folder, "ballast");
   }
 
-  /** `owner`: who may write there, by user id; whoever asks if absent. */
+  /** `owner` is the id of the user that may write there. Default: the caller. */
   static async mount(folder: string, owner?: number): Promise<SmallVolume> {
     await mkdir(folder, { recursive: true });
     await run("mount", ["-t", "tmpfs", "-o", `size=${MEGABYTES}m`, "none", folder]);
@@ -32,7 +32,7 @@ export class SmallVolume implements AsyncDisposable {
   async fill(): Promise<void> {
     const file = await open(this.#ballast, "w");
     try {
-      for (let size = BLOCK.length; size > 0;) {
+      for (let size = BLOCK.length; size > 0; ) {
         const written = await file.write(BLOCK, 0, size).catch((error: NodeJS.ErrnoException) => {
           if (error.code === "ENOSPC") return undefined;
           throw error;

@@ -1,0 +1,104 @@
+// Verifies that a killed broker still has its unsynced records before an election relies on them.
+//
+// 1. The broker is killed, so no descriptor or mapping keeps its segments' inodes in memory.
+// 2. Writeback of a segment fails, and the kernel evicts the inode with its error.
+// 3. Recovery ends the log before the lost records, and no sync of that file fails.
+// 4. The replica is elected as an eligible leader, and the others truncate committed records.
+//
+// The volume remembers the error, but only a sync of the whole volume reports it. That can take
+// seconds, so a broker skips it if it fetches all replicated partitions before it may lead them.
+
+import { type Clock, Fault, type Files, type NodeId, reason } from "@odradek/base";
+import type { ClusterImage } from "@odradek/metadata";
+import type { Logger } from "@odradek/network";
+import { isOffline, type LogDirectory } from "../directories/log_directories.ts";
+import { isElectable } from "../partitions/offline/outage.ts";
+
+export interface WritebackCheckOptions {
+  readonly nodeId: NodeId;
+  readonly directories: readonly LogDirectory[];
+  /** -1 if the controller does not trust the replicas anyway. */
+  readonly previousBrokerEpoch: number;
+  readonly files: Pick<Files, "syncVolume">;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, "info">;
+}
+
+export class WritebackCheck {
+  readonly #options: WritebackCheckOptions;
+  readonly #onLoss: () => void;
+  /** The directories that are trusted only because the machine has not rebooted. */
+  #unverified: readonly LogDirectory[];
+  #running: Promise<void> | undefined;
+  #failure: Error | undefined;
+
+  /** `onLoss` must make the next start register as unclean: the kernel reports an error once. */
+  constructor(options: WritebackCheckOptions, onLoss: () => void) {
+    this.#options = options;
+    this.#onLoss = onLoss;
+    const { directories, previousBrokerEpoch, files } = options;
+    const applies = previousBrokerEpoch >= 0 && files.syncVolume !== undefined;
+    this.#unverified = applies ? directories.filter((one) => !one.wasClean && !isOffline(one)) : [];
+  }
+
+  /** Undefined unless the check has begun. It never rejects. */
+  get completion(): Promise<void> | undefined {
+    return this.#running;
+  }
+
+  /** Call it once, with metadata that contains this process's fenced registration. */
+  begin(image: ClusterImage): void {
+    if (this.#unverified.length === 0) return;
+    if (mayTruncateOthers(image, this.#options.nodeId)) this.#running = this.#syncVolumes();
+    else this.#unverified = [];
+  }
+
+  /** Whether the broker may be unfenced. Throws Fault if it must not start. */
+  hasPassed(): boolean {
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#unverified.length === 0;
+  }
+
+  /** Such a directory must not record a clean shutdown, which would exempt it from the check. */
+  isUnverified(directory: LogDirectory): boolean {
+    return this.#unverified.includes(directory);
+  }
+
+  async #syncVolumes(): Promise<void> {
+    const { clock, logger } = this.#options;
+    const paths = this.#unverified.map(({ path }) => path);
+    const volumes = `the volumes of "${paths.join('", "')}"`;
+    logger.info(`Syncing ${volumes}, because this broker was killed and is eligible to lead`);
+    const startMs = clock.monotonic();
+    await Promise.all(paths.map((path) => this.#syncVolume(path)));
+    if (this.#failure !== undefined) return;
+    this.#unverified = [];
+    logger.info(`Synced ${volumes} in ${Math.round(clock.monotonic() - startMs)} ms`);
+  }
+
+  async #syncVolume(path: string): Promise<void> {
+    try {
+      await this.#options.files.syncVolume?.(path);
+    } catch (cause) {
+      const isLoss = cause instanceof Fault && cause.kind === "disk";
+      if (isLoss) this.#onLoss();
+      const remedy = isLoss
+        ? "A write to its volume has failed, so records may be missing. Check the disk, and " +
+          "start the broker again: it then recovers as after a power loss"
+        : "Start the broker again";
+      const message = `Cannot verify log directory "${path}" (${reason(cause)}). ${remedy}`;
+      this.#failure ??= new Fault(isLoss ? "disk" : "process", message, { cause });
+    }
+  }
+}
+
+/** Whether the broker can become the leader of a replicated partition without fetching it. */
+function mayTruncateOthers({ topics }: ClusterImage, nodeId: NodeId): boolean {
+  for (const { partitions } of topics.values()) {
+    for (const image of partitions) {
+      const isShared = image.replicas.length > 1 && image.replicas.includes(nodeId);
+      if (isShared && isElectable(image, nodeId)) return true;
+    }
+  }
+  return false;
+}
