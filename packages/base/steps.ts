@@ -75,7 +75,7 @@ export function* sortSteps<T>(items: readonly T[], compare: (a: T, b: T) => numb
   const left = yield* sortSteps(items.slice(0, middle), compare);
   const right = yield* sortSteps(items.slice(middle), compare);
   const merged: T[] = [];
-  for (let l = 0, r = 0; merged.length < items.length; ) {
+  for (let l = 0, r = 0; merged.length < items.length;) {
     const isLeft =
       r === right.length || (l < left.length && compare(left[l] as T, right[r] as T) <= 0);
     merged.push((isLeft ? left[l++] : right[r++]) as T);

@@ -127,10 +127,10 @@ test("truncationFor a log without epochs is what the leader says", () => {
   assert.equal(truncationFor({ epoch: 3, endOffset: 7 }, own), { offset: 7, isAgreed: true });
 });
 
-test("LeaderEpochs tell of every offset the epoch in which it was written", () => {
+test("LeaderEpochs tell of every offset the epoch in which it was written", async () => {
   const leaders = fc.array(fc.tuple(fc.nat(3), fc.nat(4)), { maxLength: 20 });
   const cuts = fc.tuple(fc.nat(80), fc.nat(80));
-  fc.assert(fc.property(leaders, cuts, (terms, [from, to]) => {
+  await fc.assert(fc.property(leaders, cuts, (terms, [from, to]) => {
     const epochs = new LeaderEpochs();
     const written: number[] = [];
     let epoch = 0;

@@ -51,7 +51,7 @@ function stepsOf(core: LogCore, request: EvictionRequest): Step[] {
   let bytesLeft = RANGE_BYTES_MAX;
   for (const segment of core.segments.slice(first, last + 1).reverse()) {
     const [start = 0, end = 0] = positionsOf(core, segment, [request.from, request.to]);
-    for (let at = end; at > start && bytesLeft > 0; ) {
+    for (let at = end; at > start && bytesLeft > 0;) {
       const length = Math.min(STEP_BYTES, at - start, bytesLeft);
       at -= length;
       bytesLeft -= length;

@@ -61,7 +61,7 @@ async function readCommitted(
   { from, to, bytesMax }: { readonly from: number; readonly to: number; readonly bytesMax: number },
 ): Promise<number[]> {
   const offsets: number[] = [];
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const read = { offset, upTo: to, bytesMax, minOneBatch: true };
     const slice = await world.settle(Promise.resolve(log.read({ ...read, listsAborted: true })));
     const bytes = slice.lease?.bytes ?? new Uint8Array(0);

@@ -3,7 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { applyRecord } from "./apply.ts";
@@ -144,7 +144,7 @@ const FIRST: readonly MetadataRecordDraft[] = [
   ...topicRecords("a", 1, [{ replicas: [1, 2] }, { replicas: [2, 1] }]),
 ];
 
-test("applyBatch makes the same of the same records, however they are cut into batches", () => {
+test("applyBatch gives the same result however the records are batched", async () => {
   const property = fc.property(
     fc.array(someRecord, { maxLength: 40 }),
     fc.array(fc.nat(10), { minLength: 1, maxLength: 40 }),
@@ -162,16 +162,16 @@ test("applyBatch makes the same of the same records, however they are cut into b
       assert.equal(contentLines(within), whole.slice(1));
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test("applyBatch forgets all of a transaction that is aborted", () => {
+test("applyBatch forgets all of a transaction that is aborted", async () => {
   const property = fc.property(fc.array(someRecord, { maxLength: 20 }), (records) => {
     const before = fold([FIRST]).image;
     const aborted = fold([FIRST, [BEGIN, ...records], [ABORT]]);
     assert.equal(contentLines(aborted.image), contentLines(before));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("applyRecords leaves the image before an aborted transaction as it was", () => {

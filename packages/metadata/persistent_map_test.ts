@@ -1,6 +1,6 @@
 // The map against one of the language, version by version.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Edit, PersistentMap } from "./persistent_map.ts";
@@ -31,8 +31,9 @@ function sorted<V>(entries: Iterable<readonly [string, V]>): (readonly [string, 
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-test("PersistentMap is what a Map is, and no version of it ever changes", () => {
-  fc.assert(fc.property(fc.array(change, { maxLength: 150 }), fc.array(key), (changes, asked) => {
+test("PersistentMap is what a Map is, and no version of it ever changes", async () => {
+  const changeLists = fc.array(change, { maxLength: 150 });
+  await fc.assert(fc.property(changeLists, fc.array(key), (changes, asked) => {
     const model = new Map<string, number | undefined>();
     let map = PersistentMap.empty<number | undefined>();
     const versions = [{ map, model: new Map(model) }];
@@ -54,9 +55,9 @@ test("PersistentMap is what a Map is, and no version of it ever changes", () => 
   }));
 });
 
-test("PersistentMap.with changes in place under an edit, and nothing from before it", () => {
+test("PersistentMap.with changes in place under an edit, and nothing from before it", async () => {
   const some = fc.array(change, { maxLength: 60 });
-  fc.assert(fc.property(fc.array(some, { maxLength: 6 }), (runs) => {
+  await fc.assert(fc.property(fc.array(some, { maxLength: 6 }), (runs) => {
     const model = new Map<string, number | undefined>();
     let map = PersistentMap.empty<number | undefined>();
     const shown: { map: typeof map; model: typeof model }[] = [];
@@ -81,9 +82,9 @@ function valuesOf(model: ReadonlyMap<string, number | undefined>) {
   return sorted([...model.values()].map((value) => [`${value}`, value]));
 }
 
-test("PersistentMap.changedKeys are the keys whose value differs, both ways", () => {
+test("PersistentMap.changedKeys are the keys whose value differs, both ways", async () => {
   const some = fc.array(change, { maxLength: 60 });
-  fc.assert(fc.property(some, some, some, (common, left, right) => {
+  await fc.assert(fc.property(some, some, some, (common, left, right) => {
     const base = common.reduce(carryOut, PersistentMap.empty<number | undefined>());
     const one = left.reduce(carryOut, base);
     const other = right.reduce(carryOut, base);

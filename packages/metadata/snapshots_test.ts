@@ -7,7 +7,7 @@ import {
   encodeMetadataRecord,
   type MetadataRecordDraft,
 } from "@odradek/protocol/schemas/metadata/mod";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { METADATA_VERSION, recordVersion } from "./features.ts";
@@ -116,7 +116,7 @@ test("imageRecords gives back what brokers, controllers, topics and kept records
   assert.equal(contentLines(roundTrip(image)), contentLines(image));
 });
 
-test("imageRecords can be read at every metadata.version", () => {
+test("imageRecords can be read at every metadata.version", async () => {
   const ids = fc.uniqueArray(fc.integer({ min: 1, max: 4 }), { minLength: 1 });
   const property = fc.property(
     fc.constantFrom(7, 16, 17, 22, 23, 29, 30, 33),
@@ -138,7 +138,7 @@ test("imageRecords can be read at every metadata.version", () => {
       assert.equal(contentLines(roundTrip(image)), contentLines(expected));
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("snapshotState reads batches whose offsets are their own, and tells the log's", () => {

@@ -1,7 +1,7 @@
 // Names of topics: legal ones, and those that metrics could not tell apart.
 
 import { ZERO_UUID } from "@odradek/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { EMPTY_IMAGE } from "./image.ts";
@@ -35,8 +35,9 @@ test("problemOfTopicName says what is wrong, in Kafka's words", () => {
   for (const [name, problem] of table) assert.is(problemOfTopicName(name), problem);
 });
 
-test("problemOfTopicName allows exactly the alphabet", () => {
-  fc.assert(fc.property(fc.string({ unit: "grapheme", minLength: 1, maxLength: 6 }), (name) => {
+test("problemOfTopicName allows exactly the alphabet", async () => {
+  const graphemes = fc.string({ unit: "grapheme", minLength: 1, maxLength: 6 });
+  await fc.assert(fc.property(graphemes, (name) => {
     const isLegal = [...name].every((one) =>
       (one >= "a" && one <= "z") || (one >= "A" && one <= "Z") || (one >= "0" && one <= "9") ||
       one === "." || one === "_" || one === "-"

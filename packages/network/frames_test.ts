@@ -32,11 +32,11 @@ function feed(cutter: FrameCutter, stream: Uint8Array, sizes: readonly number[])
   return frames;
 }
 
-test("FrameCutter gives the frames of a stream wherever it is cut, with spares and without", () => {
+test("FrameCutter finds the frames of any split stream, with or without spares", async () => {
   const contents = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 12 });
   const sizes = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 5 });
   const spares = new SpareBuffers();
-  fc.assert(fc.property(contents, sizes, (all, cuts) => {
+  await fc.assert(fc.property(contents, sizes, (all, cuts) => {
     const stream = Uint8Array.from(all.flatMap((content) => [...framed(content)]));
     for (const cutter of [new FrameCutter(1000), new FrameCutter(1000, spares)]) {
       assert.equal(feed(cutter, stream, cuts), all);

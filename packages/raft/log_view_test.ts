@@ -150,9 +150,9 @@ test("LogView refuses bounds that no log can have", () => {
   assert.throws(() => view(0, 4, [1, 0], [2, 3], [3, 2]), /ascend/);
 });
 
-test("LogView answers as a list of the records' epochs would", () => {
+test("LogView answers as a list of the records' epochs would", async () => {
   const runs = fc.array(fc.tuple(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 1, max: 4 })));
-  fc.assert(fc.property(runs, fc.nat(12), fc.nat(40), (given, asked, end) => {
+  await fc.assert(fc.property(runs, fc.nat(12), fc.nat(40), (given, asked, end) => {
     const epochs: number[] = [];
     let built = EMPTY_LOG;
     for (const [skip, count] of given) {

@@ -31,9 +31,9 @@ test("offsetOfMajority is the highest offset that enough voters have reached", (
   assert.throws(() => offsetOfMajority([]), /at least one voter/);
 });
 
-test("offsetOfMajority is reached by a majority, and no higher offset is", () => {
+test("offsetOfMajority is reached by a majority, and no higher offset is", async () => {
   const offsets = fc.array(fc.nat(20), { minLength: 1, maxLength: 9 });
-  fc.assert(fc.property(offsets, (given) => {
+  await fc.assert(fc.property(offsets, (given) => {
     const reached = offsetOfMajority(given.map(offset));
     const count = (least: number) => given.filter((each) => each >= least).length;
     return count(reached) >= majority(given.length) && count(reached + 1) < majority(given.length);

@@ -161,9 +161,9 @@ class Play {
   }
 }
 
-test("Raft keeps its promises over any life of a quorum of one", () => {
+test("Raft keeps its promises over any life of a quorum of one", async () => {
   const actions = fc.array(action, { minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), actions, (seed, given) => {
       const play = new Play(seed);
       for (const each of given) play.play(each);

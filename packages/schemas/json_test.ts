@@ -1,6 +1,6 @@
 // The lossless JSON parser against `JSON.parse`.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { InvalidSchema } from "./invalid_schema.ts";
@@ -19,7 +19,7 @@ test("numbers and the order of keys are kept; comments are not", () => {
   assert.is(reprinted('{"a":[1,{}]}', "  "), JSON.stringify({ a: [1, {}] }, null, 2));
 });
 
-test("it accepts and reads what JSON.parse does", () => {
+test("it accepts and reads what JSON.parse does", async () => {
   const outcome = (read: () => unknown, error: new () => Error): string => {
     try {
       return JSON.stringify(read());
@@ -40,7 +40,7 @@ test("it accepts and reads what JSON.parse does", () => {
       );
     }
   });
-  fc.assert(agreement, { seed: 1, numRuns: 300 });
+  await fc.assert(agreement, { seed: 1, numRuns: 300 });
 });
 
 test.run();

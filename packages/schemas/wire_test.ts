@@ -1,6 +1,6 @@
 // The wire format of schema ids and message indexes.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { readMessageIndexes, readSchemaId, writeMessageIndexes, writeSchemaId } from "./wire.ts";
@@ -37,7 +37,7 @@ test("the last header of the same part takes precedence", () => {
   assert.equal(readSchemaId(payload, { isKey: true, headers })?.schemaId, { id: 7 });
 });
 
-test("message indexes are zigzag varints, and the first message is one byte", () => {
+test("message indexes are zigzag varints, and the first message is one byte", async () => {
   assert.equal(writeMessageIndexes([0]), [0]);
   assert.equal(writeMessageIndexes([1, 0]), [4, 2, 0]);
   assert.equal(writeMessageIndexes([64]), [2, 0x80, 1]);
@@ -49,7 +49,7 @@ test("message indexes are zigzag varints, and the first message is one byte", ()
     const read = readMessageIndexes(Uint8Array.from([...writeMessageIndexes(indexes), 9]));
     assert.equal(read, { indexes, rest: Uint8Array.of(9) });
   });
-  fc.assert(roundTrip, { seed: 1 });
+  await fc.assert(roundTrip, { seed: 1 });
 });
 
 test.run();

@@ -3,7 +3,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { seededRandom } from "@odradek/base";
 import { json, RetriableSerdeError, type Serde, text, topic } from "@odradek/client";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { OPERATOR } from "./engine/state.ts";
@@ -34,7 +34,7 @@ async function warningsOf(work: () => Promise<unknown>): Promise<string[]> {
   return warnings;
 }
 
-test("structured() returns every value that it accepts, and stores plain ones as JSON", () => {
+test("structured() returns every accepted value, and stores plain ones as JSON", async () => {
   const { encode, decode } = structured();
   const check = (value: unknown): void =>
     deepStrictEqual(decode(Buffer.from(encode(value, CONTEXT) as string), CONTEXT), value);
@@ -45,7 +45,7 @@ test("structured() returns every value that it accepts, and stores plain ones as
     withSet: true,
     withNullPrototype: true,
   };
-  fc.assert(fc.property(fc.anything(kinds), check), { seed: 1 });
+  await fc.assert(fc.property(fc.anything(kinds), check), { seed: 1 });
   check([Buffer.of(255), Uint8Array.of(1), -0, Number.NaN, "\ud800", ["Date", 1], "~"]);
   check({ ...JSON.parse('{"__proto__":1,"constructor":2,"toJSON":3}'), absent: undefined });
   assert.is(encode({ a: [1, null] }, CONTEXT), '{"a":[1,null]}');

@@ -140,7 +140,7 @@ export class Streams implements AsyncDisposable {
   async #run(run: RunSettings, stopping: AbortSignal): Promise<void> {
     const [cluster, plan, settings] = [this.#cluster, this.#plan, this.#settings];
     const [events, meter] = [new RecordEvents(cluster, plan.id), StreamsMeter.of(cluster)];
-    for (let rebuildFromMs = 0; ; ) {
+    for (let rebuildFromMs = 0; ;) {
       const errors: unknown[] = [];
       const ending = new AbortController();
       const failed = (error: unknown): void => {

@@ -108,7 +108,7 @@ async function* recordsIn(
   peer: Peer,
 ): AsyncGenerator<TestRecord[]> {
   let maxWaitMs = 0;
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const wanted = { partition, fetchOffset: BigInt(offset), partitionMaxBytes: FETCH_BYTES_MAX };
     const body = {
       maxWaitMs,

@@ -130,7 +130,7 @@ class Verification {
       readIndexObject(this.#log, segment),
       getBytes(objects, key, lastByte),
     ]);
-    for (let block = index.blockAt(cursor.offset); isDeep && block < index.blockCount; ) {
+    for (let block = index.blockAt(cursor.offset); isDeep && block < index.blockCount;) {
       const range = index.rangeFrom(block, chunkBytes);
       const bytes = { position: index.position(block), length: index.bytesOf(range) };
       const corrupt = index.findCorrupt(range, await getBytes(objects, key, bytes));

@@ -377,7 +377,7 @@ test("invalid input is rejected with its path", async ({ admin }) => {
 
 async function allRecords(client: ConsoleClient, input: InputOf<"records.browse">) {
   const records = [];
-  for (let spans = input.spans; spans?.length !== 0; ) {
+  for (let spans = input.spans; spans?.length !== 0;) {
     const page = await client.call("records.browse", { ...input, spans });
     records.push(...page.records);
     spans = page.remaining;

@@ -85,7 +85,7 @@ export class NumberedLoad {
   }
 
   async #pace(producer: Producer, intervalMs: number): Promise<void> {
-    for (let dueMs = performance.now(); !this.#isStopping; ) {
+    for (let dueMs = performance.now(); !this.#isStopping;) {
       for (const now = performance.now(); dueMs <= now; dueMs += intervalMs) {
         void this.#send(producer, dueMs);
       }

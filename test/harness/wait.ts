@@ -11,7 +11,7 @@ type Truthy<T> = Exclude<T, undefined | null | false>;
 
 /** Repeats `check` until it does not throw, and returns its result. Throws its last error. */
 export async function eventually<T>(check: Condition<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
-  for (const next = poller(timeoutMs); ; ) {
+  for (const next = poller(timeoutMs); ;) {
     try {
       return await check();
     } catch (error) {

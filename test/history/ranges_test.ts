@@ -1,6 +1,6 @@
 // Ranges against a set of numbers.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Ranges } from "./ranges.ts";
@@ -12,8 +12,8 @@ const range = fc.tuple(fc.nat(40), fc.nat(6)).map(([from, length]) => ({
   to: from + length,
 }));
 
-test("Ranges are what was added, in as few pieces as can be, with the holes between", () => {
-  fc.assert(fc.property(fc.array(range, { maxLength: 12 }), (added) => {
+test("Ranges are what was added, in as few pieces as can be, with the holes between", async () => {
+  await fc.assert(fc.property(fc.array(range, { maxLength: 12 }), (added) => {
     const ranges = new Ranges();
     const numbers = new Set<number>();
     for (const one of added) {

@@ -86,7 +86,7 @@ async function readAll(cluster: Cluster): Promise<string[]> {
     const { offset: end } = unwrap(outcome);
     const fetcher = new Fetcher(cluster, { ...FETCH_DEFAULTS, isolationLevel });
     fetcher.assign(place, 0);
-    for (let next = 0; next < end; ) {
+    for (let next = 0; next < end;) {
       const chunk = await fetcher.next();
       for await (const some of chunk.records()) {
         for (const { value } of some) values.push(new TextDecoder().decode(value ?? undefined));

@@ -85,7 +85,7 @@ test("produce does not count a rejected record as written", async (context) => {
 test("produce stops at a line that never ends", async (context) => {
   function* endless(): Generator<Uint8Array> {
     yield Buffer.from("a\n");
-    for (const chunk = Buffer.alloc(1 << 20, "x"); ; ) yield chunk;
+    for (const chunk = Buffer.alloc(1 << 20, "x"); ;) yield chunk;
   }
   const { code, errors, values } = await produce(context, endless());
   assert.equal([code, values], [1, ["61"]]);

@@ -92,7 +92,7 @@ async function readAll(cluster: Cluster): Promise<string[]> {
   for (const partition of PARTITIONS) {
     const fetcher = new Fetcher(cluster, { ...FETCH_DEFAULTS, isolationLevel: "read_committed" });
     fetcher.assign({ topic: TOPIC, partition }, 0);
-    for (let next = 0; next < (ends[partition] ?? 0); ) {
+    for (let next = 0; next < (ends[partition] ?? 0);) {
       const chunk = await fetcher.next();
       for await (const some of chunk.records()) {
         for (const { value } of some) values.push(new TextDecoder().decode(value ?? undefined));

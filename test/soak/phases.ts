@@ -31,7 +31,7 @@ export function phaseAt(elapsedMs: number, durationMs: number): Phase {
 /** Value lengths for about `bytes` in all, uniform on a logarithmic scale. */
 export function drawLengths(phase: Phase, bytes: number, random: Random): number[] {
   const lengths: number[] = [];
-  for (let left = bytes; left > 0 && lengths.length < RUN_RECORDS_MAX; ) {
+  for (let left = bytes; left > 0 && lengths.length < RUN_RECORDS_MAX;) {
     const factor = (phase.bytesMax / phase.bytesMin) ** (random.below(1001) / 1000);
     const length = Math.floor(phase.bytesMin * factor);
     lengths.push(length);

@@ -76,9 +76,9 @@ const damaged = fc.tuple(
   return { schema, version: vector.version, bytes: Uint8Array.from(bytes) };
 });
 
-test("Schema.decode throws nothing but Malformed on damaged messages", () => {
+test("Schema.decode throws nothing but Malformed on damaged messages", async () => {
   let malformed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(damaged, ({ schema, version, bytes }) => {
       malformed += throwsMalformed(() => schema.decode(bytes, version));
     }),
@@ -97,9 +97,9 @@ test("Schema.decode throws Malformed for every message that is cut off", () => {
   }
 });
 
-test("decodeMetadataRecord and its like throw nothing but Malformed on any bytes", () => {
+test("decodeMetadataRecord and its like throw nothing but Malformed on any bytes", async () => {
   const bytes = fc.uint8Array({ maxLength: 60 });
-  fc.assert(fc.property(bytes, bytes, (key, value) => {
+  await fc.assert(fc.property(bytes, bytes, (key, value) => {
     throwsMalformed(() => decodeMetadataRecord(value));
     const kind = (key[0] ?? 0) % 32;
     throwsMalformed(() => decodeMetadataRecord(Uint8Array.of(1, kind, 0, ...value)));

@@ -1,6 +1,6 @@
 // Expressions of RE2 against whole texts, and against JavaScript's own where both mean the same.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { LinearPattern } from "./linear_pattern.ts";
@@ -95,7 +95,7 @@ test("LinearPattern takes no longer for an expression on which others never end"
   }
 });
 
-test("LinearPattern agrees with JavaScript", () => {
+test("LinearPattern agrees with JavaScript", async () => {
   const { pattern } = fc.letrec<{ pattern: string }>((tie) => ({
     pattern: fc.oneof(
       { depthSize: "small", withCrossShrink: true },
@@ -108,7 +108,7 @@ test("LinearPattern agrees with JavaScript", () => {
     ),
   }));
   const text = fc.string({ unit: fc.constantFrom("a", "b", " "), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(pattern, text, (source, value) => {
       const expected = new RegExp(`^(?:${source})$`, "v").test(value);
       const parsed = new LinearPattern(source);

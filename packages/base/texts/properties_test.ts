@@ -85,10 +85,10 @@ function written(name: string, text: string): string {
   return `${escaped(name)}=${escaped(text)}`;
 }
 
-test("parseProperties reads back any properties that are written with escapes", () => {
+test("parseProperties reads back any properties that are written with escapes", async () => {
   const texts = fc.string({ unit: "binary" });
   const names = fc.string({ unit: "binary", minLength: 1 });
-  fc.assert(fc.property(fc.array(fc.tuple(names, texts)), (properties) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(names, texts)), (properties) => {
     const text = properties.map(([name, value]) => written(name, value)).join("\n");
     assert.equal(pairs(text), properties);
   }));
@@ -101,17 +101,17 @@ const STORED: readonly (readonly [string, string])[] = [
   ["ü\\\n", "\\u00FC\\\\\\n"],
 ];
 
-test("storedValue escapes as Java does, and parseProperties reads it back", () => {
+test("storedValue escapes as Java does, and parseProperties reads it back", async () => {
   for (const [text, stored] of STORED) assert.is(storedValue(text), stored);
-  fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => {
+  await fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => {
     assert.equal(pairs(`a=${storedValue(text)}`), [["a", text]]);
   }));
 });
 
-test("parseProperties reads any text of the format's signs", () => {
+test("parseProperties reads any text of the format's signs", async () => {
   const signs = ["a", "=", ":", " ", "\\", "\n", "\r", "#", "!", "\t", "u0041", "\f"];
   const pieces = fc.constantFrom(...signs);
-  fc.assert(fc.property(fc.array(pieces), (parts) => {
+  await fc.assert(fc.property(fc.array(pieces), (parts) => {
     for (const { line } of parseProperties(parts.join(""))) assert.ok(line >= 1);
   }));
 });

@@ -70,7 +70,7 @@ const CLASSES = "org.apache.kafka.common.config.provider.";
  */
 export function referencesIn(text) {
   const found = [];
-  for (let at = text.indexOf("${"); at >= 0; ) {
+  for (let at = text.indexOf("${"); at >= 0;) {
     const end = text.indexOf("}", at);
     if (end < 0) break;
     const [provider = "", ...rest] = text.slice(at + 2, end).split(":");

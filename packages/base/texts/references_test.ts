@@ -41,9 +41,9 @@ for (const [text, expected] of GRAMMAR) {
 const PIECE = fc.constantFrom("$", "{", "}", ":", "${", "a", "/b", "\n", "${e:V}", "${f:/p:k}");
 const TEXT = fc.array(PIECE, { maxLength: 30 }).map((pieces) => pieces.join(""));
 
-test("referencesIn finds what the grammar says, in any text", () => {
+test("referencesIn finds what the grammar says, in any text", async () => {
   const grammar = /\$\{(?<provider>[^:}]*):(?:(?<path>[^:}]*):)?(?<key>[^}]*)\}/g;
-  fc.assert(
+  await fc.assert(
     fc.property(TEXT, (text) => {
       const expected = [...text.matchAll(grammar)].map(({ groups = {} }) => [
         groups["provider"],

@@ -41,12 +41,12 @@ for (const [path, key, expected] of LOOK_UPS) {
   test(`resourceProvider looks up ${path}:${key}`, () => assert.is(lookUp(path, key), expected));
 }
 
-test("resourceProvider takes * for any text", () => {
+test("resourceProvider takes * for any text", async () => {
   const text = fc
     .array(fc.constantFrom("a", "b", "."), { maxLength: 6 })
     .map((all) => all.join(""));
   const pattern = fc.array(fc.constantFrom("a", "b", ".", "*"), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, pattern, (name, parts) => {
       const escaped = parts.map((one) => (one === "*" ? ".*" : one.replace(".", "\\.")));
       const fits = new RegExp(`^${escaped.join("")}$`).test(name);

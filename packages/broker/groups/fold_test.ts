@@ -2,7 +2,7 @@
 // what must hold of every coordinator.
 
 import { decodeGroupRecord } from "@odradek/protocol/schemas/group/mod";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { ProducerTransaction } from "../coordinators/fold.ts";
@@ -275,8 +275,8 @@ function offsetsOf({ offsets }: GroupBench["state"]): unknown {
   return all.sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-test("groupsFold: what was written tells all that must be kept, and all were told the same", () => {
-  fc.assert(
+test("groupsFold: the records hold all durable state, and all responses agree", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => {
       const cluster = new Cluster();
       for (const one of steps) {
@@ -289,8 +289,8 @@ test("groupsFold: what was written tells all that must be kept, and all were tol
   );
 });
 
-test("groupsFold: nobody waits for ever, and a group without members rests", () => {
-  fc.assert(
+test("groupsFold: nobody waits for ever, and a group without members rests", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 80 }), (steps) => {
       const cluster = new Cluster();
       for (const one of steps) {
@@ -307,8 +307,8 @@ test("groupsFold: nobody waits for ever, and a group without members rests", () 
   );
 });
 
-test("groupsFold: a member gets one assignment in a generation", () => {
-  fc.assert(
+test("groupsFold: a member gets one assignment in a generation", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => {
       const cluster = new Cluster();
       const told = new Map<string, string>();
@@ -331,8 +331,8 @@ test("groupsFold: a member gets one assignment in a generation", () => {
   );
 });
 
-test("groupsFold: every record is read back as it was decided", () => {
-  fc.assert(
+test("groupsFold: every record is read back as it was decided", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 80 }), (steps) => {
       const cluster = new Cluster();
       for (const one of steps) {

@@ -13,8 +13,8 @@ const uuids: fc.Arbitrary<Uuid> = fc.integer().map((seed) => randomUuid(seededRa
 const counts = fc.integer({ min: 1, max: 8 });
 const partitions = fc.integer({ min: 0, max: 100_000 });
 
-test("homeOf is one of the reactors, and the same for every caller", () => {
-  fc.assert(fc.property(uuids, partitions, counts, (topicId, partition, count) => {
+test("homeOf is one of the reactors, and the same for every caller", async () => {
+  await fc.assert(fc.property(uuids, partitions, counts, (topicId, partition, count) => {
     const owner = homeOf(topicId, partition, count);
     assert.ok(Number.isInteger(owner) && owner >= 0 && owner < count);
     assert.is(homeOf(`${topicId}` as Uuid, partition, count), owner);
@@ -24,8 +24,9 @@ test("homeOf is one of the reactors, and the same for every caller", () => {
   }));
 });
 
-test("homeOf keeps neighbours together, and gives those runs to the reactors in turn", () => {
-  fc.assert(fc.property(uuids, fc.integer({ min: 0, max: 12_000 }), counts, (id, run, count) => {
+test("homeOf keeps neighbours together, and gives those runs to the reactors in turn", async () => {
+  const runs = fc.integer({ min: 0, max: 12_000 });
+  await fc.assert(fc.property(uuids, runs, counts, (id, run, count) => {
     const size = count < 8 ? 8 : 4;
     const ownersOf = (one: number) =>
       Array.from({ length: size }, (_, i) => homeOf(id, one * size + i, count));
@@ -44,8 +45,8 @@ const SPREAD: readonly [partitions: number, count: number, most: number, least: 
 ];
 
 for (const [size, count, most, least] of SPREAD) {
-  test(`homeOf spreads ${size} partitions of a topic over ${count} reactors`, () => {
-    fc.assert(fc.property(uuids, (id) => {
+  test(`homeOf spreads ${size} partitions of a topic over ${count} reactors`, async () => {
+    await fc.assert(fc.property(uuids, (id) => {
       const owned = Array.from({ length: count }, () => 0);
       for (let i = 0; i < size; i++) (owned[homeOf(id, i, count)] as number)++;
       assert.equal([Math.max(...owned), Math.min(...owned)], [most, least]);

@@ -2,7 +2,7 @@
 
 import { seededRandom } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { isRefused, type Refused } from "../calls/refused.ts";
@@ -83,12 +83,12 @@ test("FetchSession stays new if the leader declines", () => {
   }
 });
 
-test("FetchSession and SessionCache agree on what is read, whatever is lost between them", () => {
+test("FetchSession and SessionCache agree on what is read, despite lost messages", async () => {
   const round = fc.record({
     wishes: fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 4 }),
     fate: fc.constantFrom("answered", "answered", "lost on its way", "not answered", "restarted"),
   });
-  fc.assert(fc.property(fc.array(round, { maxLength: 12 }), (rounds) => {
+  await fc.assert(fc.property(fc.array(round, { maxLength: 12 }), (rounds) => {
     const options = { clock: new SimulatedClock(), random: seededRandom(1), slots: 4 };
     const make = () => sessionCache(options);
     let cache = make();

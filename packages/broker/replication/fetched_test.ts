@@ -5,7 +5,7 @@ import { Fault } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { buildMessages } from "@odradek/protocol/testing/messages";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type Fetched as Answer, fetchFrom } from "../replica/reading/fetch.ts";

@@ -97,7 +97,7 @@ function* encodePages(
   const meter = new WorkMeter();
   const pages: Page[] = [];
   const names = yield* sortedTopicNames(image);
-  for (let next = 0; next < names.length; ) {
+  for (let next = 0; next < names.length;) {
     const writer = new Writer(PAGE_BYTES + PAGE_BYTES / 16);
     const topics: TopicImage[] = [];
     const ends: number[] = [];

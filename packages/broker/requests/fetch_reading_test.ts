@@ -7,7 +7,7 @@ import { allowAll, type Endpoint } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { readBatches } from "@odradek/protocol/records/batch";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionService } from "../partitions/service.ts";

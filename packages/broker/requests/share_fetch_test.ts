@@ -22,7 +22,7 @@ for (const bytes of [40_000, 400_000]) {
     const a = bench.member("a");
     const startMs = bench.nowMs;
     let acks = "";
-    for (let offset = 0; offset < 20; ) {
+    for (let offset = 0; offset < 20;) {
       const response = await bench.settle(a.send({ maxRecords: 1, acks }));
       const isThrottled = response.throttleTimeMs > 0;
       assert.is(summaryOf(response), isThrottled ? "" : `${offset}`);

@@ -1,7 +1,7 @@
 // Lines of standard input: encodings, chunk boundaries and limits.
 
 import { reason } from "@odradek/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { readByteLines, readLines } from "./lines.ts";

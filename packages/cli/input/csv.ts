@@ -26,7 +26,7 @@ export function declaredSeparator(text: string): string | undefined {
 /** Skips empty rows. Throws SyntaxError, with the line, for a misplaced quote or beyond a limit. */
 export function* csvRows(text: string, separator: string): Generator<CsvRow> {
   const cell = cellPattern(separator);
-  for (let start = 0, line = 1; start < text.length; ) {
+  for (let start = 0, line = 1; start < text.length;) {
     if (line > LINES_MAX) {
       throw new SyntaxError(
         `line ${line}: the file is longer than the limit of ${LINES_MAX} lines`,

@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { run } from "../program.ts";
@@ -81,7 +81,7 @@ test("readJson rejects a device that never ends", async () => {
   assert.match(await readJson("/dev/zero").then(String, reason), "limit of 67108864 bytes");
 });
 
-test("scanJson accepts exactly what JSON.parse accepts", () => {
+test("scanJson accepts exactly what JSON.parse accepts", async () => {
   const accepts = (parse: (text: string) => unknown, text: string): boolean => {
     try {
       parse(text);
@@ -99,7 +99,7 @@ test("scanJson accepts exactly what JSON.parse accepts", () => {
       assert.is(accepts(scanJson, text), accepts(JSON.parse, text), text);
     }
   });
-  fc.assert(agrees, { seed: 1, numRuns: 1500 });
+  await fc.assert(agrees, { seed: 1, numRuns: 1500 });
 });
 
 test.run();

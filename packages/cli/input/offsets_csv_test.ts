@@ -1,6 +1,6 @@
 // The offsets CSV as spreadsheets save it.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { exportText } from "../groups/reset_file.ts";
@@ -111,7 +111,7 @@ test("parseOffsetsCsv limits the number of lines", () => {
   assert.match(read(`sep=,\n${tall.repeat(LINES_MAX / 50_000 + 1)}`), "limit of 2000000 lines");
 });
 
-test("parseOffsetsCsv reads back what exportText writes, with any group id", () => {
+test("parseOffsetsCsv reads back what exportText writes, with any group id", async () => {
   const groupId = fc.string({ unit: fc.constantFrom(...'a1ü,;|" \t\n\r='), minLength: 1 });
   const offset = fc.maxSafeNat();
   const readsBack = fc.property(fc.array(fc.record({ groupId, offset })), (entries) => {
@@ -122,7 +122,7 @@ test("parseOffsetsCsv reads back what exportText writes, with any group id", () 
       planned,
     );
   });
-  fc.assert(readsBack, { seed: 1, numRuns: 500 });
+  await fc.assert(readsBack, { seed: 1, numRuns: 500 });
 });
 
 test.run();

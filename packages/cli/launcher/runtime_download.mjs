@@ -86,7 +86,7 @@ async function extract(tar, folder) {
   const file = await open(tar);
   try {
     const header = Buffer.alloc(TAR_BLOCK_BYTES);
-    for (let start = 0; ; ) {
+    for (let start = 0; ;) {
       const { bytesRead } = await file.read(header, 0, TAR_BLOCK_BYTES, start);
       if (bytesRead === 0 || header[0] === 0) return;
       start += TAR_BLOCK_BYTES;

@@ -1,6 +1,6 @@
 // Where partitions are to go when brokers come and go: evenly, and with few moves.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type Host, type PlacedPartition, spread } from "./spread.ts";
@@ -72,7 +72,7 @@ test("spread finds who is to lead also over others", () => {
   assert.is(copied(before, after), 0);
 });
 
-test("spread is even for whatever was there, topic by topic and in all", () => {
+test("spread is even for whatever was there, topic by topic and in all", async () => {
   const placed = fc.array(
     fc.record({
       topic: fc.constantFrom("a", "b", "c"),
@@ -81,7 +81,7 @@ test("spread is even for whatever was there, topic by topic and in all", () => {
     { minLength: 1, maxLength: 40 },
   );
   const ids = fc.uniqueArray(fc.integer({ min: 1, max: 8 }), { minLength: 3, maxLength: 8 });
-  fc.assert(fc.property(placed, ids, (some, wanted) => {
+  await fc.assert(fc.property(placed, ids, (some, wanted) => {
     const before = some.map((one, partition) => ({ ...one, partition }));
     const after = spread(before, hosts(...wanted));
     for (const [i, { replicas }] of after.entries()) {

@@ -101,7 +101,7 @@ export class OpenedReport implements ReportContent, ReportFiles {
       noteInput(length);
       const chunk = Buffer.from(buffer, byteOffset, length);
       const lines: string[] = [];
-      for (let start = 0; start < chunk.length; ) {
+      for (let start = 0; start < chunk.length;) {
         const found = chunk.indexOf(LINE_FEED, start);
         const end = found < 0 ? chunk.length : found;
         if (found < 0 || bytes > 0) {

@@ -206,7 +206,7 @@ class PointSearch {
     holds: (topic: BackedUpTopic | undefined) => boolean,
   ): Promise<number | undefined> {
     let found: number | undefined;
-    for (let [low, high] = [0, newestFirst.length]; low < high; ) {
+    for (let [low, high] = [0, newestFirst.length]; low < high;) {
       const middle = (low + high) >>> 1;
       const { id, object } = newestFirst[middle] as CatalogEntry;
       // Damage to another point must not prevent this restore.

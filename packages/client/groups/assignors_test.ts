@@ -1,6 +1,6 @@
 // Who gets what: the same as from Kafka's assignors of the same names, where those are exact.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { TopicPartition } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -146,8 +146,8 @@ test("Assignor.userData of the sticky ones is as Kafka's clients write it", () =
 const memberShape = { topics: fc.subarray(["t", "u", "v"]), isStatic: fc.boolean() };
 const memberDraft = fc.record(memberShape);
 
-test("Assignor.assign gives every partition to one of its readers, in balance", () => {
-  fc.assert(fc.property(
+test("Assignor.assign gives every partition to one of its readers, in balance", async () => {
+  await fc.assert(fc.property(
     fc.array(memberDraft, { minLength: 1, maxLength: 6 }),
     fc.record({ t: fc.nat(7), u: fc.nat(7), v: fc.nat(7) }),
     fc.constantFrom(...ASSIGNOR_NAMES),
@@ -202,8 +202,8 @@ const groupDraft = fc.record({ members: fc.integer({ min: 1, max: 7 }), partitio
     owners: historyDraft(members, partitions),
   }));
 
-test("sticky moves no more than the balance needs, whoever came, left or had how much", () => {
-  fc.assert(fc.property(groupDraft, ({ members: count, owners }) => {
+test("sticky moves no more than the balance needs, for any change of members", async () => {
+  await fc.assert(fc.property(groupDraft, ({ members: count, owners }) => {
     const had = (i: number): string[] =>
       owners.flatMap((owner, partition) => owner === i ? [`t${partition}`] : []);
     const members = Array.from({ length: count }, (_, i) =>
@@ -221,7 +221,7 @@ test("sticky moves no more than the balance needs, whoever came, left or had how
   }));
 });
 
-test("Assignor.assign does not depend on the order of the members, nor of what they had", () => {
+test("Assignor.assign ignores the order of the members and of their partitions", async () => {
   const draft = fc.record({
     members: fc.array(fc.record({ ...memberShape, had: fc.subarray(["t0", "t1", "u0", "u5"]) }), {
       minLength: 1,
@@ -231,7 +231,7 @@ test("Assignor.assign does not depend on the order of the members, nor of what t
     name: fc.constantFrom(...ASSIGNOR_NAMES),
     seed: fc.integer(),
   });
-  fc.assert(fc.property(draft, ({ members: drafts, counts, name, seed }) => {
+  await fc.assert(fc.property(draft, ({ members: drafts, counts, name, seed }) => {
     const make = name === "sticky" ? eager : member;
     const members = drafts.map(({ topics, isStatic, had }, i) =>
       make(`${isStatic ? "!" : ""}m${i}`, topics.join(""), `${had.join(" ")}@${i % 2}`)
@@ -246,8 +246,8 @@ test("Assignor.assign does not depend on the order of the members, nor of what t
   }));
 });
 
-test("sticky leaves nobody with two more than another who could read one of them", () => {
-  fc.assert(fc.property(
+test("sticky leaves nobody with two more than another who could read one of them", async () => {
+  await fc.assert(fc.property(
     fc.array(memberDraft, { minLength: 1, maxLength: 6 }),
     fc.record({ t: fc.nat(9), u: fc.nat(9), v: fc.nat(9) }),
     (drafts, counts) => {

@@ -42,7 +42,7 @@ function isLossy(value: unknown): boolean {
 
 /** Reads only every 16th character of most texts, which is much faster than a pattern. */
 function hasLongDigits(text: string): boolean {
-  for (let at = LONG_DIGITS - 1, count = 0; at < text.length; ) {
+  for (let at = LONG_DIGITS - 1, count = 0; at < text.length;) {
     const code = text.charCodeAt(at - count);
     if (code < 0x30 || code > 0x39) {
       at += LONG_DIGITS - count;

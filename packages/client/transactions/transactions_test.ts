@@ -204,7 +204,7 @@ for (const version of [0, 2]) {
         expected.push("last");
         assert.equal(await committed(), expected);
       }),
-      { seed: 31, numRuns: 40, includeErrorInReport: true },
+      { seed: 31, numRuns: 40 },
     );
   });
 

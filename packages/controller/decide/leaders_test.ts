@@ -10,7 +10,7 @@ import {
   uuidOf,
 } from "@odradek/metadata/testing/image_of";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
@@ -205,7 +205,7 @@ const partition: fc.Arbitrary<PartitionDraft> = fc.tuple(ids, fc.nat(3), fc.nat(
     return { replicas, isr, leader: isr[led] ?? -1 };
   });
 
-test("recordsWithoutBroker never empties the in-sync replicas, nor lets a non-replica lead", () => {
+test("recordsWithoutBroker never empties the ISR, nor lets a non-replica lead", async () => {
   const property = fc.property(
     fc.array(partition, { minLength: 1, maxLength: 8 }),
     fc.uniqueArray(fc.integer({ min: 1, max: 4 })),
@@ -227,7 +227,7 @@ test("recordsWithoutBroker never empties the in-sync replicas, nor lets a non-re
       assert.equal(recordsWithoutBroker(ground(after), leaving as NodeId), []);
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.run();

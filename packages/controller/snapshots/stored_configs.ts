@@ -26,7 +26,7 @@ export async function storedConfigs({
 }: Pick<StoredUsersSource, "loaded" | "log">): Promise<StoredConfigs> {
   let image = loaded?.state.image ?? EMPTY_IMAGE;
   const upTo = log.endOffset;
-  for (let offset = Math.max(image.endOffset, log.logStartOffset); offset < upTo; ) {
+  for (let offset = Math.max(image.endOffset, log.logStartOffset); offset < upTo;) {
     const { lease } = await log.read({ offset, upTo, bytesMax: READ_BYTES, minOneBatch: true });
     if (lease === undefined) break;
     try {

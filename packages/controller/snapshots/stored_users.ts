@@ -30,7 +30,7 @@ export async function storedUsers(source: StoredUsersSource): Promise<StoredUser
   let users: StoredUsers = loaded?.state.image ?? EMPTY_IMAGE;
   if (users.endOffset === 0) users = withRecords(users, formatted);
   const upTo = log.endOffset;
-  for (let offset = Math.max(users.endOffset, log.logStartOffset); offset < upTo; ) {
+  for (let offset = Math.max(users.endOffset, log.logStartOffset); offset < upTo;) {
     const { lease } = await log.read({ offset, upTo, bytesMax: READ_BYTES, minOneBatch: true });
     if (lease === undefined) break;
     try {

@@ -21,7 +21,7 @@ const partitionMetadata = Array.from({ length: 97 }, (_, partitionId) => ({
 }));
 
 for (const name of ["DefaultPartitioner", "LegacyPartitioner"] as const) {
-  test(`${name} finds the partition of a key as kafkajs does`, () => {
+  test(`${name} finds the partition of a key as kafkajs does`, async () => {
     const [ours, other] = [Partitioners[name](), theirs[name]()];
     const bytes = fc.uint8Array({ maxLength: 40 }).map((some) => Buffer.from(some));
     // Not by fc.string, which first looks at every character there is.
@@ -33,7 +33,7 @@ for (const name of ["DefaultPartitioner", "LegacyPartitioner"] as const) {
       const about = { topic: "t", partitionMetadata, message: { key: one, value: null } };
       assert.is(ours(about), other(about));
     };
-    fc.assert(fc.property(key, check), { seed: 5, numRuns: 150 });
+    await fc.assert(fc.property(key, check), { seed: 5, numRuns: 150 });
   });
 }
 

@@ -173,7 +173,7 @@ class Compaction {
   }
 
   #mapRecords({ baseOffset }: Batch, records: Uint8Array): void {
-    for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
+    for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
       cursor.next();
       this.#mapKey(cursor.key, baseOffset + cursor.offsetDelta);
     }

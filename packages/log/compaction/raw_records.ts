@@ -32,7 +32,7 @@ export interface RawRecord {
 /** `records`: of the batch, whole ones back to back. */
 export function rawRecords({ baseTimestamp }: Batch, records: Uint8Array): RawRecord[] {
   const raw: RawRecord[] = [];
-  for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
+  for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
     cursor.next();
     const { offsetDelta, key, value, headerBytes } = cursor;
     const timestamp = baseTimestamp + cursor.timestampDelta;

@@ -32,17 +32,17 @@ test("formatOffsets writes version, count and a line for each partition", () => 
 
 const topic = fc.stringMatching(/^[a-zA-Z0-9._-]{1,20}$/);
 
-test("parseOffsets gives back what formatOffsets wrote", () => {
+test("parseOffsets gives back what formatOffsets wrote", async () => {
   const entry = fc.tuple(fc.tuple(topic, fc.nat(1000)), fc.nat(Number.MAX_SAFE_INTEGER));
-  fc.assert(fc.property(fc.array(entry), (entries) => {
+  await fc.assert(fc.property(fc.array(entry), (entries) => {
     const offsets = new Map(entries.map(([[name, id], at]) => [offsetsKey(name, id), at]));
     assert.equal([...parseOffsets(formatOffsets(offsetLines(offsets)), PATH)], [...offsets]);
   }));
 });
 
-test("parseEpochs gives back what formatEpochs wrote", () => {
+test("parseEpochs gives back what formatEpochs wrote", async () => {
   const entry = fc.tuple(fc.nat(), fc.nat(Number.MAX_SAFE_INTEGER));
-  fc.assert(fc.property(fc.array(entry), (pairs) => {
+  await fc.assert(fc.property(fc.array(entry), (pairs) => {
     const entries = pairs.map(([epoch, startOffset]) => ({ epoch, startOffset }));
     assert.equal(parseEpochs(formatEpochs(entries), PATH), entries);
   }));

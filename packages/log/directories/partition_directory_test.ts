@@ -45,17 +45,17 @@ test("parsePartitionDirectory knows replicas and nothing else", () => {
 
 const topicName = fc.stringMatching(/^[a-zA-Z0-9._-]{1,249}$/);
 
-test("parsePartitionDirectory gives back what partitionDirectoryName made", () => {
-  fc.assert(fc.property(topicName, fc.nat(100_000), (topic, partition) => {
+test("parsePartitionDirectory gives back what partitionDirectoryName made", async () => {
+  await fc.assert(fc.property(topicName, fc.nat(100_000), (topic, partition) => {
     const name = partitionDirectoryName({ topic, partition });
     assert.equal(parsePartitionDirectory(name), { topic, partition });
   }));
 });
 
-test("doomedDirectoryName keeps name and fate, and no replica is found in it", () => {
+test("doomedDirectoryName keeps name and fate, and no replica is found in it", async () => {
   const doomed = doomedDirectoryName("od-gone-0", { hex: HEX, fate: "delete" });
   assert.is(doomed, `od-gone-0.${HEX}-delete`);
-  fc.assert(
+  await fc.assert(
     fc.property(topicName, fc.nat(999), fc.constantFrom("delete", "stray"), (topic, id, fate) => {
       const name = partitionDirectoryName({ topic, partition: id });
       const taken = doomedDirectoryName(name, { hex: HEX, fate });

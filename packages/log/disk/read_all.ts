@@ -29,7 +29,7 @@ export interface ReadSource {
 export function readAllSync({ file, fd }: ReadSource, target: Uint8Array, position: number): void {
   if (tryRead(fd, target, position)) return;
   try {
-    for (let at = 0; at < target.length; ) {
+    for (let at = 0; at < target.length;) {
       const count = readSync(fd, target, at, target.length - at, position + at);
       if (count === 0) throw truncated(file);
       at += count;
@@ -57,7 +57,7 @@ export async function readAll(
 /** Loads bytes into the page cache by reading them, which also reports why that is impossible. */
 export async function readOver(source: ReadSource, position: number, end: number): Promise<void> {
   const { file } = source;
-  for (let at = position; at < Math.min(end, file.size); ) {
+  for (let at = position; at < Math.min(end, file.size);) {
     const count = await readOnce(source, DISCARDED.subarray(0, end - at), at);
     if (count === 0 && at < file.size) throw truncated(file);
     at += count;

@@ -64,7 +64,7 @@ async function* chunksOf(handle: FileHandle, expectedBytes: number): AsyncGenera
   // The extra byte lets the first chunk of a regular file see the end of the file.
   for (let size = expectedBytes === 0 ? CHUNK_BYTES : expectedBytes + 1; ; size = CHUNK_BYTES) {
     const chunk = new Uint8Array(size);
-    for (let filled = 0; filled < size; ) {
+    for (let filled = 0; filled < size;) {
       const { bytesRead } = await handle.read(chunk, filled, size - filled, null);
       if (bytesRead === 0) return yield chunk.subarray(0, filled);
       filled += bytesRead;

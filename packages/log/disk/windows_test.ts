@@ -43,9 +43,9 @@ test("windowFor has none for more than a window holds", () => {
   assert.is.not(windowFor(64 * MIB - 1, 4 * MIB + 1), undefined);
 });
 
-test("windowFor holds the whole of every batch that is no larger than its overlap", () => {
+test("windowFor holds the whole of every batch that is no larger than its overlap", async () => {
   const position = fc.nat({ max: 2 ** 31 - 1 });
-  fc.assert(fc.property(position, fc.nat({ max: 4 * MIB }), (from, length) => {
+  await fc.assert(fc.property(position, fc.nat({ max: 4 * MIB }), (from, length) => {
     const place = windowFor(from, length);
     assert.ok(place !== undefined && place.base % (64 * MIB) === 0);
     assert.ok(place.base <= from && place.base + place.length >= from + length);
@@ -166,7 +166,7 @@ test("WindowPool.add passes over windows that somebody reads, and the new one", 
 test("WindowPool keeps no more than its bound, whatever is used", () =>
   withWindows(async (open) => {
     const steps = fc.array(fc.tuple(fc.nat(7), fc.boolean()), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), steps, (countMax, taken) => {
         const pool = new WindowPool(countMax);
         const live: Window[] = [];

@@ -162,7 +162,7 @@ export class LogCopy {
     const path = `${this.#path}/${segmentFileName(baseOffset, "log")}`;
     const file = await this.#core.files.open(path, { create: true });
     try {
-      for (let synced = copy.bytes; copy.bytes < sizeBytes && !isStale(); ) {
+      for (let synced = copy.bytes; copy.bytes < sizeBytes && !isStale();) {
         const length = Math.min(CHUNK_BYTES, sizeBytes - copy.bytes);
         await beforeChunk(length);
         const bytes = await fromSource(() => segment.file.read(copy.bytes, length), isStale);

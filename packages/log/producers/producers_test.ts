@@ -271,10 +271,10 @@ test("replay takes in data and markers, and passes over what has no producer", (
   assert.equal([states.get(ID)?.transactionFirstOffset, states.get(ID)?.coordinatorEpoch], [-1, 6]);
 });
 
-test("ProducerStates accept what comes in order, and call it known when it is repeated", () => {
+test("ProducerStates accept batches in order, and recognize duplicates", async () => {
   const lengths = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 30 });
   const start = fc.oneof(fc.constant(0), fc.integer({ min: LARGEST - 40, max: LARGEST }));
-  fc.assert(fc.property(lengths, start, (counts, first) => {
+  await fc.assert(fc.property(lengths, start, (counts, first) => {
     const states = new ProducerStates();
     const sent: Shape[] = [];
     let [sequence, offset] = [first, 0];
@@ -311,7 +311,7 @@ test("update reuses a busy producer's state", () => {
   assert.is(states.get(ID), state);
 });
 
-test("update agrees with stateAfter, and never changes a state that was returned or given", () => {
+test("update agrees with stateAfter, and never changes a shared state", async () => {
   const rarely = fc.nat(15).map((value) => value === 0);
   const step = fc.record({
     id: fc.nat(1),
@@ -341,7 +341,7 @@ test("update agrees with stateAfter, and never changes a state that was returned
     }
     for (const [returned, copy] of kept) assert.equal(returned, copy);
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });
 
 test.run();

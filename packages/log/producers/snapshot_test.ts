@@ -61,8 +61,8 @@ const state: fc.Arbitrary<ProducerState> = fc.record({
   return { ...rest, batches: hasBatch ? [batch] : [] };
 });
 
-test("decodeSnapshot gives back what encodeSnapshot took, sequences that wrap included", () => {
-  fc.assert(fc.property(fc.array(state, { maxLength: 8 }), (states) => {
+test("decodeSnapshot reverses encodeSnapshot, even for sequences that wrap", async () => {
+  await fc.assert(fc.property(fc.array(state, { maxLength: 8 }), (states) => {
     assert.equal(decodeSnapshot(encodeSnapshot(states)), states);
   }));
 });

@@ -7,7 +7,7 @@ import {
   type AccessOperation,
   type AccessResourceType,
 } from "@odradek/protocol/acls";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { PersistentMap } from "../persistent_map.ts";
@@ -188,7 +188,7 @@ const question = fc.record({
   }),
 });
 
-test("decide agrees with a model that looks at all ACLs, while they come and go", () => {
+test("decide agrees with a model that looks at all ACLs, while they come and go", async () => {
   const change = fc.tuple(fc.nat(12), fc.option(acl));
   const changes = fc.array(change, { maxLength: 25 });
   const asked = fc.array(question, { minLength: 1, maxLength: 12 });
@@ -198,7 +198,7 @@ test("decide agrees with a model that looks at all ACLs, while they come and go"
   );
   const crowded = PersistentMap.from([...aclsOf(...crowd)].map(([id, one]) => [`x${id}`, one]));
   const start = fc.record({ isOpenWithoutAcls: fc.boolean(), isCrowded: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, asked, start, (all, questions, { isOpenWithoutAcls, isCrowded }) => {
       let acls = isCrowded ? crowded : PersistentMap.empty<AclImage>();
       const rules = rulesOf(acls, { isOpenWithoutAcls });

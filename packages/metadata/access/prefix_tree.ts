@@ -9,7 +9,7 @@ export class PrefixTree<V> {
   along(text: string): V[] {
     const found: V[] = [];
     let node: Node<V> | undefined = this.#root;
-    for (let at = 0; node !== undefined && text.startsWith(node.part, at); ) {
+    for (let at = 0; node !== undefined && text.startsWith(node.part, at);) {
       if (node.value !== undefined) found.push(node.value);
       at += node.part.length;
       node = node.children?.get(text.charCodeAt(at));
@@ -23,7 +23,7 @@ export class PrefixTree<V> {
 
   set(key: string, value: V): void {
     let node = this.#root;
-    for (let at = 0; at < key.length; ) {
+    for (let at = 0; at < key.length;) {
       const first = key.charCodeAt(at);
       node.children ??= new Map();
       const child = node.children.get(first);
@@ -57,7 +57,7 @@ export class PrefixTree<V> {
   /** The nodes from the root to that of a key; undefined: the key was never set. */
   #path(key: string): Node<V>[] | undefined {
     const path = [this.#root];
-    for (let at = 0; at < key.length; ) {
+    for (let at = 0; at < key.length;) {
       const node = path.at(-1)?.children?.get(key.charCodeAt(at));
       if (node === undefined || !key.startsWith(node.part, at)) return undefined;
       path.push(node);

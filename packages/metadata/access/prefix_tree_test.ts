@@ -1,6 +1,6 @@
 // The tree against a plain map.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { PrefixTree } from "./prefix_tree.ts";
@@ -10,9 +10,9 @@ const test = suite("PrefixTree");
 /** Few letters, so that keys begin with each other. */
 const key = fc.string({ unit: fc.constantFrom("a", "b", "ü"), maxLength: 6 });
 
-test("PrefixTree finds the keys with which a text begins, whatever was set and deleted", () => {
+test("PrefixTree finds the keys with which a text begins, after any updates", async () => {
   const change = fc.tuple(key, fc.option(fc.nat(9)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 60 }), fc.array(key), (changes, texts) => {
       const tree = new PrefixTree<number>();
       const model = new Map<string, number>();

@@ -75,7 +75,7 @@ export class Leaders {
         2,
     );
     const isOutside = (one: Leader): boolean => Math.abs(one.bytesPerSecond - mean) > band;
-    for (let hasSwapped = true; hasSwapped; ) {
+    for (let hasSwapped = true; hasSwapped;) {
       hasSwapped = false;
       for (const high of this.#leaders.values()) {
         for (const low of high.handovers.keys()) {

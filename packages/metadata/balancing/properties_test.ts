@@ -180,7 +180,7 @@ test("the controller's plans for 100,000 replicas are computed in short steps", 
   for (const options of [{ goals, maxMoves: 500 }, { goals }, { goals: [], drain: [1] }]) {
     const steps = planBalanceInSteps(input, options);
     const times: number[] = [];
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const started = process.threadCpuUsage();
       isDone = steps.next().done === true;
       const { user, system } = process.threadCpuUsage(started);

@@ -117,8 +117,9 @@ test("parseConfig never tells a password", () => {
   assert.not.match(parsed.ok ? "" : parsed.problem, /hunter2/);
 });
 
-test("parseConfig reads back what textOf shows of any number", () => {
-  fc.assert(fc.property(fc.double({ min: 0, noNaN: true, noDefaultInfinity: true }), (value) => {
+test("parseConfig reads back what textOf shows of any number", async () => {
+  const doubles = fc.double({ min: 0, noNaN: true, noDefaultInfinity: true });
+  await fc.assert(fc.property(doubles, (value) => {
     const key = BROKER_CONFIGS["log.cleaner.io.max.bytes.per.second"];
     const text = textOf("double", value) ?? "";
     assert.equal(parseConfig(key, text), { ok: true, value, text });

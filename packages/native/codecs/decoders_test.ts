@@ -35,7 +35,7 @@ function decompressor(clock = new SimulatedClock()): Decompressor {
 function content(random: Random, lengthMax: number): Buffer {
   const bytes = Buffer.alloc(random.below(1 + random.below(lengthMax)));
   const runMax = [4, 20, 300, 3000][random.below(4)] as number;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, at + 1 + random.below(runMax));
     const distance = random.below(1 + Math.min(at, 2 ** random.below(18)));
     for (; at < end; at++) {

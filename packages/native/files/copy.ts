@@ -61,7 +61,7 @@ export const copyThroughPipe: MappedCopy = (source, target) => {
   ends ??= openPipe();
   const [output, input] = ends;
   try {
-    for (let at = 0; at < source.length; ) {
+    for (let at = 0; at < source.length;) {
       const end = at + writeSync(input, source, at, source.length - at);
       while (at < end) at += readSync(output, target, at, end - at, null);
     }

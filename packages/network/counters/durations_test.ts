@@ -1,6 +1,6 @@
 // The buckets of durations: without gaps, fine enough, and what is read back from them.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -23,8 +23,8 @@ function counted(all: readonly number[]): Float64Array {
   return buckets;
 }
 
-test("durationBucket gives each duration the one bucket that it lies in", () => {
-  fc.assert(fc.property(fc.integer({ min: 0, max: 2 ** 31 - 1 }), (us) => {
+test("durationBucket gives each duration the one bucket that it lies in", async () => {
+  await fc.assert(fc.property(fc.integer({ min: 0, max: 2 ** 31 - 1 }), (us) => {
     const bucket = durationBucket((us + 0.5) / 1000);
     const startUs = bucket === 0 ? 0 : bucketEndMs(bucket - 1) * 1000;
     assert.ok(Math.round(startUs) <= us && us < Math.round(bucketEndMs(bucket) * 1000));
@@ -43,8 +43,8 @@ test("bucketEndMs grows by an eighth at most from 8 us on", () => {
   }
 });
 
-test("quantileMs is off by an eighth at most", () => {
-  fc.assert(fc.property(
+test("quantileMs is off by an eighth at most", async () => {
+  await fc.assert(fc.property(
     fc.array(fc.double({ min: 0.01, max: 100_000, noNaN: true }), { minLength: 1 }),
     fc.constantFrom(0.5, 0.95, 0.99, 0.999),
     (all, part) => {

@@ -55,7 +55,7 @@ async function authenticate(
   if (errorCode !== 0) throw refusedMechanism(mechanism, { errorCode, mechanisms });
   const exchange = begin(address);
   let token = await exchange.step(NOTHING);
-  for (let lifetimeMs = 0; ; ) {
+  for (let lifetimeMs = 0; ;) {
     if (token === undefined) return lifetimeMs;
     const answer = await peer.ask(SaslAuthenticate, { version, body: { authBytes: token } }, asked);
     if (answer.errorCode !== 0) {

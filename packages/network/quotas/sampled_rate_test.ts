@@ -1,7 +1,7 @@
 // The arithmetic of quotas: what a burst costs, and that no client gets more than its rate.
 
 import { seededRandom } from "@odradek/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type RateTerms, SampledRate } from "./sampled_rate.ts";
@@ -111,12 +111,12 @@ function rateOf(seed: number, limit: number): number {
   return ((bytes - 10 * limit) * 1000) / (nowMs - START_MS);
 }
 
-test("SampledRate.excessMs gives an obedient client its rate", () => {
+test("SampledRate.excessMs gives an obedient client its rate", async () => {
   const cases = fc.property(fc.nat(), fc.integer({ min: 100, max: 1e9 }), (seed, limit) => {
     const part = rateOf(seed, limit) / limit;
     assert.ok(part > 0.9 && part < 1.1, `${part} of its quota`);
   });
-  fc.assert(cases, { seed: 13, numRuns: 50 });
+  await fc.assert(cases, { seed: 13, numRuns: 50 });
 });
 
 test.run();

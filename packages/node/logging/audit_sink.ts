@@ -55,7 +55,7 @@ export class AuditSink implements LineSink {
     this.#isPartial = true;
     const file = await open(this.#path(at.file), FLAGS, FILE_MODE);
     try {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += (await file.write(bytes, done, bytes.length - done, at.offset + done)).bytesWritten;
       }
     } finally {
@@ -73,7 +73,7 @@ export class AuditSink implements LineSink {
     const { bytes, end, count } = this.#numbered(lines, at);
     const fd = openSync(this.#path(at.file), FLAGS, FILE_MODE);
     try {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += writeSync(fd, bytes, done, bytes.length - done, at.offset + done);
       }
     } finally {

@@ -72,7 +72,7 @@ async function runInterruptibly<T>(
   { cluster, signal }: OperationContext,
 ): Promise<T> {
   const { clock } = cluster;
-  for (let sliceEndMs = clock.monotonic() + SLICE_MS; ; ) {
+  for (let sliceEndMs = clock.monotonic() + SLICE_MS; ;) {
     const step = steps.next();
     if (step.done === true) return step.value;
     if (clock.monotonic() < sliceEndMs) continue;

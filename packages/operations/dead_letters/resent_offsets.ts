@@ -52,7 +52,7 @@ export class ResentOffsets {
     const from = this.#indexOf(first);
     let to = from;
     let joined = { first, end };
-    for (let one = this.#stretches[to]; one !== undefined && one.first <= end; ) {
+    for (let one = this.#stretches[to]; one !== undefined && one.first <= end;) {
       joined = { first: Math.min(joined.first, one.first), end: Math.max(joined.end, one.end) };
       one = this.#stretches[++to];
     }

@@ -80,7 +80,7 @@ export async function commitGroupOffsets(
   group: TypedGroup,
   resets: readonly GroupOffset[],
 ): Promise<void> {
-  for (let written = 0, size = OFFSETS_PER_COMMIT; written < resets.length; ) {
+  for (let written = 0, size = OFFSETS_PER_COMMIT; written < resets.length;) {
     const offsets = resets.slice(written, written + size);
     const outcomes =
       kindOf(group) === "share"

@@ -100,7 +100,7 @@ async function verifyPartition(
     skippedOffsets: 0,
     uncopiedOffsets: 0,
   };
-  for (let [offset, end] = [0, Infinity]; offset < end; ) {
+  for (let [offset, end] = [0, Infinity]; offset < end;) {
     const slice = await send(leader, VerifyMirror, { link, topicId, partition, offset });
     if (offset === 0) result.uncopiedOffsets = slice.uncopiedOffsets;
     [offset, end] = [slice.nextOffset, Math.min(end, slice.highWatermark)];

@@ -2,7 +2,7 @@
 
 import { Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { appendsOf, RETIRED_PRODUCER_IDS } from "./batches.ts";

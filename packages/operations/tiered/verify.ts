@@ -45,7 +45,7 @@ export async function verifyRemoteLog(
     return response;
   };
   try {
-    for (let offset = 0n; result.problems.length < PROBLEMS_MAX; ) {
+    for (let offset = 0n; result.problems.length < PROBLEMS_MAX;) {
       const slice = await cluster.persist(() => verifyFrom(offset).catch(failOver));
       result.segments += slice.segments;
       result.bytes += safeInteger(slice.bytes);

@@ -21,7 +21,7 @@ export function findCopies(bytes: Uint8Array, take: TakeCopy): number {
   const lastBegin = bytes.length - LAST_MATCH_MARGIN;
   const lastEnd = bytes.length - LAST_LITERALS;
   let from = 0;
-  for (let at = 0; at <= lastBegin; ) {
+  for (let at = 0; at <= lastBegin;) {
     const four = fourAt(bytes, at);
     const slot = Math.imul(four, 0x9e37_79b1) >>> (32 - HASH_BITS);
     const place = (places[slot] as number) - 1;

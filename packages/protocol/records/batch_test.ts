@@ -70,8 +70,8 @@ const records: fc.Arbitrary<RecordDraft[]> = fc.array(
   { minLength: 1, maxLength: 20 },
 );
 
-test("readRecords gives back what buildBatch took, in every codec", () => {
-  fc.assert(
+test("readRecords gives back what buildBatch took, in every codec", async () => {
+  await fc.assert(
     fc.property(records, fc.nat(CODECS.length - 1), (drafts, codec) => {
       const [batch] = readBatches(
         buildBatch(drafts, { codec, baseOffset: 42 }),
@@ -111,12 +111,12 @@ test("readBatches refuses a length that no batch has", () => {
   );
 });
 
-test("readRecords throws Malformed, and nothing else, for any damage", () => {
-  fc.assert(
+test("readRecords throws Malformed, and nothing else, for any damage", async () => {
+  await fc.assert(
     fc.property(
       records,
       fc.nat(4),
-      fc.infiniteStream(fc.nat()),
+      fc.iterator(fc.nat()),
       (drafts, codec, random) => {
         const bytes = buildBatch(drafts, { codec });
         for (let i = 0; i < 3; i++) {

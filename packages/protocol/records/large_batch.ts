@@ -36,7 +36,7 @@ export async function* readLargeBatch(
 ): AsyncGenerator<SomeRecords> {
   const pieces = new Pieces(batch instanceof Message ? [batch.records] : decompress(batch));
   try {
-    for (let left = batch.recordCount; left > 0; ) {
+    for (let left = batch.recordCount; left > 0;) {
       const ready = await pieces.ready();
       const { bytes, count } = wholeRecords(ready, { countMax: left, bodyBytesMax });
       left -= Math.max(1, count);
@@ -103,7 +103,7 @@ export function checkRecordSizes(records: Uint8Array, bodyBytesMax: number): voi
 /** One after another: each is good until the next is asked for. */
 export function* headsOf(some: SomeRecords): Generator<RecordHead> {
   if (some instanceof LargeRecord) return yield some;
-  for (const cursor = new RecordCursor(some); !cursor.isAtEnd; ) {
+  for (const cursor = new RecordCursor(some); !cursor.isAtEnd;) {
     cursor.next();
     yield cursor;
   }

@@ -92,7 +92,7 @@ export class LargeRecord {
     if (!this.#isKeyRead) yield* this.#field(this.#keyLength);
     yield* this.#valueLength === undefined ? this.#sizedField() : this.#field(this.#valueLength);
     const count = yield* this.#varint();
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const ready = (await this.#pieces.ready()).subarray(0, this.#left);
       const { bytes, count: whole } = wholeHeaders(ready, left);
       left -= Math.max(1, whole);

@@ -39,7 +39,7 @@ export class Pieces {
 
   /** The next `length` bytes as they come. Malformed if there are fewer. */
   async *parts(length: number): AsyncGenerator<Uint8Array> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       const ready = await this.ready();
       if (ready.length === 0) throw new Malformed(`Cannot read ${left} bytes: the input has ended`);
       const part = this.take(Math.min(left, ready.length));

@@ -89,8 +89,8 @@ function byCursor(bytes: Uint8Array): unknown {
   }
 }
 
-test("RecordCursor.next reads short and long numbers alike, with and without headers", () => {
-  fc.assert(fc.property(drawn, (record) => {
+test("RecordCursor.next reads short and long numbers alike, with and without headers", async () => {
+  await fc.assert(fc.property(drawn, (record) => {
     const bytes = bytesOf(record);
     const { timestampDelta, offsetDelta, keyLength, valueLength } = record;
     assert.equal(byCursor(bytes), {
@@ -103,10 +103,10 @@ test("RecordCursor.next reads short and long numbers alike, with and without hea
   }));
 });
 
-test("RecordCursor.next finds in damaged and cut records what a plain reading finds", () => {
+test("RecordCursor.next finds in damaged and cut records what a plain reading finds", async () => {
   const small = drawn.filter(({ keyLength, valueLength }) => keyLength + valueLength < 400);
   const damage = fc.record({ at: fc.nat(1000), by: fc.nat(255), cut: fc.nat(3) });
-  fc.assert(
+  await fc.assert(
     fc.property(small, damage, (record, { at, by, cut }) => {
       const bytes = bytesOf(record);
       bytes[at % Math.min(bytes.length, 16)] = by;
@@ -166,9 +166,9 @@ const some = fc.array(fc.oneof({ weight: 9, arbitrary: plain }, { weight: 1, arb
   maxLength: 5,
 });
 
-test("plainRecords tells of plain records what a cursor does, and nothing of others", () => {
+test("plainRecords tells of plain records what a cursor does, and nothing of others", async () => {
   let plainOnes = 0;
-  fc.assert(fc.property(some, fc.integer({ min: -1, max: 1 }), (records, more) => {
+  await fc.assert(fc.property(some, fc.integer({ min: -1, max: 1 }), (records, more) => {
     const bytes = joined(records.map(bytesOf));
     const count = records.length + more;
     const found = plainRecords(bytes, count);
@@ -179,10 +179,10 @@ test("plainRecords tells of plain records what a cursor does, and nothing of oth
   assert.ok(plainOnes > 20, `${plainOnes} were plain`);
 });
 
-test("plainRecords takes no damaged records for whole ones", () => {
+test("plainRecords takes no damaged records for whole ones", async () => {
   const damage = fc.record({ at: fc.nat(1000), by: fc.nat(255), cut: fc.nat(3) });
   const records = fc.array(plain, { minLength: 1, maxLength: 3 });
-  fc.assert(fc.property(records, damage, (drafts, { at, by, cut }) => {
+  await fc.assert(fc.property(records, damage, (drafts, { at, by, cut }) => {
     const bytes = joined(drafts.map(bytesOf));
     const spot = at % bytes.length;
     bytes[spot] = (bytes[spot] as number) ^ by;

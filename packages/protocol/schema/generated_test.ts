@@ -62,16 +62,16 @@ const draft = fc.record(
   { requiredKeys: [] },
 );
 
-test("generated codecs write and reject the same drafts as interpreted ones", () => {
+test("generated codecs write and reject the same drafts as interpreted ones", async () => {
   assert.is.not(`${codecs(1)[0]?.write}`, `${codecs(1)[1]?.write}`, "the code is generated");
   const property = fc.property(version, draft, (version, draft) => {
     const [expected, actual] = codecs(version).map((one) => resultOf(() => encoded(one, draft)));
     assert.equal(actual, expected);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
-test("generated codecs read and reject the same bytes as interpreted ones", () => {
+test("generated codecs read and reject the same bytes as interpreted ones", async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.constantFrom(0, 1, 2, 0xff)), { maxLength: 2 });
   const property = fc.property(version, draft, edits, (version, draft, edits) => {
     const bytes = resultOf(() => encoded(codecs(version)[0] as AnyCodec, draft));
@@ -83,7 +83,7 @@ test("generated codecs read and reject the same bytes as interpreted ones", () =
     });
     assert.equal(actual, expected);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
 test("a struct reads and writes the same after many uses, also with encoded arrays", () => {

@@ -12,7 +12,7 @@ const nearLimits = fc
   .tuple(fc.constantFrom(0, 2 ** 15, 2 ** 31, 2 ** 32), fc.constantFrom(1, -1), fc.nat(2))
   .map(([limit, sign, step]) => sign * limit + step - 1);
 
-test("safe integers are read, written and converted exactly", () => {
+test("safe integers are read, written and converted exactly", async () => {
   const property = fc.property(fc.oneof(nearLimits, fc.maxSafeInteger()), (value) => {
     const bytes = new Uint8Array(9);
     const view = new DataView(bytes.buffer);
@@ -24,7 +24,7 @@ test("safe integers are read, written and converted exactly", () => {
     assert.is(int64Of(value), BigInt(value));
     assert.is(safeInteger(BigInt(value)), value);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
 test.run();

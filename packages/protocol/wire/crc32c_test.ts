@@ -1,7 +1,7 @@
 // Compares the CRC-32C of long inputs, which are shortened first, with a table-driven one.
 
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { crcOf } from "../plain/crc.ts";
@@ -27,13 +27,13 @@ test("shortening keeps the checksum at every alignment and around the ends of ch
   }
 });
 
-test("inputs of any length have the reference's checksum", () => {
+test("inputs of any length have the reference's checksum", async () => {
   const size = fc.nat(2 ** 20);
   const property = fc.property(size, size, (start, length) => {
     const bytes = NOISE.subarray(start, start + length);
     assert.is(crc32c(bytes), reference(bytes));
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });
 
 test("constant inputs and shared memory have the reference's checksum", () => {

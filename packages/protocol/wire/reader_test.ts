@@ -80,7 +80,7 @@ test("Reader.view hands out the bytes themselves", () => {
   assert.equal(view, Uint8Array.of(7, 2));
 });
 
-test("Reader.text reads any text, short or long, and a byte order mark as a character", () => {
+test("Reader.text reads any string, and a byte order mark as a character", async () => {
   const unit = fc.constantFrom(
     "a",
     "Z",
@@ -91,7 +91,7 @@ test("Reader.text reads any text, short or long, and a byte order mark as a char
     "\ufeff",
     "🦄",
   );
-  fc.assert(fc.property(fc.string({ unit, maxLength: 40 }), (text) => {
+  await fc.assert(fc.property(fc.string({ unit, maxLength: 40 }), (text) => {
     const bytes = new TextEncoder().encode(text);
     assert.is(new Reader(bytes).text(bytes.length), text);
   }));
@@ -102,9 +102,9 @@ test("Reader.text replaces what is not UTF-8", () => {
   assert.is(readerOf("61ff62").text(3), "a\ufffdb");
 });
 
-test("Reader.text reads names that it has read before, and those that share a place", () => {
+test("Reader.text reads names that it has read before, and those that share a place", async () => {
   const names = fc.array(fc.stringMatching(/^[a-c]{0,3}$/), { minLength: 1000, maxLength: 2000 });
-  fc.assert(
+  await fc.assert(
     fc.property(names, (all) => {
       for (const name of all) {
         const bytes = new TextEncoder().encode(name);

@@ -144,8 +144,8 @@ function field<T>(
   }));
 }
 
-test("Reader reads whatever Writer wrote, whatever its buffer held before", () => {
-  fc.assert(
+test("Reader reads whatever Writer wrote, whatever its buffer held before", async () => {
+  await fc.assert(
     fc.property(fc.array(fields), fc.nat(40), (all, filling) => {
       const bytes = written((writer) => {
         for (const one of all) one.write(writer);

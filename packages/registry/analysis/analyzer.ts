@@ -57,7 +57,7 @@ export class Analyzer {
     entries: readonly SubjectVersion[],
     run: RunJob,
   ): Promise<void> {
-    for (let next = 0; next < entries.length; ) {
+    for (let next = 0; next < entries.length;) {
       const batch = [];
       let length = 0;
       while (next < entries.length && batch.length < BATCH.countMax && length < BATCH.lengthMax) {

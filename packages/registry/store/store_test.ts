@@ -2,7 +2,7 @@
 
 import { systemClock } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { type RunJob, runJobInline } from "../analysis/jobs.ts";

@@ -96,7 +96,7 @@ export class ProtoSymbols {
     accepts: (symbol: ProtoSymbol) => boolean,
   ): ProtoSymbol | undefined {
     const isAbsolute = name.startsWith(".");
-    for (let outer = isAbsolute ? "" : scope; ; ) {
+    for (let outer = isAbsolute ? "" : scope; ;) {
       const candidate = qualified(outer, isAbsolute ? name.slice(1) : name);
       const symbol = this.#symbols.get(this.#budget.spendOn(candidate));
       if (symbol !== undefined && accepts(symbol)) return symbol;

@@ -4,7 +4,7 @@
 import { parseSchema } from "@odradek/schemas";
 import type { AvroSchema } from "@odradek/schemas/avro/avro_schema";
 import type { AvroType } from "@odradek/schemas/avro/types";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { InvalidRecord } from "../errors.ts";
@@ -52,7 +52,7 @@ test("values have the encodings of the specification", () => {
   assert.equal(decode(array("int"), array("int"), Buffer.from("03040204020600", "hex")), [1, 2, 3]);
 });
 
-test("every long survives, as a number if that is exact", () => {
+test("every long survives, as a number if that is exact", async () => {
   const type = typeOf("long");
   const [write, read] = [avroEncoder(type, {}), avroDecoder(type, type, {})];
   const roundTrip = fc.property(fc.nat(63), fc.integer({ min: -2, max: -1 }), (bits, delta) => {
@@ -62,7 +62,7 @@ test("every long survives, as a number if that is exact", () => {
       assert.equal(write(long), write(value));
     }
   });
-  fc.assert(roundTrip, { seed: 1, numRuns: 500 });
+  await fc.assert(roundTrip, { seed: 1, numRuns: 500 });
   assert.is(avroDecoder(type, type, { isLongBigint: true })(write(1)), 1n);
 });
 
@@ -180,7 +180,7 @@ test("a key named __proto__ is an ordinary key", () => {
   assert.is(JSON.stringify(decoded), '{"__proto__":[1]}');
 });
 
-test("arbitrary bytes decode or throw InvalidRecord, with little work", () => {
+test("arbitrary bytes decode or throw InvalidRecord, with little work", async () => {
   const isInvalid = (error: unknown): boolean => error instanceof InvalidRecord;
   const nulls = array(array("null"));
   assert.throws(() => decode(nulls, nulls, Buffer.from("02feffffff0f", "hex")), isInvalid);
@@ -198,7 +198,7 @@ test("arbitrary bytes decode or throw InvalidRecord, with little work", () => {
       return isInvalid(error);
     }
   });
-  fc.assert(isSafe, { seed: 1, numRuns: 1000 });
+  await fc.assert(isSafe, { seed: 1, numRuns: 1000 });
 });
 
 test.run();

@@ -175,7 +175,7 @@ function asPages(cells: RowCell | Pages | undefined): Pages {
 /** The first page that does not end before an id, or else the last one. */
 function pageIndex(pages: Pages, time: number, sequence: number): number {
   let low = 0;
-  for (let high = pages.length - 1; low < high; ) {
+  for (let high = pages.length - 1; low < high;) {
     const middle = (low + high) >> 1;
     if (precedes(pages[middle]?.at(-1) as RowCell, time, sequence)) low = middle + 1;
     else high = middle;
@@ -189,7 +189,7 @@ function precedes(cell: RowCell, time: number, sequence: number): boolean {
 
 function lowerBound(cells: readonly RowCell[], time: number, sequence: number): number {
   let low = 0;
-  for (let high = cells.length; low < high; ) {
+  for (let high = cells.length; low < high;) {
     const middle = (low + high) >> 1;
     if (precedes(cells[middle] as RowCell, time, sequence)) low = middle + 1;
     else high = middle;

@@ -121,7 +121,7 @@ export class StorePartition {
       return;
     }
     this.flush();
-    for (let first = prefix; ; ) {
+    for (let first = prefix; ;) {
       const page = this.#disk.keysFrom(first, PAGE_ROWS).filter((key) => key.startsWith(prefix));
       yield* page;
       if (page.length < PAGE_ROWS) return;

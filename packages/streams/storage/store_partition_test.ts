@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@odradek/base";
 import type { Content } from "@odradek/client";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { checksumOf } from "./checksum.ts";
@@ -211,7 +211,7 @@ test("a damaged index entry hides no row from a read, and the verification finds
   }
 });
 
-test("a changelog record is read back unchanged, and a foreign or newer one is recognized", () => {
+test("a changelog record round-trips, and a foreign or newer one is recognized", async () => {
   const bytesOf = (content: Content = null) => (content === null ? null : Buffer.from(content));
   const decode = ({ key, value }: { key?: Content; value: Content }) =>
     decodeChange({ topic: "t", key: bytesOf(key), value: bytesOf(value) });
@@ -228,7 +228,7 @@ test("a changelog record is read back unchanged, and a foreign or newer one is r
     sequence: number,
     entry: fc.option(entry, { nil: undefined }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(change, (one) => assert.equal(decode(encodeChange(one, 0)), { ...one })),
     { seed: 1 },
   );

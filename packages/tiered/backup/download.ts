@@ -96,7 +96,7 @@ class Download {
   async *#ranges(offset: number): AsyncGenerator<Range> {
     for await (const { segment, index } of this.#indexes(offset)) {
       if (index === undefined) continue;
-      for (let first = index.blockAt(offset); first < index.blockCount; ) {
+      for (let first = index.blockAt(offset); first < index.blockCount;) {
         const span = index.rangeFrom(first, this.#chunkBytes);
         yield { segment, index, span };
         first = span.end;

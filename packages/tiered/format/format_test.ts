@@ -1,6 +1,6 @@
 // Tests the stored format: fixed bytes of version 1, damaged input, and the shape of large logs.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { hasKind } from "../failure.ts";
@@ -76,7 +76,7 @@ test("version 1 stays readable, and a later version is rejected with a remedy", 
   assert.equal(encodeIndex(segmentAt(0), [BLOCK], [ABORT]), encodeFrame("index", payload));
 });
 
-test("keys parse to their parts, and sort by their numbers", () => {
+test("keys parse to their parts, and sort by their numbers", async () => {
   const numbers = fc.tuple(fc.nat(), fc.maxSafeNat(), fc.nat());
   const property = fc.property(numbers, numbers, (a, b) => {
     assert.is(termOf(...a) < termOf(...b), (a[0] - b[0] || a[1] - b[1] || a[2] - b[2]) < 0);
@@ -85,10 +85,10 @@ test("keys parse to their parts, and sort by their numbers", () => {
     const data = { term: termOf(...a), startOffset: b[1], serial: b[2] };
     assert.equal(parseDataKey("p/", dataKey("p/", dataName(data), "log")), data);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-test("an invalid field of a manifest is rejected despite a valid checksum", () => {
+test("an invalid field of a manifest is rejected despite a valid checksum", async () => {
   const invalid = fc.jsonValue({ maxDepth: 1 }).filter((value) => typeof value !== "number");
   const property = fc.property(
     fc.constantFrom(...Object.keys(segmentAt(0))),
@@ -100,7 +100,7 @@ test("an invalid field of a manifest is rejected despite a valid checksum", () =
       }
     },
   );
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
   const oversized = { ...segmentAt(0), indexBytes: 2 ** 31 };
   for (const entries of [[oversized], [segmentAt(0), segmentAt(3)], [segmentAt(2)]]) {
     const bytes = encodeManifest({ ...EMPTY_MANIFEST, entries });
@@ -108,7 +108,7 @@ test("an invalid field of a manifest is rejected despite a valid checksum", () =
   }
 });
 
-test("a changed count, position or length of an index is rejected despite a valid checksum", () => {
+test("a changed count, position or length of an index fails despite a valid CRC", async () => {
   const payload = decodeFrame("index", "key", encodeIndex(segmentAt(0), [BLOCK], [ABORT]));
   const property = fc.property(fc.nat(39), fc.integer({ min: 1, max: 255 }), (at, mask) => {
     const changed = payload.map((byte, i) => (i === at ? byte ^ mask : byte));
@@ -117,7 +117,7 @@ test("a changed count, position or length of an index is rejected despite a vali
       assert.throws(() => new SegmentIndex("key", frame, segmentAt(0)), isCorrupt);
     }
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
 test("pages keep exactly the segments from the log start on", async () => {

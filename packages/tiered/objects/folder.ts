@@ -171,7 +171,7 @@ function hashOf(key: string): string {
 
 async function writeSynced(path: string, bytes: Uint8Array, position: number): Promise<void> {
   await using file = await fs.open(path, "r+");
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;
   }
   await syncContent(file.fd);

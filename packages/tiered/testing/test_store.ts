@@ -162,7 +162,7 @@ export class TestStorage extends LocalStorage {
   /** The offsets of the batches in [from, upTo). It retries timeouts, as a consumer does. */
   async consume(from: number, upTo: number, options: Partial<RemoteReadRequest> = {}) {
     const offsets: number[] = [];
-    for (let offset = from; offset < upTo; ) {
+    for (let offset = from; offset < upTo;) {
       const reading = this.read(offset, { upTo, ...options });
       if ((await kindOf(reading)) === "timeout") continue;
       const { lease, nextOffset } = await valueIn(reading);

@@ -30,7 +30,7 @@ export class ObjectSink {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    for (let done = 0; done < bytes.length && !this.#progress.isStored; ) {
+    for (let done = 0; done < bytes.length && !this.#progress.isStored;) {
       if (this.#filledBytes === this.#buffer.length) await this.#sendPart();
       const piece = bytes.subarray(done, done + this.#buffer.length - this.#filledBytes);
       this.#buffer.set(piece, this.#filledBytes);

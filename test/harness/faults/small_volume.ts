@@ -32,7 +32,7 @@ export class SmallVolume implements AsyncDisposable {
   async fill(): Promise<void> {
     const file = await open(this.#ballast, "w");
     try {
-      for (let size = BLOCK.length; size > 0; ) {
+      for (let size = BLOCK.length; size > 0;) {
         const written = await file.write(BLOCK, 0, size).catch((error: NodeJS.ErrnoException) => {
           if (error.code === "ENOSPC") return undefined;
           throw error;

@@ -37,7 +37,7 @@ export async function fetchLog(cluster: Cluster, request: LogRequest): Promise<F
   const batches: Batch[] = [];
   const aborted = new Map<string, AbortedRange>();
   await cluster.partition(request);
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const { view } = cluster;
     const draft = fetchDraft([{ ...request, offset }], view, { ...SETTINGS, isolationLevel });
     const answer = await cluster.ask({ leaderOf: request }, Fetch, draft);

@@ -31,7 +31,7 @@ export function balanceLoad(namespace: Namespace): Balancing {
 }
 
 async function follow(namespace: Namespace, signal: AbortSignal): Promise<void> {
-  for (let count = 1; !signal.aborted; ) {
+  for (let count = 1; !signal.aborted;) {
     const text = await namespace.kubectl(["get", "services", "--output=json"]);
     const waiting = (JSON.parse(text) as Services).items.filter(
       ({ spec, status }) =>

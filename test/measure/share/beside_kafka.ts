@@ -164,7 +164,7 @@ async function measureRedelivery(subject: Subject, round: number): Promise<void>
   const shape = { partitions: 1, batches: 1, recordsPerBatch: 1, valueBytes: 100 };
   const queue = await createQueue(subject.addresses[0], shape);
   const latencies: number[] = [];
-  for (const endMs = performance.now() + LATENCY_MS_PER_ROUND; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + LATENCY_MS_PER_ROUND; performance.now() < endMs;) {
     const consumers = await connectConsumers(queue, 2);
     let [holder, waiter] = consumers as [ShareConsumer, ShareConsumer];
     while (holder.heldCount === 0) await holder.fetch(1, MAX_WAIT_MS);

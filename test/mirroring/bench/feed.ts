@@ -31,7 +31,7 @@ export class BatchFeed {
   async write(bytes: number, durationMs = 0): Promise<void> {
     const { topicId } = unwrap((await this.#source.admin.describeTopics([TOPIC])).get(TOPIC));
     const startMs = performance.now();
-    for (let written = 0; written < bytes; ) {
+    for (let written = 0; written < bytes;) {
       const partitionData = PARTITIONS.map((index) => {
         const records = this.#batches[this.records % this.#batches.length] as Uint8Array;
         this.records += this.#batchRecords;

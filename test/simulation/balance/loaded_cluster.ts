@@ -121,7 +121,7 @@ export class LoadedCluster extends ScriptedCluster {
     this.cluster.invalidate();
     const { topicId, partitions: views } = await this.cluster.topic(TOPIC);
     const node = views[partition]?.leader ?? 1;
-    for (let next = this.#startOffset; ; ) {
+    for (let next = this.#startOffset; ;) {
       const partitions = [{ partition, fetchOffset: BigInt(next), partitionMaxBytes: MB }];
       const topics = [{ topicId, partitions }];
       const body = { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] };

@@ -45,7 +45,7 @@ export class FaultySocket implements Socket {
 
   write(parts: readonly Uint8Array[]): boolean {
     const bytes = Buffer.concat(parts);
-    for (let at = 0; at < bytes.length && !this.#isBroken; ) {
+    for (let at = 0; at < bytes.length && !this.#isBroken;) {
       const end = at + 4 + bytes.readInt32BE(at);
       this.#send(bytes.subarray(at, end), this.#options.faultOf(bytes.readInt16BE(at + 4)));
       at = end;

@@ -311,7 +311,7 @@ function defaultSettings(name: string, brokers: number): Properties {
 /** The batches on a replica's disk, read without the code of mirroring. */
 export async function batchesOf({ log }: Replica): Promise<Batch[]> {
   const batches: Batch[] = [];
-  for (let offset = log.localStartOffset; offset < log.endOffset; ) {
+  for (let offset = log.localStartOffset; offset < log.endOffset;) {
     const request = { offset, upTo: log.endOffset, bytesMax: 1 << 20, minOneBatch: true };
     const { lease } = await log.read(request);
     if (lease === undefined) break;

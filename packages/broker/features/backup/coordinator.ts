@@ -302,7 +302,7 @@ export class BackupCoordinator {
   async #sweep(): Promise<void> {
     const { clock, config, logger } = this.#context;
     this.#isSweeping = true;
-    for (let swept: BackupCatalog | undefined; this.#confirmed && this.#confirmed !== swept; ) {
+    for (let swept: BackupCatalog | undefined; this.#confirmed && this.#confirmed !== swept;) {
       const catalog = this.#confirmed;
       const delayMs = Math.max(RETRY_MS, config().value("odradek.tiered.delete.delay.ms"));
       await sleep(clock, delayMs, this.#stopping.signal);

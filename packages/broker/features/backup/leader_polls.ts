@@ -137,7 +137,7 @@ export class LeaderPolls {
   async *#pollLeader(leader: NodeId, runId: Uuid, tasks: readonly LeaderTask[]) {
     if (leader === NO_LEADER) throw new Refusal("LEADER_NOT_AVAILABLE", OFFLINE);
     const active = new Set<LeaderTask>();
-    for (let next = 0; next < tasks.length || active.size > 0; ) {
+    for (let next = 0; next < tasks.length || active.size > 0;) {
       while (active.size < WINDOW && next < tasks.length) {
         active.add(tasks[next++] as LeaderTask);
       }

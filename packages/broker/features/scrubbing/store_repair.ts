@@ -49,7 +49,7 @@ async function* uploadedBatches(
   signal: AbortSignal,
 ): AsyncGenerator<Batch> {
   const { log } = repair.partition;
-  for (let next = Math.max(offset, log.logStartOffset); next < endOffset && log.tier; ) {
+  for (let next = Math.max(offset, log.logStartOffset); next < endOffset && log.tier;) {
     const { bytes, nextOffset } = await unlessAborted(copyAt(repair, next, endOffset), signal);
     for (const batch of readBatches(bytes)) {
       const { leaderEpoch, lastOffset } = batch;

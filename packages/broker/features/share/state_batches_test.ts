@@ -1,6 +1,6 @@
 // Merging ranges, compared with a model that keeps a state per offset.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { StateBatch } from "../../coordinators/share_state.ts";
@@ -40,7 +40,7 @@ function model(all: readonly StateBatch[], startOffset: number): StateBatch[] {
   return result;
 }
 
-test("the higher delivery count wins, then the higher state, in any order", () => {
+test("the higher delivery count wins, then the higher state, in any order", async () => {
   const start = fc.integer({ min: -1, max: OFFSETS });
   const property = fc.property(batches, batches, start, (left, right, startOffset) => {
     const expected = model([...left, ...right], startOffset);
@@ -49,7 +49,7 @@ test("the higher delivery count wins, then the higher state, in any order", () =
     assert.equal(mergeBatches(a, b, startOffset), expected);
     assert.equal(mergeBatches(b, a, startOffset), expected);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });
 
 test("merging ends for a range up to the largest offset", () => {

@@ -152,7 +152,7 @@ export class TierLeader {
     }
     const { startOffset } = await writer.confirm();
     this.#lockout = undefined;
-    for (let hasUploaded = true; hasUploaded; ) {
+    for (let hasUploaded = true; hasUploaded;) {
       await writer.expire();
       await retain();
       hasUploaded = await writer.uploadNext();
@@ -166,7 +166,7 @@ export class TierLeader {
     const { signal } = this.#stopping;
     const wanted = (): number => Math.max(-1, ...[...this.#deletions].map(({ offset }) => offset));
     this.#isDeleting = true;
-    for (let done = -1, failures = 0; wanted() > done && !signal.aborted; ) {
+    for (let done = -1, failures = 0; wanted() > done && !signal.aborted;) {
       const offset = wanted();
       try {
         await this.#writer.deleteRecords(offset);

@@ -1,6 +1,6 @@
 // The set operations on assignments, against plain maps.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -55,7 +55,7 @@ function assertEquals(actual: KeyedPartitions<string>, expected: Iterable<[strin
   assert.equal(entries.sort(), [...expected].sort());
 }
 
-test("each operation has the result that plain maps give", () => {
+test("each operation has the result that plain maps give", async () => {
   const property = fc.property(lists, lists, (first, second) => {
     const [a, b] = [parsed(first, 100), parsed(second, 200)];
     const [modelA, modelB] = [modelOf(first, 100), modelOf(second, 200)];
@@ -70,7 +70,7 @@ test("each operation has the result that plain maps give", () => {
     assert.is(isSameAssignment(a, b), onlyA.length === 0 && modelA.size === modelB.size);
     assert.ok(isSameAssignment(a, parsed(first.toReversed(), 300)));
   });
-  fc.assert(property, { seed: 848, numRuns: 200 });
+  await fc.assert(property, { seed: 848, numRuns: 200 });
 });
 
 test.run();

@@ -115,7 +115,7 @@ function membership(sorted: readonly number[], isPresent: boolean): (partition: 
 
 /** -1: absent. */
 function indexOf(sorted: readonly number[], partition: number): number {
-  for (let low = 0, high = sorted.length - 1; low <= high; ) {
+  for (let low = 0, high = sorted.length - 1; low <= high;) {
     const middle = (low + high) >> 1;
     const found = sorted[middle] as number;
     if (found === partition) return middle;

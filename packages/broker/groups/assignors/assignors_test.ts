@@ -3,7 +3,7 @@
 import type { Uuid } from "@odradek/base";
 import { runInline, runSteps, sortSteps } from "@odradek/base/steps";
 import { topicNamed } from "@odradek/metadata";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { clusterImage, testUuid } from "../../testing/images.ts";
@@ -84,7 +84,7 @@ function groups(isHomogeneous: boolean): fc.Arbitrary<AssignorInput> {
 const anyGroup = fc.oneof(groups(true), groups(false));
 
 for (const [name, assign] of ASSIGNORS) {
-  test(`${name} gives each subscribed partition to exactly one subscriber`, () => {
+  test(`${name} gives each subscribed partition to exactly one subscriber`, async () => {
     const property = fc.property(anyGroup, (input) => {
       const targets = runSteps(assign(input));
       const subscribed = new Set(input.members.flatMap(({ topics }) => [...topics]));
@@ -101,10 +101,10 @@ for (const [name, assign] of ASSIGNORS) {
       assert.equal(actual.sort(), expected.sort());
       assert.is(targets.size, input.members.length);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  test(`${name} ignores member order and returns its own result unchanged`, () => {
+  test(`${name} ignores member order and returns its own result unchanged`, async () => {
     const property = fc.property(anyGroup, (input) => {
       const targets = runSteps(assign(input));
       const reversed = runSteps(assign({ ...input, members: input.members.toReversed() }));
@@ -112,7 +112,7 @@ for (const [name, assign] of ASSIGNORS) {
       const again = runSteps(assign(withTargets(input, targets)));
       for (const [id, target] of targets) assert.is(again.get(id), target);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   test(`${name} runs a small group inline and a large one in short steps`, () => {
@@ -152,7 +152,7 @@ function longestStep(assign: ServerAssignor, { members, image }: AssignorInput):
 }
 
 for (const assign of [assignUniform, assignRackAware]) {
-  test(`${assign.name} leaves no partition that a member with two fewer could take`, () => {
+  test(`${assign.name} leaves no partition that a member with two fewer could take`, async () => {
     const property = fc.property(anyGroup, (input) => {
       const targets = runSteps(assign(input));
       const load = (id: string): number => partitionsOf(targets.get(id)).length;
@@ -164,11 +164,11 @@ for (const assign of [assignUniform, assignRackAware]) {
         }
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 }
 
-test("uniform moves only what a new member needs, and nothing else when one leaves", () => {
+test("uniform moves only what a new member needs, and nothing else when one leaves", async () => {
   const property = fc.property(groups(true), (input) => {
     const stable = withTargets(input, runSteps(assignUniform(input)));
     const [first, ...others] = stable.members;
@@ -183,7 +183,7 @@ test("uniform moves only what a new member needs, and nothing else when one leav
     const moved = movedCount(more, runSteps(assignUniform(more)));
     assert.is(moved, Math.floor(total / more.members.length));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
 test("uniform lets a member keep its lowest partitions of each topic", () => {
@@ -207,7 +207,7 @@ test("range co-partitions topics, with static members first by instance id", () 
   assert.equal(ranges, ["0,1,2 0,1,2", "3,4 3,4", "5,6 5,6"]);
 });
 
-test("rack-aware has as many local partitions as the members' counts allow", () => {
+test("rack-aware has as many local partitions as the members' counts allow", async () => {
   const property = fc.property(groups(true), (input) => {
     const targets = runSteps(assignRackAware(input));
     const slots = input.members.flatMap(({ id, rackId }) =>
@@ -225,10 +225,10 @@ test("rack-aware has as many local partitions as the members' counts allow", () 
     );
     assert.is(slots.filter(isLocal).length, Math.min(...cuts));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("rack-aware equals uniform when no member has a rack", () => {
+test("rack-aware equals uniform when no member has a rack", async () => {
   const property = fc.property(anyGroup, ({ image, members }) => {
     const input = { image, members: members.map((one) => ({ ...one, rackId: null })) };
     assert.equal(
@@ -236,7 +236,7 @@ test("rack-aware equals uniform when no member has a rack", () => {
       listsOf(runSteps(assignUniform(input))),
     );
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
 test("rack-aware gives a new member local partitions and moves no others", () => {
@@ -256,12 +256,12 @@ test("assignorName accepts Kafka's class names", () => {
   assert.is(assignorName("com.example.Assignor"), undefined);
 });
 
-test("sortSteps sorts like a stable sort", () => {
+test("sortSteps sorts like a stable sort", async () => {
   const compare = (a: number, b: number): number => (a % 16) - (b % 16);
   const property = fc.property(fc.array(fc.nat(), { maxLength: 300, size: "max" }), (items) => {
     assert.equal(runSteps(sortSteps(items, compare)), items.toSorted(compare));
   });
-  fc.assert(property, { ...RUNS, numRuns: 30 });
+  await fc.assert(property, { ...RUNS, numRuns: 30 });
 });
 
 test.run();

@@ -91,7 +91,7 @@ export class RackMatching {
 
   /** Moves the partitions of a path, beginning at its free end. */
   #shift(end: string, entering: ReadonlyMap<string, RackPartition>): void {
-    for (let rack: string | undefined = end; rack !== undefined; ) {
+    for (let rack: string | undefined = end; rack !== undefined;) {
       const partition = entering.get(rack) as RackPartition;
       const vacated: string | undefined = partition.rack;
       this.place(partition, rack);

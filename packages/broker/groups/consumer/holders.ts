@@ -46,7 +46,7 @@ export function withHeld(
 ): PartitionHolders {
   const changed = new Map<string, number[]>();
   const count = (topicId: Uuid, partitions: readonly number[], change: number): void => {
-    for (let i = 0; i < partitions.length; ) {
+    for (let i = 0; i < partitions.length;) {
       const chunkIndex = (partitions[i] as number) >> CHUNK_BITS;
       const key = keyOf(topicId, chunkIndex);
       const chunk = changed.get(key) ?? holders.get(key)?.slice() ?? [];

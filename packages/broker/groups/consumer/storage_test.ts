@@ -1,7 +1,7 @@
 // Random histories of a consumer group: partitions never have two owners, the group converges, and
 // its log gives the same state after any compaction.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { TEST_GROUP as groupId } from "../../testing/group_bench.ts";
@@ -118,7 +118,7 @@ function stored(state: GroupsState): unknown {
   return JSON.parse(text);
 }
 
-test("no partition has two owners, and every partition gets one", () => {
+test("no partition has two owners, and every partition gets one", async () => {
   const property = fc.property(HISTORY, (history) => {
     const { bench, clients } = play(history);
     // Long enough for the sessions of crashed members to expire.
@@ -138,10 +138,10 @@ test("no partition has two owners, and every partition gets one", () => {
     assert.is(stateOf(bench.consumer), "Stable");
     assert.is(kafkaReplayProblem(bench.log), undefined);
   });
-  fc.assert(property, { numRuns: 40, seed: 848 });
+  await fc.assert(property, { numRuns: 40, seed: 848 });
 });
 
-test("a compacted log gives the same group, despite passing double owners (KAFKA-19862)", () => {
+test("a compacted log gives the same group despite double owners (KAFKA-19862)", async () => {
   const property = fc.property(HISTORY, fc.nat(100), fc.boolean(), (history, percent, drops) => {
     const { bench } = play(history);
     for (const end of [(bench.log.length * percent) / 100, bench.log.length]) {
@@ -149,7 +149,7 @@ test("a compacted log gives the same group, despite passing double owners (KAFKA
       assert.equal(stored(loadedFrom(log)), stored(bench.state));
     }
   });
-  fc.assert(property, { numRuns: 40, seed: 19862 });
+  await fc.assert(property, { numRuns: 40, seed: 19862 });
 });
 
 test("the later type wins if compaction removed a tombstone during loading", () => {

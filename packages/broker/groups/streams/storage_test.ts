@@ -2,7 +2,7 @@
 // group converges, and every compaction of its log loads to the same group.
 
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { TEST_GROUP } from "../../testing/group_bench.ts";
@@ -102,7 +102,7 @@ function run(history: readonly (readonly [(typeof ACTIONS)[number], number])[]):
 const describe = (log: readonly GroupRecord[]) =>
   describeStreamsGroup(loadedFrom(log), { type: "describeStreamsGroup", groupId: TEST_GROUP });
 
-test("no task has two owners, and the group converges with a standby for each", () => {
+test("no task has two owners, and the group converges with a standby for each", async () => {
   const property = fc.property(histories, (history) => {
     const { bench, threads } = run(history);
     assert.is(bench.describe().groupState, "Stable");
@@ -110,17 +110,17 @@ test("no task has two owners, and the group converges with a standby for each", 
       assert.equal(threads.flatMap((thread) => thread[role]).sort(), [0, 1, 2, 3, 4, 5]);
     }
   });
-  fc.assert(property, { seed: 1071, numRuns: 100 });
+  await fc.assert(property, { seed: 1071, numRuns: 100 });
 });
 
-test("a log that is compacted up to any offset loads to the same group", () => {
+test("a log that is compacted up to any offset loads to the same group", async () => {
   const property = fc.property(histories, fc.nat(), fc.boolean(), (history, at, drops) => {
     const { bench } = run(history);
     const log = compacted(bench.log, at % (bench.log.length + 1), drops);
     assert.equal(describe(log), describe(bench.log));
     assert.equal(describe(log).members, bench.describe().members);
   });
-  fc.assert(property, { seed: 1071, numRuns: 30 });
+  await fc.assert(property, { seed: 1071, numRuns: 30 });
 });
 
 test("a task that a compacted log shows with two owners is withheld until both release it", () => {

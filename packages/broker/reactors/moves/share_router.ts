@@ -58,7 +58,7 @@ export class ShareRouter implements ShareService {
     const results = new Map<PartitionRef, CallOutcome<Acquisition>>();
     let options: AcquireOptions | undefined = first;
     try {
-      for (let left = calls; options !== undefined && left.length > 0; ) {
+      for (let left = calls; options !== undefined && left.length > 0;) {
         const current = options;
         let part = left;
         const outcomes = await moves.afterMoves(left, () => {

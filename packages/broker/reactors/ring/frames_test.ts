@@ -2,7 +2,7 @@
 
 import { nodeId, type Uuid } from "@odradek/base";
 import { errors, type ErrorName } from "@odradek/protocol/errors";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { readAppend, readAppended, writeAppend, writeAppended } from "./append_frames.ts";
@@ -68,7 +68,7 @@ const refused = joined(
   some({ detail: text, logStartOffset: offset }),
 );
 
-test("an append comes over as it was asked and answered", () => {
+test("an append comes over as it was asked and answered", async () => {
   const wire = new Wire();
   const plain = record({ ...place, acks: fc.constantFrom(-1, 0, 1), batch: bytes });
   const transaction = record({ transactionalId: text, adds: fc.boolean() });
@@ -80,7 +80,7 @@ test("an append comes over as it was asked and answered", () => {
     timeoutMs: int,
     calls: fc.array(call, { maxLength: 4 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(ask, (asked) => {
       writeAppend(wire, asked);
       assert.equal(readAppend(wire.read(FRAME.append)), asked);
@@ -90,7 +90,7 @@ test("an append comes over as it was asked and answered", () => {
   );
   const answer = { baseOffset: offset, logAppendTimeMs: offset, logStartOffset: offset };
   const outcomes = fc.array(fc.oneof(record(answer), refused), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(offset, outcomes, (id, answered) => {
       assert.ok(writeAppended(wire, id, answered));
       const from = wire.read(FRAME.appended);
@@ -120,11 +120,11 @@ const fetchCalls = fc.array(
   { maxLength: 5 },
 );
 
-test("a fetch, and one that waits, come over as they were asked", () => {
+test("a fetch, and one that waits, come over as they were asked", async () => {
   const wire = new Wire();
   const head = { id: offset, metadataEnd: offset, calls: fetchCalls };
   const limits = joined(terms, record({ bytesMax: offset }));
-  fc.assert(
+  await fc.assert(
     fc.property(record({ ...head, limits }), (asked) => {
       writeFetch(wire, asked);
       assert.equal(readFetch(wire.read(FRAME.fetch)), asked);
@@ -134,7 +134,7 @@ test("a fetch, and one that waits, come over as they were asked", () => {
   );
   const bytesFound = fc.array(offset, { maxLength: 5 });
   const until = record({ bytesMin: offset, timeoutMs: fc.double({ noNaN: true }), bytesFound });
-  fc.assert(
+  await fc.assert(
     fc.property(record({ ...head, terms: joined(terms, until) }), (asked) => {
       writeWait(wire, asked);
       assert.equal(readWait(wire.read(FRAME.wait)), asked);
@@ -144,7 +144,7 @@ test("a fetch, and one that waits, come over as they were asked", () => {
   );
 });
 
-test("what was fetched comes over by place or by its bytes", () => {
+test("what was fetched comes over by place or by its bytes", async () => {
   const wire = new Wire();
   const mapped = record({ window: offset, windowLength: offset, start: offset, length: offset });
   const lease = fc.oneof(
@@ -169,7 +169,7 @@ test("what was fetched comes over by place or by its bytes", () => {
   const nearer = record({ nearer: fc.option(int.map(nodeId), { nil: undefined }) });
   const known = fc.oneof(joined(part, nearer), refused);
   const parts = fc.array(known, { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(offset, parts, (id, fetched) => {
       assert.ok(writeFetched(wire, id, fetched));
       const from = wire.read(FRAME.fetched);
@@ -211,7 +211,7 @@ test("FlatWriter.known sends a text once, and again where others have taken its 
   assert.is(sizes.get("a"), 8);
 });
 
-test("ValueUnpacker gives what was packed, of any shape", () => {
+test("ValueUnpacker gives what was packed, of any shape", async () => {
   const packer = new ValuePacker();
   const unpacker = new ValueUnpacker();
   const value = fc.oneof(
@@ -223,7 +223,7 @@ test("ValueUnpacker gives what was packed, of any shape", () => {
       many: fc.bigInt({ min: 0n, max: 1n << 62n }),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(value, (packed) => {
       assert.equal(plain(unpacker.unpack(packer.pack(packed))), packed);
     }),

@@ -78,7 +78,7 @@ test("onlyBatch gives the first batch without what follows it", () => {
   assert.equal(onlyBatch(inside, 9).bytes, one);
 });
 
-test("onlyBatch refuses any bytes, or gives a batch that lies within them", () => {
+test("onlyBatch refuses any bytes, or gives a batch that lies within them", async () => {
   const likely = fc
     .tuple(fc.integer({ min: 0, max: 200 }), fc.integer({ min: -2, max: 4 }))
     .map(([size, version]) => {
@@ -87,7 +87,7 @@ test("onlyBatch refuses any bytes, or gives a batch that lies within them", () =
       new DataView(bytes.buffer).setInt8(16, version);
       return bytes;
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 150 }), likely), (bytes) => {
       const refused = refusalOf(() => {
         const batch = onlyBatch(bytes, 9);
@@ -141,10 +141,10 @@ test("checkBatch says of a batch that is too large that it is, before it looks a
   );
 });
 
-test("checkBatch sees every changed bit from the CRC on", () => {
+test("checkBatch sees every changed bit from the CRC on", async () => {
   const { bytes } = batchOf([{ key: text("k"), value: text("value"), timestamp: NOW }]);
   const bits = fc.integer({ min: 17 * 8, max: bytes.length * 8 - 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(bits, (bit) => {
       const changed = bytes.slice();
       changed[bit >> 3] = (changed[bit >> 3] as number) ^ (1 << (bit & 7));

@@ -3,7 +3,7 @@
 
 import { nodeId, type NodeId } from "@odradek/base";
 import type { PartitionImage } from "@odradek/metadata";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { partitionImage } from "../../testing/images.ts";
@@ -185,8 +185,8 @@ class World {
 
 const SETS = [[1], [1, 2], [1, 2, 3]];
 
-test("Leadership calls committed only what everybody has who may be elected", () => {
-  fc.assert(
+test("Leadership calls committed only what everybody has who may be elected", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...SETS), fc.array(step, { maxLength: 60 }), (isr, steps) => {
       const world = new World(isr);
       for (const one of steps) {

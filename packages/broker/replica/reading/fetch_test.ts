@@ -246,7 +246,7 @@ test("fetchFrom names the aborted transactions in what it gives, the first one f
   assert.ok(partition.log.segments.length > 3);
   const all = partition.log.segments.flatMap(({ transactions }) => transactions.entries);
   assert.is(all.length, 12);
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.integer({ min: 0, max: 53 }),
     fc.integer({ min: 61, max: 2000 }),
     (offset, bytesMax) => {
@@ -340,7 +340,7 @@ test("bytesFor is what fetchFrom gives, for whatever lies in the newest segment"
   const { partition } = await filled([2, 3, 1, 4, 2]);
   partition.follow(partitionImage({ replicas: [1, 2], leaderEpoch: 1 }));
   void appendTo(partition, batchOf(["not", "committed"]), 1);
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.integer({ min: 0, max: 14 }),
     fc.integer({ min: 200, max: 600 }),
     (offset, bytesMax) => {

@@ -1,6 +1,6 @@
 // Histogram percentiles compared with exact ones.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Histogram } from "./histogram.ts";
@@ -11,7 +11,7 @@ test("an empty histogram has no percentiles", () => {
   assert.is(new Histogram().percentiles, null);
 });
 
-test("percentiles are at most 1 % above the exact ones", () => {
+test("percentiles are at most 1 % above the exact ones", async () => {
   const micros = fc.array(fc.integer({ min: 1, max: 1e9 }), { minLength: 1, maxLength: 300 });
   const property = fc.property(micros, (samples) => {
     const sorted = samples.map((sample) => sample / 1000).sort((a, b) => a - b);
@@ -23,7 +23,7 @@ test("percentiles are at most 1 % above the exact ones", () => {
       assert.ok(ratio > 0.9999 && ratio < 1.0101, `${name}: ${ratio}`);
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test.run();

@@ -26,7 +26,7 @@ export async function pace(options: PacerOptions): Promise<void> {
   const inFlight = new InFlight(signal);
   const startMs = performance.now();
   let resumedMs = startMs;
-  for (let index = 0; hasMore(index); ) {
+  for (let index = 0; hasMore(index);) {
     inFlight.throwIfFailed();
     const nowMs = performance.now();
     const scheduledMs = Number.isFinite(rate) ? startMs + (1000 * index) / rate : nowMs;

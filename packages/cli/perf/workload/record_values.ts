@@ -18,7 +18,7 @@ export class RecordValues {
       return state % limit;
     };
     const word = (): string | undefined => WORDS[random(WORDS.length)];
-    for (let at = 0; at < TEXT_BYTES; ) {
+    for (let at = 0; at < TEXT_BYTES;) {
       at += this.#text.write(`"${word()}_${word()}":${random(100_000)},`, at, "latin1");
     }
   }

@@ -109,7 +109,7 @@ export class Resources implements AsyncDisposable {
     const deadlineMs = clock.monotonic() + DELETE_TIMEOUT_MS;
     let problem = `no response within ${DELETE_TIMEOUT_MS / 1000} s`;
     const deleteAll = async (): Promise<boolean> => {
-      for (let left = [...names]; left.length > 0; ) {
+      for (let left = [...names]; left.length > 0;) {
         if (clock.monotonic() >= deadlineMs) return false;
         const failures = failuresOf(await request(left));
         for (const failure of failures.values()) {

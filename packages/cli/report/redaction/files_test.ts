@@ -1,7 +1,7 @@
 // Configuration in a report keeps what is harmless, and nothing else, whatever its syntax is.
 
 import { readFile } from "node:fs/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { parse, stringify } from "yaml";

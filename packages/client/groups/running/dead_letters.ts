@@ -100,7 +100,7 @@ function classOf(error: Error): string {
 
 function stackOf(error: Error): string {
   const traces: string[] = [];
-  for (let one: unknown = error; one !== undefined && traces.length <= CAUSES_MAX; ) {
+  for (let one: unknown = error; one !== undefined && traces.length <= CAUSES_MAX;) {
     traces.push(shortened((one instanceof Error && one.stack) || reason(one)));
     one = one instanceof Error ? one.cause : undefined;
   }

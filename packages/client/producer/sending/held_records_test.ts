@@ -27,7 +27,7 @@ function textOf({ index, timestamp, partition, key, value, headers }: OutgoingRe
   return JSON.stringify([index, timestamp, partition, shown]);
 }
 
-test("HeldRecords returns packed and kept records in order", () => {
+test("HeldRecords returns packed and kept records in order", async () => {
   const property = fc.property(fc.array(fc.tuple(fields, fc.boolean())), (all) => {
     const held = new HeldRecords();
     const expected = all.map(([one, isKept], index) => {
@@ -44,7 +44,7 @@ test("HeldRecords returns packed and kept records in order", () => {
     );
     assert.is(held.shift(), undefined);
   });
-  fc.assert(property, { seed: 46, numRuns: 50 });
+  await fc.assert(property, { seed: 46, numRuns: 50 });
 });
 
 test("HeldRecords holds more records than a segment, and one that is larger", () => {

@@ -2,7 +2,7 @@
 
 import type { ConsumerRecord } from "@odradek/client";
 import { HttpError } from "@odradek/http";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { matcherOf, type ViewFilter } from "./filter.ts";
@@ -40,7 +40,7 @@ test("each format has the bytes of Kafka's serializer, and rejects what does not
   }
 });
 
-test("whatever a format decodes can be encoded again", () => {
+test("whatever a format decodes can be encoded again", async () => {
   const property = fc.property(fc.uint8Array({ maxLength: 16, size: "max" }), (bytes) => {
     for (const format of CONTENT_FORMATS) {
       const text = decodeAs(format, Buffer.from(bytes));
@@ -48,7 +48,7 @@ test("whatever a format decodes can be encoded again", () => {
         assert.is(decodeAs(format, Buffer.from(encodeAs(format, text, ""))), text);
     }
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
 test("a malformed record of an internal topic gets a note", async () => {

@@ -37,7 +37,7 @@ function diffMiddle(a: readonly string[], b: readonly string[]): DiffLine[] {
     }
   }
   const lines: DiffLine[] = [];
-  for (let [i, j] = [0, 0]; i < a.length || j < b.length; ) {
+  for (let [i, j] = [0, 0]; i < a.length || j < b.length;) {
     const isRemoved = j === b.length || (i < a.length && common(i + 1, j) >= common(i, j + 1));
     const kind = a[i] === b[j] ? "same" : isRemoved ? "removed" : "added";
     lines.push({ kind, text: (kind === "added" ? b[j] : a[i]) ?? "" });

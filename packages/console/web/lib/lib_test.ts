@@ -1,6 +1,6 @@
 // Tests the pure parts of the page: JSON indentation, line differences and number formats.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diffLines } from "./diff.ts";
@@ -10,26 +10,26 @@ import { withoutUnit, withUnit } from "./units.ts";
 
 const test = suite("the console's page");
 
-test("indentJson equals JSON.stringify, but keeps large numbers", () => {
+test("indentJson equals JSON.stringify, but keeps large numbers", async () => {
   const indents = (value: unknown): void =>
     assert.is(indentJson(JSON.stringify(value)), JSON.stringify(value, null, 2));
-  fc.assert(fc.property(fc.jsonValue({ maxDepth: 4 }), indents));
+  await fc.assert(fc.property(fc.jsonValue({ maxDepth: 4 }), indents));
   assert.is(indentJson("[12345678901234567890]"), "[\n  12345678901234567890\n]");
 });
 
-test("jsonTokens loses no character of any string", () => {
+test("jsonTokens loses no character of any string", async () => {
   const joins = (text: string): boolean =>
     jsonTokens(text)
       .map((one) => one.text)
       .join("") === text;
-  fc.assert(fc.property(fc.string({ unit: fc.constantFrom(...'"\\:{a1 \n<') }), joins));
+  await fc.assert(fc.property(fc.string({ unit: fc.constantFrom(...'"\\:{a1 \n<') }), joins));
 });
 
-test("diffLines contains both texts, and changes no more than it must", () => {
+test("diffLines contains both texts, and changes no more than it must", async () => {
   const texts = fc
     .array(fc.constantFrom("a", "b", "c"), { minLength: 1 })
     .map((all) => all.join("\n"));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, texts, (before, after) => {
       const lines = diffLines(before, after);
       const without = (kind: string) => lines.flatMap((one) => (one.kind === kind ? [] : one.text));
@@ -50,7 +50,7 @@ test("sizes and durations have the largest fitting unit", () => {
   ]);
 });
 
-test("units convert exactly in both directions, and an unknown one is rejected", () => {
+test("units convert exactly in both directions, and an unknown one is rejected", async () => {
   const texts = ["1.5h", "2 weeks", " -1 ", "5m"].map((text) => withoutUnit("retention.ms", text));
   assert.equal(texts, ["5400000", "1209600000", "-1", "300000"]);
   assert.is(withoutUnit("retention.ms", "1 d 12h"), "129600000");
@@ -63,7 +63,7 @@ test("units convert exactly in both directions, and an unknown one is rejected",
   const property = fc.property(fc.constantFrom("a.ms", "a.bytes"), values, (key, [n, unit]) =>
     assert.is(withoutUnit(key, withUnit(key, `${n * unit}`)), `${n * unit}`),
   );
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test.run();

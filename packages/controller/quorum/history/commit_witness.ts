@@ -72,7 +72,7 @@ export class CommitWitness {
   }
 
   async #write(directory: string): Promise<void> {
-    for (let written = ""; written !== this.#text; ) {
+    for (let written = ""; written !== this.#text;) {
       written = this.#text;
       await this.#context.files
         .writeWhole(`${directory}/${FILE}`, new TextEncoder().encode(written), { isSynced: false })

@@ -14,7 +14,7 @@ export async function visitBatches(
   visit: (batch: Batch) => void,
 ): Promise<void> {
   const upTo = log.endOffset;
-  for (let offset = Math.max(from, log.logStartOffset); offset < upTo; ) {
+  for (let offset = Math.max(from, log.logStartOffset); offset < upTo;) {
     const { lease } = await log.read({ offset, upTo, bytesMax: READ_BYTES, minOneBatch: true });
     if (lease === undefined) return;
     try {

@@ -1,6 +1,6 @@
 // JAAS entries: what Java's reader takes, what it refuses, and that no message shows a password.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { JaasSyntax, parseJaasEntry, parseJaasFile } from "./jaas.ts";
@@ -55,11 +55,11 @@ test("parseJaasEntry refuses what Java cuts off or does not take, without a pass
   }
 });
 
-test("parseJaasEntry reads every value that is quoted as Java quotes it", () => {
+test("parseJaasEntry reads every value that is quoted as Java quotes it", async () => {
   const quoted = (text: string): string =>
     `"${text.replaceAll(/[\\"]/g, "\\$&").replaceAll("\n", "\\n").replaceAll("\r", "\\r")}"`;
   const text = fc.string({ unit: fc.constantFrom(..."aZ1_\"'\\\n\r\t =;{}/*ü😀\0") });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(text, text), (entries) => {
       const written = Object.entries(entries)
         .map(([key, value]) => `${quoted(key)}=${quoted(value)}`)
@@ -71,11 +71,11 @@ test("parseJaasEntry reads every value that is quoted as Java quotes it", () => 
   );
 });
 
-test("parseJaasFile and parseJaasEntry answer any text, and fail with JaasSyntax alone", () => {
+test("parseJaasFile and parseJaasEntry throw only JaasSyntax for any string", async () => {
   const part = fc.constantFrom(
     ..."KafkaServer|{|}|;|=|\"|'|\\|/|*|//|/*|*/|\n| |required|a|1|.|-|ü".split("|"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(part).map((parts) => parts.join("")),
       (text) => {

@@ -42,7 +42,7 @@ interface Rule {
 
 function readRules(text: string): Rule[] {
   const rules: Rule[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     RULE.lastIndex = at;
     const found = RULE.exec(text);
     if (found === null) {

@@ -1,6 +1,6 @@
 // What leaves the machine holds no secret, and still says everything else.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { HIDDEN, isSecretName, redact } from "./redact.ts";
@@ -142,14 +142,14 @@ const NAMES = [
   "token",
 ];
 
-test("redact hides any secret, however it is written, and keeps JSON valid", () => {
+test("redact hides any secret, however it is written, and keeps JSON valid", async () => {
   const secrets = fc
     .string({ unit: "grapheme-ascii", minLength: 6, maxLength: 30 })
     // Such ones are no secrets, or what stands around them holds them too.
     .filter((text) => /^[^\s$<[{}\],:][^\r\n]*\S$/.test(text) && /\w{3}/.test(text));
   const ways = fc.constantFrom(...WAYS);
   const names = fc.constantFrom(...NAMES);
-  fc.assert(
+  await fc.assert(
     fc.property(names, secrets, ways, (name, secret, write) => {
       const text = write(name, secret);
       const hidden = redact(text);

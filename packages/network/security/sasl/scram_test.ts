@@ -1,7 +1,7 @@
 // SCRAM against the examples of the RFCs, and its parts against each other.
 
 import { seededRandom } from "@odradek/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -53,8 +53,8 @@ test("isProof takes the proof of this password for this talk alone", () => {
   }
 });
 
-test("userOf reads what saslNameOf writes, and no other equals sign", () => {
-  fc.assert(
+test("userOf reads what saslNameOf writes, and no other equals sign", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom("a", "=", ",", "2C", "3D", "ü") }), (user) => {
       const name = saslNameOf(user);
       assert.not.match(name, /,/);

@@ -28,7 +28,7 @@ export const DER = {
 /** The elements that follow each other in `bytes`. */
 export function derElements(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const element = elementAt(bytes, at);
     elements.push(element);
     at += element.whole.length;

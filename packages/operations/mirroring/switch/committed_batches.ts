@@ -25,7 +25,7 @@ export async function* committedBatches(
   topic: string,
   { partition, from, to }: RecordSpan,
 ): AsyncGenerator<Batch> {
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const { batches, aborted } = await fetchAt(context, { topic, partition, offset }, FETCH_BYTES);
     const visible = new Set(visibleBatches(batches, aborted));
     for (const batch of batches) {

@@ -59,7 +59,7 @@ export async function reverseLink(
   const usedTopics = promoted.map(({ name, next: { topicId } }) => ({ name, topicId }));
   await sendStep(old, { action: "link", link: sourceLink, settings, usedTopics });
   const totals: Totals = { saved: new Map(), lost: new Map() };
-  for (let failedRounds = 0; ; ) {
+  for (let failedRounds = 0; ;) {
     const state = await checkedState(reversal);
     if (state.mirrored.length > 0) {
       const cause = `A resync has made this cluster mirror ${topicNames(state.mirrored)} again`;
@@ -99,7 +99,7 @@ async function promoteAll(reversal: Reversal): Promise<ReversalState> {
   const { clock } = next.cluster;
   const deadlineMs = clock.monotonic() + timeoutMs;
   const fenced = new Set<Uuid>();
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const state = await checkedState(reversal);
     await restoreFences(reversal, liftedOf(oldTopics(state.promoted), fenced));
     checkFences(oldTopics(state.mirrored), fenced);

@@ -58,7 +58,7 @@ export function decodeSnappy(space: Workspace, decode?: DecodeElements): number 
     return decodeSnappyBlock(space, range, decode);
   }
   let length = 0;
-  for (let at = inputStart + XERIAL_HEADER_BYTES; at < inputEnd && length !== NOT_DECODED; ) {
+  for (let at = inputStart + XERIAL_HEADER_BYTES; at < inputEnd && length !== NOT_DECODED;) {
     const size = view.getInt32(at);
     at += 4;
     if (size < 0 || size > inputEnd - at) return NOT_DECODED;

@@ -94,7 +94,7 @@ function skipFrame(reader: Reader): number | undefined {
   const declared = littleEndian(reader, sizeBytes) + (sizeBytes === 2 ? 256 : 0);
   let isEmpty = declared === 0;
   let blockBytes = 0;
-  for (let head = 0; (head & 1) === 0; ) {
+  for (let head = 0; (head & 1) === 0;) {
     head = littleEndian(reader, 3);
     const type = (head >> 1) & 0b11;
     blockBytes = type === RUN_LENGTH ? 1 : head >> 3;

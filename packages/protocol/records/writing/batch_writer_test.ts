@@ -31,9 +31,9 @@ const record: fc.Arbitrary<FormParts> = fc.record({
   timestamp: fc.oneof(fc.nat(5), fc.maxSafeNat()),
 });
 
-test("BatchWriter writes what buildBatch does, whatever the records are", () => {
+test("BatchWriter writes what buildBatch does, whatever the records are", async () => {
   const form = new RecordForm();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(record, { minLength: 1, maxLength: 20 }),
       fc.integer({ min: 0, max: 2000 }),

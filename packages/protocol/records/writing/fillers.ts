@@ -28,7 +28,7 @@ const FILLER = {
 
 /** The batches that move a log end offset from `from` to `to`. */
 export function* fillerBatches(from: number, to: number, leaderEpoch: number): Generator<Batch> {
-  for (let endOffset = from; endOffset < to; ) {
+  for (let endOffset = from; endOffset < to;) {
     endOffset = Math.min(to, endOffset + GAP_MAX);
     const bytes = new Uint8Array(BATCH_HEADER_BYTES);
     writeHeader(bytes, { ...FILLER, baseOffset: endOffset - 1, leaderEpoch });

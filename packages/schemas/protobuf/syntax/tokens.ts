@@ -41,7 +41,7 @@ export class ProtoTokens {
     this.#budget = budget;
     this.#lineEnd = lineEndOf(source);
     this.#end = { kind: "end", text: "", offset: source.length };
-    for (let offset = 0; offset < source.length; ) offset = this.#scan(offset);
+    for (let offset = 0; offset < source.length;) offset = this.#scan(offset);
   }
 
   /** Adds the token at `offset`, if there is one, and returns where the next may start. */

@@ -27,7 +27,7 @@ test("FrameWalk finds a place within a frame, however the bytes come", () => {
     let end = 0;
     for (const { length } of frames) ends.add((end += length));
     const walk = new FrameWalk();
-    for (let from = 0; from < stream.length; ) {
+    for (let from = 0; from < stream.length;) {
       const piece = stream.subarray(from, from + 1 + random.below(70));
       const some = walk.within(piece);
       if (some === undefined) assert.ok(piece.length === 1 || ends.has(from + piece.length - 1));

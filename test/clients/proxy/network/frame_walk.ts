@@ -15,7 +15,7 @@ export class FrameWalk {
    */
   within(bytes: Uint8Array): number | undefined {
     let begin = 0;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#left > 0) {
         const step = Math.min(this.#left, bytes.length - at);
         this.#left -= step;

@@ -25,7 +25,7 @@ export function assignCooperatively(
     const [owner] = subscribersOf(unit);
     if (owner !== undefined) targets.get(owner)?.push(unit);
   }
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
     for (const units of targets.values()) {
       for (const unit of [...units]) {

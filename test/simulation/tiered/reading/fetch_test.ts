@@ -136,7 +136,7 @@ test("over the fetch quota, only the remote partition is empty", async () => {
   const settings = { "remote.log.manager.fetch.max.bytes.per.second": 1000 };
   const readers = await Readers.start({ partitions: 2, settings });
   let remoteBytes = 0;
-  for (const endMs = readers.nowMs + 20_000; readers.nowMs < endMs; ) {
+  for (const endMs = readers.nowMs + 20_000; readers.nowMs < endMs;) {
     const { results, partitions, elapsedMs } = await readers.fetch([0, 20]);
     assert.equal([partitions[0]?.errorCode, results[1], elapsedMs < 50], [0, [20, 21], true]);
     remoteBytes += partitions[0]?.records?.length ?? 0;

@@ -126,7 +126,7 @@ export class SourceFetcher {
   async #throttle(bytes: number): Promise<void> {
     const [{ rate }, { signal }] = [this.#options, this.#context];
     rate.charge(bytes);
-    for (let ms = rate.waitMs(); ms > 0 && !signal.aborted; ) {
+    for (let ms = rate.waitMs(); ms > 0 && !signal.aborted;) {
       await delay(this.#context, Math.min(ms, WAIT_MS));
       ms = Math.min(ms - WAIT_MS, rate.waitMs());
     }

@@ -184,7 +184,7 @@ async function findDivergence(pair: LogPair, from: number, to: number): Promise<
 
 async function divergenceByEpochs(pair: LogPair, to: number): Promise<number> {
   const { epochs, logStartOffset } = pair.local.partition.log;
-  for (let endOffset = to; ; ) {
+  for (let endOffset = to; ;) {
     // The diverged records may be deleted already, as in a repartition topic.
     const epoch = epochs.epochAt(Math.max(logStartOffset, endOffset - 1));
     if (epoch < 0 || epoch > pair.source.leaderEpoch) return endOffset;

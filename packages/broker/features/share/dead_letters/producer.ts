@@ -92,7 +92,7 @@ export class DeadLetterProducer implements DeadLetterQueue {
     const subscriptions = [callerSignal, shutdown].map((signal) => onAbort(signal, drop));
     // The other ranges of this turn join the first batch.
     await new Promise<void>((resolve) => clock.soon(resolve));
-    for (let retries = 0; backlog.size > 0; ) {
+    for (let retries = 0; backlog.size > 0;) {
       if (await this.#attempt(source)) {
         retries = 0;
       } else {

@@ -101,7 +101,7 @@ class SourceReading {
   }
 
   #takeRecords({ baseOffset, codec }: Batch, records: Uint8Array): void {
-    for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
+    for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
       cursor.next();
       if (!this.#reach(baseOffset + cursor.offsetDelta)) continue;
       // Copies, so that a few small records do not keep large batches in memory.

@@ -18,7 +18,7 @@ export class IndexedBatch {
     this.#batch = batch;
     this.#records = records;
     let position = 0;
-    for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
+    for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
       cursor.next();
       if (cursor.offsetDelta <= (this.#offsetDeltas.at(-1) ?? -1)) {
         throw new Malformed("The offsets of a batch are not ascending");

@@ -75,7 +75,7 @@ test("key order reads batches that are too large to decompress at once", async (
   const a = bench.member("a");
   let response: string | undefined;
   void a.send().then((one) => (response = summaryOf(one)));
-  for (const endMs = Date.now() + 60_000; response === undefined && Date.now() < endMs; ) {
+  for (const endMs = Date.now() + 60_000; response === undefined && Date.now() < endMs;) {
     await bench.pass(1);
     await new Promise((resolve) => setImmediate(resolve));
   }

@@ -83,7 +83,7 @@ async function visitLargeBatch(batch: Batch, visit: KeyVisitor): Promise<number>
 }
 
 function visitRecords(records: Uint8Array, baseOffset: number, visit: KeyVisitor): void {
-  for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
+  for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
     cursor.next();
     visit(baseOffset + cursor.offsetDelta, cursor.key);
   }

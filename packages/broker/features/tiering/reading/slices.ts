@@ -22,7 +22,7 @@ export async function readSlice(
   storage: TieredStorage,
   request: RemoteReadRequest,
 ): Promise<StorageOutcome<RemoteSlice>> {
-  for (let { offset } = request; ; ) {
+  for (let { offset } = request; ;) {
     const outcome = await storage.read({ ...request, offset });
     if (!outcome.ok) return outcome;
     const { lease, nextOffset } = outcome.value;

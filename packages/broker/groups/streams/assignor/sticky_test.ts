@@ -1,7 +1,7 @@
 // Properties and examples of the sticky task assignor.
 
 import { runInline, runSteps } from "@odradek/base/steps";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { NO_TASKS, parseTaskLists, type Tasks, type TaskSet, taskIdsOf } from "../tasks.ts";
@@ -46,7 +46,7 @@ function withTargets(input: TaskAssignorInput): TaskAssignorInput {
   return { ...input, members };
 }
 
-test("each task runs once, and has its standbys in other processes", () => {
+test("each task runs once, and has its standbys in other processes", async () => {
   const property = fc.property(inputs, (input) => {
     const { members, subtopologies, standbyReplicas } = withTargets(input);
     const processes = new Set(members.map(({ processId }) => processId)).size;
@@ -68,10 +68,10 @@ test("each task runs once, and has its standbys in other processes", () => {
     const all = members.flatMap(({ target }) => [target.active, target.standby].flatMap(namesOf));
     assert.is(all.length, total);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("active tasks are balanced, whatever the order of the members", () => {
+test("active tasks are balanced, whatever the order of the members", async () => {
   const property = fc.property(inputs, (input) => {
     const { members } = withTargets(input);
     const counts = members.map(({ target }) => namesOf(target.active).length);
@@ -79,10 +79,10 @@ test("active tasks are balanced, whatever the order of the members", () => {
     const reversed = withTargets({ ...input, members: input.members.toReversed() });
     assert.equal(reversed.members.toReversed(), members);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("a member loses active tasks only to make way for a new member", () => {
+test("a member loses active tasks only to make way for a new member", async () => {
   const property = fc.property(inputs, (input) => {
     const stable = withTargets(input);
     const lostCount = (members: readonly TaskAssignorMember[]): number => {
@@ -97,7 +97,7 @@ test("a member loses active tasks only to make way for a new member", () => {
     const share = Math.floor(total / (stable.members.length + 1));
     assert.is(lostCount([...stable.members, member("new")]), share);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
 function assigned(taskCount: number, standbyReplicas: number, members: TaskAssignorMember[]) {

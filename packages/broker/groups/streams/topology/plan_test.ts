@@ -1,7 +1,7 @@
 // Topologies against the topics `a` with 2 partitions and `b` with 4, and invalid ones.
 
 import { Refusal } from "@odradek/protocol/refusal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { imageWith } from "../../../testing/groups/consumer_bench.ts";
@@ -101,7 +101,7 @@ test("subtopologies are compared by id, and their lists in order", () => {
   assert.not(isSameTopology(sent, topology("a b =; b > r")));
 });
 
-test("any topology is rejected or gets a status, and is ready once its topics are created", () => {
+test("any topology is rejected or gets a status, and is ready once its topics exist", async () => {
   const words = (...all: string[]) => fc.subarray(all).map((some) => some.join(" "));
   const subtopologies = fc
     .tuple(words("a", "b", "r", "s", "t3"), words("r", "s", "t"), words("l"), fc.boolean())
@@ -113,7 +113,7 @@ test("any topology is rejected or gets a status, and is ready once its topics ar
     const created = outcome.split(" ").map((word) => [word.charAt(0), Number(word.slice(1))]);
     assert.is(outcomeOf(sent, { ...TOPICS, ...Object.fromEntries(created) }), "ready");
   });
-  fc.assert(property, { seed: 1071, numRuns: 500 });
+  await fc.assert(property, { seed: 1071, numRuns: 500 });
 });
 
 test.run();

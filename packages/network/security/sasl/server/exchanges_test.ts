@@ -2,7 +2,7 @@
 
 import { seededRandom } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { ExchangeStep, ServerExchange } from "../mechanism.ts";

@@ -90,7 +90,7 @@ export function* parseCrl(element: DerElement): Steps<Crl> {
 
 function* revokedSerials(entries: Uint8Array = new Uint8Array(0)): Steps<Set<string>> {
   const serials = new Set<string>();
-  for (let at = 0; at < entries.length; ) {
+  for (let at = 0; at < entries.length;) {
     const entry = elementAt(entries, at);
     const [serial, , extensions] = derChildren(entry, DER.sequence);
     if (extensions !== undefined) extensionsOf(extensions);

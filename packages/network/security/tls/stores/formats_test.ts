@@ -2,7 +2,7 @@
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { tlsSettings } from "../../../testing/tls_files.ts";
@@ -131,10 +131,10 @@ test("readStore limits size, nesting and the number of elements", () => {
   for (const [bytes, message] of table) assert.match(problemOf(bytes, undefined), message);
 });
 
-test("readTrustStore throws only UnusableStore, wherever a file is damaged", () => {
+test("readTrustStore throws only UnusableStore, wherever a file is damaged", async () => {
   const files = ["BER at all levels", "JCEKS secret keys", "PKCS12 without password"].map(fileOf);
   const damage = fc.tuple(fc.constantFrom(...files), fc.nat(), fc.nat(255));
-  fc.assert(
+  await fc.assert(
     fc.property(damage, ([file, at, byte]) => {
       try {
         readTrustStore(Uint8Array.from(file).with(at % file.length, byte), { store: undefined });

@@ -95,7 +95,7 @@ class Plan {
     const { isRecordLimit, batchSize } = this.#limits;
     const wanted = from + this.left - 1;
     const last = Math.min(to, this.lastOffset, this.#batches.endOfBatch(wanted));
-    for (let firstOffset = from; firstOffset <= last; ) {
+    for (let firstOffset = from; firstOffset <= last;) {
       const batchLast = isRecordLimit
         ? last
         : Math.min(last, this.#batches.nextBaseOffset(firstOffset + batchSize) - 1);
