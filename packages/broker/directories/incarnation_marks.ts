@@ -36,6 +36,11 @@ export class IncarnationMarks {
     if (directories.some(isOffline)) this.revoke();
   }
 
+  /** Changes the epoch in the marks, unless they were revoked. */
+  async rewrite(brokerEpoch: number): Promise<void> {
+    if (this.#marks.length > 0) await this.write(brokerEpoch);
+  }
+
   /** A directory has failed: what it had may be lost, whatever it says when it comes back. */
   revoke(): void {
     for (const mark of this.#marks.splice(0)) {

@@ -109,7 +109,7 @@ export class Broker {
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
     this.#marks = new IncarnationMarks(options);
-    this.#writeback = new WritebackCheck(options, () => this.#marks.revoke());
+    this.#writeback = new WritebackCheck({ ...options, marks: this.#marks });
     this.#isRecovering = directories.some((one) => !one.hasAllWrites && one.replicas.size > 0);
     this.#strays = new StraySweep(options);
     const failed = new FailedDirectories(options);
@@ -303,7 +303,7 @@ export class Broker {
       rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
       rejectDuplicates(directories, image, nodeId);
       this.#hasCheckedReplicas = true;
-      this.#writeback.begin(image);
+      this.#writeback.begin(image, this.brokerEpoch);
     }
     return this.#writeback.hasPassed() ? appliedEndOffset() : 0;
   }

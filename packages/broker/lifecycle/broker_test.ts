@@ -46,6 +46,7 @@ function bench(overrides = {}, { clock, context } = simulatedWorld()) {
     previousBrokerEpoch: -1,
     heartbeatMs: 2000,
     sessionMs: 9000,
+    directoryFailureMs: 30_000,
     checkpointMs: 60_000,
     appliedEndOffset: () => Math.min(state.endOffset, state.appliedMax),
     registered: () => commit(brokerRecord({ id: 1, isFenced: true })),
@@ -136,15 +137,15 @@ async function startAfterKill(partition: PartitionDraft, lastRun: LastRun = {}) 
   const started = bench({ directories, previousBrokerEpoch }, world);
   started.commit(...topicRecords("t", 1, [partition]));
   const outcome = started.broker.start().catch((error) => error);
-  await started.wait(60_000);
+  await started.wait(70_000);
+  const markedEpoch = () => settle(markedIncarnation(files, "/data"));
   /** Stops the broker, and returns what the next start finds. */
   async function stop() {
     await settle(started.broker.stop());
     const names = ((await settle(files.list("/data"))) ?? []).map(({ name }) => name);
-    const epoch = await settle(markedIncarnation(files, "/data"));
-    return { isClean: names.includes(".kafka_cleanshutdown"), epoch };
+    return { isClean: names.includes(".kafka_cleanshutdown"), epoch: await markedEpoch() };
   }
-  return { ...started, sync, synced, outcome, stop };
+  return { ...started, sync, synced, outcome, stop, markedEpoch };
 }
 
 const ELIGIBLE = { replicas: [1, 2], isr: [], eligibleLeaderReplicas: [1] };
@@ -173,28 +174,36 @@ test("a broker syncs no volume unless an election relies on a killed replica", a
   }
 });
 
-test("a failed write fails the start, and makes the next one unclean", async () => {
+test("a failed write fails the start, and makes the next registration unclean", async () => {
   const { heartbeat, sync, outcome, wait, stop } = await startAfterKill(ELIGIBLE);
   sync.reject(new Fault("disk", "EIO"));
   await wait(100);
   assert.match((await outcome).message, /Cannot verify log directory "\/data" \(EIO\)/);
-  assert.equal([heartbeat.offset, await stop()], [-1n, { isClean: false, epoch: -1 }]);
+  // With -1, the next start would not withhold logs that end below their high watermark.
+  assert.equal([heartbeat.offset, await stop()], [-1n, { isClean: false, epoch: 0 }]);
 });
 
-test("a shutdown waits for the sync of the volume, and records its failure", async () => {
-  const { sync, wait, stop } = await startAfterKill(ELIGIBLE);
-  const stopped = stop();
-  await wait(1000);
-  sync.reject(new Fault("disk", "EIO"));
-  assert.equal(await stopped, { isClean: false, epoch: -1 });
-});
-
-test("a sync that could not run is repeated by the next start", async () => {
-  const { sync, outcome, wait, stop } = await startAfterKill(ELIGIBLE);
-  sync.reject(new Fault("process", "too many open files"));
+test("a kill during the sync of the volume makes the next registration unclean", async () => {
+  const { sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
+  assert.is(await markedEpoch(), 0);
+  sync.resolve();
   await wait(100);
-  assert.match((await outcome).message, /too many open files/);
-  assert.equal(await stop(), { isClean: false, epoch: Number(EPOCH) });
+  assert.is(await markedEpoch(), Number(EPOCH));
+});
+
+test("the sync of a volume does not restore the marks that a disk failure revoked", async () => {
+  const { broker, sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
+  broker.diskFailed();
+  sync.resolve();
+  await wait(100);
+  assert.is(await markedEpoch(), -1);
+});
+
+test("a long sync of a volume is logged until it ends", async () => {
+  const { state, sync, wait } = await startAfterKill(ELIGIBLE);
+  sync.resolve();
+  await wait(60_000);
+  assert.is(state.warnings.filter((line) => line.startsWith("Still syncing")).length, 2);
 });
 
 test.run();

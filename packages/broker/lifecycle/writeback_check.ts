@@ -11,6 +11,7 @@
 import { type Clock, Fault, type Files, type NodeId, reason } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
+import type { IncarnationMarks } from "../directories/incarnation_marks.ts";
 import { isOffline, type LogDirectory } from "../directories/log_directories.ts";
 import { isElectable } from "../partitions/offline/outage.ts";
 
@@ -20,22 +21,27 @@ export interface WritebackCheckOptions {
   /** -1 if the controller does not trust the replicas anyway. */
   readonly previousBrokerEpoch: number;
   readonly files: Pick<Files, "syncVolume">;
+  readonly marks: Pick<IncarnationMarks, "rewrite">;
   readonly clock: Clock;
-  readonly logger: Pick<Logger, "info">;
+  readonly logger: Pick<Logger, "info" | "warn">;
 }
+
+/**
+ * The epoch of no registration. With it in the marks, the next start registers as unclean. Unlike
+ * with revoked marks, it still withholds the logs that end below their checkpointed high watermark.
+ */
+const NO_REGISTRATION = 0;
+const WARNING_INTERVAL_MS = 30_000;
 
 export class WritebackCheck {
   readonly #options: WritebackCheckOptions;
-  readonly #onLoss: () => void;
   /** The directories that are trusted only because the machine has not rebooted. */
   #unverified: readonly LogDirectory[];
   #running: Promise<void> | undefined;
-  #failure: Error | undefined;
+  #failure: Fault | undefined;
 
-  /** `onLoss` must make the next start register as unclean: the kernel reports an error once. */
-  constructor(options: WritebackCheckOptions, onLoss: () => void) {
+  constructor(options: WritebackCheckOptions) {
     this.#options = options;
-    this.#onLoss = onLoss;
     const { directories, previousBrokerEpoch, files } = options;
     const applies = previousBrokerEpoch >= 0 && files.syncVolume !== undefined;
     this.#unverified = applies ? directories.filter((one) => !one.wasClean && !isOffline(one)) : [];
@@ -47,9 +53,9 @@ export class WritebackCheck {
   }
 
   /** Call it once, with metadata that contains this process's fenced registration. */
-  begin(image: ClusterImage): void {
+  begin(image: ClusterImage, brokerEpoch: number): void {
     if (this.#unverified.length === 0) return;
-    if (mayTruncateOthers(image, this.#options.nodeId)) this.#running = this.#syncVolumes();
+    if (mayTruncateOthers(image, this.#options.nodeId)) this.#running = this.#verify(brokerEpoch);
     else this.#unverified = [];
   }
 
@@ -64,30 +70,36 @@ export class WritebackCheck {
     return this.#unverified.includes(directory);
   }
 
-  async #syncVolumes(): Promise<void> {
-    const { clock, logger } = this.#options;
+  async #verify(brokerEpoch: number): Promise<void> {
+    const { marks, clock, logger } = this.#options;
     const paths = this.#unverified.map(({ path }) => path);
     const volumes = `the volumes of "${paths.join('", "')}"`;
     logger.info(`Syncing ${volumes}, because this broker was killed and is eligible to lead`);
     const startMs = clock.monotonic();
+    const elapsedMs = (): number => Math.round(clock.monotonic() - startMs);
+    const warn = (): void => {
+      logger.warn(`Still syncing ${volumes} after ${elapsedMs()} ms: the broker stays fenced`);
+      timer = clock.schedule(WARNING_INTERVAL_MS, warn);
+    };
+    let timer = clock.schedule(WARNING_INTERVAL_MS, warn);
+    // The kernel reports a failure once, even if this process is killed before it sees the result.
+    await marks.rewrite(NO_REGISTRATION);
     await Promise.all(paths.map((path) => this.#syncVolume(path)));
+    timer.cancel();
     if (this.#failure !== undefined) return;
+    await marks.rewrite(brokerEpoch);
     this.#unverified = [];
-    logger.info(`Synced ${volumes} in ${Math.round(clock.monotonic() - startMs)} ms`);
+    logger.info(`Synced ${volumes} in ${elapsedMs()} ms`);
   }
 
   async #syncVolume(path: string): Promise<void> {
     try {
       await this.#options.files.syncVolume?.(path);
     } catch (cause) {
-      const isLoss = cause instanceof Fault && cause.kind === "disk";
-      if (isLoss) this.#onLoss();
-      const remedy = isLoss
-        ? "A write to its volume has failed, so records may be missing. Check the disk, and " +
-          "start the broker again: it then recovers as after a power loss"
-        : "Start the broker again";
-      const message = `Cannot verify log directory "${path}" (${reason(cause)}). ${remedy}`;
-      this.#failure ??= new Fault(isLoss ? "disk" : "process", message, { cause });
+      const message =
+        `Cannot verify log directory "${path}" (${reason(cause)}). Its newest records may be ` +
+        "missing. Check the disk, and start the broker again: other eligible replicas then lead";
+      this.#failure ??= new Fault("disk", message, { cause });
     }
   }
 }

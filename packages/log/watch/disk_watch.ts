@@ -71,6 +71,7 @@ export class DiskWatch {
       this.#run(path.includes(METADATA_LOG) ? "foreground" : this.#changes, path, work);
     const read = <T>(path: string, work: () => Promise<T>): Promise<T> =>
       this.#run("read", path, work);
+    const { syncVolume } = files;
     return {
       open: async (path, options) => {
         const run = options?.create === true ? change : read;
@@ -94,7 +95,7 @@ export class DiskWatch {
       remove: (path) => this.#run("background", path, () => files.remove(path)),
       syncDirectory: (path) => change(path, () => files.syncDirectory(path)),
       // It has no deadline, because its duration depends on the writes of all processes.
-      syncVolume: files.syncVolume,
+      syncVolume: syncVolume && ((path) => this.#abortable(path, () => syncVolume(path))),
       bootId: () => files.bootId(),
       mountOf: (path) => read(path, () => files.mountOf(path)),
       fileId: (path) => read(path, () => files.fileId(path)),
@@ -108,12 +109,13 @@ export class DiskWatch {
    */
   jobs(jobs: Jobs): Jobs {
     return {
-      run: (job, arguments_, signal) => {
-        const guard = this.#watchOf(directoryOfJob(arguments_))?.guard;
-        const run = () => jobs.run(job, arguments_, signal);
-        return guard === undefined ? run() : guard.abortable(run);
-      },
+      run: (job, arguments_, signal) =>
+        this.#abortable(directoryOfJob(arguments_), () => jobs.run(job, arguments_, signal)),
     };
+  }
+
+  #abortable<T>(path: string, work: () => Promise<T>): Promise<T> {
+    return this.#watchOf(path)?.guard.abortable(work) ?? work();
   }
 
   #run<T>(kind: OperationClass, path: string, work: () => Promise<T>): Promise<T> {
