@@ -98,7 +98,8 @@ export class WritebackCheck {
     } catch (cause) {
       const message =
         `Cannot verify log directory "${path}" (${reason(cause)}). Its newest records may be ` +
-        "missing. Check the disk, and start the broker again: other eligible replicas then lead";
+        "missing, as may those of other brokers on that volume. Check the kernel's log for disk " +
+        "errors, and start the broker again: other eligible replicas then lead";
       this.#failure ??= new Fault("disk", message, { cause });
     }
   }
