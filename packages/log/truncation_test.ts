@@ -292,8 +292,9 @@ for (const [volume, prepare] of Object.entries({ usual: filled, full: filledWith
   });
 }
 
-test("a truncation needs no free inode for its mark", async () => {
+test("a truncation needs no space for its mark", async () => {
   const { world, log } = await filledWithoutInodes();
+  world.files.setModified = () => Promise.reject(new Fault("disk full", "No space left on device"));
   await world.settle(log.truncateTo(4));
   assert.equal(await offsetsOf(world, log), upTo(4));
 });

@@ -36,9 +36,12 @@ export class IncarnationMarks {
     if (directories.some(isOffline)) this.revoke();
   }
 
-  /** Changes the epoch in the marks, unless they were revoked. */
+  /** Changes the epoch in the marks, unless they were revoked. Revokes them if that fails. */
   async rewrite(brokerEpoch: number): Promise<void> {
-    if (this.#marks.length > 0) await this.write(brokerEpoch);
+    const count = this.#marks.length;
+    if (count === 0) return;
+    await this.write(brokerEpoch);
+    if (this.#marks.length < count + this.#options.directories.length) this.revoke();
   }
 
   /** A directory has failed: what it had may be lost, whatever it says when it comes back. */

@@ -63,6 +63,8 @@ export interface BrokerOptions extends Omit<LifecycleOptions, Own> {
   readonly controlledShutdown: boolean;
   /** Whether an authorizer is configured, so that ACLs are enforced. */
   readonly checksAccess: boolean;
+  /** As `WritebackCheckOptions.uninterrupted`. Default: signals are not deferred. */
+  readonly uninterrupted?: (work: () => Promise<void>) => Promise<void>;
 }
 
 /** How long a stop waits for the controller. */
@@ -109,7 +111,8 @@ export class Broker {
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
     this.#marks = new IncarnationMarks(options);
-    this.#writeback = new WritebackCheck({ ...options, marks: this.#marks });
+    const { uninterrupted = (work) => work() } = options;
+    this.#writeback = new WritebackCheck({ ...options, uninterrupted, marks: this.#marks });
     this.#isRecovering = directories.some((one) => !one.hasAllWrites && one.replicas.size > 0);
     this.#strays = new StraySweep(options);
     const failed = new FailedDirectories(options);
@@ -303,7 +306,7 @@ export class Broker {
       rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
       rejectDuplicates(directories, image, nodeId);
       this.#hasCheckedReplicas = true;
-      this.#writeback.begin(image, this.brokerEpoch);
+      this.#writeback.begin(image);
     }
     return this.#writeback.hasPassed() ? appliedEndOffset() : 0;
   }

@@ -145,7 +145,7 @@ async function startAfterKill(partition: PartitionDraft, lastRun: LastRun = {}) 
     const names = ((await settle(files.list("/data"))) ?? []).map(({ name }) => name);
     return { isClean: names.includes(".kafka_cleanshutdown"), epoch: await markedEpoch() };
   }
-  return { ...started, sync, synced, outcome, stop, markedEpoch };
+  return { ...started, files, sync, synced, outcome, stop, markedEpoch };
 }
 
 const ELIGIBLE = { replicas: [1, 2], isr: [], eligibleLeaderReplicas: [1] };
@@ -167,6 +167,7 @@ test("a broker syncs no volume unless an election relies on a killed replica", a
     [{ replicas: [1], isr: [], eligibleLeaderReplicas: [1] }],
     [ELIGIBLE, { wasClean: true }],
     [ELIGIBLE, { previousBrokerEpoch: -1 }],
+    [ELIGIBLE, { previousBrokerEpoch: 0 }],
   ];
   for (const [partition, lastRun] of cases) {
     const { heartbeat, synced } = await startAfterKill(partition, lastRun);
@@ -183,18 +184,23 @@ test("a failed write fails the start, and makes the next registration unclean", 
   assert.equal([heartbeat.offset, await stop()], [-1n, { isClean: false, epoch: 0 }]);
 });
 
-test("a kill during the sync of the volume makes the next registration unclean", async () => {
-  const { sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
-  assert.is(await markedEpoch(), 0);
-  sync.resolve();
-  await wait(100);
+test("a kill during the sync of the volume leaves the broker eligible", async () => {
+  const { markedEpoch } = await startAfterKill(ELIGIBLE);
   assert.is(await markedEpoch(), Number(EPOCH));
 });
 
-test("the sync of a volume does not restore the marks that a disk failure revoked", async () => {
+test("a failed sync does not restore the marks that a disk failure revoked", async () => {
   const { broker, sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
   broker.diskFailed();
-  sync.resolve();
+  sync.reject(new Fault("disk", "EIO"));
+  await wait(100);
+  assert.is(await markedEpoch(), -1);
+});
+
+test("a failed sync revokes the marks that it cannot open again", async () => {
+  const { files, sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
+  files.open = () => Promise.reject(new Fault("disk", "EIO"));
+  sync.reject(new Fault("disk", "EIO"));
   await wait(100);
   assert.is(await markedEpoch(), -1);
 });

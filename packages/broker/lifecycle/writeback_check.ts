@@ -22,6 +22,8 @@ export interface WritebackCheckOptions {
   readonly previousBrokerEpoch: number;
   readonly files: Pick<Files, "syncVolume">;
   readonly marks: Pick<IncarnationMarks, "rewrite">;
+  /** Keeps signals from ending the process during `work`: the kernel reports a failure once. */
+  readonly uninterrupted: (work: () => Promise<void>) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info" | "warn">;
 }
@@ -43,7 +45,7 @@ export class WritebackCheck {
   constructor(options: WritebackCheckOptions) {
     this.#options = options;
     const { directories, previousBrokerEpoch, files } = options;
-    const applies = previousBrokerEpoch >= 0 && files.syncVolume !== undefined;
+    const applies = previousBrokerEpoch > NO_REGISTRATION && files.syncVolume !== undefined;
     this.#unverified = applies ? directories.filter((one) => !one.wasClean && !isOffline(one)) : [];
   }
 
@@ -53,9 +55,10 @@ export class WritebackCheck {
   }
 
   /** Call it once, with metadata that contains this process's fenced registration. */
-  begin(image: ClusterImage, brokerEpoch: number): void {
+  begin(image: ClusterImage): void {
+    const { nodeId, uninterrupted } = this.#options;
     if (this.#unverified.length === 0) return;
-    if (mayTruncateOthers(image, this.#options.nodeId)) this.#running = this.#verify(brokerEpoch);
+    if (mayTruncateOthers(image, nodeId)) this.#running = uninterrupted(() => this.#verify());
     else this.#unverified = [];
   }
 
@@ -70,8 +73,8 @@ export class WritebackCheck {
     return this.#unverified.includes(directory);
   }
 
-  async #verify(brokerEpoch: number): Promise<void> {
-    const { marks, clock, logger } = this.#options;
+  async #verify(): Promise<void> {
+    const { clock, logger } = this.#options;
     const paths = this.#unverified.map(({ path }) => path);
     const volumes = `the volumes of "${paths.join('", "')}"`;
     logger.info(`Syncing ${volumes}, because this broker was killed and is eligible to lead`);
@@ -82,12 +85,9 @@ export class WritebackCheck {
       timer = clock.schedule(WARNING_INTERVAL_MS, warn);
     };
     let timer = clock.schedule(WARNING_INTERVAL_MS, warn);
-    // The kernel reports a failure once, even if this process is killed before it sees the result.
-    await marks.rewrite(NO_REGISTRATION);
     await Promise.all(paths.map((path) => this.#syncVolume(path)));
     timer.cancel();
     if (this.#failure !== undefined) return;
-    await marks.rewrite(brokerEpoch);
     this.#unverified = [];
     logger.info(`Synced ${volumes} in ${elapsedMs()} ms`);
   }
@@ -96,6 +96,8 @@ export class WritebackCheck {
     try {
       await this.#options.files.syncVolume?.(path);
     } catch (cause) {
+      // Not before the sync: a kill would then make a replica with all records ineligible.
+      await this.#options.marks.rewrite(NO_REGISTRATION);
       const message =
         `Cannot verify log directory "${path}" (${reason(cause)}). Its newest records may be ` +
         "missing, as may those of other brokers on that volume. Check the kernel's log for disk " +

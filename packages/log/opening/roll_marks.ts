@@ -49,14 +49,18 @@ export async function withTruncationMark(
 ): Promise<void> {
   const mark = { baseOffset, sizeBytes: 0 };
   await writeRollMark(files, directory, mark).catch(async (error: unknown) => {
-    // The truncation may be the only way to free space.
-    if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+    throwUnlessFull(error);
     // This mark stays, since it costs only one sync at each recovery.
-    await files.setModified(`${directory}/${METADATA_FILE}`, TRUNCATING_MS);
+    await files.setModified(`${directory}/${METADATA_FILE}`, TRUNCATING_MS).catch(throwUnlessFull);
   });
   await cut();
   // No sync is needed: if this mark returns, it cuts nothing and sorts before a roll's mark.
   await files.remove(pathOf(directory, mark));
+}
+
+/** A truncation may be the only way to free space, so it must not fail for its mark. */
+function throwUnlessFull(error: unknown): void {
+  if (!(error instanceof Fault && error.kind === "disk full")) throw error;
 }
 
 export function rollMarksAmong(entries: readonly DirectoryEntry[]): RollMark[] {
