@@ -14,12 +14,20 @@ const SCRIPT = `
     process.kill(process.pid, "SIGTERM");
     for (let i = 0; i < 3; i++) await setImmediate();
     writeSync(1, "completed");
+    if (process.argv[1] === "fails") throw new Error("failed");
   });
 `;
+const ARGUMENTS = ["--input-type=module", "-e", SCRIPT];
 
 test("a signal ends the process only after the work", () => {
-  const { stdout, signal } = spawnSync(process.execPath, ["--input-type=module", "-e", SCRIPT]);
+  const { stdout, signal } = spawnSync(process.execPath, ARGUMENTS);
   assert.equal([String(stdout), signal], ["completed", "SIGTERM"]);
+});
+
+test("a signal does not hide the failure of the work", () => {
+  const { status, stderr } = spawnSync(process.execPath, [...ARGUMENTS, "fails"]);
+  assert.is(status, 1);
+  assert.match(String(stderr), "Error: failed");
 });
 
 test.run();

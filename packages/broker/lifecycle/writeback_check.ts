@@ -58,8 +58,9 @@ export class WritebackCheck {
   begin(image: ClusterImage): void {
     const { nodeId, uninterrupted } = this.#options;
     if (this.#unverified.length === 0) return;
-    if (mayTruncateOthers(image, nodeId)) this.#running = uninterrupted(() => this.#verify());
-    else this.#unverified = [];
+    if (!mayTruncateOthers(image, nodeId)) this.#unverified = [];
+    // `hasPassed` throws the failure.
+    else this.#running = uninterrupted(() => this.#verify()).catch(() => undefined);
   }
 
   /** Whether the broker may be unfenced. Throws Fault if it must not start. */
@@ -87,7 +88,7 @@ export class WritebackCheck {
     let timer = clock.schedule(WARNING_INTERVAL_MS, warn);
     await Promise.all(paths.map((path) => this.#syncVolume(path)));
     timer.cancel();
-    if (this.#failure !== undefined) return;
+    if (this.#failure !== undefined) throw this.#failure;
     this.#unverified = [];
     logger.info(`Synced ${volumes} in ${elapsedMs()} ms`);
   }
