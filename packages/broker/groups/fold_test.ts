@@ -289,7 +289,7 @@ test("groupsFold: the records hold all durable state, and all responses agree", 
   );
 });
 
-test("groupsFold: nobody waits for ever, and a group without members rests", async () => {
+test("groupsFold: every request completes, and an empty group is idle", async () => {
   await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 80 }), (steps) => {
       const cluster = new Cluster();

@@ -246,7 +246,7 @@ test("Assignor.assign ignores the order of the members and of their partitions",
   }));
 });
 
-test("sticky leaves nobody with two more than another who could read one of them", async () => {
+test("sticky balances members with a shared topic to within one partition", async () => {
   await fc.assert(fc.property(
     fc.array(memberDraft, { minLength: 1, maxLength: 6 }),
     fc.record({ t: fc.nat(9), u: fc.nat(9), v: fc.nat(9) }),

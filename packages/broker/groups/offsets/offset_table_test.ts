@@ -37,7 +37,7 @@ function sorted(all: Iterable<StoredOffset>): StoredOffset[] {
   return [...all].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
-test("OffsetTable keeps what was put, in every version that somebody was shown", async () => {
+test("OffsetTable keeps its offsets in every published version", async () => {
   await fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     let table = OffsetTable.EMPTY;
     let edit: Edit | undefined;
