@@ -15,6 +15,7 @@ import {
 } from "@odradek/metadata";
 import { resourceOfKey } from "@odradek/metadata/extensions/stored";
 import { TurnBudget } from "../calls/turn_budget.ts";
+import type { SurveyedReplica } from "../partitions/opening/replica_log.ts";
 import type { ReplicaFeature } from "../replica/feature.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { FollowerWatch } from "../replication/partition_answers.ts";
@@ -79,7 +80,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   }
 
   /** Resolves when the evidence of a shortened log no longer depends on its checkpoint. */
-  surveyed(replica: PartitionRef, endOffset: number): Promise<void> {
+  surveyed(replica: SurveyedReplica, endOffset: number): Promise<void> {
     return this.#audit.beforeLowering(replica, endOffset);
   }
 

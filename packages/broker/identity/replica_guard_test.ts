@@ -47,6 +47,67 @@ for (const [what, found, logged, expected] of CASES) {
   });
 }
 
+const SEGMENT = `/data/t-0/${"0".repeat(20)}.log`;
+
+/** Appends bytes, which are derived from the one valid batch, to the replica's segment. */
+async function worldWithTail(tailOf: (batch: Uint8Array) => Uint8Array): Promise<World> {
+  const world = await writtenWorld();
+  const { files } = world.context;
+  const batch = (await world.settle(files.readWhole(SEGMENT))) as Uint8Array;
+  await world.settle(files.writeWhole(SEGMENT, Uint8Array.of(...batch, ...tailOf(batch))));
+  return world;
+}
+
+const zeros = (batch: Uint8Array): Uint8Array => new Uint8Array(batch.length);
+const nextOf = (batch: Uint8Array): Uint8Array => batch.with(7, 1);
+
+test("after a kill, a log is withheld unless only its last batch is incomplete", async () => {
+  const table: [string, (batch: Uint8Array) => Uint8Array, hasAllWrites: boolean, Uuid[]][] = [
+    ["zeros", zeros, true, [LOST]],
+    ["zeros within a batch", (batch) => nextOf(batch).fill(0, 40), true, [LOST]],
+    ["an incomplete header", (batch) => nextOf(batch).slice(0, 10), true, []],
+    ["an incomplete batch", (batch) => nextOf(batch).slice(0, -1), true, []],
+    ["zeros after a power loss", zeros, false, []],
+  ];
+  for (const [what, tailOf, hasAllWrites, expected] of table) {
+    // Without a checkpoint, with one that the log reaches, and with one above the damage.
+    for (const highWatermark of expected.length > 0 ? [0, 1, 2] : [0, 1]) {
+      const found = { ...checkpointed(highWatermark), hasAllWrites };
+      const { apply, guard, assigned } = started(await worldWithTail(tailOf), found);
+      await apply({ ...LAST_LEADER, eligibleLeaderReplicas: [1] });
+      const { replicasStartedIncomplete } = guard.totals();
+      assert.equal([assigned, replicasStartedIncomplete], [expected, expected.length], what);
+    }
+  }
+});
+
+test("after a kill, an incomplete batch before the last segment is damage", async () => {
+  const world = await worldWithTail((batch) => nextOf(batch).slice(0, -1));
+  await world.settle(world.context.files.writeWhole(SEGMENT.replace("0.", "2."), Uint8Array.of()));
+  const { apply, assigned } = started(world, { ...checkpointed(1), hasAllWrites: true });
+  await apply(LAST_LEADER);
+  assert.equal(assigned, [LOST]);
+});
+
+test("a damaged log stays withheld at the next start, and an only replica is a loss", async () => {
+  const found = () => ({ ...checkpointed(1), hasAllWrites: true });
+  const world = await worldWithTail(zeros);
+  const first = started(world, found());
+  await first.apply(LAST_LEADER);
+  assert.match(first.lines.join(), "t-0 starts shortened: its log is damaged from offset 1 on");
+  await world.settle(first.owned.partitions.close());
+  const second = started(world, found());
+  await second.apply(LAST_LEADER);
+  assert.equal(second.assigned, [LOST]);
+
+  const single = await worldWithTail(zeros);
+  const only = started(single, found());
+  await only.apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
+  const entries = (await single.settle(single.context.files.list("/data"))) ?? [];
+  const marks = entries.map(({ name }) => name).filter((name) => name.startsWith(".odradek_"));
+  assert.equal([only.assigned, marks], [[], [`.odradek_lost.${TOPIC}.0`]]);
+});
+
 test("a replica last used in a missing directory is withheld if it could lead", async () => {
   const table: [PartitionSketch, Uuid[]][] = [
     [{}, [LOST]],

@@ -11,6 +11,7 @@ import {
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
 import { isOffline } from "../directories/log_directories.ts";
+import type { SurveyedReplica } from "../partitions/opening/replica_log.ts";
 import { type ExpectedReplica, expectedReplica, type NamedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { parseMarkName, readMark } from "./incomplete_marks.ts";
@@ -128,15 +129,28 @@ export class StartAudit {
   }
 
   /** Marks a shortened replica, in case the process dies between its opening and its audit. */
-  async beforeLowering(replica: PartitionRef, endOffset: number): Promise<void> {
+  async beforeLowering(replica: SurveyedReplica, endOffset: number): Promise<void> {
     const atStart = this.#present.get(idKeyOf(replica));
     const expected = atStart ?? this.#unopened.get(idKeyOf(replica));
-    if (expected === undefined || endOffset >= expected.highWatermark) return;
-    if (endOffset < expected.durableOffset) {
+    if (expected === undefined || endOffset >= expected.highWatermark) {
+      if (!replica.isDamaged) return;
+      this.#startsDamaged(replica, endOffset);
+    } else if (endOffset < expected.durableOffset) {
       const mode = atStart === undefined ? "attempt" : "start";
       this.#withhold(expected, shortenedText({ ...expected, endOffset }), mode);
     }
     await this.#incomplete.markEarly(replica);
+  }
+
+  /** The lost records are newer than the checkpoint, but may have been committed. */
+  #startsDamaged(replica: NamedReplica, endOffset: number): void {
+    const cause =
+      `its log is damaged from offset ${endOffset} on, although the machine has not rebooted: ` +
+      "check its disk";
+    this.losses++;
+    const name = partitionDirectoryName(replica);
+    this.#options.logger.warn(`Replica ${name} starts shortened: ${cause}`);
+    this.#withhold(replica, cause, this.isUnopened(replica) ? "attempt" : "start");
   }
 
   isUnopened(replica: PartitionRef): boolean {

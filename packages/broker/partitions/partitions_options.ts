@@ -9,6 +9,7 @@ import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
 import type { Drops, LogDirectories } from "../directories/log_directories.ts";
 import type { ReplicaFeatures } from "../replica/feature.ts";
 import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
+import type { ReplicaDisk } from "./opening/replica_log.ts";
 
 export interface PartitionsOptions {
   readonly nodeId: NodeId;
@@ -30,8 +31,7 @@ export interface PartitionsOptions {
   readonly opening?: (left: number) => void;
   /** Called after each replica that an apply has opened or dropped. */
   readonly stepped?: (() => void) | undefined;
-  /** As `ReplicaDisk.surveyed`. */
-  readonly surveyed?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
+  readonly surveyed?: ReplicaDisk["surveyed"];
   /** Records for the next start that a reopened replica has lost records. It does not reject. */
   readonly lostRecords?: ((replica: PartitionRef) => Promise<void>) | undefined;
   /** As `ReplicaDisk.forget`. */

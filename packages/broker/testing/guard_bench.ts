@@ -23,7 +23,7 @@ export function started(world: World, found: Partial<FoundDirectory> = {}, more:
   const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
   const features = new ReplicaFeatures();
   const owns = (id: Uuid, partition: number): boolean => guard.serves(id, partition);
-  const surveyed = (...args: [PartitionRef, number]) => guard.surveyed(...args);
+  const surveyed = (...args: Parameters<ReplicaGuard["surveyed"]>) => guard.surveyed(...args);
   const lostRecords = (replica: PartitionRef) => guard.lostRecords(replica);
   const { forget = () => Promise.resolve() } = more;
   const hooks = { owns, surveyed, lostRecords, forget };

@@ -13,7 +13,7 @@ import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
 import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { hasTruncationTime, rollMarksAmong } from "./roll_marks.ts";
-import { scan } from "../segments/scan.ts";
+import { endsWithinBatch, scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
 import {
   doomSegments,
@@ -34,6 +34,8 @@ export interface RecoveryRequest {
   readonly mayHaveGaps: boolean;
   /** Whether a checkpoint shows a finished compaction. A gapless mark is then outdated. */
   readonly wasCompacted: boolean;
+  /** Whether no write should be missing, as after a kill without a reboot. */
+  readonly hasAllWrites?: boolean | undefined;
   /** What lies in the directory. */
   readonly entries: readonly DirectoryEntry[];
 }
@@ -46,6 +48,8 @@ export interface Recovered {
   readonly producers: readonly ProducerState[];
   /** Bytes that were cut off or lay in segments that went. */
   readonly bytesTruncated: number;
+  /** With `hasAllWrites`: a kill cannot explain the invalid bytes, so the disk has lost a write. */
+  readonly isDamaged: boolean;
 }
 
 /** Fault "disk" or "corrupt" if the directory cannot be used. */
@@ -64,6 +68,7 @@ class Recovery {
   /** Between segments: what compaction leaves, and not a write that was lost. */
   #mayHaveGaps: boolean;
   #bytesTruncated = 0;
+  #isDamaged = false;
   /** By base offset: the sizes of the segments that had rolled and were not synced yet. */
   readonly #marks: ReadonlyMap<number, number>;
   /** Segments with a higher base offset were created without a gap before them. */
@@ -125,6 +130,7 @@ class Recovery {
       epochs: this.#epochs.entries,
       producers: this.#producers.all(),
       bytesTruncated: this.#bytesTruncated,
+      isDamaged: this.#isDamaged,
     };
   }
 
@@ -157,6 +163,10 @@ class Recovery {
         // The mark is removed after recovery, and a kill leaves the segment unsynced.
         await file.sync();
         return validBytes >= mark;
+      }
+      if (this.#request.hasAllWrites) {
+        // A kill can only interrupt the last append to the last segment.
+        this.#isDamaged = Number.isFinite(nextOffset) || !(await endsWithinBatch(file, validBytes));
       }
       this.#bytesTruncated += file.size - validBytes;
       await file.truncate(validBytes);

@@ -43,7 +43,7 @@ export interface Survey {
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerState[];
   /** Undefined if the log needed no recovery. */
-  readonly recovered: Pick<Recovered, "fromOffset" | "bytesTruncated"> | undefined;
+  readonly recovered: Pick<Recovered, "fromOffset" | "bytesTruncated" | "isDamaged"> | undefined;
 }
 
 export const surveyLog: Job<SurveyRequest, Survey | undefined> = {
@@ -208,7 +208,11 @@ async function complete(
     endOffset,
     epochs: epochs.entries,
     producers,
-    recovered: recovered && { fromOffset, bytesTruncated: recovered.bytesTruncated },
+    recovered: recovered && {
+      fromOffset,
+      bytesTruncated: recovered.bytesTruncated,
+      isDamaged: recovered.isDamaged,
+    },
   };
 }
 

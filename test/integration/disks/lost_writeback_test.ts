@@ -34,7 +34,8 @@ async function produce(addresses: string, logs: string) {
   }
 }
 
-rootTest("a replica whose writeback failed after a kill does not truncate the others", async () => {
+/** Restarts the brokers after the lost write. Returns the error or log of the victim's start. */
+async function loseWriteback({ isErrorConsumed }: { isErrorConsumed: boolean }): Promise<string> {
   await using cleanup = new AsyncDisposableStack();
   const root = cleanup.adopt(await temporaryFolder("writeback"), removeFolder);
   // The image is sparse, so its device rejects new blocks while this pool is full.
@@ -65,6 +66,7 @@ rootTest("a replica whose writeback failed after a kill does not truncate the ot
   assert.is.not(spawnSync("sync", ["--data", segment]).status, 0, "writeback has failed");
   await pool.free();
   spawnSync("dd", [`if=${segment}`, "iflag=nocache", "count=0"]);
+  if (isErrorConsumed) assert.is.not(spawnSync("sync", ["--file-system", logs]).status, 0);
 
   const failure = await nodes.start(VICTIM).then(() => "", String);
   if (failure !== "") await nodes.start(VICTIM);
@@ -75,7 +77,17 @@ rootTest("a replica whose writeback failed after a kill does not truncate the ot
   for (const folder of folders) {
     assert.is(await recordsIn(join(folder, "t-0")), RECORDS, nodes.logOf(HEALTHY));
   }
-  assert.match(failure, /Cannot verify log directory .* start the broker again/);
+  return failure || nodes.logOf(VICTIM);
+}
+
+rootTest("a replica whose writeback failed after a kill does not truncate the others", async () => {
+  const output = await loseWriteback({ isErrorConsumed: false });
+  assert.match(output, /Cannot verify log directory .* start the broker again/);
+});
+
+rootTest("the same holds if another process has received the volume's error", async () => {
+  const output = await loseWriteback({ isErrorConsumed: true });
+  assert.match(output, /t-0 is withheld from leader elections: its log is damaged/);
 });
 
 test.run();

@@ -34,6 +34,12 @@ export interface PlacedReplica {
   readonly isReplaceable: boolean;
 }
 
+export interface SurveyedReplica extends PartitionRef {
+  readonly topic: string;
+  /** As `Recovered.isDamaged`. */
+  readonly isDamaged: boolean;
+}
+
 /** What opening and deleting replicas needs. */
 export interface ReplicaDisk {
   readonly context: OpenContext;
@@ -46,7 +52,7 @@ export interface ReplicaDisk {
    * Receives the end of an existing log before a checkpoint above it is lowered. If it rejects, the
    * log is not opened.
    */
-  readonly surveyed?: ((replica: PartitionRef, endOffset: number) => Promise<void>) | undefined;
+  readonly surveyed?: ((replica: SurveyedReplica, endOffset: number) => Promise<void>) | undefined;
   /** Resolves when all reactors have dropped their deleted replicas: see `Drops`. */
   readonly untilDropped: () => Promise<void>;
 }
@@ -68,6 +74,8 @@ export async function openReplicaLog(
   const tierKey = config.tiering && tieredStartKey(topic.name, partition, config.tiering.tieringId);
   const kept = {
     ...request,
+    // A restored stray may have been set aside after an earlier power loss.
+    hasAllWrites: place.hasAllWrites === true && !place.restored.has(name),
     recoveryPoint: checkpoints.recoveryPoints.get(key) ?? 0,
     logStartOffset: checkpoints.logStarts.get(key) ?? 0,
     tieredStartOffset: tierKey === undefined ? undefined : checkpoints.logStarts.get(tierKey),
@@ -99,7 +107,11 @@ export async function openReplicaLog(
       return await openReplicaLog(replica, disk);
     }
   }
-  if (survey) await disk.surveyed?.({ topicId: topic.id, partition }, survey.endOffset);
+  if (survey) {
+    const isDamaged = survey.recovered?.isDamaged === true;
+    const surveyed = { topic: topic.name, topicId: topic.id, partition, isDamaged };
+    await disk.surveyed?.(surveyed, survey.endOffset);
+  }
   const isAsClosed = survey !== undefined && survey === closed;
   const log = await openLog({ ...kept, isAsClosed }, context, survey);
   if (survey?.topicId === undefined) await writeTopicId(context.files, directory, topic.id);
