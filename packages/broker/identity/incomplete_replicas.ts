@@ -325,9 +325,9 @@ function withheldText(replica: Incomplete): string {
   const { topic, partition, cause } = replica;
   return (
     `Replica ${topic}-${partition} is withheld from leader elections: ${cause}. If the partition ` +
-    "stays without a leader, stop this broker, bring back the directory used last and delete " +
-    `${markName(replica)} from the log directories. Or accept a loss of records: start the other ` +
-    "replicas, then run `odradek leader-election --election-type unclean " +
+    "stays without a leader and you have the intact directory, stop this broker, bring it back " +
+    `and delete ${markName(replica)} from the log directories. Or accept a loss of records: ` +
+    "start the other replicas, then run `odradek leader-election --election-type unclean " +
     `--topic ${topic} --partition ${partition}\`. If all replicas have lost their log ` +
     "directories, set unclean.leader.election.enable=true on the topic"
   );

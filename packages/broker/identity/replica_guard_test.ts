@@ -1,6 +1,8 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
 import type { Uuid } from "@odradek/base";
+import { surveyDirectory } from "@odradek/log";
+import { SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -81,12 +83,36 @@ test("after a kill, a log is withheld unless only its last batch is incomplete",
   }
 });
 
-test("after a kill, an incomplete batch before the last segment is damage", async () => {
-  const world = await worldWithTail((batch) => nextOf(batch).slice(0, -1));
-  await world.settle(world.context.files.writeWhole(SEGMENT.replace("0.", "2."), Uint8Array.of()));
+test("after a kill, a short segment before the last one is damage", async () => {
+  const table: [string, tailBytes: number, hasLaterBatch: boolean, mark: string, Uuid[]][] = [
+    ["an incomplete batch", 30, false, "", [LOST]],
+    ["a missing batch before later records", 0, true, "", [LOST]],
+    ["a segment below its roll mark", 0, false, ".odradek_rolled_0_999", [LOST]],
+    ["an unused segment after a gap", 0, false, "", []],
+  ];
+  for (const [what, tailBytes, hasLaterBatch, mark, expected] of table) {
+    const world = await worldWithTail((batch) => nextOf(batch).slice(0, tailBytes));
+    const { files } = world.context;
+    const first = (await world.settle(files.readWhole(SEGMENT))) as Uint8Array;
+    const later = hasLaterBatch ? first.with(7, 2) : Uint8Array.of();
+    await world.settle(files.writeWhole(SEGMENT.replace("0.", "2."), later));
+    if (mark !== "") await world.settle(files.writeWhole(`/data/t-0/${mark}`, Uint8Array.of()));
+    const { apply, assigned } = started(world, { ...checkpointed(1), hasAllWrites: true });
+    await apply(LAST_LEADER);
+    assert.equal(assigned, expected, what);
+  }
+});
+
+test("damage is still found if the start that removed it could not record it", async () => {
+  const world = await worldWithTail(zeros);
+  const request = { directory: "/data/t-0", config: SMALL_LOG, logStartOffset: 0 };
+  const killed = { wasClean: false, hasAllWrites: true, recoveryPoint: 0 };
+  await world.settle(surveyDirectory({ ...request, ...killed }, world.context));
   const { apply, assigned } = started(world, { ...checkpointed(1), hasAllWrites: true });
   await apply(LAST_LEADER);
-  assert.equal(assigned, [LOST]);
+  const entries = (await world.settle(world.context.files.list("/data/t-0"))) ?? [];
+  const isMarked = entries.some(({ name }) => name === ".odradek_damaged");
+  assert.equal([assigned, isMarked], [[LOST], false]);
 });
 
 test("a damaged log stays withheld at the next start, and an only replica is a loss", async () => {

@@ -144,9 +144,7 @@ export class StartAudit {
 
   /** The lost records are newer than the checkpoint, but may have been committed. */
   #startsDamaged(replica: NamedReplica, endOffset: number): void {
-    const cause =
-      `its log is damaged from offset ${endOffset} on, although the machine has not rebooted: ` +
-      "check its disk";
+    const cause = `its log is damaged from offset ${endOffset} on, which suggests a failing disk`;
     this.losses++;
     const name = partitionDirectoryName(replica);
     this.#options.logger.warn(`Replica ${name} starts shortened: ${cause}`);

@@ -11,6 +11,7 @@ import { loadEpochs } from "../epoch_file.ts";
 import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
+import { hasDamageMark, writeDamageMark } from "./damage_mark.ts";
 import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { hasTruncationTime, rollMarksAmong } from "./roll_marks.ts";
 import { endsWithinBatch, scan } from "../segments/scan.ts";
@@ -48,7 +49,10 @@ export interface Recovered {
   readonly producers: readonly ProducerState[];
   /** Bytes that were cut off or lay in segments that went. */
   readonly bytesTruncated: number;
-  /** With `hasAllWrites`: a kill cannot explain the invalid bytes, so the disk has lost a write. */
+  /**
+   * With `hasAllWrites`: a kill cannot explain what was removed, so the disk has lost a write. Each
+   * recovery reports that until `removeDamageMark`.
+   */
   readonly isDamaged: boolean;
 }
 
@@ -68,7 +72,7 @@ class Recovery {
   /** Between segments: what compaction leaves, and not a write that was lost. */
   #mayHaveGaps: boolean;
   #bytesTruncated = 0;
-  #isDamaged = false;
+  #isDamaged: boolean;
   /** By base offset: the sizes of the segments that had rolled and were not synced yet. */
   readonly #marks: ReadonlyMap<number, number>;
   /** Segments with a higher base offset were created without a gap before them. */
@@ -79,6 +83,7 @@ class Recovery {
     this.#files = files;
     this.#endOffset = request.logStartOffset;
     this.#mayHaveGaps = request.mayHaveGaps;
+    this.#isDamaged = hasDamageMark(request.entries);
     const marks = rollMarksAmong(request.entries);
     if (hasTruncationTime(request.entries)) {
       marks.unshift({ baseOffset: segmentOffsetsAmong(request.entries).at(-1) ?? 0, sizeBytes: 0 });
@@ -120,7 +125,11 @@ class Recovery {
         isFirst = false;
         continue;
       }
-      await this.#dropSegments(offsets.slice(isLost ? i : i + 1));
+      const dropped = offsets.slice(isLost ? i : i + 1);
+      // A follower creates an empty segment after a gap before it appends to it.
+      const isUnexplained = isLost ? this.#hasRecords(dropped) : dropped.length > 0;
+      if (this.#request.hasAllWrites && isUnexplained) await this.#markDamaged();
+      await this.#dropSegments(dropped);
       break;
     }
     await this.#finish();
@@ -166,7 +175,8 @@ class Recovery {
       }
       if (this.#request.hasAllWrites) {
         // A kill can only interrupt the last append to the last segment.
-        this.#isDamaged = Number.isFinite(nextOffset) || !(await endsWithinBatch(file, validBytes));
+        const isLast = !Number.isFinite(nextOffset);
+        if (!isLast || !(await endsWithinBatch(file, validBytes))) await this.#markDamaged();
       }
       this.#bytesTruncated += file.size - validBytes;
       await file.truncate(validBytes);
@@ -175,6 +185,16 @@ class Recovery {
     } finally {
       await file.close();
     }
+  }
+
+  #hasRecords(baseOffsets: readonly number[]): boolean {
+    const names = new Set(baseOffsets.map((baseOffset) => segmentFileName(baseOffset, "log")));
+    return this.#request.entries.some(({ name, size }) => size > 0 && names.has(name));
+  }
+
+  async #markDamaged(): Promise<void> {
+    if (!this.#isDamaged) await writeDamageMark(this.#files, this.#request.directory);
+    this.#isDamaged = true;
   }
 
   async #writeIndexes(baseOffset: number, index: IndexBuilder): Promise<void> {

@@ -17,6 +17,7 @@ import {
   tieredStartKey,
   writeTopicId,
 } from "@odradek/log";
+import { removeDamageMark } from "@odradek/log/opening/damage_mark";
 import type { ClusterImage } from "@odradek/metadata";
 import type { CheckpointEntry } from "../../directories/checkpoint_files.ts";
 import type { LogDirectory } from "../../directories/log_directories.ts";
@@ -111,6 +112,7 @@ export async function openReplicaLog(
     const isDamaged = survey.recovered?.isDamaged === true;
     const surveyed = { topic: topic.name, topicId: topic.id, partition, isDamaged };
     await disk.surveyed?.(surveyed, survey.endOffset);
+    if (isDamaged) await removeDamageMark(context.files, directory);
   }
   const isAsClosed = survey !== undefined && survey === closed;
   const log = await openLog({ ...kept, isAsClosed }, context, survey);
