@@ -103,16 +103,19 @@ test("after a kill, a short segment before the last one is damage", async () => 
   }
 });
 
-test("damage is still found if the start that removed it could not record it", async () => {
-  const world = await worldWithTail(zeros);
-  const request = { directory: "/data/t-0", config: SMALL_LOG, logStartOffset: 0 };
-  const killed = { wasClean: false, hasAllWrites: true, recoveryPoint: 0 };
-  await world.settle(surveyDirectory({ ...request, ...killed }, world.context));
-  const { apply, assigned } = started(world, { ...checkpointed(1), hasAllWrites: true });
-  await apply(LAST_LEADER);
-  const entries = (await world.settle(world.context.files.list("/data/t-0"))) ?? [];
-  const isMarked = entries.some(({ name }) => name === ".odradek_damaged");
-  assert.equal([assigned, isMarked], [[LOST], false]);
+test("damage is still found if the attempt that removed it could not record it", async () => {
+  for (const wasClean of [false, true]) {
+    const world = await worldWithTail(zeros);
+    const request = { directory: "/data/t-0", config: SMALL_LOG, logStartOffset: 0 };
+    const lastRun = { wasClean, hasAllWrites: true };
+    const survey = surveyDirectory({ ...request, ...lastRun, recoveryPoint: 0 }, world.context);
+    await world.settle(survey);
+    const { apply, assigned } = started(world, { ...checkpointed(1), ...lastRun });
+    await apply(LAST_LEADER);
+    const entries = (await world.settle(world.context.files.list("/data/t-0"))) ?? [];
+    const isMarked = entries.some(({ name }) => name === ".odradek_damaged");
+    assert.equal([assigned, isMarked], [[LOST], false]);
+  }
 });
 
 test("a damaged log stays withheld at the next start, and an only replica is a loss", async () => {

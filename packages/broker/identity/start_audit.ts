@@ -50,6 +50,8 @@ export class StartAudit {
   #strays: ReadonlySet<string> = new Set();
   /** The replicas whose first opening failed, by `idKeyOf`. Each is audited after its retry. */
   readonly #unopened = new Map<string, Audited>();
+  /** The replicas whose damage was reported, by `idKeyOf`. */
+  readonly #damaged = new Set<string>();
   /** The number of replicas that started empty or shortened. */
   losses = 0;
 
@@ -134,7 +136,8 @@ export class StartAudit {
     const expected = atStart ?? this.#unopened.get(idKeyOf(replica));
     if (expected === undefined || endOffset >= expected.highWatermark) {
       if (!replica.isDamaged) return;
-      this.#startsDamaged(replica, endOffset);
+      // A failed opening is retried, and finds the same damage.
+      if (!this.#damaged.has(idKeyOf(replica))) this.#startsDamaged(replica, endOffset);
     } else if (endOffset < expected.durableOffset) {
       const mode = atStart === undefined ? "attempt" : "start";
       this.#withhold(expected, shortenedText({ ...expected, endOffset }), mode);
@@ -145,6 +148,7 @@ export class StartAudit {
   /** The lost records are newer than the checkpoint, but may have been committed. */
   #startsDamaged(replica: NamedReplica, endOffset: number): void {
     const cause = `its log is damaged from offset ${endOffset} on, which suggests a failing disk`;
+    this.#damaged.add(idKeyOf(replica));
     this.losses++;
     const name = partitionDirectoryName(replica);
     this.#options.logger.warn(`Replica ${name} starts shortened: ${cause}`);

@@ -11,7 +11,7 @@ import { loadEpochs } from "../epoch_file.ts";
 import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
-import { hasDamageMark, writeDamageMark } from "./damage_mark.ts";
+import { writeDamageMark } from "./damage_mark.ts";
 import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { hasTruncationTime, rollMarksAmong } from "./roll_marks.ts";
 import { endsWithinBatch, scan } from "../segments/scan.ts";
@@ -49,11 +49,6 @@ export interface Recovered {
   readonly producers: readonly ProducerState[];
   /** Bytes that were cut off or lay in segments that went. */
   readonly bytesTruncated: number;
-  /**
-   * With `hasAllWrites`: a kill cannot explain what was removed, so the disk has lost a write. Each
-   * recovery reports that until `removeDamageMark`.
-   */
-  readonly isDamaged: boolean;
 }
 
 /** Fault "disk" or "corrupt" if the directory cannot be used. */
@@ -72,7 +67,6 @@ class Recovery {
   /** Between segments: what compaction leaves, and not a write that was lost. */
   #mayHaveGaps: boolean;
   #bytesTruncated = 0;
-  #isDamaged: boolean;
   /** By base offset: the sizes of the segments that had rolled and were not synced yet. */
   readonly #marks: ReadonlyMap<number, number>;
   /** Segments with a higher base offset were created without a gap before them. */
@@ -83,7 +77,6 @@ class Recovery {
     this.#files = files;
     this.#endOffset = request.logStartOffset;
     this.#mayHaveGaps = request.mayHaveGaps;
-    this.#isDamaged = hasDamageMark(request.entries);
     const marks = rollMarksAmong(request.entries);
     if (hasTruncationTime(request.entries)) {
       marks.unshift({ baseOffset: segmentOffsetsAmong(request.entries).at(-1) ?? 0, sizeBytes: 0 });
@@ -139,7 +132,6 @@ class Recovery {
       epochs: this.#epochs.entries,
       producers: this.#producers.all(),
       bytesTruncated: this.#bytesTruncated,
-      isDamaged: this.#isDamaged,
     };
   }
 
@@ -192,9 +184,8 @@ class Recovery {
     return this.#request.entries.some(({ name, size }) => size > 0 && names.has(name));
   }
 
-  async #markDamaged(): Promise<void> {
-    if (!this.#isDamaged) await writeDamageMark(this.#files, this.#request.directory);
-    this.#isDamaged = true;
+  #markDamaged(): Promise<void> {
+    return writeDamageMark(this.#files, this.#request.directory);
   }
 
   async #writeIndexes(baseOffset: number, index: IndexBuilder): Promise<void> {

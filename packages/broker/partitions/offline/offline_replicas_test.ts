@@ -205,6 +205,18 @@ test("a leader that has lost records by a reopen does not go on", async () => {
   assert.equal(b.directories.map(isOffline), [true]);
 });
 
+test("an in-sync follower whose reopen finds damage above its high watermark stops", async () => {
+  const b = bench();
+  await b.follow();
+  await b.produce();
+  await b.follow({ leader: 2, leaderEpoch: 1 });
+  await b.failLog();
+  const segment = "/data/t-0/00000000000000000000.log";
+  await b.world.settle(b.world.context.files.writeWhole(segment, new Uint8Array(100)));
+  await b.pass(1500);
+  assert.equal(b.directories.map(isOffline), [true]);
+});
+
 test("a topic that is deleted during a reopen is gone afterwards", async () => {
   const b = bench();
   await b.follow({ replicas: [1] });

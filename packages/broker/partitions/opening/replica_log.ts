@@ -37,7 +37,7 @@ export interface PlacedReplica {
 
 export interface SurveyedReplica extends PartitionRef {
   readonly topic: string;
-  /** As `Recovered.isDamaged`. */
+  /** As `Survey.isDamaged`. */
   readonly isDamaged: boolean;
 }
 
@@ -109,7 +109,7 @@ export async function openReplicaLog(
     }
   }
   if (survey) {
-    const isDamaged = survey.recovered?.isDamaged === true;
+    const isDamaged = survey.isDamaged === true;
     const surveyed = { topic: topic.name, topicId: topic.id, partition, isDamaged };
     await disk.surveyed?.(surveyed, survey.endOffset);
     if (isDamaged) await removeDamageMark(context.files, directory);
