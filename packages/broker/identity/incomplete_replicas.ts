@@ -325,10 +325,10 @@ function withheldText(replica: Incomplete): string {
   const { topic, partition, cause } = replica;
   return (
     `Replica ${topic}-${partition} is withheld from leader elections: ${cause}. If the partition ` +
-    "stays without a leader and you have the intact directory, stop this broker, bring it back " +
-    `and delete ${markName(replica)} from the log directories. Or accept a loss of records: ` +
-    "start the other replicas, then run `odradek leader-election --election-type unclean " +
-    `--topic ${topic} --partition ${partition}\`. If all replicas have lost their log ` +
-    "directories, set unclean.leader.election.enable=true on the topic"
+    "has no leader, first start its other replicas. If it still has none, and you have an intact " +
+    `directory of this replica, stop this broker, bring it back and delete ${markName(replica)} ` +
+    "from the log directories. Or accept a loss of records: run `odradek leader-election " +
+    `--election-type most-complete --topic ${topic} --partition ${partition}\`. If all replicas ` +
+    "have lost their log directories, set unclean.leader.election.enable=true on the topic"
   );
 }

@@ -635,4 +635,19 @@ test("each rule has a case", () => {
   );
 });
 
+test("offline-partition does not promise that a running replica can lead without loss", () => {
+  const nodes = way.nodes.map((one) => ({
+    ...one,
+    node: { ...one.node, isFenced: one.node.id === 2 },
+  }));
+  const remedyOf = (eligibleLeaderReplicas: number[]) => {
+    const { leader: _, ...leaderless } = partition;
+    const offline = { ...leaderless, inSyncReplicas: [], eligibleLeaderReplicas };
+    const facts = { ...HEALTHY, way: { ...way, nodes }, partitions: [offline] };
+    return ruleOf("offline-partition")?.(facts)[0]?.remedy ?? "";
+  };
+  assert.match(remedyOf([1, 2]), /^start node 2, which can become leader without losing records/);
+  assert.match(remedyOf([1]), /^start any stopped replicas/);
+});
+
 test.run();

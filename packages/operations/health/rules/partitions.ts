@@ -8,11 +8,19 @@ import { counted, nodeNames, placeName } from "../../texts.ts";
 
 const FILES = ["topics/partitions.jsonl"];
 
-export const offline: Rule = ({ partitions, changes }) => {
+export const offline: Rule = ({ partitions, changes, way }) => {
   const without = partitions.filter(({ leader }) => leader === undefined);
   if (without.length === 0) return [];
   const candidates = new Set(without.flatMap(candidatesOf));
-  const nodes = nodeNames([...candidates].sort((a, b) => a - b));
+  // The controller would have elected a running broker, unless its replica is withheld or offline.
+  for (const { node, visit } of way?.nodes ?? []) {
+    if (!node.isFenced && !visit.deadEnd) candidates.delete(node.id);
+  }
+  const first =
+    candidates.size === 0
+      ? "start any stopped replicas, and search the brokers' logs for withheld or offline ones"
+      : `start ${nodeNames([...candidates].sort((a, b) => a - b))}, which can become leader ` +
+        "without losing records";
   return [
     {
       severity: "error",
@@ -21,9 +29,7 @@ export const offline: Rule = ({ partitions, changes }) => {
         `${counted("partition", without.map(placeName))} without a leader: clients cannot ` +
         "produce or consume",
       sinceMs: firstOf(without.map(changedPlace), changes.leaderLost),
-      remedy:
-        `start ${nodes}, which can become leader without losing records; failing that, see ` +
-        "odradek leader-election --election-type most-complete",
+      remedy: `${first}; failing that, see odradek leader-election --election-type most-complete`,
       files: FILES,
     },
   ];
