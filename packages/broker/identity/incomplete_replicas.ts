@@ -328,7 +328,8 @@ function withheldText(replica: Incomplete): string {
     "has no leader, first start its other replicas. If it still has none, and you have an intact " +
     `directory of this replica, stop this broker, bring it back and delete ${markName(replica)} ` +
     "from the log directories. Or accept a loss of records: run `odradek leader-election " +
-    `--election-type most-complete --topic ${topic} --partition ${partition}\`. If all replicas ` +
-    "have lost their log directories, set unclean.leader.election.enable=true on the topic"
+    `--election-type most-complete --topic ${topic} --partition ${partition}\`, check its plan, ` +
+    "and repeat it with --execute. If all replicas have lost their log directories, set " +
+    "unclean.leader.election.enable=true on the topic"
   );
 }

@@ -124,8 +124,9 @@ function withheldLosses(electable: readonly PlannedElection[]): Consequence[] {
     surpassed,
     (names) =>
       `A withheld replica of ${names} is more complete than any that can be elected, and would ` +
-      "be truncated. To release it, stop its broker, delete the partition's " +
-      ".odradek_incomplete.* file from the log directories, and start the broker",
+      "be truncated. It may lack records too, so first start any stopped replicas. To release " +
+      "it, stop its broker, delete the partition's .odradek_incomplete.* file from the log " +
+      "directories, and start the broker",
   ).map((message): Consequence => ({ kind: "data-loss", needsOverride: true, message }));
 }
 

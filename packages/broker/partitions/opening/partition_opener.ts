@@ -151,7 +151,8 @@ export class PartitionOpener {
   ): Promise<PartitionLog> {
     const { nodeId, context, lostRecords } = this.#options;
     const found = await closeForReopening(previous, context.files);
-    const isLoss = (endOffset: number, isDamaged = false): boolean => {
+    let isDamaged = false;
+    const isLoss = (endOffset: number): boolean => {
       const { image } = this.#newest(replica);
       if (!isElectable(image, nodeId)) return false;
       return isDamaged || hasLostRecords(previous, endOffset, image.leader === nodeId);
@@ -163,8 +164,10 @@ export class PartitionOpener {
       throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
     };
     // The loss is recorded before the checkpoint is lowered.
-    const surveyed: ReplicaDisk["surveyed"] = ({ isDamaged }, endOffset) =>
-      isLoss(endOffset, isDamaged) ? fail(endOffset) : Promise.resolve();
+    const surveyed: ReplicaDisk["surveyed"] = (survey, endOffset) => {
+      isDamaged = survey.isDamaged;
+      return isLoss(endOffset) ? fail(endOffset) : Promise.resolve();
+    };
     const disk = { ...this.#parts.disk, surveyed };
     const log = await this.#openLog(replica, { directory: found, config }, disk);
     if (isLoss(log.endOffset)) {

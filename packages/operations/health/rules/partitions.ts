@@ -20,7 +20,7 @@ export const offline: Rule = ({ partitions, changes, way }) => {
     candidates.size === 0
       ? "start any stopped replicas, and search the brokers' logs for withheld or offline ones"
       : `start ${nodeNames([...candidates].sort((a, b) => a - b))}, which can become leader ` +
-        "without losing records";
+        "without losing records unless a replica is withheld";
   return [
     {
       severity: "error",
