@@ -9,7 +9,7 @@ import type { ClientGroups } from "./groups/scenarios.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
-export const CONFLUENT_KAFKA = "confluent-kafka==2.16.2";
+export const CONFLUENT_KAFKA = "confluent-kafka==2.17.0";
 export const FRANZ_GO = "github.com/twmb/franz-go@v1.22.6";
 const ALL = ["none", "gzip", "snappy", "lz4", "zstd"];
 const CRAMJAM = "cramjam==2.16.0";

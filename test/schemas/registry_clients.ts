@@ -59,7 +59,7 @@ export const registryClients: readonly SchemaPeer[] = [
   {
     name: "confluent-python",
     async install(folder) {
-      const client = "confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.2";
+      const client = "confluent-kafka[avro,json,protobuf,schemaregistry]==2.17.0";
       await installPython(folder, [client, ...PROTOC_PACKAGES]);
       await generate(folder, [`--python_out=${folder}`]);
     },

@@ -55,7 +55,7 @@ export async function checkPython(): Promise<void> {
   const run = await prepare("round_trip.py");
   await run("python3", "-m", "venv", "venv");
   // The Kafka module imports `packaging` without declaring it.
-  const packages = ["testcontainers==4.16.0", "packaging", "confluent-kafka==2.16.2"];
+  const packages = ["testcontainers==4.16.0", "packaging", "confluent-kafka==2.17.0"];
   await run("venv/bin/pip", "install", ...packages);
   assert.is(await run("venv/bin/python", "round_trip.py"), "python\n");
 }
