@@ -1,2 +1,2 @@
 /** The version of all packages, as in their manifests. */
-export const VERSION = "0.5.0";
+export const VERSION = "0.6.0-dev";
