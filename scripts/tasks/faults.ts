@@ -81,6 +81,17 @@ export const FAULT_TASKS: readonly Task[] = [
     scheduled: ["--seeds 1000 --from {seed}"],
   },
   {
+    name: "faults",
+    purpose: "Runs a scenario of faults on real processes, and checks for lost records",
+    module: "test/faults/main.ts",
+    usage: "SCENARIO [--short] [--seed N] [--plant-loss] [OPTION …]",
+    smoke: {
+      runs: ["kill-loop --short"],
+      seconds: 60,
+    },
+    scheduled: ["kill-loop --seed {seed}", "replicated-loop"],
+  },
+  {
     name: "soak",
     purpose: "Checks three nodes for data loss, stalls and leaks under load and faults",
     module: "test/soak/main.ts",
@@ -144,24 +155,6 @@ export const FAULT_TASKS: readonly Task[] = [
     needs: ["namespaces"],
     smoke: { runs: [""], seconds: 60 },
     release: ["--kill"],
-  },
-  {
-    name: "kill-loop",
-    purpose: "Kills a node under load and checks for lost records",
-    module: "test/integration/kill_loop.ts",
-    usage: "[--rounds N] [--seed N] [--reactors N]",
-    smoke: { coveredBy: "test/integration/kill_test.ts" },
-    scheduled: ["--seed {seed}"],
-  },
-  {
-    name: "replicated-loop",
-    purpose: "Kills the leaders of three nodes under load and compares the replicas",
-    module: "test/integration/replicated_loop.ts",
-    usage:
-      '[--rounds N] [--records N] [--reactors N] [--faults kill,stop,pause,"kill all"] ' +
-      "[--history FILE]",
-    smoke: { coveredBy: "test/integration/replication_test.ts" },
-    scheduled: [""],
   },
   {
     name: "secure-cluster",

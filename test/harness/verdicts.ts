@@ -47,11 +47,17 @@ export function forPrecision(amount: number): number {
 }
 
 export class Verdicts {
-  #failed = 0;
+  /** The text of each failed check. */
+  readonly failures: string[] = [];
+  readonly #print: (line: string) => void;
+
+  constructor(print: (line: string) => void = console.log) {
+    this.#print = print;
+  }
 
   add(what: string, isMet: boolean, seen: string): void {
-    if (!isMet) this.#failed++;
-    console.log(`${isMet ? "ok  " : "FAIL"} ${what}: ${seen}`);
+    if (!isMet) this.failures.push(`${what}: ${seen}`);
+    this.#print(`${isMet ? "ok  " : "FAIL"} ${what}: ${seen}`);
   }
 
   /** Like `add`, for a result that depends on the machine's speed. */
@@ -66,13 +72,14 @@ export class Verdicts {
 
   /** Fails unless `problems` is empty. */
   none(what: string, problems: readonly string[]): void {
-    for (const problem of problems.slice(0, 5)) console.log(`     ${problem}`);
-    this.add(what, problems.length === 0, `${problems.length} problems`);
+    const examples = problems.slice(0, 5).map((problem) => `\n     ${problem}`);
+    this.add(what, problems.length === 0, `${problems.length} problems${examples.join("")}`);
   }
 
   /** Prints the summary and returns the exit status. */
   end(): number {
-    console.log(this.#failed === 0 ? "all checks passed" : `${this.#failed} checks failed`);
-    return this.#failed === 0 ? 0 : 1;
+    const { length } = this.failures;
+    this.#print(length === 0 ? "all checks passed" : `${length} checks failed`);
+    return length === 0 ? 0 : 1;
   }
 }

@@ -18,6 +18,7 @@
 // |           | transaction, if it is part of one                                             |
 // | fetch     | topic, partition, records: [[offset, value], …] (only ok events count);       |
 // |           | from: where this reader begins, or goes on from elsewhere than where it was;  |
+// |           | to: the reader has found no other record below this offset;                   |
 // |           | group, if it reads as a member of one; isolation: "read_committed";           |
 // |           | highWatermark and leaderEpoch, if they were told                              |
 // | commit    | group, offsets: [[topic, partition, offset], …]                               |
@@ -62,6 +63,7 @@ export interface FetchEvent extends Recorded, Place {
   readonly op: "fetch";
   readonly records: readonly (readonly [offset: number, value: string])[];
   readonly from?: number | undefined;
+  readonly to?: number | undefined;
   readonly group?: string | undefined;
   readonly isolation?: string | undefined;
   readonly highWatermark?: number | undefined;
@@ -131,6 +133,7 @@ const FIELDS: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
     partition: isNumber,
     records: listOf(isNumber, isText),
     from: optional(isNumber),
+    to: optional(isNumber),
     group: optional(isText),
     isolation: ISOLATION,
     highWatermark: optional(isNumber),

@@ -44,6 +44,9 @@ export class Readers {
       if (offset > next) this.#passedOver({ from: next, to: offset, reader: process });
       next = offset + 1;
     }
+    const { to = next } = event;
+    if (to > next) this.#passedOver({ from: next, to, reader: process });
+    next = Math.max(next, to);
     this.#next.set(process, next);
     if (event.isolation === READ_COMMITTED) this.#readCommitted.add({ from, to: next });
     if (group === undefined) return;
