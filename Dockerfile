@@ -5,10 +5,9 @@ FROM node:26-bookworm-slim AS build
 WORKDIR /build
 COPY . .
 RUN npm ci --ignore-scripts --no-audit --no-fund && node scripts/packaging/build.ts
-# Keeps the published packages and their locked dependencies. The base image provides Node.js.
+# Keeps the published packages and their locked dependencies.
 RUN npm prune --ignore-scripts --no-audit --no-fund --omit=dev && \
-    rm -rf node_modules/@odradek node_modules/.[a-z]* node_modules/node-linux-* \
-      node_modules/pinned-node && \
+    rm -rf node_modules/@odradek node_modules/.[a-z]* && \
     mv dist/package/node_modules/@odradek node_modules/
 RUN mkdir -p /opt/kafka/bin && \
     for name in $(node -p 'Object.keys(require("./packages/cli/package.json").bin).join(" ")'); do \

@@ -22,9 +22,7 @@ finish() {
 trap finish EXIT
 
 # A fresh clone needs no step before.
-node --input-type=module --eval \
-  'const { install } = await import(process.argv[1]); await install(process.argv[2]);' \
-  "$root/scripts/launch/install.mjs" "$root"
+"$root/bin/odradek" --version >/dev/null
 
 odradek() { "$root/packages/cli/launcher/odradek.mjs" "$@"; }
 

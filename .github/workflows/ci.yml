@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      # The scripts install the dependencies and the pinned Node.js that they run on.
+      # The scripts install the dependencies.
       - uses: actions/setup-node@v7
         with:
           node-version: 26

@@ -63,7 +63,7 @@ const abortCallbacks = new WeakMap<AbortSignal, AbortCallbacks>();
 /**
  * Calls `callback` when a signal aborts that has not aborted yet. Returns the function that cancels
  * this. All callbacks of a signal share one listener, because `addEventListener` takes time in
- * proportion to the number of listeners, and Node.js 20 warns of more than ten.
+ * proportion to the number of listeners.
  */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
   const { all, listener } = abortCallbacks.get(signal) ?? newAbortCallbacks(signal);

@@ -1,6 +1,5 @@
-// Replaces `AbortSignal.any` for frequent operations. On Node.js 22, each call of that leaks memory
-// for as long as one of its sources lives. Its result is also a garbage collection root while it
-// has a listener, so an operation that never ends would keep all that it references.
+// Replaces `AbortSignal.any` for frequent operations. Its result is a garbage collection root while
+// it has a listener, so an operation that never ends would keep all that it references.
 
 import { onAbort } from "./clock.ts";
 

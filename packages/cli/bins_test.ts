@@ -2,7 +2,7 @@
 // Runs in test:full.
 
 import { execFile } from "node:child_process";
-import { readFile, symlink, writeFile } from "node:fs/promises";
+import { readFile, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -63,15 +63,6 @@ test("the launcher becomes the command by whose name it is linked", () =>
         assert.ok((await asked).stdout.startsWith(usage), name);
       }
     }));
-  }));
-
-test("the launcher becomes the Node that npm installed, whatever another one can", () =>
-  inTemporaryDirectory(async (directory) => {
-    // One that cannot replace itself would start the program as a child, with another pid.
-    await writeFile(join(directory, "node"), "#!/bin/sh\nexit 9\n", { mode: 0o755 });
-    const env = { PATH: `${directory}:${process.env["PATH"]}` };
-    const { stdout } = await promisify(execFile)(launcher, ["--version"], { env });
-    assert.match(stdout, /^odradek \d/);
   }));
 
 test.run();

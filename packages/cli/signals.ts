@@ -12,8 +12,6 @@ type StopSignal = keyof typeof EXIT_CODES;
  * stop is heard several times, within moments.
  */
 const ECHO_MS = 1000;
-const LAUNCHER_POLL_MS = 1000;
-const FIRST_PARENT_PID = process.ppid;
 
 /**
  * Resolves at the first signal. At one that is no echo of it the process ends at once, after
@@ -36,29 +34,12 @@ export function toldToStop(atOnce: () => void = () => undefined): Promise<NodeJS
     };
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
     if (!isUnderNohup()) process.on("SIGHUP", stop);
-    afterLauncherExit(() => {
-      if (!isTold) stop("SIGTERM");
-    });
   });
 }
 
 /**
- * A Node.js without `process.execve` runs this process as a child of the launcher. If the launcher
- * is killed, this process would otherwise keep running, and hold its ports and directories.
- */
-function afterLauncherExit(exited: () => void): void {
-  // Processes further down inherit the variable, but have another parent.
-  if (process.env["ODRADEK_LAUNCHER_PID"] !== String(FIRST_PARENT_PID)) return;
-  const timer = setInterval(() => {
-    if (process.ppid === FIRST_PARENT_PID) return;
-    clearInterval(timer);
-    exited();
-  }, LAUNCHER_POLL_MS).unref();
-}
-
-/**
- * A terminal that closes is no reason to end. Node resets what nohup has set: the launcher's shell
- * has seen it before, if there was one.
+ * Node.js resets ignored signals at its start, so the shell scripts of a release and of bin/ pass
+ * on what they have seen.
  */
 export function isUnderNohup(): boolean {
   return process.env["ODRADEK_NOHUP"] !== undefined || isInputOfNohup();

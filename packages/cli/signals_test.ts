@@ -22,8 +22,8 @@ class Program {
   readonly child: ChildProcess;
   output = "";
 
-  constructor(options: SpawnOptions = {}, script = FIRST + TOLD) {
-    const args = ["--input-type=module", "--eval", script];
+  constructor(options: SpawnOptions = {}) {
+    const args = ["--input-type=module", "--eval", FIRST + TOLD];
     const stdio: SpawnOptions["stdio"] = ["ignore", "pipe", "inherit"];
     this.child = spawn(process.execPath, args, { stdio, ...options });
     this.child.stdout?.on("data", (chunk: Buffer) => (this.output += chunk.toString()));
@@ -49,25 +49,6 @@ test("toldToStop takes a signal that is heard twice for one, a later one for has
   assert.equal(await ended, [143, null]);
   assert.ok(performance.now() - toldMs > 900, "echoes were passed over");
   assert.is(program.output, "here\nSIGHUP\nat once\n");
-});
-
-test("a process stops when its launcher is killed", async () => {
-  const child = `
-    const { toldToStop } = await import("${new URL("signals.ts", import.meta.url)}");
-    const alive = setTimeout(() => console.log("SIGALRM"), ${MS_MAX});
-    const stopped = toldToStop();
-    console.log("here");
-    console.log(await stopped);
-    clearTimeout(alive);`;
-  const launcher = `
-    const { become } = await import("${new URL("launcher/runtime.mjs", import.meta.url)}");
-    process.execve = undefined;
-    become(process.execPath, ["--input-type=module", "--eval", ${JSON.stringify(child)}], {});`;
-  const program = new Program({}, launcher);
-  await program.says("here");
-  program.child.kill("SIGKILL");
-  await program.says("SIG");
-  assert.is(program.output, "here\nSIGTERM\n");
 });
 
 const WAYS: readonly (readonly [string, () => SpawnOptions])[] = [

@@ -6,7 +6,6 @@ import { tcpTransport } from "@odradek/network/transport";
 import { parseAddresses } from "./addresses.ts";
 import { Cluster } from "./cluster.ts";
 import type { ClusterSettings } from "./cluster/connections.ts";
-import { requireNode } from "./node_version.ts";
 import type { Warning } from "./warning.ts";
 
 /**
@@ -18,7 +17,6 @@ export function connect(
   bootstrap: string | readonly string[],
   settings: ClusterSettings = {},
 ): Cluster {
-  requireNode(process.versions.node);
   return new Cluster({
     ...settings,
     onWarning: settings.onWarning ?? emitWarning,

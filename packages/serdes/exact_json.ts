@@ -4,7 +4,7 @@ interface SourceAccess {
   rawJSON(text: string): unknown;
 }
 
-/** The access to source text that Node.js 22 has, and TypeScript does not declare. */
+/** The access to source text that Node.js has, and TypeScript does not declare. */
 export const sourceJson = JSON as unknown as SourceAccess;
 
 /** Like `JSON.parse`, but the digits of an integer that a number cannot hold go to `exact`. */

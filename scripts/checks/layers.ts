@@ -82,7 +82,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "msgpackr": [/^packages\/broker\/reactors\/ring\/packed\.ts$/],
   "jose": [/^packages\/network\/security\/sasl\/tokens\/signed\.ts$/],
   "@aws-sdk/client-s3": [/^packages\/tiered\/objects\//],
-  "koffi": [/^packages\/native\//, /^packages\/cli\/launcher\/execve\.mjs$/],
+  "koffi": [/^packages\/native\//],
   "piscina": [/^packages\/broker\/reactors\/jobs\.ts$/],
   "prom-client": [/\/metrics\.ts$/],
   "pino": [/^packages\/network\/logging\.ts$/],
@@ -176,11 +176,6 @@ const HTTP =
 const PAGE = "packages/console/web/";
 const MARKUP = /(inner|outer|insertAdjacent)HTML|\beval\(|new Function\b/i;
 
-/** What programs import: it runs on Node 22, which cannot read these declarations. */
-const IMPORTED =
-  /^packages\/(base|client|kafkajs|network|protocol|schemas|serdes|streams)\/(?!.*testing\/)/;
-const USING = /^\s*(await )?using \w+ =/m;
-
 export function checkSource({ path, text }: Source): string[] {
   if (path.endsWith("_test.ts")) return [];
   const code = withoutComments(text);
@@ -189,7 +184,6 @@ export function checkSource({ path, text }: Source): string[] {
   if (HTTP.test(code) && !HTTP_DRIVERS.some((driver) => driver.test(path))) {
     problems.push(`${path}: uses HTTP outside the HTTP drivers`);
   }
-  if (IMPORTED.test(path) && USING.test(code)) problems.push(`${path}: Node 22 has no \`using\``);
   return problems;
 }
 

@@ -52,8 +52,7 @@ function checkFile(path: string, lines: readonly string[]): string[] {
   }
   if (FILE_WORDS.test(name)) problems.push(`${path}: a name that says nothing`);
   const first = lines[0]?.startsWith("#!") ? lines[1] : lines[0];
-  // The launcher is a script of the shell as well.
-  if (!/^(\/\/|(":" )?\/\*)/.test(first ?? "") && name !== "mod.ts") {
+  if (!/^\/[/*]/.test(first ?? "") && name !== "mod.ts") {
     problems.push(`${path}: begins without saying what it is`);
   }
   return problems;

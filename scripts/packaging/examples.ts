@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { cp, rm } from "node:fs/promises";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { CALLER_PID } from "../../packages/cli/launcher/runtime.mjs";
+import { CALLER_PID } from "../../packages/cli/launcher/restart.mjs";
 import { temporaryFolder } from "../../test/harness/folders.ts";
 import { pack } from "../../test/packaging/packed.ts";
 import { root } from "../checks/sources.ts";

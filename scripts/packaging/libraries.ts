@@ -13,7 +13,7 @@ import type { Plugin } from "esbuild";
 import { VERSION } from "../../packages/base/version.ts";
 import { root, withSlashes } from "../checks/sources.ts";
 import { copyModules, moduleOf, relativeSpecifier } from "./module_tree.ts";
-import { writeCommonJs } from "./one_file.ts";
+import { nodeCheck, writeCommonJs } from "./one_file.ts";
 
 /** The packages that each library embeds. */
 export const EMBEDDED: Readonly<Record<string, readonly string[]>> = {
@@ -84,6 +84,7 @@ async function buildClient(compiled: string, shared: readonly string[]): Promise
   const pathOf = (module: string): string => pathIn("client", module);
   const modules = [...modulesOf("client", compiled), ...shared];
   await copyModules(modules, { compiled, pathOf, to: dist, kind: "code" });
+  await appendFile(join(dist, "mod.js"), `${nodeCheck("client")}\n`);
   // Classes with private fields are nominal types, so both formats share these declarations.
   await copyModules(modules, { compiled, pathOf, to: cjs, kind: "types" });
   await writeFile(join(dist, "mod.d.ts"), 'export * from "./cjs/mod.js";\n');

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { VERSION } from "@odradek/base/version";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { RUNTIMES } from "../../packages/cli/launcher/runtime.mjs";
+import { NODE_MAJOR } from "../../packages/cli/launcher/requirements.mjs";
 import { LIBRARIES } from "../../test/packaging/packed.ts";
 import { root, sources } from "../checks/sources.ts";
 import { packageNames } from "./build.ts";
 import { EMBEDDED } from "./libraries.ts";
-import { runtimePins } from "./runtime_pins.ts";
+import { NODE_PINS } from "./node_pins.ts";
 
 const test = suite("manifests");
 
@@ -96,12 +96,16 @@ test("no library fetches an unpublished name, and each fetches what its parts ne
   }
 });
 
-test("the pinned Node.js is locked, and no published package depends on it", async () => {
-  const { optionalDependencies } = await read<Manifest>("scripts/runtime/package.json");
-  const locked = Object.values(runtimePins()).map(({ name, version }) => [name, version]);
-  assert.equal(optionalDependencies, Object.fromEntries(locked));
-  const all = [...(await manifests()).values()].flatMap(fetched);
-  assert.equal([...RUNTIMES.values()].filter((name) => all.includes(name)), []);
+test("all packages require the Node.js of the releases, and none installs one", async () => {
+  const { packages } = await read<{ packages: object }>("package-lock.json");
+  for (const { name, version } of Object.values(NODE_PINS)) {
+    assert.is(Number.parseInt(version, 10), NODE_MAJOR, name);
+    assert.not(`node_modules/${name}` in packages, name);
+  }
+  for (const [folder, { engines }] of await manifests()) {
+    const isCommand = folder === "" || folder === "packages/cli";
+    assert.equal(engines, { node: isCommand ? `${NODE_MAJOR}.x` : `>=${NODE_MAJOR}` }, folder);
+  }
 });
 
 test("the chart, and the image tags and file names in the manual, have the version", async () => {

@@ -5,6 +5,7 @@ import { copyFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { build, type BuildOptions } from "esbuild";
+import { NODE_MAJOR } from "../../packages/cli/launcher/requirements.mjs";
 import { root } from "../checks/sources.ts";
 import { writeKafkajsEntries } from "./kafkajs_entry.ts";
 import { copyModules } from "./module_tree.ts";
@@ -29,15 +30,20 @@ const OPTIONAL = ["@node-rs/crc32", "lz4-napi", "snappy"];
 /** Only logins with signed tokens need it, which no such package offers. */
 const UNREACHED = ["jose"];
 
-/** Node.js 20 would otherwise fail later, with a TypeError about a missing built-in. */
+/**
+ * A statement that rejects an older Node.js, on which npm installs a library despite `engines`.
+ * Deno and Bun report a Node.js version that says nothing about their built-ins.
+ */
+export function nodeCheck(name: string): string {
+  const problem = `@odradek/${name} requires Node.js ${NODE_MAJOR} or newer, found `;
+  const isOlder = `parseInt(process.versions.node, 10) < ${NODE_MAJOR}`;
+  return `if (${isOlder} && !process.versions.deno && !process.versions.bun)
+  throw new Error("${problem}" + process.versions.node);`;
+}
+
 function bannerOf(name: string): string {
-  const what = `@odradek/${name} requires Node.js 22.15 or newer, found `;
-  return [
-    '"use strict";',
-    'if (((v) => v[0] * 1000 + Number(v[1]))(process.versions.node.split(".")) < 22015)',
-    `  throw new Error("${what}" + process.versions.node);`,
-    'const moduleUrl = require("node:url").pathToFileURL(__filename).href;',
-  ].join("\n");
+  const moduleUrl = 'const moduleUrl = require("node:url").pathToFileURL(__filename).href;';
+  return ['"use strict";', nodeCheck(name), moduleUrl].join("\n");
 }
 
 /**
@@ -73,7 +79,8 @@ export async function writeCommonJs(
     bundle: true,
     format: "cjs",
     platform: "node",
-    target: "node22",
+    // An older Node.js must parse the file to reach the version check.
+    target: "node20",
     conditions: ["odradek"],
     // Names stay, since errors show them.
     minifySyntax: true,

@@ -5,7 +5,6 @@ import { cp, glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
 import { relativeSpecifier, rewriteImports } from "./module_tree.ts";
-import { runtimePins } from "./runtime_pins.ts";
 
 const folder = join(root, "dist", "package");
 /** `import … from "odradek/client"`: what a package exports may not lie in node_modules itself. */
@@ -26,7 +25,6 @@ export async function gatherPackages(names: readonly string[]): Promise<void> {
     }
   }
   await relocateLauncher();
-  await writeFile(join(folder, "runtime.json"), `${JSON.stringify(runtimePins(), null, 2)}\n`);
   await writeFile(join(folder, "client.js"), CLIENT);
   await writeFile(join(folder, "client.cjs"), COMMON_JS);
   await writeFile(join(folder, "client.d.ts"), CLIENT);

@@ -2,7 +2,7 @@
 // only on that file: no timestamp, folder name or registry address is kept.
 
 import { execFileSync } from "node:child_process";
-import { npmCommand } from "../../packages/cli/launcher/npm.mjs";
+import { npmCommand } from "../launch/npm.mjs";
 import { root } from "../checks/sources.ts";
 
 export interface Component {

@@ -3,7 +3,6 @@
 import { COMMANDS } from "../../packages/cli/registry.ts";
 
 const ENVIRONMENT = {
-  ODRADEK_NODE: "A Node.js executable to use instead of the bundled one.",
   NODE_COMPILE_CACHE: "The directory for compiled code, which makes later starts faster.",
 };
 const FILES = {

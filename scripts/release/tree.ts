@@ -3,9 +3,9 @@
 import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { COMPLETION_SCRIPTS } from "../../packages/cli/completion/scripts.ts";
-import { NODE_MAJOR_MIN, RUNTIMES } from "../../packages/cli/launcher/runtime.mjs";
 import { root } from "../checks/sources.ts";
 import { bundle } from "../packaging/bundle.ts";
+import { nodePin } from "../packaging/node_pins.ts";
 import { type Sbom, sbomOf, workspaceSbom } from "../packaging/sbom.ts";
 import { filesBelow, installFile } from "./files.ts";
 import { thirdPartyLicences } from "./licences.ts";
@@ -37,13 +37,13 @@ export async function assembleTree(
   platform: string,
   release: Release,
 ): Promise<void> {
-  const packages = lockedPackages(JSON.parse(read("package-lock.json")), platform);
-  const runtime = packages.find(({ name }) => name === RUNTIMES.get(platform));
-  if (runtime === undefined) throw new Error(`The lock file has no Node.js for ${platform}`);
+  const libraries = lockedPackages(JSON.parse(read("package-lock.json")), platform);
+  const runtime = { ...nodePin(platform), license: "MIT", path: "node" };
+  const packages = [...libraries, runtime];
   const complete = `${tree}.packages`;
   downloadPackages(packages, DOWNLOADS);
   for (const one of packages) extractPackage(one, DOWNLOADS, join(complete, one.path));
-  for (const { name, path } of packages.filter((one) => one !== runtime)) {
+  for (const { name, path } of libraries) {
     copyFiles(join(complete, path), join(tree, "lib", path), (file) => isShipped(name, file));
   }
   const node = readFileSync(join(complete, runtime.path, "bin/node"));
@@ -54,7 +54,8 @@ export async function assembleTree(
   addDocuments(tree, release);
   if (platform.startsWith("linux")) addUnit(tree);
   installFile(join(tree, "THIRD_PARTY_LICENSES"), await thirdPartyLicences(packages, complete));
-  installFile(join(tree, "sbom.cdx.json"), `${JSON.stringify(sbom(packages, runtime), null, 1)}\n`);
+  const bill = sbom(libraries, runtime);
+  installFile(join(tree, "sbom.cdx.json"), `${JSON.stringify(bill, null, 1)}\n`);
 }
 
 /** The bundle, and the plain JavaScript that launches it. */
@@ -67,9 +68,7 @@ async function addOwnCode(scope: string): Promise<void> {
 }
 
 function addCommands(tree: string, platform: string): void {
-  const script = read("scripts/release/archive/odradek")
-    .replaceAll("@PLATFORM@", platform)
-    .replaceAll("@NODE_MAJOR_MIN@", String(NODE_MAJOR_MIN));
+  const script = read("scripts/release/archive/odradek").replaceAll("@PLATFORM@", platform);
   installFile(join(tree, "bin/odradek"), script, 0o755);
   mkdirSync(join(tree, "lib/programs"));
   for (const name of Object.keys(JSON.parse(read("packages/cli/package.json")).bin)) {
@@ -105,18 +104,41 @@ function addUnit(tree: string): void {
   installFile(join(tree, "config/odradek.service"), unit);
 }
 
-/** Exactly the packages of one platform. Scanners recognize Node.js by its CPE. */
+/** Exactly the packages of one platform, and its Node.js. */
 function sbom(packages: readonly LockedPackage[], runtime: LockedPackage): Sbom {
   const names = new Set(packages.map(({ name }) => name));
   const isExcluded = (name: string): boolean => !name.startsWith("@odradek/") && !names.has(name);
-  const found = sbomOf(workspaceSbom(), "@odradek/cli", { isExcluded, bundled: [runtime.name] });
+  const found = sbomOf(workspaceSbom(), "@odradek/cli", { isExcluded });
   const missing = names.difference(new Set(found.components.map(({ name }) => name)));
   if (missing.size > 0) throw new Error(`The SBOM lacks ${[...missing].join(", ")}`);
-  const cpe = `cpe:2.3:a:nodejs:node.js:${runtime.version}:*:*:*:*:*:*:*`;
-  const components = found.components.map((one) =>
-    one.name === runtime.name ? { ...one, type: "application", scope: "required", cpe } : one,
+  const node = nodeComponent(runtime);
+  const ref = node["bom-ref"];
+  const dependencies = found.dependencies.map((one) =>
+    one.ref === found.metadata.component["bom-ref"]
+      ? { ...one, dependsOn: [...one.dependsOn, ref] }
+      : one,
   );
-  return { ...found, components };
+  return {
+    ...found,
+    components: [...found.components, node],
+    dependencies: [...dependencies, { ref, dependsOn: [] }],
+  };
+}
+
+/** Scanners recognize Node.js by its CPE. */
+function nodeComponent({ name, version, integrity, license }: LockedPackage) {
+  const sha512 = Uint8Array.fromBase64(integrity.replace("sha512-", "")).toHex();
+  return {
+    "bom-ref": `${name}@${version}`,
+    type: "application",
+    name,
+    version,
+    scope: "required",
+    purl: `pkg:npm/${name}@${version}`,
+    cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`,
+    hashes: [{ alg: "SHA-512", content: sha512 }],
+    licenses: [{ license: { id: license } }],
+  };
 }
 
 function copyFiles(from: string, to: string, isCopied: (path: string) => boolean): void {

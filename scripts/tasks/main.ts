@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { become } from "../../packages/cli/launcher/runtime.mjs";
+import { restartNode } from "../../packages/cli/launcher/restart.mjs";
 import { root } from "../checks/sources.ts";
 import { selectTask, SUBJECTS } from "./table.ts";
 import type { Task } from "./task.ts";
@@ -28,7 +28,7 @@ function start(task: Task, args: readonly string[]): void {
   // After the name of a Kafka tool, --help belongs to that tool.
   const isHelp = task.name === "kafka-tool" ? args[0] === "--help" : args.includes("--help");
   if (isHelp && !readFileSync(path, "utf8").includes('"--help"')) printHelp(task);
-  else become(process.execPath, [...process.execArgv, path, ...args], {});
+  else restartNode([...process.execArgv, path, ...args]);
 }
 
 const [name = "--help", ...args] = process.argv.slice(2);

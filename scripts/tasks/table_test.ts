@@ -17,7 +17,7 @@ function script(file: string, ...args: string[]) {
 test("every task has a unique name and an existing module, and is listed", () => {
   assert.is(new Set(TASKS.map(({ name }) => name)).size, TASKS.length);
   const list = script("run.ts").stdout.replaceAll(/ +/g, " ");
-  const cases = script("bench.ts", "--help").stdout.replaceAll(/ +/g, " ");
+  const cases = script("run.ts", "bench", "--help").stdout.replaceAll(/ +/g, " ");
   for (const { name, module, purpose } of TASKS) {
     assert.ok(existsSync(join(root, module)), module);
     const [, caseName] = name.split(" ");
@@ -64,7 +64,7 @@ test("every task without Docker or Kubernetes has a smoke run", () => {
 });
 
 test("every simulation has fixed seeds in CI, and scheduled new seeds and planted bugs", () => {
-  const help = script("simulate.ts", "--help").stdout;
+  const help = script("run.ts", "simulate", "--help").stdout;
   const flags = /(?<=^ {2})--\w+( --\w+)?/gm;
   const simulations: string[] = help.split("\nMODE")[0]?.match(flags) ?? [];
   assert.ok(simulations.includes("--cluster --tiered"), help);
@@ -79,7 +79,7 @@ test("every simulation has fixed seeds in CI, and scheduled new seeds and plante
 
 test("--help comes from the table unless the module has its own", () => {
   assert.match(script("run.ts", "clients", "--help").stdout, /clients \[--only .*\[CLIENT …\]/);
-  assert.match(script("bench.ts", "requests", "--help").stdout, "--quick");
+  assert.match(script("run.ts", "bench", "requests", "--help").stdout, "--quick");
 });
 
 test("an unknown task is an error", () => {

@@ -30,7 +30,7 @@ export async function createBundle(
   }
   // The compile cache is keyed by path, so it is deleted with the bundle.
   const setCache = `process.env.NODE_COMPILE_CACHE = ${JSON.stringify(join(home, "cache"))};\n`;
-  await appendFile(join(home, "launcher", "runtime.mjs"), setCache);
+  await appendFile(join(home, "launcher", "restart.mjs"), setCache);
   // Some suites start a node as another user.
   await chmod(folder, 0o755);
   await symlink(join(root, "node_modules"), join(home, "node_modules"));

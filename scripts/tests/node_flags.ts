@@ -1,6 +1,6 @@
 // The Node.js flags of the processes that run suites and smoke runs.
 
-import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
+import { V8_FLAGS } from "../../packages/cli/launcher/restart.mjs";
 
 /** The launcher's module resolution. Node's own takes almost half of the time to load sources. */
 const IMPORTS = new URL("../../packages/cli/launcher/imports.mjs", import.meta.url);

@@ -17,7 +17,7 @@ async function main(): Promise<number> {
   const seconds = ["--quick", "--seconds", `${FAULT_SECONDS}`];
   const hurt = script("chaos/kill_leader.ts", "--on", "compose", ...seconds);
   await delay(ASKED_AFTER_MS);
-  const asked = await script("check_queries.ts");
+  const asked = await script("run.ts", "check-queries");
   return Math.max(asked, await hurt);
 }
 

@@ -30,7 +30,6 @@ await runCommand("tar", ["-xzf", archive, "-C", work.path, "--strip-components=1
 const odradek = join(work.path, "link");
 fs.symlinkSync("bin/odradek", odradek);
 process.env["NODE_COMPILE_CACHE"] = join(work.path, "cache");
-delete process.env["ODRADEK_NODE"];
 
 await step("a node serves every codec, and survives SIGHUP under nohup", async () => {
   const node = await startNode(["nohup", odradek], "data");
@@ -38,13 +37,16 @@ await step("a node serves every codec, and survives SIGHUP under nohup", async (
   await roundTrip(node.address, ["gzip", "snappy", "lz4", "zstd"]);
   assert.equal(await node.stop(), 0);
 });
-await step("an unusable ODRADEK_NODE is an error", async () => {
-  for (const ODRADEK_NODE of [join(work.path, "missing"), "/usr/bin/true"]) {
-    await assert.rejects(
-      runCommand(odradek, ["--version"], { env: { ODRADEK_NODE } }),
-      /ODRADEK_NODE/,
-    );
-  }
+await step("the command uses its own Node.js, and reports one that does not run", async () => {
+  const other = join(work.path, "other");
+  fs.mkdirSync(other);
+  fs.writeFileSync(join(other, "node"), "#!/bin/sh\nexit 9\n", { mode: 0o755 });
+  const env = { PATH: `${other}:${process.env["PATH"]}` };
+  assert.match(await runCommand(odradek, ["--version"], { env }), /^odradek \d/);
+  const node = join(work.path, "runtime/node");
+  fs.chmodSync(node, 0o644);
+  await assert.rejects(runCommand(odradek, ["--version"]), /cannot run .*runtime\/node/);
+  fs.chmodSync(node, 0o755);
 });
 if (Number(values.starts) > 0) await step("median start", compareStarts);
 await step("the throwaway broker", async () => {
@@ -101,5 +103,5 @@ async function compareStarts(): Promise<string> {
 
 async function buildNpmPackage(): Promise<string[]> {
   await runCommand(process.execPath, [join(root, "scripts/run.ts"), "build"]);
-  return ["sh", join(root, "dist/package/node_modules/@odradek/cli/launcher/odradek.mjs")];
+  return [join(root, "dist/package/node_modules/@odradek/cli/launcher/odradek.mjs")];
 }

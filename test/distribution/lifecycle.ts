@@ -52,7 +52,7 @@ export async function checkLifecycle(machine: Machine): Promise<void> {
     assert.doesNotMatch(await serviceLog(machine), /"level":"error"/);
   });
   await step("restarts into the new version with its data", () => runs(machine, NEXT_VERSION));
-  await step("downgrades under a node with ODRADEK_NODE", () => downgrade(machine, version));
+  await step("downgrades under a node with a replaced Node.js", () => downgrade(machine, version));
   await step("systemd restarts a killed node", () => kill(machine));
   await step("removal keeps the configuration and the data", () => remove(machine, version));
   await step("a purge keeps only the data and its user", () => purge(machine, version));
@@ -140,10 +140,13 @@ async function upgrade({ sh }: Machine, version: string): Promise<void> {
 
 async function downgrade(machine: Machine, version: string): Promise<void> {
   const { sh } = machine;
-  await sh(`cp /opt/odradek-*/runtime/node /opt/node
-    echo ODRADEK_NODE=/opt/node >>/etc/default/odradek`);
+  const node = "/usr/lib/odradek/current/runtime/node";
+  const inode = (path: string): Promise<string> => sh(`stat -L -c %i ${path}`);
+  const packaged = await inode(node);
+  await sh(`install /opt/odradek-*/runtime/node ${node}`);
   await restart(machine);
-  assert.equal(await sh(`readlink /proc/${await mainPid(machine)}/exe`), "/opt/node");
+  assert.equal(await inode(`/proc/${await mainPid(machine)}/exe`), await inode(node));
+  assert.notEqual(await inode(node), packaged);
   await sh("apt-get install -y --allow-downgrades /odradek.deb");
   // The first snapshot is no longer in use.
   assert.equal(await sh("cat /usr/lib/odradek/snapshots/*/VERSION"), `${version}\n${NEXT_VERSION}`);

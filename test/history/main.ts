@@ -11,7 +11,7 @@ import type { HistoryReport } from "./history.ts";
 
 const KINDS = Object.keys(ANOMALIES) as readonly AnomalyKind[];
 
-const USAGE = `Usage: node scripts/check_history.ts [--allow KIND,…] [--examples N] FILE…
+const USAGE = `Usage: node scripts/run.ts check-history [--allow KIND,…] [--examples N] FILE…
 
 FILE         JSON lines of what clients did and were told; the format: docs/internals/histories.md
 --allow      anomalies that may be: counted, and no failure

@@ -1,14 +1,15 @@
-// Installs this repository into a folder of its own as a user does, from a git URL, and uses what
-// comes: the command, a node, and the client.
+// Installs the package into an empty project, by default from a git URL, and uses its node, its
+// command and its client.
 
-import { writeFile } from "node:fs/promises";
+import { equal, match } from "node:assert/strict";
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { reason } from "@odradek/base";
-import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { root } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
+import { startCommand } from "../harness/processes.ts";
 import { runCommand } from "../harness/run_command.ts";
-import { startProcess } from "../harness/processes.ts";
 
 const PROGRAM = `
   import { connect, Producer } from "odradek/client";
@@ -18,60 +19,31 @@ const PROGRAM = `
   await producer[Symbol.asyncDispose]();
   cluster.close();
   console.log(offset);`;
-/** The oldest that the client runs on. */
-const CLIENT_NODE_MIN = 22;
 
-async function main(): Promise<number> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { npm: { type: "string" }, from: { type: "string", default: `git+file://${root}` } },
-  });
-  const folders = positionals.length === 0 ? [""] : positionals;
-  const dataDir = await temporaryFolder("install-data");
-  const node = await startProcess({ port: await freePort(), dataDir });
-  let failed = 0;
-  for (const folder of folders) {
-    try {
-      console.log(`ok   ${await tryOne({ folder, ...values, address: node.address })}`);
-    } catch (error) {
-      failed++;
-      console.log(`FAIL ${folder}: ${reason(error)}`);
-    }
-  }
-  await node.stop();
-  await removeFolder(dataDir);
-  return failed === 0 ? 0 : 1;
+const { values } = parseArgs({
+  options: { from: { type: "string", default: `git+file://${root}` } },
+});
+await using project = await mkdtempDisposable(join(tmpdir(), "odradek-install-"));
+const options = { cwd: project.path, env: { NODE_COMPILE_CACHE: join(project.path, "cache") } };
+await writeFile(join(project.path, "package.json"), '{ "private": true, "type": "module" }');
+await writeFile(join(project.path, "program.js"), PROGRAM);
+await runCommand("npm", ["install", "--no-audit", "--no-fund", values.from], options);
+
+const odradek = join(project.path, "node_modules", ".bin", "odradek");
+const port = await freePort();
+const overrides = [
+  `listeners=PLAINTEXT://127.0.0.1:${port}`,
+  `log.dirs=${join(project.path, "data")}`,
+  "odradek.metrics.listener=",
+  "odradek.console.listener=",
+].map((setting) => `--override=${setting}`);
+const environment = options.env;
+const node = await startCommand([odradek, "start", ...overrides], { port, environment });
+try {
+  const create = ["topics", "--create", "--topic=installed", `--bootstrap-server=${node.address}`];
+  match(await runCommand(odradek, create, options), /Created topic/);
+  equal(await runCommand(process.execPath, ["program.js", node.address], options), "0\n");
+} finally {
+  equal(await node.stop(), 0);
 }
-
-interface Trial {
-  /** With the executable \`node\`; "": the first one on the path. */
-  readonly folder: string;
-  /** npm-cli.js of another npm. */
-  readonly npm?: string | undefined;
-  readonly from: string;
-  readonly address: string;
-}
-
-async function tryOne({ folder, npm, from, address }: Trial): Promise<string> {
-  const env = { PATH: `${folder === "" ? "" : `${folder}:`}${process.env["PATH"]}` };
-  const cwd = await temporaryFolder("install");
-  const run = (command: string, ...args: string[]) => runCommand(command, args, { cwd, env });
-  const [command, ...first] = npm === undefined ? ["npm"] : ["node", npm];
-  const runNpm = (...args: string[]) => run(command, ...first, ...args);
-  try {
-    await writeFile(join(cwd, "package.json"), '{ "private": true, "type": "module" }');
-    await writeFile(join(cwd, "program.js"), PROGRAM);
-    const version = (await run("node", "--version")).trim();
-    await runNpm("install", "--no-audit", "--no-fund", from);
-    const topic = ["--create", "--if-not-exists", "--topic", "installed"];
-    const odradek = join(cwd, "node_modules", ".bin", "odradek");
-    await run(odradek, "topics", ...topic, `--bootstrap-server=${address}`);
-    const hasClient = Number.parseInt(version.slice(1), 10) >= CLIENT_NODE_MIN;
-    if (hasClient) await run("node", "program.js", address);
-    return `Node ${version}, npm ${(await runNpm("--version")).trim()}`;
-  } finally {
-    await removeFolder(cwd);
-  }
-}
-
-process.exit(await main());
+console.log(`ok   a node started from ${values.from}, and stored a record`);

@@ -5,7 +5,7 @@
 
 import { spawn, spawnSync } from "node:child_process";
 import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -104,13 +104,13 @@ test("the server's packages load one Fault class, also through the client", () =
   assert.is(run(process.execPath, ["--eval", program], root), "base/dist/fault.js\n");
 });
 
-test("the bundled packages name the Node.js version that they require", () => {
-  const older = 'Object.defineProperty(process.versions, "node", { value: "20.19.0" });';
-  const entries = { testing: "mod", kafkajs: "mod", client: "cjs/mod" };
-  for (const [name, entry] of Object.entries(entries)) {
+test("the libraries name the Node.js version that they require", () => {
+  const older = 'Object.defineProperty(process.versions, "node", { value: "24.1.0" });';
+  const entries = [["testing"], ["kafkajs"], ["client"], ["client", "cjs/mod"]];
+  for (const [name, entry = "mod"] of entries) {
     const program = `${older} require("./packages/${name}/dist/${entry}.js");`;
     const { stderr } = spawnSync(process.execPath, ["--eval", program], { cwd: root });
-    const expected = `@odradek/${name} requires Node.js 22.15 or newer, found 20.19.0`;
+    const expected = `@odradek/${name} requires Node.js 26 or newer, found 24.1.0`;
     assert.match(String(stderr), expected);
     assert.ok(stderr.length < 2000, `${name} printed ${stderr.length} bytes`);
   }
@@ -138,8 +138,8 @@ test("npm pack of the root has the command, and the client for programs", async 
     assert.is(run(process.execPath, required, folder), "function\n");
     // The smoke run of the task. npm only links a folder, but would run its `prepare` script.
     npm(["pkg", "delete", "scripts", "workspaces"], home);
-    const task = ["scripts/run.ts", "check-install", "--from", home, dirname(process.execPath)];
-    assert.match(run(process.execPath, task, root), /^ok +Node v/m);
+    const task = ["scripts/run.ts", "check-install", "--from", home];
+    assert.match(run(process.execPath, task, root), /^ok +a node started/m);
   } finally {
     await removeFolder(folder);
   }

@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { npmCommand } from "../../packages/cli/launcher/npm.mjs";
+import { npmCommand } from "../../scripts/launch/npm.mjs";
 import { root } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
 

@@ -2,7 +2,7 @@
 
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { npmCommand } from "../../packages/cli/launcher/npm.mjs";
+import { npmCommand } from "../../scripts/launch/npm.mjs";
 import { runCommand } from "../harness/run_command.ts";
 
 const FLAGS = ["--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"];

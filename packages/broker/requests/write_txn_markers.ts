@@ -2,7 +2,6 @@
 // ask for it, and admin clients for transactions that hang (KIP-664).
 
 import { type PartitionRef, safeInteger } from "@odradek/base";
-import { getOrInsert } from "@odradek/base/maps";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import {
@@ -107,7 +106,8 @@ class EndingWork {
       return;
     }
     const key = `${topicId} ${partition}`;
-    getOrInsert(this.#partitions, key, () => ({ topicId, partition, ends: [] })).ends.push(end);
+    const create = () => ({ topicId, partition, ends: [] });
+    this.#partitions.getOrInsertComputed(key, create).ends.push(end);
   }
 
   async done(): Promise<void> {
@@ -156,8 +156,8 @@ function answer(
   for (const { producerId, topics } of markers) {
     for (const { name, partitionIndexes } of topics) {
       if (partitionIndexes.length === 0) continue;
-      const byName = getOrInsert(producers, producerId, () => new Map());
-      const { partitions } = getOrInsert(byName, name, () => ({ name, partitions: [] }));
+      const byName = producers.getOrInsertComputed(producerId, () => new Map());
+      const { partitions } = byName.getOrInsertComputed(name, () => ({ name, partitions: [] }));
       for (const partitionIndex of partitionIndexes) {
         partitions.push({ partitionIndex, errorCode: codeFor() });
       }

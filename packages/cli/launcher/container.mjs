@@ -9,7 +9,6 @@ import { followProperties, writeProperties } from "./container/confluent.mjs";
 import { checkDataDirs, defaultDataDir, isFormatted } from "./container/data_dirs.mjs";
 import { IMAGES, OWN_DATA_DIR } from "./container/images.mjs";
 import { isMounted } from "./container/mounted.mjs";
-import { replaceProcess } from "./execve.mjs";
 import { enterStartDirectory, logDirs } from "./log_dirs.mjs";
 import { readSettings } from "./settings.mjs";
 
@@ -59,7 +58,8 @@ async function main(given) {
   const [mode, path = ""] = given;
   const { env } = process;
   if (mode === "--exec") {
-    return replaceProcess("/usr/bin/env", given.slice(1), startInContainer([], env).env);
+    const command = ["env", ...given.slice(1)];
+    return process.execve?.("/usr/bin/env", command, startInContainer([], env).env);
   }
   enterStartDirectory();
   if (mode === "--write-properties") return writeProperties(path, startInContainer([], env));

@@ -1,31 +1,6 @@
-#!/bin/sh
-":" /*
-# The shell starts a Node.js that can load this file; runtime.mjs then makes the final choice.
-# It also detects nohup, whose setting Node.js resets at startup.
-case "$(trap; grep SigIgn /proc/self/status 2>/dev/null)" in
-  *HUP* | *[13579bdf]) export ODRADEK_NOHUP=1 ;;
-esac
-host=${ODRADEK_NODE:-node}
-case $("$host" --version 2>/dev/null </dev/null) in v26.*) exec "$host" "$0" "$@" ;; esac
-folder=$(dirname "$(readlink -f "$0")")
-pinned=node
-while [ -n "$folder" ]; do
-  for package in "$folder"/node_modules/node-*; do
-    [ -e "$package/bin/node" ] || continue
-    pinned=$package/bin/node
-    case $("$pinned" --version 2>/dev/null) in
-      v2[6-9].* | v[3-9][0-9].*) exec "$pinned" "$0" "$@" ;;
-    esac
-  done
-  folder=${folder%/*}
-done
-command -v node >/dev/null && exec node "$0" "$@"
-# Without another Node.js to explain a failure, the dynamic loader prints its cause.
-exec "${ODRADEK_NODE:-$pinned}" "$0" "$@"
-*/
-// The executable: finds the right Node, sets what must be set before it starts, and becomes it. A
-// node of a cluster runs with the permissions that it needs and no others: that guards against our
-// own mistakes; it is no sandbox.
+#!/usr/bin/env node
+// The executable: restarts Node.js with the settings that must precede its start. A node gets only
+// the permissions that it needs, which limits the damage of a bug but is not a sandbox.
 
 import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -34,7 +9,8 @@ import { checkArguments } from "./arguments.mjs";
 import { cacheFolder } from "./cache_folder.mjs";
 import { existsSync, mkdirSync, readFileSync } from "./fs.mjs";
 import { enterStartDirectory, logDirs } from "./log_dirs.mjs";
-import { become, CALLER_PID, findRuntime, NO_NODE_ON_WINDOWS, V8_FLAGS } from "./runtime.mjs";
+import { NO_NODE_ON_WINDOWS, requireNode } from "./requirements.mjs";
+import { CALLER_PID, restartNode, V8_FLAGS } from "./restart.mjs";
 import { readSettings } from "./settings.mjs";
 import { threadLimitWarning } from "./thread_limit.mjs";
 
@@ -52,7 +28,6 @@ async function main() {
   const args = process.argv.slice(2);
   checkArguments(args);
   if (args[0] === "start") enterStartDirectory();
-  const runtime = findRuntime(here);
   const cache = process.env["NODE_COMPILE_CACHE"] ?? compileCache();
   const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : [])];
   const ofStart = argumentsOfStart(args);
@@ -85,7 +60,7 @@ async function main() {
   const warning = threadLimitWarning(poolSize);
   if (warning !== undefined) console.error(`odradek: ${warning}`);
   const command = isNode ? [entry("node_main"), "start", ...ofStart] : [entry("main"), ...args];
-  become(runtime, [...flags, ...command], {
+  restartNode([...flags, ...command], {
     NODE_COMPILE_CACHE: cache,
     UV_THREADPOOL_SIZE: String(poolSize),
     // Else each thread keeps free memory of its own, that no other may use.
@@ -229,6 +204,7 @@ async function answered() {
   return true;
 }
 
+requireNode({ isSource });
 try {
   if (!await answered()) await main();
 } catch (error) {

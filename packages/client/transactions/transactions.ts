@@ -90,8 +90,6 @@ export class Transactions {
       const thrown = isEnd ? error : await this.#abort(transaction, error);
       throw thrown;
     } finally {
-      // Before Node.js 24, an enabled storage slows down every promise of the process.
-      this.#caller.disable();
       this.#open = undefined;
     }
   }

@@ -1,6 +1,6 @@
 // Random lives of clusters: messages that are lost, repeated and late, cuts in one and in both
 // directions, crashes that lose what was not synced, snapshots, voters that come and go. For
-// raft_cluster_test.ts and `scripts/simulate.ts --raft`.
+// raft_cluster_test.ts and `scripts/run.ts simulate --raft`.
 
 import { type NodeId, nodeId, type Random, seededRandom, type Uuid } from "@odradek/base";
 import { DEFAULT_RAFT_CONFIG } from "../config.ts";

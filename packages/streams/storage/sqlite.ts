@@ -46,7 +46,7 @@ export class StateDatabase implements SqlAccess {
   constructor(path: string, failed: (error: Fault) => void) {
     this.#path = path;
     this.#failed = failed;
-    // Node.js 22 prints a warning when the module is loaded.
+    // Loaded on demand, since state in memory does not need it.
     const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
     this.#sql = this.use(() => {
       mkdirSync(dirname(path), { recursive: true });

@@ -3,7 +3,6 @@
 import { appendFile, chmod, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
-import { packagedNode } from "../../../packages/cli/launcher/runtime.mjs";
 import { temporaryFolder } from "../../../test/harness/folders.ts";
 import { DEFAULT_VERSION } from "../../../test/harness/java/kafka.ts";
 import { runCommand } from "../../../test/harness/run_command.ts";
@@ -57,11 +56,10 @@ export class Clone implements AsyncDisposable {
     const usesDocker = job.needs.includes("Docker");
     const env = { ...environmentOf(job), TMPDIR: temporary };
     const options = { ...run, cwd: this.#folder, env, timeoutMs: TIMEOUT_MS };
-    const node = packagedNode(this.#folder)?.path ?? process.execPath;
     // Compose would use an image of any earlier commit.
     const failure =
       (usesDocker ? await runInGroup(BUILD_IMAGE, options) : undefined) ??
-      (await runInGroup([node, "scripts/run.ts", ...args], options));
+      (await runInGroup([process.execPath, "scripts/run.ts", ...args], options));
     if (failure === undefined) await remove(temporary);
     else await appendFile(run.logPath, `${failure}; its files are in ${temporary}\n`);
     return failure;

@@ -1,4 +1,4 @@
-// A few seeds of the operation fuzz; scripts/fuzz_log.ts runs many.
+// A few seeds of the operation fuzz; scripts/run.ts fuzz-log runs many.
 // Runs in test:full.
 
 import { suite } from "uvu";

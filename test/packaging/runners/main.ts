@@ -7,7 +7,6 @@ import { fileURLToPath } from "node:url";
 import { parseArgs, stripVTControlCharacters } from "node:util";
 import { reason } from "@odradek/base";
 import { build } from "../../../scripts/packaging/build.ts";
-import { installRuntime, RUNTIMES } from "../runtimes/runtimes.ts";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { runCommand } from "../../harness/run_command.ts";
 import { forPrecision } from "../../harness/verdicts.ts";
@@ -24,10 +23,7 @@ const FIRST_ANSWERS = forPrecision(9);
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: {
-      node: { type: "string", default: "22.15,26" },
-      "no-build": { type: "boolean", default: false },
-    },
+    options: { "no-build": { type: "boolean", default: false } },
   });
   const runners = TEST_RUNNERS.filter(
     ({ name }) => positionals.length === 0 || positionals.some((part) => name.includes(part)),
@@ -41,15 +37,8 @@ async function main(): Promise<number> {
     await installProject(project, [...(await pack(["testing"], folder)), "kafkajs@2", ...packages]);
     for (const name of ["shop.cjs", "first_answer.cjs"])
       await cp(join(here, name), join(project, name));
-    for (const version of values.node.split(",")) {
-      const runtime = RUNTIMES.find(({ name }) => name === `Node ${version}`);
-      if (runtime === undefined) throw new Error(`There is no Node ${version} to try`);
-      const node = await installRuntime(runtime);
-      console.log(`     Node ${version}: ${await firstAnswer(node, project)}`);
-      for (const runner of runners) {
-        if (!(await tryOne(runner, { version, node, project }))) failed++;
-      }
-    }
+    console.log(`     ${await firstAnswer(project)}`);
+    for (const runner of runners) if (!(await tryOne(runner, project))) failed++;
   } finally {
     await removeFolder(folder);
   }
@@ -57,11 +46,12 @@ async function main(): Promise<number> {
 }
 
 /** The CPU time until a broker has answered. */
-async function firstAnswer(node: string, project: string): Promise<string> {
+async function firstAnswer(project: string): Promise<string> {
   const all: number[] = [];
   for (let i = 0; i < FIRST_ANSWERS; i++) {
     const signal = AbortSignal.timeout(RUN_MS_MAX);
-    all.push(Number(await runCommand(node, ["first_answer.cjs"], { cwd: project, signal })));
+    const options = { cwd: project, signal };
+    all.push(Number(await runCommand(process.execPath, ["first_answer.cjs"], options)));
   }
   const [least = 0, median = 0] = [0, FIRST_ANSWERS >> 1].map(
     (at) => all.sort((a, b) => a - b)[at],
@@ -70,13 +60,7 @@ async function firstAnswer(node: string, project: string): Promise<string> {
   return `first answer after ${figures}`;
 }
 
-interface Trial {
-  readonly version: string;
-  readonly node: string;
-  readonly project: string;
-}
-
-async function tryOne(runner: TestRunner, { version, node, project }: Trial): Promise<boolean> {
+async function tryOne(runner: TestRunner, project: string): Promise<boolean> {
   const folder = runner.name.replace(":", "_");
   await mkdir(join(project, folder), { recursive: true });
   await cp(join(here, "shop.cjs"), join(project, folder, "shop.cjs"));
@@ -84,20 +68,19 @@ async function tryOne(runner: TestRunner, { version, node, project }: Trial): Pr
     await cp(join(here, runner.file), join(project, folder, `shop_${i}${runner.ending}`));
   }
   const count = FILES * TESTS_OF_FILE;
-  const title = `${runner.name} on Node ${version}`;
   const beganMs = performance.now();
   try {
     const options = { cwd: project, signal: AbortSignal.timeout(RUN_MS_MAX) };
     // Jest says on standard error how it went.
     const script = `exec "$0" "$@" 2>&1`;
-    const said = await runCommand("sh", ["-c", script, node, ...runner.command(folder)], options);
-    const text = stripVTControlCharacters(said);
+    const args = ["-c", script, process.execPath, ...runner.command(folder)];
+    const text = stripVTControlCharacters(await runCommand("sh", args, options));
     if (!text.includes(runner.passed(count))) throw new Error(text);
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
-    console.log(`ok   ${title}: ${count} tests with a broker each (${seconds} s)`);
+    console.log(`ok   ${runner.name}: ${count} tests with a broker each (${seconds} s)`);
     return true;
   } catch (error) {
-    console.log(`FAIL ${title}: ${reason(error)}`);
+    console.log(`FAIL ${runner.name}: ${reason(error)}`);
     return false;
   }
 }

@@ -63,7 +63,7 @@ async function main(): Promise<number> {
   return failed === 0 && wanted.length > 0 ? 0 : 1;
 }
 
-/** One file in the JavaScript of the oldest runtime. Only the client stays outside. */
+/** Bundles the suites into one file, without the client. */
 async function writeSuites(path: string): Promise<void> {
   await bundle({
     entryPoints: [SUITES],
@@ -71,7 +71,7 @@ async function writeSuites(path: string): Promise<void> {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     external: ["@odradek/*"],
     logLevel: "warning",
   });

@@ -1,6 +1,6 @@
 // What clients of a cluster were told: nothing acknowledged is lost, nothing is there twice or in
 // another order, what was read stays, committed offsets never go back. The rules, and the table of
-// anomalies, are those of `scripts/check_history.ts`: see `test/history/`.
+// anomalies, are those of `scripts/run.ts check-history`: see `test/history/`.
 
 import { type Anomaly, ANOMALIES, type AnomalyKind } from "../../history/anomalies.ts";
 import type { HistoryEvent } from "../../history/events.ts";

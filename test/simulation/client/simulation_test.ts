@@ -1,4 +1,4 @@
-// A few seeds of the client's model test. `scripts/simulate.ts --client` runs more.
+// A few seeds of the client's model test. `scripts/run.ts simulate --client` runs more.
 // Runs in test:full.
 
 import { readFileSync } from "node:fs";

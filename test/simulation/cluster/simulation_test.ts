@@ -1,4 +1,4 @@
-// Short simulations of a cluster. `scripts/simulate.ts --cluster` runs long ones.
+// Short simulations of a cluster. `scripts/run.ts simulate --cluster` runs long ones.
 // Runs in test:full, for about 40 s.
 // Runs nightly.
 

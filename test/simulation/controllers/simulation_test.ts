@@ -1,4 +1,4 @@
-// Short simulations of controllers. `scripts/simulate.ts --controllers` runs long ones.
+// Short simulations of controllers. `scripts/run.ts simulate --controllers` runs long ones.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,4 @@
-// A few seeds of the simulation of groups. `scripts/simulate.ts --groups` runs more.
+// A few seeds of the simulation of groups. `scripts/run.ts simulate --groups` runs more.
 // Runs in test:full.
 
 import { suite } from "uvu";

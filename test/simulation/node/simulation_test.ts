@@ -1,4 +1,4 @@
-// Short seeds: whether they repeat exactly and keep all promises. Long ones: `scripts/simulate.ts`.
+// Short seeds repeat exactly and keep all guarantees. `scripts/run.ts simulate` runs long ones.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

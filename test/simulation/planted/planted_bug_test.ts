@@ -1,5 +1,5 @@
 // Planted bugs fit the files that they are planted in; one that does not is refused. Whether they
-// are caught is for `scripts/simulate.ts --planted` to show; one is here.
+// are caught is for `scripts/run.ts simulate --planted` to show; one is here.
 // Runs in test:full.
 
 import { existsSync, readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// A few seeds of the simulation of queues. `scripts/simulate.ts --queues` runs more.
+// A few seeds of the simulation of queues. `scripts/run.ts simulate --queues` runs more.
 // Runs in test:full.
 
 import { suite } from "uvu";

@@ -1,5 +1,5 @@
 // Two reactors keep what rings promise, however they take turns; and that would be seen otherwise.
-// `scripts/simulate.ts --ring --planted` shows the same of each planted bug.
+// `scripts/run.ts simulate --ring --planted` shows the same of each planted bug.
 // Runs in test:full.
 
 import { suite } from "uvu";

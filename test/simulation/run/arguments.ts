@@ -1,4 +1,4 @@
-// The command line of `scripts/simulate.ts`.
+// The command line of `scripts/run.ts simulate`.
 
 import { reason } from "@odradek/base";
 import { parseArgs } from "node:util";
@@ -25,7 +25,7 @@ export interface Command {
   readonly extraSeeds?: readonly number[];
 }
 
-export const USAGE = `Usage: node scripts/simulate.ts SIMULATION MODE
+export const USAGE = `Usage: node scripts/run.ts simulate SIMULATION MODE
 
 SIMULATION
   --node       one broker with several producers and consumers

@@ -1,4 +1,4 @@
-// One seed of the streams simulation. `scripts/simulate.ts --streams` runs more.
+// One seed of the streams simulation. `scripts/run.ts simulate --streams` runs more.
 // Runs in test:full.
 
 import { readFileSync } from "node:fs";

@@ -1,6 +1,5 @@
 // The request by which a coordinator has another broker write markers, and what its answer means.
 
-import { getOrInsert } from "@odradek/base/maps";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import type { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
@@ -25,8 +24,8 @@ export type MarkerVerdict =
 export function markersRequest(due: readonly DuePartition[]): MarkersBody {
   const byEnding = new Map<Ending, Map<string, MarkerTopic>>();
   for (const { ending, topic, partition } of due) {
-    const topics = getOrInsert(byEnding, ending, () => new Map());
-    const entry = getOrInsert(topics, topic, (name) => ({ name, partitionIndexes: [] }));
+    const topics = byEnding.getOrInsertComputed(ending, () => new Map());
+    const entry = topics.getOrInsertComputed(topic, (name) => ({ name, partitionIndexes: [] }));
     entry.partitionIndexes.push(partition);
   }
   const markers: MarkersBody["markers"][number][] = [];
@@ -53,9 +52,9 @@ export function markerErrors(
 ): ErrorName[] {
   const found = new Map<number, Map<string, Map<number, ErrorName>>>();
   for (const { producerId, topics } of markers) {
-    const byTopic = getOrInsert(found, Number(producerId), () => new Map());
+    const byTopic = found.getOrInsertComputed(Number(producerId), () => new Map());
     for (const { name, partitions } of topics) {
-      const errors = getOrInsert(byTopic, name, () => new Map());
+      const errors = byTopic.getOrInsertComputed(name, () => new Map());
       for (const one of partitions) errors.set(one.partitionIndex, errorName(one.errorCode));
     }
   }

@@ -3,7 +3,6 @@
 // this broker is called directly.
 
 import { type Clock, Fault, type NodeId, type PartitionRef } from "@odradek/base";
-import { getOrInsert } from "@odradek/base/maps";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
@@ -70,7 +69,7 @@ export class TransactionMembership {
     if (this.#due.length === 0) this.#options.clock.soon(this.#sendAll);
     for (let i = 0; ; i++) {
       const byId = (this.#due[i] ??= new Map<string, PendingPartitions>());
-      const pending = getOrInsert(byId, id, () => new PendingPartitions(question));
+      const pending = byId.getOrInsertComputed(id, () => new PendingPartitions(question));
       if (pending.isOf(question)) return pending.add(topic, partition);
     }
   }
@@ -90,7 +89,7 @@ export class TransactionMembership {
       if (place === undefined || leader < 0) pending.result.resolve("COORDINATOR_NOT_AVAILABLE");
       else if (leader === nodeId) {
         void this.#call({ topicId: place.topicId, partition: place.partition.partition }, pending);
-      } else getOrInsert(remote, leader, () => []).push(pending);
+      } else remote.getOrInsertComputed(leader, () => []).push(pending);
     }
     remote.forEach((pending, leader) => void this.#send(leader, pending));
   }

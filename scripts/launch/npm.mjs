@@ -1,7 +1,7 @@
 // Runs npm without a shell. On Windows, `npm` is a batch file, which Node.js does not spawn.
 
+import { existsSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { existsSync } from "./fs.mjs";
 
 /**
  * The executable and the arguments to spawn.

@@ -1,2 +1,0 @@
-// `npm run bench`: runs a case of scripts/tasks/measurements.ts.
-import("./launch/run.mjs").then(({ run }) => run("bench"));

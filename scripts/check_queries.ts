@@ -1,2 +1,0 @@
-// Short for `node scripts/run.ts check-queries`.
-import("./launch/run.mjs").then(({ run }) => run("check-queries"));

@@ -1,2 +1,0 @@
-// Short for `node scripts/run.ts simulate`.
-import("./launch/run.mjs").then(({ run }) => run("simulate"));
