@@ -101,7 +101,7 @@ export class Cluster extends Connections {
    * warning. Every call returns the same promise.
    */
   override close(options: CloseOptions = {}): Promise<void> {
-    const timeoutMs = closeTimeoutMs(options, CLOSE_TIMEOUT_MS, this);
+    const timeoutMs = closeTimeoutMs(options, CLOSE_TIMEOUT_MS);
     this.#closing ??= this.#close(timeoutMs);
     return this.#closing;
   }

@@ -171,7 +171,7 @@ test("Cluster.link makes a connection anew after it was cut", async () => {
 });
 
 test("backoffMs doubles up to its limit, give or take a fifth", () => {
-  const backoff = { firstMs: 100, mostMs: 1000 };
+  const backoff = { initialMs: 100, maxMs: 1000 };
   const cases: [number, number][] = [[1, 100], [2, 200], [3, 400], [4, 800], [5, 1000], [99, 1000]];
   for (const [failures, ms] of cases) {
     const waits = Array.from(

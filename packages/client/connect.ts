@@ -6,17 +6,19 @@ import { tcpTransport } from "@odradek/network/transport";
 import { parseAddresses } from "./addresses.ts";
 import { Cluster } from "./cluster.ts";
 import type { ClusterSettings } from "./cluster/connections.ts";
+import { checkOptions } from "./options/check_options.ts";
+import { CONNECT_NAMES } from "./options/cluster_options.ts";
 import type { Warning } from "./warning.ts";
 
 /**
  * Creates a cluster client from bootstrap servers: `host:port,…`, or an array. It connects on the
- * first request. Throws Fault "configuration" for a malformed address, an invalid setting, or an
- * unsupported Node.js version.
+ * first request. Throws Fault "configuration" for a malformed address or an invalid option.
  */
 export function connect(
   bootstrap: string | readonly string[],
   settings: ClusterSettings = {},
 ): Cluster {
+  checkOptions(settings, CONNECT_NAMES);
   return new Cluster({
     ...settings,
     onWarning: settings.onWarning ?? emitWarning,

@@ -1,5 +1,5 @@
-// `@odradek/client/internal`: what the packages kafkajs, streams and testing use. It is not a
-// public interface, and may change in any release.
+// `@odradek/client/internal`: what the packages kafkajs, serdes, streams and testing use. It is not
+// a public interface, and may change in any release.
 
 export { parseAddresses } from "./addresses.ts";
 export { deleteGroups, listGroups } from "./admin/groups.ts";
@@ -61,15 +61,16 @@ export {
 } from "./groups/running/dead_letters.ts";
 export { type RunSettings, runSettings } from "./groups/running/run_options.ts";
 export { within } from "@odradek/base/async/deadline";
+export { checkOptions, type OptionNames } from "./options/check_options.ts";
 export { sizeOf } from "./processor/backlog.ts";
 export { batchBytesOf, type SizedRecord } from "./processor/batch_bytes.ts";
 export { commitFailureOf } from "./processor/commit_errors.ts";
 export {
   PROCESSOR_NAMES,
+  PROCESSOR_RUN_NAMES,
   type ProcessorSettings,
   pickOptions,
   processorSettings,
-  runOptionsOf,
 } from "./processor/options.ts";
 export { OutputSerializer, sendOutputs, type StagedOutput } from "./processor/outputs.ts";
 export { murmur2 } from "./producer/murmur2.ts";

@@ -129,7 +129,6 @@ export type { BatchReadOptions } from "./consumer/records/batch_options.ts";
 export { headerBytes, headerText } from "./consumer/records/headers.ts";
 export type { BatchOf, RecordBatch, RecordOf } from "./consumer/records/record_batch.ts";
 export type { TopicSelection } from "./consumer/subscribed_topics.ts";
-export * from "./deprecated.ts";
 export { ASSIGNOR_NAMES, type AssignorName } from "./groups/assignors.ts";
 export type { Assignment, Assignor, GroupMember } from "./groups/assignors/assignor.ts";
 export type {
@@ -138,7 +137,7 @@ export type {
   PauseTarget,
   SeekPosition,
 } from "./groups/consumer_state.ts";
-export * from "./groups/group_consumer.ts";
+export { GroupConsumer } from "./groups/group_consumer.ts";
 export type { CommittedOffset, GroupOffset } from "./groups/offsets.ts";
 export type { ConsumerCloseOptions, GroupConsumerOptions } from "./groups/options.ts";
 export type { GroupProtocol } from "./groups/protocols/member_protocol.ts";

@@ -12,20 +12,13 @@ import {
 import type { ClientTls, TlsContent } from "./tls_settings.ts";
 
 const PROTOCOLS = ["TLSv1.2", "TLSv1.3"];
-const NAMES = ["ca", "cert", "key", "passphrase", "verifyHostname"];
-const DEPRECATED = ["checksHost"];
 
 /** Connects as `transport`, by TLS. Throws Fault "configuration" for what cannot be used. */
 export function tlsTransport(
   transport: Pick<Transport, "connect">,
   tls: ClientTls,
 ): Pick<Transport, "connect"> {
-  const unknown = Object.keys(tls).find((name) => ![...NAMES, ...DEPRECATED].includes(name));
-  if (unknown !== undefined) {
-    throw new Fault("configuration", `Unknown option tls.${unknown}: expected ${NAMES.join(", ")}`);
-  }
-  const { ca, cert, key, passphrase } = tls;
-  const checksHost = tls.verifyHostname ?? tls.checksHost ?? true;
+  const { ca, cert, key, passphrase, verifyHostname } = tls;
   const own = cert === undefined ? undefined : readOwn({ cert, key, passphrase });
   if (cert === undefined && key !== undefined) throw unusable("key", "it requires tls.cert");
   const trusted = ca === undefined ? undefined : readTrusted([ca].flat(), passphrase);
@@ -37,7 +30,7 @@ export function tlsTransport(
     protocols: PROTOCOLS,
     ciphers: [],
     clientAuth: "none" as const,
-    checksHost,
+    checksHost: verifyHostname ?? true,
   };
   return tlsConnecting(transport, () => material);
 }

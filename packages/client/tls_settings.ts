@@ -14,6 +14,4 @@ export interface ClientTls {
   readonly passphrase?: string | undefined;
   /** Enables hostname verification of broker certificates. Default: true. */
   readonly verifyHostname?: boolean | undefined;
-  /** @deprecated use `verifyHostname` */
-  readonly checksHost?: boolean | undefined;
 }

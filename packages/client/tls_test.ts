@@ -106,14 +106,12 @@ test("connect trusts brokers whose certificate the authority has signed", async 
   await end(listener);
 });
 
-test("verifyHostname: false and its alias accept another host, but no other CA", async () => {
+test("verifyHostname: false accepts another host, but no other CA", async () => {
   const [listener, address] = await listen("none", "alice.pem");
   const ca = await pem("ca.pem");
   const mismatch = /^configuration: .*127\.0\.0\.1/;
   assert.match(await attempt(address, { ca }), mismatch);
   assert.is(await attempt(address, { ca, verifyHostname: false }), "ok");
-  assert.is(await attempt(address, { ca, checksHost: false }), "ok");
-  assert.match(await attempt(address, { ca, verifyHostname: true, checksHost: false }), mismatch);
   assert.match(await attempt(address, { verifyHostname: false }), /certificate is not trusted/);
   await end(listener);
 });
@@ -148,11 +146,6 @@ test("connect refuses certificates and keys that cannot be used", async () => {
   const cannot = /^configuration: Cannot use tls/;
   assert.match(await attempt(unreachable, { ca: "no certificate" }), cannot);
   assert.match(await attempt(unreachable, { key: "x" }), /tls\.key: it requires tls\.cert$/);
-  const tls = { rejectUnauthorized: false } as ClientTls;
-  assert.match(
-    await attempt(unreachable, tls),
-    /Unknown option tls\.rejectUnauthorized: expected ca, /,
-  );
 });
 
 test.run();

@@ -11,8 +11,6 @@ export type WarningCode =
   | "ODRADEK_REFUSED"
   /** Processing a record is taking too long, so the consumer has left its group. */
   | "ODRADEK_LATE_HANDLER"
-  /** An option has an unknown name, and is ignored. */
-  | "ODRADEK_UNKNOWN_OPTION"
   /** `close` has reached its timeout, and has abandoned unfinished work. */
   | "ODRADEK_CLOSE_TIMEOUT"
   /** The function or endpoint that provides a SASL password or token has failed. */

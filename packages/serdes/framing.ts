@@ -21,7 +21,6 @@ import {
 } from "@odradek/schemas/wire";
 import { InvalidRecord, SchemaRegistryError, RegistryUnavailable } from "./errors.ts";
 import { type Eventually, LookupCache } from "./lookups.ts";
-import type { LossOptions } from "./losses.ts";
 import { checkOptionNames } from "./registry/options.ts";
 import {
   type LoadedSchema,
@@ -30,7 +29,7 @@ import {
 } from "./registry/schema_registry.ts";
 import type { SchemaRegistration } from "./registry/types.ts";
 
-export interface SerdeOptions extends LossOptions {
+export interface SerdeOptions {
   /** The subject. Default: TopicNameStrategy, which gives `TOPIC-key` or `TOPIC-value`. */
   readonly subject?: SubjectNameStrategy | ((parts: SubjectParts) => string);
   /** Where producers put the schema id. Consumers read both forms. Default: "prefix". */
@@ -39,17 +38,16 @@ export interface SerdeOptions extends LossOptions {
 
 const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   schemaId: ["prefix", "header"],
-  lossyValues: ["error", "warn"],
   unknownProperties: ["warn", "error", "ignore"],
   longs: ["number", "bigint"],
   logicalTypes: [true, false],
-  largeIntegers: ["auto", "bigint", "number"],
+  largeIntegers: ["auto", "bigint"],
   mapEntries: MAP_ENTRY_NUMBERINGS,
 };
 
 /** Throws Fault "configuration" for an unknown option, or a value that is none of its choices. */
 export function checkChoices(options: object, names: readonly string[], call: string): void {
-  checkOptionNames(options, names, call);
+  checkOptionNames(options, names, `${call}()`);
   for (const [name, value] of Object.entries(options)) {
     const choices = CHOICES[name];
     if (value === undefined || choices === undefined || choices.includes(value)) continue;
@@ -60,7 +58,7 @@ export function checkChoices(options: object, names: readonly string[], call: st
 
 /** Throws Fault "configuration". `extra`: the names of the format's own options. */
 export function checkSerdeOptions(options: SerdeOptions, call: string, extra: string[] = []): void {
-  checkChoices(options, ["subject", "schemaId", "lossyValues", ...extra], call);
+  checkChoices(options, ["subject", "schemaId", ...extra], call);
   const { subject = "TopicNameStrategy" } = options;
   if (typeof subject !== "function" && !SUBJECT_NAME_STRATEGIES.includes(subject)) {
     const expected = `${SUBJECT_NAME_STRATEGIES.join(", ")} or a function`;

@@ -3,14 +3,6 @@
 import { quoted } from "@odradek/schemas/invalid_schema";
 import type { SerdeWarning, SerdeWarningListener } from "./warning.ts";
 
-export interface LossOptions {
-  /**
-   * For a value that the format would change, such as NaN in JSON. With "warn", the changed value
-   * is written. Default: "error".
-   */
-  readonly lossyValues?: "error" | "warn";
-}
-
 export interface UnknownPropertyOptions {
   /** For a property that is not in the schema, and so is not written. Default: "warn". */
   readonly unknownProperties?: "warn" | "error" | "ignore";
@@ -20,14 +12,12 @@ export const WELL_FORMED = "a string without half of a surrogate pair (use toWel
 
 /** One serde's policy. It warns once for each record type, and once for each kind of change. */
 export class Losses {
-  readonly rejectsChanges: boolean;
   readonly rejectsUnknown: boolean;
   readonly #ignoresUnknown: boolean;
   readonly #onWarning: SerdeWarningListener;
   readonly #warned = new Set<string>();
 
-  constructor(options: LossOptions & UnknownPropertyOptions, onWarning: SerdeWarningListener) {
-    this.rejectsChanges = options.lossyValues !== "warn";
+  constructor(options: UnknownPropertyOptions, onWarning: SerdeWarningListener) {
     this.rejectsUnknown = options.unknownProperties === "error";
     this.#ignoresUnknown = options.unknownProperties === "ignore";
     this.#onWarning = onWarning;

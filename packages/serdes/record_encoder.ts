@@ -26,9 +26,10 @@ export interface JsonEncoder {
 export async function recordEncoder(
   registry: SchemaRegistryClient,
   version: RegistrySchema & SchemaRegistration,
-  { message, mapEntries }: MapEntryOptions & { readonly message?: string | undefined } = {},
+  options: MapEntryOptions & { readonly message?: string | undefined } = {},
 ): Promise<JsonEncoder> {
-  checkChoices({ mapEntries }, ["mapEntries"], "recordEncoder");
+  checkChoices(options, ["message", "mapEntries"], "recordEncoder");
+  const { message, mapEntries } = options;
   const losses = new Losses({ unknownProperties: "error" }, registry.onWarning);
   const { encode, type } = payloadEncoder(await registry.load(version), message, losses);
   const indexes = type && indexesToWrite(type, mapEntries, registry.onWarning);

@@ -4,9 +4,10 @@ import { reason, unlessAborted, withLinkedSignal } from "@odradek/base";
 import { type Cluster, Fault } from "@odradek/client";
 import {
   ADOPT,
+  checkOptions,
+  PROCESSOR_RUN_NAMES,
   RecordEvents,
   type RunSettings,
-  runOptionsOf,
   runSettings,
 } from "@odradek/client/internal";
 import type { ExecutionPlan } from "./engine/plan.ts";
@@ -26,6 +27,12 @@ import { queryKey, scanTasks } from "./runtime/queries.ts";
 import type { QueryResult, StreamsHealth, StreamTaskStatus } from "./runtime/status.ts";
 import { DamagedDatabase } from "./storage/sqlite.ts";
 import { StreamTopology } from "./topology.ts";
+
+const RUN_NAMES = {
+  ...PROCESSOR_RUN_NAMES,
+  of: "run() of streams",
+  known: { ...PROCESSOR_RUN_NAMES.known, order: true },
+};
 
 /** A file that is damaged again within this time indicates a failing disk. */
 const REBUILD_INTERVAL_MS_MIN = 3_600_000;
@@ -81,17 +88,9 @@ export class Streams implements AsyncDisposable {
     if (this.#running !== undefined) {
       throw new Fault("configuration", "An instance can run only once: create another one");
     }
-    const cluster = this.#cluster;
     const usualTimeoutMs = this.#settings.consumer.rebalanceTimeoutMs;
-    const { order = "partition", ...common } = options;
-    const run = runSettings(
-      { ...runOptionsOf(cluster, common), order },
-      {
-        cluster,
-        topics: this.#plan.inputs,
-        usualTimeoutMs,
-      },
-    );
+    checkOptions(options, RUN_NAMES);
+    const run = runSettings(options, { topics: this.#plan.inputs, usualTimeoutMs });
     this.#running = withLinkedSignal([this.#stopping.signal, options.signal], (signal) =>
       this.#run(run, signal),
     );

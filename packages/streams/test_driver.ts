@@ -165,7 +165,7 @@ export class TestDriver {
   async #run(driven: DrivenTask): Promise<void> {
     const { task, subtopology, unprocessed } = driven;
     const { isDownstream, keepsWriterOrder, awaited } = subtopology;
-    const isHeld = isDownstream && !keepsWriterOrder && this.#plan.options.alignInputs !== false;
+    const isHeld = isDownstream && !keepsWriterOrder;
     if (!isHeld) task.clock.limitTo(NEVER);
     await this.#expire(task);
     for (let raw = unprocessed.shift(); raw !== undefined; raw = unprocessed.shift()) {

@@ -167,7 +167,7 @@ test("an invalid declaration is reported with its remedy", () => {
   const twin = store("last", { value: text });
   const cases: [() => unknown, RegExp][] = [
     [() => store("a b", { value: text }), /ASCII letters/],
-    [() => store("a", { value: text, ttl: 5 } as never), /"ttl": expected key, value, ttlMs/],
+    [() => store("a", { value: text, ttl: 5 } as never), /"ttl" of store\(\): use ttlMs/],
     [() => tumbling({ sizeMs: 5 } as never), /graceMs undefined/],
     [() => hopping({ sizeMs: 5, advanceMs: 6, graceMs: 0 }), /1 to sizeMs/],
     // @ts-expect-error: sessions need merge

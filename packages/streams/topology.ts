@@ -47,7 +47,6 @@ export function topology(id: string, options: TopologyOptions = {}): StreamTopol
     outputs: optional(arrayOf(TOPIC)),
     idleMs: optional(integerFrom(1)),
     maxFutureMs: optional(integerFrom(0)),
-    alignInputs: optional({ expected: "a boolean", accepts: (one) => typeof one === "boolean" }),
     removed: optional(arrayOf(STRING)),
     partitioners: optional(OBJECT),
   });

@@ -5,6 +5,7 @@ import { type Clock, Fault, systemRandom } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { BrokerEpoch, MetadataProgress } from "@odradek/broker";
 import { Reactor } from "@odradek/broker/reactors/reactor";
+import { checkOptions, type OptionNames } from "@odradek/client/internal";
 import { memoryFiles } from "@odradek/log/memory/memory_files";
 import { readHttpListener } from "@odradek/metadata/configs/mod";
 import { type Endpoint, localSockets } from "@odradek/network";
@@ -12,7 +13,7 @@ import { HAS_HANDLES } from "@odradek/network/sockets/tcp_socket";
 import { type ComposedNode, composeNode } from "@odradek/node/compose";
 import { OneThread } from "@odradek/node/one_thread";
 import { prepare } from "@odradek/node/prepare";
-import type { BrokerConfig, TestBrokerOptions } from "./broker_options.ts";
+import type { BrokerConfig, TestBrokerOptions, TestTopic } from "./broker_options.ts";
 import { BrokerFailure } from "./broker_failed.ts";
 import { brokerLog } from "./broker_log.ts";
 import { makeTopics } from "./first_topics.ts";
@@ -33,9 +34,9 @@ export async function startBrokerWith(
   options: TestBrokerOptions,
   adapt: (endpoint: Endpoint) => Endpoint,
 ): Promise<TestBroker> {
+  checkOptions(options, NAMES);
   const { port = 0, topics = [], clock = new TestClock(), log } = options;
   const config = { ...(options.registry && REGISTRY_CONFIG), ...options.config };
-  checkNames(options, NAMES, "startBroker()");
   checkTopics(topics);
   if (options.tls && !HAS_HANDLES) {
     throw new Fault("configuration", "startBroker({ tls }) needs Node.js: omit tls in Bun or Deno");
@@ -76,7 +77,26 @@ export async function startBrokerWith(
 }
 
 const AWAKE_MS = 60_000;
-const NAMES = ["port", "topics", "config", "tls", "sasl", "registry", "clock", "log", "onFailure"];
+const NAMES: OptionNames<TestBrokerOptions> = {
+  of: "startBroker()",
+  known: {
+    port: true,
+    topics: true,
+    config: true,
+    tls: true,
+    sasl: true,
+    registry: true,
+    clock: true,
+    log: true,
+    onFailure: true,
+  },
+  foreign: { ssl: "tls" },
+};
+const TOPIC_NAMES: OptionNames<TestTopic> = {
+  of: "a topic in startBroker()",
+  known: { name: true, partitions: true, configs: true },
+  foreign: { topic: "name", numPartitions: "partitions", configEntries: "configs" },
+};
 const REGISTRY_CONFIG: BrokerConfig = { "odradek.schema.registry.listener": "127.0.0.1:0" };
 
 function checkTopics(topics: TestBrokerOptions["topics"]): void {
@@ -85,17 +105,9 @@ function checkTopics(topics: TestBrokerOptions["topics"]): void {
   }
   for (const one of topics) {
     if (typeof one !== "object") continue;
-    // The result of `topic()` is a valid argument, so serdes are not reported.
+    // The result of `topic()` is a valid argument, so serdes are allowed.
     const { key: _key, value: _value, ...options } = one;
-    checkNames(options, ["name", "partitions", "configs"], "a topic in startBroker()");
-  }
-}
-
-function checkNames(options: object, names: readonly string[], of: string): void {
-  for (const name of Object.keys(options).filter((one) => !names.includes(one))) {
-    const what = `Unknown option "${name}" of ${of} is ignored`;
-    const kind = { type: "OdradekWarning", code: "ODRADEK_UNKNOWN_OPTION" };
-    process.emitWarning(`${what}: expected ${names.join(", ")}`, kind);
+    checkOptions<TestTopic>(options, TOPIC_NAMES);
   }
 }
 

@@ -10,7 +10,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 export type PlannedFault =
   | { readonly kind: "refuse"; readonly error: ErrorName }
   | { readonly kind: "delay"; readonly ms: number }
-  | { readonly kind: "cut" };
+  | { readonly kind: "disconnect" };
 
 interface Plan {
   readonly fault: PlannedFault;
@@ -79,7 +79,7 @@ export class PlannedFaults {
     try {
       return await handle();
     } finally {
-      if (fault.kind === "cut") cut(connection);
+      if (fault.kind === "disconnect") cut(connection);
       // No client waits for a response when the connection has ended.
       else await sleep(clock, fault.ms, signal).catch(() => undefined);
     }

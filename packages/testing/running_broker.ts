@@ -2,6 +2,7 @@
 
 import { addressText, Fault } from "@odradek/base";
 import { type Cluster, type ClusterSettings, connect } from "@odradek/client";
+import { checkOptions } from "@odradek/client/internal";
 import { unsecuredToken } from "@odradek/network/security/sasl/client/unsecured_token";
 import type { ApiName } from "@odradek/protocol/apis";
 import type { ErrorName } from "@odradek/protocol/errors";
@@ -47,17 +48,19 @@ export class RunningBroker implements TestBroker {
     throw new Fault("configuration", `This broker has no schema registry; ${remedy}`);
   }
 
-  records(topic: string, options: RecordsOptions = {}): Promise<TestRecord[]> {
+  async records(topic: string, options: RecordsOptions = {}): Promise<TestRecord[]> {
     if (typeof topic !== "string") {
-      const message = `Invalid topic: expected its name, found ${typeof topic}`;
-      return Promise.reject(new Fault("configuration", message));
+      throw new Fault("configuration", `Invalid topic: expected its name, found ${typeof topic}`);
     }
+    checkOptions(options, { of: "records()", known: { count: true, timeoutMs: true } });
     const { transport, clock } = this.#parts;
     const read = () => recordsOf(topic, { socket: transport.connectInProcess(), clock });
-    return options.count === undefined ? read() : awaitRecords(topic, read, options);
+    return await (options.count === undefined ? read() : awaitRecords(topic, read, options));
   }
 
-  token(user: string, { lifetimeMs = 3_600_000 } = {}): string {
+  token(user: string, options: { readonly lifetimeMs?: number } = {}): string {
+    checkOptions(options, { of: "token()", known: { lifetimeMs: true } });
+    const { lifetimeMs = 3_600_000 } = options;
     const lifetimeSeconds = lifetimeMs / 1000;
     return unsecuredToken({ claims: { sub: user }, lifetimeSeconds }, this.clock);
   }
@@ -74,13 +77,9 @@ export class RunningBroker implements TestBroker {
     this.#parts.faults.plan(api, { kind: "delay", ms }, times);
   }
 
-  cut(api?: ApiName, times?: number): void {
-    this.disconnect(api, times);
-  }
-
   disconnect(api?: ApiName, times = 1): void {
     if (api === undefined) this.#parts.transport.cutAll();
-    else this.#parts.faults.plan(api, { kind: "cut" }, times);
+    else this.#parts.faults.plan(api, { kind: "disconnect" }, times);
   }
 
   close(): Promise<void> {

@@ -81,7 +81,7 @@ test("pass lets a member that is silent lose its place", async () => {
   const members = async (): Promise<number> =>
     unwrap((await kafka.admin.describeGroups(["g"])).get("g")).members.length;
   assert.is(await members(), 1);
-  await broker.clock.pass(46_000);
+  await broker.clock.advance(46_000);
   assert.is(await members(), 0);
   peer.close();
   kafka.close();
@@ -112,9 +112,9 @@ test("cut: a client learns nothing of what was written, and writes it no second 
   const kafka = broker.connect();
   const producer = kafka.producer();
   await producer.send({ topic: "a", value: "1" });
-  broker.cut("Produce");
+  broker.disconnect("Produce");
   await producer.send({ topic: "a", value: "2" });
-  broker.cut();
+  broker.disconnect();
   await producer.send({ topic: "a", value: "3" });
   assert.equal(await valuesIn(broker, "a"), ["1", "2", "3"]);
   await producer.close();
@@ -133,7 +133,7 @@ test("delay: the answer comes when its time has passed", async () => {
   do written = await valuesIn(broker, "a");
   while (written.length === 0);
   assert.is(isAnswered, false, "it is written, and the client does not know it");
-  await broker.clock.pass(MINUTE);
+  await broker.clock.advance(MINUTE);
   await sending;
   await producer.close();
   kafka.close();
@@ -190,7 +190,7 @@ test("what cannot be done is refused in words that name it", async () => {
     () => broker.refuse("Vote", "NONE"),
     /^Cannot refuse Vote: the broker supports Add/,
   );
-  assert.throws(() => broker.cut("Fetch", 0), /^Cannot cut Fetch 0 times/);
+  assert.throws(() => broker.disconnect("Fetch", 0), /^Cannot disconnect Fetch 0 times/);
   await broker.close();
 });
 
@@ -228,7 +228,7 @@ test("an idle broker sets at most three timers a second, so that time skips quic
     timers++;
     return schedule(ms, run);
   };
-  await clock.pass(60 * MINUTE);
+  await clock.advance(60 * MINUTE);
   // About two a second; the watchdog would double that.
   assert.ok(timers < 3 * 3600, `${timers} timers in an hour`);
 });
@@ -251,6 +251,16 @@ test("topics that are not names are rejected", async () => {
   const broker = await startBroker();
   assert.match((await failureOf(broker.records({ name: "a" } as never))).message, /its name/);
   await broker.close();
+});
+
+test("an unknown option is rejected before the broker starts", async () => {
+  for (const [options, message] of [
+    [{ topic: ["a"] }, '"topic" of startBroker(): use topics'],
+    [{ topics: [{ name: "a", numPartitions: 2 }] }, "in startBroker(): use partitions"],
+    [{ sasl: { user: { a: "b" } } }, '"user" of sasl: use users'],
+  ] as const) {
+    assert.match(await startBroker(options as never).then(String, String), message);
+  }
 });
 
 test.run();

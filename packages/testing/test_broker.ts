@@ -42,8 +42,6 @@ export interface TestBroker {
    * closes the connection of each instead of responding.
    */
   disconnect(api?: ApiName, times?: number): void;
-  /** @deprecated use `disconnect` */
-  cut(api?: ApiName, times?: number): void;
   /** Stops the broker and discards its data. Throws BrokerFailed after an internal error. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

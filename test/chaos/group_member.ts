@@ -1,6 +1,7 @@
 // A member of a group that reads, and commits what it has read; made anew when it fails.
 
 import { type ConsumerRecord, GroupConsumer, type GroupOffset } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import type { PlacedOffset } from "../history/events.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
 import type { Timeline } from "./timeline.ts";
@@ -67,7 +68,7 @@ export class GroupMember {
       onRebalance: () => reading.restart(),
     });
     let commitAt = Date.now() + COMMIT_MS;
-    for await (const record of consumer.consume({ topic, signal })) {
+    for await (const record of singleRecords(consumer, topic, signal)) {
       reading.take(record);
       this.readUpTo.set(record.partition, record.offset + 1);
       if (Date.now() < commitAt) continue;

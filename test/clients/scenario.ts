@@ -160,7 +160,7 @@ class Run {
 
   async #embed(): Promise<Server> {
     const broker = await startBroker({ port: this.#port });
-    return { stop: () => broker.close(), fail: async () => broker.cut() };
+    return { stop: () => broker.close(), fail: async () => broker.disconnect() };
   }
 
   async #startNode(): Promise<Server> {

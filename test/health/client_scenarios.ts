@@ -1,5 +1,6 @@
 // Clients that are stuck or rejected, and users who may not read everything.
 
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { once } from "node:events";
 import { createConnection } from "node:net";
 import { connect, GroupConsumer } from "@odradek/client";
@@ -17,7 +18,7 @@ async function stallGroup(site: Site): Promise<void> {
   for (const value of ["a", "b"]) await cluster.producer().send({ topic: "jobs", value });
   const consumer = new GroupConsumer(cluster, { groupId: "readers", autoCommitMs: false });
   site.defer(() => consumer.close({ commit: false }));
-  await consumer.consume({ topic: "jobs" }).next();
+  await singleRecords(consumer, "jobs").next();
   await consumer.commit([{ topic: "jobs", partition: 0, offset: 1 }]);
 }
 

@@ -15,6 +15,7 @@ import {
   TransactionError,
   unwrap,
 } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
@@ -40,7 +41,7 @@ async function copyOnce(cluster: Cluster, transactionalId: string, signal: Abort
     sessionTimeoutMs: 10_000,
   });
   try {
-    for await (const { key, value } of consumer.consume({ topic: "in", signal })) {
+    for await (const { key, value } of singleRecords(consumer, "in", signal)) {
       const copying = producer.transaction(async (transaction) => {
         transaction.commit(consumer);
         await transaction.send({ topic: "out", key, value });

@@ -92,7 +92,7 @@ test("dead letters of a consumer are counted, shown, and resent as they were", a
       handled++;
       if (value?.chairs === 0) throw new Error("no chairs");
     },
-    { deadLetters: "orders.dead", retry: { tries: 1 }, signal: done.signal },
+    { deadLetters: "orders.dead", retry: { maxAttempts: 1 }, signal: done.signal },
   );
   await recordsOf(house, "orders.dead", 2);
   done.abort();

@@ -12,6 +12,7 @@ import {
   type Rebalance,
   unwrap,
 } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
@@ -121,7 +122,7 @@ async function write(producer: Producer, count: number, from: number): Promise<v
 }
 
 async function read(consumer: GroupConsumer, topic: string, values: string[] = []): Promise<void> {
-  for await (const { value } of consumer.consume({ topic })) {
+  for await (const { value } of singleRecords(consumer, topic)) {
     values.push(new TextDecoder().decode(value ?? undefined));
   }
 }

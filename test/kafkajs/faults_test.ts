@@ -13,9 +13,9 @@ const PARTITIONS = 4;
 const RETRY = { retries: 5, initialRetryTime: 20 };
 
 const FAULTS: Readonly<Record<string, (broker: TestBroker) => void>> = {
-  "the connections break": (broker) => broker.cut(),
-  "a fetch gets no answer": (broker) => broker.cut("Fetch"),
-  "a commit gets no answer": (broker) => broker.cut("OffsetCommit"),
+  "the connections break": (broker) => broker.disconnect(),
+  "a fetch gets no answer": (broker) => broker.disconnect("Fetch"),
+  "a commit gets no answer": (broker) => broker.disconnect("OffsetCommit"),
   "the group forgets a member": (broker) => broker.refuse("Heartbeat", "UNKNOWN_MEMBER_ID"),
   "a commit is too late": (broker) => broker.refuse("OffsetCommit", "ILLEGAL_GENERATION"),
   "the coordinator moves": (broker) => broker.refuse("Heartbeat", "NOT_COORDINATOR", 2),

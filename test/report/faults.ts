@@ -1,6 +1,7 @@
 // Faults that are planted in three nodes, one after the other, and what reports have to say.
 
 import { Admin, connect, GroupConsumer, Producer } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { run } from "@odradek/cli/program";
@@ -53,7 +54,7 @@ export const FAULTS: readonly Fault[] = [
       const producer = new Producer(cluster);
       await producer.send({ topic: TOPIC, partition: 0, value: "first" });
       const consumer = new GroupConsumer(cluster, { groupId: "readers", autoCommitMs: false });
-      const records = consumer.consume({ topic: TOPIC });
+      const records = singleRecords(consumer, TOPIC);
       await records.next();
       await consumer.commit([{ topic: TOPIC, partition: 0, offset: 1 }]);
       await producer.send({ topic: TOPIC, partition: 0, value: "second" });

@@ -66,16 +66,6 @@ test("a stalled task holds back windows and the other tasks, and is named", () =
     assert.equal([instance.health, metricOf(process, "stream_time_seconds")], ["reading", 0.4]);
   }));
 
-test("with alignInputs: false, windows close without a stalled task", () =>
-  run(async (f) => {
-    await f.write([...series(A, 10), at(D, 0)]);
-    f.start({
-      topology: shuffling(() => f.scenario.sleep(5000), { alignInputs: false, idleMs: 500 }),
-      run: { concurrency: 2 },
-    });
-    assert.equal(await f.output(1), ["10"]);
-  }));
-
 test("an input with old timestamps that is never without lag does not stop time", () =>
   run(async (f) => {
     await f.running({ topology: shuffling(() => f.scenario.sleep(600)), run: { concurrency: 2 } });

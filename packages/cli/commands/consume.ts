@@ -1,6 +1,5 @@
 // odradek consume: writes the records of topics to standard output (kafka-console-consumer).
 
-import type { ConsumerRecord } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
 import { awaited } from "../console/awaited.ts";
 import { checkConsumeFlags, type ConsumeFlags } from "../console/consume_flags.ts";
@@ -85,7 +84,7 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
     const options = { flags, filter, readable: found, properties, signal, onRead };
     await using source = recordSource(cluster, options);
     using silence = new Silence(terminal, () => awaited(source, flags, count > 0));
-    for await (const record of limited(source.records, flags.maxMessages)) {
+    for await (const record of source.records) {
       onRead();
       if (print === undefined) printRecord(record, printing);
       else await print(record);
@@ -97,18 +96,5 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
     idle.end();
     await terminal.flush();
     terminal.remark(`Processed a total of ${count} messages`);
-  }
-}
-
-/** Ends behind the last one, not before the next. */
-async function* limited(
-  records: AsyncIterable<ConsumerRecord>,
-  max = Number.POSITIVE_INFINITY,
-): AsyncGenerator<ConsumerRecord> {
-  let left = max;
-  if (left <= 0) return;
-  for await (const record of records) {
-    yield record;
-    if (--left <= 0) return;
   }
 }

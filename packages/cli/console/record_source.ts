@@ -12,6 +12,7 @@ import { milliseconds } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
 import { protocolSettings } from "./group_protocol.ts";
+import { groupRecords } from "./group_records.ts";
 import { existingRecords, matchingRecords, type SelectionOptions } from "./selection.ts";
 
 export interface RecordSource extends AsyncDisposable {
@@ -31,7 +32,7 @@ export function recordSource(cluster: Cluster, options: SourceOptions): RecordSo
   const position = positionOf(flags);
   const groupId = groupOf(flags, properties);
   if (groupId === undefined) {
-    const records = recordsWithoutGroup(cluster, options);
+    const records = limited(recordsWithoutGroup(cluster, options), flags.maxMessages);
     return { records, waitsForGroup: undefined, [Symbol.asyncDispose]: () => Promise.resolve() };
   }
   const selecting = (["tail", "since", "until", "key"] as const).find((name) => name in flags);
@@ -39,7 +40,6 @@ export function recordSource(cluster: Cluster, options: SourceOptions): RecordSo
     const why = "which would commit the records that are skipped";
     throw new Failure(`--${selecting} cannot be used with a group, ${why}`);
   }
-  const topic = flags.topic ?? topicPattern(flags.include ?? "");
   const { isolationLevel } = position;
   const reset = resetOf(flags, properties);
   const consumer = new GroupConsumer(cluster, {
@@ -50,7 +50,7 @@ export function recordSource(cluster: Cluster, options: SourceOptions): RecordSo
     ...memberSettings(properties),
   });
   return {
-    records: consumer.consume({ topic, signal }),
+    records: groupRecords(consumer, flags, signal),
     get waitsForGroup() {
       return consumer.assigned.length === 0 ? groupId : undefined;
     },
@@ -78,6 +78,19 @@ function recordsWithoutGroup(
     signal,
   });
   return sinceMs === undefined && key === undefined ? records : matchingRecords(records, options);
+}
+
+/** Ends after the last record, without waiting for the next one. */
+async function* limited(
+  records: AsyncIterable<ConsumerRecord>,
+  max = Number.POSITIVE_INFINITY,
+): AsyncGenerator<ConsumerRecord> {
+  let left = max;
+  if (left <= 0) return;
+  for await (const record of records) {
+    yield record;
+    if (--left <= 0) return;
+  }
 }
 
 /** The group of the flag or the property, if any. Throws Failure if they differ. */

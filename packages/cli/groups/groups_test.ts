@@ -1,5 +1,6 @@
 // The verbs of `groups` against a fake coordinator: what they print, and what they change.
 
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Admin, GroupConsumer } from "@odradek/client";
@@ -30,7 +31,7 @@ async function bench(hasMember = false): Promise<FakeCluster> {
   fake.group("old").offsets.set("t 0", 1).set("t 1", 4);
   if (hasMember) {
     const consumer = new GroupConsumer(fake.cluster(), { groupId: "live", assignors: ["range"] });
-    void consumer.consume({ topic: "t" }).next();
+    void singleRecords(consumer, "t").next();
   }
   await fake.clock.runUntil(3000);
   return fake;

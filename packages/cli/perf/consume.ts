@@ -1,15 +1,15 @@
 // odradek perf consume: reads so many records as a member of a group, and tells how fast they came
 // (kafka-consumer-perf-test).
 
-import { GroupConsumer } from "@odradek/client";
+import { GroupConsumer, type RecordBatch } from "@odradek/client";
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { untilIdle } from "../console/idle.ts";
 import { groupAwaited } from "../console/awaited.ts";
+import { commitOnClose, subscriptionOf } from "../console/group_records.ts";
 import { readable } from "../console/readable.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
-import { topicPattern } from "../flags/topic_pattern.ts";
 import { NO_CLIENT_METRICS, rejectFlag } from "../flags/unsupported.ts";
 import { integer } from "../flags/values.ts";
 import { paintHead } from "../looks.ts";
@@ -92,7 +92,7 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   });
   const idle = untilIdle(flags.timeout);
   const signal = AbortSignal.any([terminal.interruption(), idle.signal]);
-  const topic = flags.topic ?? topicPattern(flags.include ?? "");
+  const topics = subscriptionOf(flags);
   let count = 0;
   using progress = new ProgressLine(terminal, { unit: "records", total: wanted });
   try {
@@ -100,10 +100,10 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
     await readable(cluster, flags, signal);
     const isIdle = (): boolean => consumer.assigned.length === 0;
     using _ = new Silence(terminal, () => isIdle() ? groupAwaited(groupId) : undefined);
-    for await (const { key, value } of consumer.consume({ topic, signal })) {
+    for await (const batch of consumer.batches(topics, { signal, maxRecords: Infinity })) {
       idle.postpone();
-      received.record((key?.length ?? 0) + (value?.length ?? 0));
-      progress.reach(++count);
+      count += receive(batch, wanted - count, { consumer, received });
+      progress.reach(count);
       if (count >= wanted) break;
     }
   } finally {
@@ -117,4 +117,20 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   }
   if (isJson) terminal.print(JSON.stringify(received.totals));
   else received.end();
+}
+
+/** Counts up to `max` records of the batch, and returns their number. */
+function receive(
+  batch: RecordBatch<Uint8Array, Uint8Array>,
+  max: number,
+  { consumer, received }: { readonly consumer: GroupConsumer; readonly received: Received },
+): number {
+  let count = 0;
+  for (const { key, value, offset } of batch) {
+    received.record((key?.length ?? 0) + (value?.length ?? 0));
+    if (++count < max) continue;
+    commitOnClose(consumer, batch, offset + 1);
+    break;
+  }
+  return count;
 }

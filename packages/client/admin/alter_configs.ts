@@ -40,8 +40,8 @@ export function alterConfigs(
   options: AlterOptions = {},
 ): Promise<Map<ConfigChange, Outcome<true>>> {
   const names = validateOnlyNames("alterConfigs()");
-  const { validateOnly = false } = checkOptions(options, names, cluster);
-  for (const one of changes) checkOptions(one, CHANGE, cluster);
+  const { validateOnly = false } = checkOptions(options, names);
+  for (const one of changes) checkOptions(one, CHANGE);
   const ask = async (items: readonly ConfigChange[]) => {
     const outcomes = new Map<ConfigChange, Outcome<true>>();
     for (const [target, some] of Map.groupBy(items, targetKey)) {

@@ -70,7 +70,7 @@ export function describeConfigs(
   resources: readonly ConfigResource[],
   options: DescribeConfigsOptions = {},
 ): Promise<Map<ConfigResource, Outcome<ConfigEntry[]>>> {
-  checkOptions(options, DESCRIBE_CONFIGS_NAMES, cluster);
+  checkOptions(options, DESCRIBE_CONFIGS_NAMES);
   const ask = async (items: readonly ConfigResource[]) => {
     const outcomes = new Map<ConfigResource, Outcome<ConfigEntry[]>>();
     for (const [target, all] of Map.groupBy(items, targetKey)) {

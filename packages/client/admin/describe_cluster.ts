@@ -39,7 +39,7 @@ export function describeCluster(
   cluster: Connections,
   options: DescribeClusterOptions = {},
 ): Promise<DescribedCluster> {
-  checkOptions(options, DESCRIBE_CLUSTER_NAMES, cluster);
+  checkOptions(options, DESCRIBE_CLUSTER_NAMES);
   return cluster.persist(async () => {
     const link = await cluster.link("any");
     const isOffered = link.versionOf(DescribeCluster) !== undefined;

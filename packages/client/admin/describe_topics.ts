@@ -38,7 +38,7 @@ export async function describeTopics(
   names: readonly string[],
   options: DescribeTopicsOptions = {},
 ): Promise<Map<string, Outcome<DescribedTopic>>> {
-  const { pageSize = PAGE_SIZE } = checkOptions(options, DESCRIBE_TOPICS_NAMES, cluster);
+  const { pageSize = PAGE_SIZE } = checkOptions(options, DESCRIBE_TOPICS_NAMES);
   if (names.length === 0) return new Map();
   return await cluster.persist(async () => {
     const link = await cluster.link("any");

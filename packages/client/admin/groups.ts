@@ -47,7 +47,7 @@ export async function listGroups(
   cluster: Connections,
   options: GroupFilter = {},
 ): Promise<ListedGroup[]> {
-  const { states = [], types = [] } = checkOptions(options, LIST_GROUPS_NAMES, cluster);
+  const { states = [], types = [] } = checkOptions(options, LIST_GROUPS_NAMES);
   const nodes = await cluster.persist(() => cluster.nodes());
   const answers = await Promise.all(nodes.map(({ id: node }) =>
     cluster.persist(async () => {

@@ -6,6 +6,7 @@ import { encodeAssignment } from "../groups/consumer_protocol.ts";
 import { GroupConsumer } from "../groups/group_consumer.ts";
 import { BrokerRefused } from "../refused.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import { Admin } from "./admin.ts";
 import { type Outcome, unwrap } from "./outcome.ts";
 
@@ -18,7 +19,7 @@ async function bench() {
   fake.addTopic("t", 2);
   const cluster = fake.cluster();
   const consumer = new GroupConsumer(cluster, { groupId: "live" });
-  void consumer.consume({ topic: "t" }).next();
+  void singleRecords(consumer, "t").next();
   fake.group("done").offsets.set("t 0", 5);
   await fake.clock.runUntil(3000);
   const admin = new Admin(cluster);

@@ -171,7 +171,7 @@ export async function updateFeatures(
   options: { readonly validateOnly?: boolean } = {},
 ): Promise<void> {
   const names = validateOnlyNames("updateFeatures()");
-  const { validateOnly = false } = checkOptions(options, names, cluster);
+  const { validateOnly = false } = checkOptions(options, names);
   await cluster.persist(async () => {
     const answer = await cluster.ask("any", UpdateFeatures, {
       featureUpdates: changes.map(({ feature, level, way }) => ({

@@ -3,6 +3,7 @@
 import { AlterClientQuotas } from "@odradek/protocol/messages/alter_client_quotas";
 import { DescribeClientQuotas } from "@odradek/protocol/messages/describe_client_quotas";
 import type { Connections } from "../cluster/connections.ts";
+import { checkOptions } from "../options/check_options.ts";
 import { noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
@@ -54,6 +55,8 @@ export function alterQuotas(
   cluster: Connections,
   changes: readonly QuotaChange[],
 ): Promise<Map<QuotaChange, Outcome<true>>> {
+  const known = { entity: true, set: true, unset: true };
+  for (const one of changes) checkOptions(one, { of: "a change in alterQuotas()", known });
   const ask = async (items: readonly QuotaChange[]) => {
     const { entries } = await cluster.ask("any", AlterClientQuotas, {
       entries: items.map(({ entity, set = {}, unset = [] }) => ({

@@ -73,7 +73,7 @@ export function alterReassignments<R extends NewReassignment>(
   reassignments: readonly R[],
   options: ReassignOptions = {},
 ): Promise<Map<R, Outcome<true>>> {
-  const { mayChangeCount = true } = checkOptions(options, ALTER_REASSIGNMENTS_NAMES, cluster);
+  const { mayChangeCount = true } = checkOptions(options, ALTER_REASSIGNMENTS_NAMES);
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly R[]): Promise<Map<R, Outcome<true>>> => {
     const topics = [...Map.groupBy(items, ({ topic }) => topic)].map(([name, some]) => ({

@@ -63,12 +63,12 @@ export function createTopics(
   options: CreateOptions = {},
 ): Promise<Map<NewTopic, Outcome<CreatedTopic>>> {
   const names = validateOnlyNames("createTopics()");
-  const { validateOnly = false } = checkOptions(options, names, cluster);
+  const { validateOnly = false } = checkOptions(options, names);
   checkArray("topics", topics);
   for (const one of topics) {
     if (typeof one !== "object") throw wrongArgument("topic", one, "{ name, partitions }");
     // `{ ...topic("orders"), partitions: 3 }` is a valid argument, so serdes are not reported.
-    checkOptions<NewTopic>({ ...one, ...{ key: undefined, value: undefined } }, NEW_TOPIC, cluster);
+    checkOptions<NewTopic>({ ...one, ...{ key: undefined, value: undefined } }, NEW_TOPIC);
   }
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly NewTopic[]) => {
@@ -138,9 +138,9 @@ export function createPartitions(
   options: CreateOptions = {},
 ): Promise<Map<NewPartitions, Outcome<true>>> {
   const names = validateOnlyNames("createPartitions()");
-  const { validateOnly = false } = checkOptions(options, names, cluster);
+  const { validateOnly = false } = checkOptions(options, names);
   checkArray("topics", topics);
-  for (const one of topics) checkOptions(one, NEW_PARTITIONS, cluster);
+  for (const one of topics) checkOptions(one, NEW_PARTITIONS);
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly NewPartitions[]) => {
     const enlarged = items.map(({ name, partitions, replicas }) => ({
@@ -209,6 +209,6 @@ export function listOffsets<Q extends OffsetQuery>(
   items: readonly Q[],
   given: OffsetOptions = {},
 ): Promise<Map<Q, Outcome<FoundOffset>>> {
-  const options = checkOptions(given, LIST_OFFSETS_NAMES, cluster);
+  const options = checkOptions(given, LIST_OFFSETS_NAMES);
   return settle(cluster, { items, ask: (some) => askOffsets(cluster, some, options) });
 }

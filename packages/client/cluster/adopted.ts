@@ -1,10 +1,6 @@
 // The producers and consumers that a cluster has created, and closes before its connections.
 
-import {
-  checkCloseOptions,
-  type OptionContext,
-  type OptionNames,
-} from "../options/check_options.ts";
+import { checkCloseOptions, type OptionNames } from "../options/check_options.ts";
 import { withDefaults } from "../settings.ts";
 
 export interface CloseOptions {
@@ -19,12 +15,8 @@ const CLOSE_NAMES: OptionNames<CloseOptions> = {
 };
 
 /** Throws Fault "configuration" for an invalid timeout. */
-export function closeTimeoutMs(
-  given: CloseOptions,
-  defaultMs: number,
-  context: OptionContext,
-): number {
-  const options = checkCloseOptions(given, CLOSE_NAMES, context);
+export function closeTimeoutMs(given: CloseOptions, defaultMs: number): number {
+  const options = checkCloseOptions(given, CLOSE_NAMES);
   return withDefaults({ timeoutMs: defaultMs }, options).timeoutMs;
 }
 

@@ -11,28 +11,21 @@ export interface BackoffOptions {
   readonly initialMs?: number;
   /** The longest delay. */
   readonly maxMs?: number;
-  /** @deprecated use `initialMs` */
-  readonly firstMs?: number;
-  /** @deprecated use `maxMs` */
-  readonly mostMs?: number;
 }
 
-/** The effective values of `BackoffOptions`: the initial and the longest delay. */
-export interface Backoff {
-  readonly firstMs: number;
-  readonly mostMs: number;
-}
+/** The effective values of `BackoffOptions`. */
+export type Backoff = Required<BackoffOptions>;
 
 /** The markers that end a transaction take a few milliseconds, and the next one waits for them. */
-const AFTER_TRANSACTION: Backoff = { firstMs: 20, mostMs: 1000 };
+const AFTER_TRANSACTION: Backoff = { initialMs: 20, maxMs: 1000 };
 
 /** The pauses after an error: shorter than usual where the obstacle passes soon. */
 export function backoffAfter(error: unknown, usual: Backoff): Backoff {
   const isBusy = error instanceof BrokerRefused && error.error === "CONCURRENT_TRANSACTIONS";
-  return isBusy && AFTER_TRANSACTION.firstMs < usual.firstMs ? AFTER_TRANSACTION : usual;
+  return isBusy && AFTER_TRANSACTION.initialMs < usual.initialMs ? AFTER_TRANSACTION : usual;
 }
 
 /** The delay after `failures` consecutive failures, counted from 1. */
-export function backoffMs(failures: number, { firstMs, mostMs }: Backoff, random: Random): number {
-  return withJitter(exponentialBackoff(failures - 1, firstMs, mostMs), random);
+export function backoffMs(failures: number, backoff: Backoff, random: Random): number {
+  return withJitter(exponentialBackoff(failures - 1, backoff.initialMs, backoff.maxMs), random);
 }

@@ -12,6 +12,7 @@ import { Producer } from "../producer/producer.ts";
 import { ClusterClosed } from "../refused.ts";
 import { topic } from "../serdes/topic.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 
 const test = suite("cluster/closing");
 
@@ -31,7 +32,7 @@ test("Cluster.close ends calls, producers and consumers within a second", async 
   const underWay = [
     () => cluster.persist(() => cluster.topic("missing"), endless),
     () => first(consumer.consume({ topic: "t" })),
-    () => first(member.consume({ topic: "t" })),
+    () => first(singleRecords(member, "t")),
     async () => {
       await sleep(fake.clock, 5001);
       return await producer.send({ topic: "t", value: "after" });

@@ -33,7 +33,6 @@ import {
   clusterTerms,
 } from "../options/cluster_options.ts";
 import { loginOf } from "../options/credentials.ts";
-import type { Security } from "../options/security_names.ts";
 import { BrokerRefused } from "../refused.ts";
 import { wrongArgument } from "../settings.ts";
 import { withTls } from "../tls.ts";
@@ -81,8 +80,7 @@ export class Connections implements AsyncDisposable {
   readonly clock: Clock;
   readonly random: Random;
   readonly settings: ClusterTerms;
-  /** Whether connections use TLS and SASL. */
-  readonly security: Security;
+  readonly usesTls: boolean;
   /** How the nodes of the cluster are reached. */
   readonly route: NodeRoute;
   readonly propagator: TracePropagator | undefined;
@@ -110,8 +108,8 @@ export class Connections implements AsyncDisposable {
     this.propagator = propagator;
     this.clock = clock;
     this.random = random;
-    this.security = { tls: Boolean(tls), sasl: Boolean(login ?? sasl) };
-    this.settings = clusterTerms(settings, this.security);
+    this.usesTls = Boolean(tls);
+    this.settings = clusterTerms(settings);
     const identity = new ClusterIdentity(this.settings, clock);
     this.#identity = identity;
     this.route = {

@@ -97,7 +97,7 @@ export class Consumer {
 
   constructor(cluster: Connections, defaults: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
-    const given = checkOptions<Partial<FetcherOptions>>(defaults, CONSUMER_NAMES, cluster);
+    const given = checkOptions<Partial<FetcherOptions>>(defaults, CONSUMER_NAMES);
     this.#hasIsolationLevel = given.isolationLevel !== undefined;
     this.#defaults = withDefaults(FETCH_DEFAULTS, given, FETCH_CHOICES);
   }
@@ -112,7 +112,7 @@ export class Consumer {
   }
 
   async *#consume(given: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
-    const options = checkOptions(given, CONSUME_NAMES, this.#cluster);
+    const options = checkOptions(given, CONSUME_NAMES);
     const { signal } = options;
     const traced = new TracedLoop({ cluster: this.#cluster, groupId: undefined });
     try {
@@ -146,7 +146,7 @@ export class Consumer {
   ): AsyncGenerator<BatchOf<T>, void, undefined> {
     const cluster = this.#cluster;
     const sources = new TopicSet(topics);
-    const checked = checkOptions(given, READ_NAMES, cluster);
+    const checked = checkOptions(given, READ_NAMES);
     checkBatchOptions(checked);
     const { from = "earliest", maxRecords, onUndecodable, ...options } = checked;
     const { signal } = options;

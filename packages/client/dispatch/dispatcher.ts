@@ -46,7 +46,7 @@ export interface DispatcherOptions<Task> extends HandlerOptions<Task> {
 
 /** The time after which a lack of progress counts as stuck. */
 export const STUCK_MS = 5000;
-export const SERDE_BACKOFF: Backoff = { firstMs: 100, mostMs: 5000 };
+export const SERDE_BACKOFF: Backoff = { initialMs: 100, maxMs: 5000 };
 
 export class Dispatcher<Task extends RecordTask<unknown>> {
   readonly drain: Drain;
@@ -307,7 +307,7 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
       return this.#putBack(task);
     }
     const usualMs = backoffMs(++task.serdeFailures, SERDE_BACKOFF, cluster.random);
-    const waitMs = Math.min(usualMs, Math.max(backoff.mostMs, SERDE_BACKOFF.firstMs));
+    const waitMs = Math.min(usualMs, Math.max(backoff.maxMs, SERDE_BACKOFF.initialMs));
     this.#source.postpone(task, waitMs, cause);
     events.retried(task.record, task.serdeFailures, cause);
     this.#release(task);

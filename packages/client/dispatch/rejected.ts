@@ -1,6 +1,6 @@
 // Distinguishes a permanent failure of a handler from one that another attempt may fix.
 
-import type { RecordEvents } from "../consumer/records/record_events.ts";
+import { Fault } from "@odradek/base";
 import { isPromise } from "../serdes/is_promise.ts";
 
 /** Also matches another copy of this package, but no application's class of the same name. */
@@ -29,21 +29,20 @@ export function isRejected(error: unknown): boolean {
 
 export interface RetryPolicy {
   readonly shouldRetry: (error: unknown) => boolean;
-  readonly events: RecordEvents;
   /** Fails the run with an error of `shouldRetry` itself. */
   readonly failed: (error: unknown) => void;
 }
 
 /** Whether a handler's error allows another attempt. */
-export function allowsRetry(error: unknown, { shouldRetry, events, failed }: RetryPolicy): boolean {
+export function allowsRetry(error: unknown, { shouldRetry, failed }: RetryPolicy): boolean {
   if (isRejected(error)) return false;
   try {
     const result = shouldRetry(error);
     if (!isPromise<unknown>(result)) return result;
-    result.then(undefined, failed);
-    const message = "retry.shouldRetry is ignored: it returned a promise. Make it synchronous";
-    events.warn("ODRADEK_UNKNOWN_OPTION", message);
-    return true;
+    // The error below replaces any rejection.
+    result.then(undefined, () => undefined);
+    const message = "retry.shouldRetry returned a promise: expected true or false";
+    throw new Fault("configuration", message);
   } catch (failure) {
     failed(failure);
     return true;

@@ -7,6 +7,7 @@ import type { RecordBatch } from "../consumer/records/record_batch.ts";
 import { text } from "../serdes/serde.ts";
 import { topic } from "../serdes/topic.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import type { GroupConsumer } from "./group_consumer.ts";
 
 const test = suite("groups/batches");
@@ -127,7 +128,7 @@ test("GroupConsumer.pause keeps back the rest of what was fetched, too", async (
   const b = new Bench();
   b.write("abc");
   const consumer = b.consumer();
-  const records = consumer.consume({ topic: "t" });
+  const records = singleRecords(consumer, "t");
   await b.fake.clock.runFor(records.next());
   const pause = consumer.pause();
   let next: number | undefined;
@@ -146,10 +147,13 @@ test("GroupConsumer goes on with another loop where the last one has ended", asy
   b.write("e");
   const consumer = b.consumer();
   const readOne = async (): Promise<string> => {
-    for await (const { value } of consumer.consume({ topic: "t" })) {
-      return Buffer.from(value ?? []).toString();
+    const stop = new AbortController();
+    let text = "";
+    for await (const { value } of singleRecords(consumer, "t", stop.signal)) {
+      text += Buffer.from(value ?? []).toString();
+      stop.abort();
     }
-    return "";
+    return text;
   };
   assert.is(await b.fake.clock.runFor(readOne()), "a");
   assert.is(consumer.health, "idle");

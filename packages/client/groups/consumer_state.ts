@@ -2,7 +2,7 @@
 
 import type { TopicPartition } from "@odradek/base";
 import type { StartOffset } from "../consumer/record.ts";
-import { checkFilter } from "../options/check_options.ts";
+import { checkOptions } from "../options/check_options.ts";
 import { type AnyTopic, isTopic } from "../serdes/topic.ts";
 import { wrongArgument } from "../settings.ts";
 
@@ -19,11 +19,18 @@ export interface SeekPosition extends Partial<TopicPartition> {
   readonly offset: StartOffset;
 }
 
-const PARTITION_FIELDS = ["topic", "partition"];
+/**
+ * Only a target that omits a field can misspell one. One that names a partition may have any other
+ * fields, as a record does.
+ */
+function checkTargetNames(target: Partial<TopicPartition>, of: string): void {
+  if (typeof target.topic === "string" && typeof target.partition === "number") return;
+  checkOptions(target, { of, known: { topic: true, partition: true } });
+}
 
 /** Throws Fault "configuration" unless the position selects partitions unambiguously. */
 export function checkSeekTarget({ offset: _, ...target }: SeekPosition): void {
-  checkFilter(target, PARTITION_FIELDS, "seek()");
+  checkTargetNames(target, "seek()");
   const { topic } = target;
   if (typeof (topic ?? "") !== "string") throw wrongArgument("topic", topic, "a topic name");
 }
@@ -44,7 +51,7 @@ export function pauseRuleOf(
     if (typeof topic !== "string" || (partition !== undefined && !Number.isInteger(partition))) {
       throw wrongArgument("partitions", target, "a topic, its name, or { topic, partition }");
     }
-    if (typeof named !== "string") checkFilter(named, PARTITION_FIELDS, "pause()");
+    if (typeof named !== "string") checkTargetNames(named as TopicPartition, "pause()");
     byTopic.set(topic, (byTopic.get(topic) ?? new Set<number | undefined>()).add(partition));
   }
   return ({ topic, partition }) => {

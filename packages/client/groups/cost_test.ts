@@ -4,6 +4,7 @@
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { topic } from "../serdes/topic.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
 import { GroupConsumer } from "./group_consumer.ts";
 
@@ -25,7 +26,10 @@ async function cpuMs(partitions: number): Promise<number> {
   const before = process.threadCpuUsage();
   const read = async (): Promise<void> => {
     let left = RECORDS;
-    for await (const _ of consumer.consume({ topic: "t" })) if (--left === 0) break;
+    for await (const batch of consumer.batches(topic("t"))) {
+      for (const _ of batch) left--;
+      if (left === 0) break;
+    }
   };
   await fake.clock.runFor(read());
   // Only the sum is exact: the kernel splits it by sampling.

@@ -104,23 +104,6 @@ test("GroupConsumer.batches counts the last batch as done if its signal ends it"
   assert.is(b.committed, 3);
 });
 
-test("GroupConsumer.consume counts a record as done, but not one that is sought", async () => {
-  const b = new Bench("abc");
-  const consumer = b.consumer();
-  const takeOne = async (isSought: boolean): Promise<number> => {
-    for await (const record of consumer.consume({ topic: "t" })) {
-      if (isSought) consumer.seek(record);
-      return record.offset;
-    }
-    return -1;
-  };
-  assert.is(await b.run(takeOne(false)), 0);
-  assert.is(await b.run(takeOne(true)), 1);
-  assert.is(await b.run(takeOne(true)), 1);
-  await b.run(consumer.close());
-  assert.is(b.committed, 1);
-});
-
 test("a loop gets the partitions that the last one could not begin with", async () => {
   const b = new Bench("abc");
   const consumer = b.consumer();

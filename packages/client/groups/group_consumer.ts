@@ -9,14 +9,11 @@ import { within } from "@odradek/base/async/deadline";
 import type { Connections } from "../cluster/connections.ts";
 import { checkStart } from "../consumer/consumer.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
-import type { ConsumerRecord } from "../consumer/record.ts";
 import type { BatchReadOptions } from "../consumer/records/batch_options.ts";
 import { decodedRecord } from "../consumer/records/decoding.ts";
 import type { BatchOf, RecordOf } from "../consumer/records/record_batch.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
-import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import { TopicSet } from "../consumer/topic_set.ts";
-import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { ownedOptions, ownedValue } from "../options/owning.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
@@ -36,7 +33,7 @@ import {
 } from "./consumer_state.ts";
 import { Handling } from "./handling.ts";
 import { HeldPartitions } from "./held_partitions.ts";
-import { decodedBatches, eachRecord, type LoopParts } from "./member_loops.ts";
+import { decodedBatches, type LoopParts } from "./member_loops.ts";
 import { MemberReader } from "./member_reader.ts";
 import { Membership } from "./membership.ts";
 import { checkOffsets, type GroupOffset } from "./offsets.ts";
@@ -51,19 +48,6 @@ import { LEAVE_MS_MAX, Rebalancing } from "./rebalancing.ts";
 import { RecordRun } from "./running/record_run.ts";
 import type { HandlerContext } from "../dispatch/record_task.ts";
 import { type RunOptions, runSettings } from "./running/run_options.ts";
-
-export interface GroupConsumeOptions {
-  /** A topic, a list of topics, or a function that selects topics by name. */
-  readonly topic: TopicSelection;
-  /** Ends the iteration, without an error. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-const CONSUME_NAMES: OptionNames<GroupConsumeOptions> = {
-  of: "consume()",
-  known: { topic: true, signal: true },
-  foreign: { topics: "topic", fromBeginning: 'reset: "earliest" or "latest" in consumer()' },
-};
 
 /** How long `close` waits for each of its requests, including retries. */
 const CLOSE_STEP_MS_MAX = 5000;
@@ -89,7 +73,7 @@ export class GroupConsumer implements AsyncDisposable {
   #running: Promise<void> | undefined;
 
   constructor(cluster: Connections, options: GroupConsumerOptions) {
-    const all = consumerSettings(options, cluster);
+    const all = consumerSettings(options);
     const events = new RecordEvents(cluster, all.groupId);
     this.#events = events;
     this.#settings = all;
@@ -198,21 +182,6 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Consumes the assigned partitions, in order within each, until the signal aborts, the loop
-   * exits, or the consumer is closed. A record counts as processed when the loop advances or exits,
-   * even with an error; `seek(record)` redelivers it. Only one loop can run at a time. Throws
-   * BrokerRefused if a broker or the coordinator rejects the client, with FENCED_INSTANCE_ID if
-   * another member has taken its `instanceId`. Throws Fault "corrupt" for corrupt records, and
-   * Fault "configuration" for an invalid topic. Network failures are retried.
-   *
-   * @deprecated use `run` or `batches`, which do not commit a record whose processing has failed
-   */
-  consume(options: GroupConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
-    const { topic, signal } = checkOptions(options, CONSUME_NAMES, this.#loop.cluster);
-    return eachRecord(this.#loop, { topic: ownedValue(topic), signal: this.#signalOf(signal) });
-  }
-
-  /**
    * Yields batches of the assigned partitions until the signal aborts, the loop exits, or the
    * consumer is closed. A batch counts as processed when the loop advances. If the loop exits
    * first, the batch is redelivered unless `commit` is called. Only one loop can run at a time.
@@ -246,7 +215,7 @@ export class GroupConsumer implements AsyncDisposable {
     if (typeof handler !== "function") throw wrongArgument("handler", handler, "a function");
     const { cluster } = this.#loop;
     const { groupId, partitionBytesMax, rebalanceTimeoutMs, autoCommitMs } = this.#settings;
-    const context = { cluster, topics: sources.named, usualTimeoutMs: rebalanceTimeoutMs };
+    const context = { topics: sources.named, usualTimeoutMs: rebalanceTimeoutMs };
     const settings = runSettings(options, context);
     const run = new RecordRun({
       ...settings,
@@ -289,7 +258,7 @@ export class GroupConsumer implements AsyncDisposable {
    */
   close(options: ConsumerCloseOptions = {}): Promise<void> {
     try {
-      return (this.#closed ??= this.#close(closeSettings(options, this.#loop.cluster)));
+      return (this.#closed ??= this.#close(closeSettings(options)));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -307,7 +276,7 @@ export class GroupConsumer implements AsyncDisposable {
     try {
       const leaving = step(this.#rebalancing.gaveWay());
       await Promise.all([leaving, this.#drain(commit, drainTimeoutMs)]);
-      if (commit) await step(this.#commits.inPassing(this.#handling.unfinished));
+      if (commit) await step(this.#commits.inPassing(this.#handling.place));
       // If that fails, the group drops the member after its session timeout.
       await step(passing(() => this.#membership.leave(LEAVE_MS_MAX)));
     } finally {

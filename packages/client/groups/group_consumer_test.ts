@@ -8,6 +8,7 @@ import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import { Producer } from "../producer/producer.ts";
 import { BrokerRefused } from "../refused.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import { GroupConsumer } from "./group_consumer.ts";
 import type { GroupConsumerOptions } from "./options.ts";
 import type { Rebalance } from "./rebalancing.ts";
@@ -68,7 +69,7 @@ function bench(partitions = 4, nodes = 1): Bench {
 
 async function readAll(reader: Reader, topic: TopicSelection): Promise<void> {
   try {
-    for await (const { value } of reader.consumer.consume({ topic })) {
+    for await (const { value } of singleRecords(reader.consumer, topic)) {
       reader.values.push(new TextDecoder().decode(value ?? undefined));
     }
   } catch (error) {
@@ -86,7 +87,7 @@ const held = ({ consumer }: Reader): number[] =>
 const committed = ({ fake }: Bench): number[] =>
   [...fake.group("g").offsets].sort().map(([, offset]) => offset);
 
-test("GroupConsumer.consume reads all partitions alone, and commits now and then", async () => {
+test("GroupConsumer reads all partitions alone, and commits now and then", async () => {
   const b = bench();
   await b.write("abcdefgh");
   const reader = b.read();
@@ -347,10 +348,10 @@ test("new GroupConsumer refuses by name what makes no member", () => {
   }
 });
 
-test("GroupConsumer.consume refuses to read twice", async () => {
+test("GroupConsumer rejects a second concurrent loop", async () => {
   const b = bench(1);
   const { consumer } = b.read();
-  const again = consumer.consume({ topic: "t" }).next().catch((error: Error) => error.message);
+  const again = singleRecords(consumer, "t").next().catch((error: Error) => error.message);
   assert.match(String(await again), /is already consuming/);
 });
 

@@ -1,5 +1,5 @@
-// Tracks the record, batch or rebalance listener that the application is processing. A loop cannot
-// join or commit until the application requests the next record; `run` can.
+// Tracks the batch or rebalance listener that the application is processing. A loop cannot
+// join or commit until the application requests the next batch; `run` can.
 
 import type { Clock, TopicPartition } from "@odradek/base";
 import type { Chunk } from "../consumer/chunk.ts";
@@ -28,26 +28,18 @@ export interface ConcurrentHandlers {
 }
 
 export class Handling {
-  /** The position of the first record being processed; undefined if there is none. */
+  /** The first record being processed, which is redelivered if the loop exits. */
   place: RecordPlace | undefined;
   /** Set while `run` is active. */
   handlers: ConcurrentHandlers | undefined;
   /** Monotonic ms at which processing started; infinite: the application is waiting. */
   sinceMs = Number.POSITIVE_INFINITY;
-  /** Whether `place` counts as processed if the loop exits. */
-  isDoneAtEnd = false;
-
   /** Monotonic ms since which a loop has waited for its serde. */
   blockedSinceMs: number | undefined;
-  /** The number of records or batches that loops have yielded. */
+  /** The number of batches that loops have yielded. */
   deliveries = 0;
-  /** Whether the body of a loop holds a record or batch. A seek does not change it. */
+  /** Whether the body of a loop holds a batch. A seek does not change it. */
   isDelivered = false;
-
-  /** The first record that must be redelivered if the loop exits. */
-  get unfinished(): RecordPlace | undefined {
-    return this.isDoneAtEnd ? undefined : this.place;
-  }
 
   isStuck(clock: Clock): boolean {
     return this.blockedSinceMs !== undefined && clock.monotonic() - this.blockedSinceMs >= STUCK_MS;
@@ -58,7 +50,7 @@ export class Handling {
     this.place = place;
   }
 
-  /** A loop yields a record, or a batch that starts at `place`. */
+  /** A loop yields a batch that starts at `place`. */
   deliver(nowMs: number, place: RecordPlace): void {
     this.begin(nowMs, place);
     this.deliveries++;

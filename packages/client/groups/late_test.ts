@@ -7,6 +7,7 @@ import * as assert from "uvu/assert";
 import { Producer } from "../producer/producer.ts";
 import { BrokerRefused } from "../refused.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import { GroupConsumer } from "./group_consumer.ts";
 import type { GroupConsumerOptions } from "./options.ts";
 
@@ -70,7 +71,7 @@ async function work(
   consumer: GroupConsumer,
   handle: (value: string) => Promise<void>,
 ): Promise<void> {
-  for await (const { value } of consumer.consume({ topic: "t" })) {
+  for await (const { value } of singleRecords(consumer, "t")) {
     await handle(new TextDecoder().decode(value ?? undefined));
   }
 }
@@ -177,7 +178,7 @@ test("GroupConsumer gives way when nobody reads from it any more", async () => {
     rebalanceTimeoutMs: TIMEOUT_MS,
   });
   const leave = async () => {
-    for await (const _ of consumer.consume({ topic: "t" })) break;
+    for await (const _ of singleRecords(consumer, "t")) break;
   };
   await b.fake.clock.runFor(leave());
   assert.is(b.fake.group("g").members.size, 1);
@@ -207,7 +208,7 @@ test("a consumer that closes before the group has named it leaves all the same",
   const fake = new FakeCluster();
   fake.addTopic("t", 1);
   const consumer = fake.cluster().consumer("g");
-  const reading = consumer.consume({ topic: "t" }).next();
+  const reading = singleRecords(consumer, "t").next();
   const asked = (api: string) => fake.asked.some((name) => name === api);
   while (!asked("FindCoordinator")) await fake.clock.runUntil(fake.clock.monotonic() + 0.1);
   await fake.clock.runFor(Promise.all([consumer.close(), reading]));

@@ -1,12 +1,8 @@
-// The loops that hand records of a member to a program: one at a time, or many. What was handed out
-// counts as done when the program asks for more.
-//
-// A loop cannot know whether it ends by `break` or by an error. Its last batch is not done then.
-// Its last record is, as with Kafka's Java client: programs that take a few records and end would
-// else get the last one again and again.
+// The loop that yields a member's batches. A batch counts as processed when the application
+// requests the next one. A generator cannot distinguish `break` from an error, so neither
+// completes a batch.
 
 import type { TopicPartition } from "@odradek/base";
-import type { ConsumerRecord } from "../consumer/record.ts";
 import { type BatchReadOptions, checkBatchOptions } from "../consumer/records/batch_options.ts";
 import { ChunkTurns } from "../consumer/records/chunk_turns.ts";
 import type { RawRecords } from "../consumer/records/raw_records.ts";
@@ -34,64 +30,19 @@ export interface LoopParts extends Pick<MemberReaderOptions, "cluster" | "fetche
   readonly commitStart: (which: TopicPartition, sink?: RecordSink) => Promise<void> | undefined;
 }
 
-export interface LoopOptions {
+interface BatchLoopOptions {
   readonly topic: TopicSelection;
   /** Ends the loop, without an error. */
   readonly signal: AbortSignal;
-}
-
-export interface BatchLoopOptions extends LoopOptions {
   readonly maxRecords: number;
   readonly pacer: LoopPacer;
 }
 
-export async function* eachRecord(
-  { cluster: { clock }, reader, fetcher, held: all, handling, traced }: LoopParts,
-  { topic, signal }: LoopOptions,
-): AsyncGenerator<ConsumerRecord, void, undefined> {
-  reader.begin(topic);
-  handling.isDoneAtEnd = true;
-  try {
-    for (;;) {
-      const chunk = await reader.next(signal);
-      const held = chunk && all.get(chunk);
-      if (chunk === undefined || held === undefined) continue;
-      let nowMs = clock.monotonic();
-      for await (const some of chunk.records()) {
-        for (const record of some) {
-          all.handOut(held, record.offset + 1, record.leaderEpoch);
-          handling.deliver(nowMs, record);
-          traced.beginRecord(record);
-          yield record;
-          traced.end();
-          nowMs = clock.monotonic();
-          // The rest is fetched again when the pause has ended.
-          const isPaused = fetcher.isPaused(chunk);
-          if (isPaused) fetcher.readOn(chunk, record.offset + 1, record.leaderEpoch);
-          else if (!reader.isSomethingDue(nowMs, signal)) continue;
-          else await reader.attend(signal);
-          // The partition may have been revoked, or assigned anew from its committed offset.
-          if (fetcher.isStale(chunk)) break;
-        }
-        if (fetcher.isStale(chunk)) break;
-      }
-      handling.end();
-      if (!fetcher.isStale(chunk)) all.handOut(held, chunk.nextOffset, chunk.leaderEpoch);
-    }
-  } catch (error) {
-    if (!signal.aborted) throw reader.failed(error);
-  } finally {
-    traced.end();
-    reader.end();
-  }
-}
-
-export async function* eachBatch(
+async function* eachBatch(
   { cluster: { clock }, reader, fetcher, held: all, handling, traced, commitStart }: LoopParts,
   { topic: topics, signal, maxRecords, pacer }: BatchLoopOptions,
 ): AsyncGenerator<RawRecords, void, undefined> {
   reader.begin(topics);
-  handling.isDoneAtEnd = false;
   const turns = new ChunkTurns(fetcher, maxRecords);
   try {
     for (;;) {
@@ -154,7 +105,7 @@ export async function* decodedBatches<T extends TopicSource>(
 ): AsyncGenerator<BatchOf<T>, void, undefined> {
   const { cluster } = loop;
   const sources = new TopicSet(topics);
-  checkBatchOptions(checkOptions(options, BATCHES_NAMES, cluster));
+  checkBatchOptions(checkOptions(options, BATCHES_NAMES));
   const { maxRecords = BATCH_RECORDS_MAX, onUndecodable, signal: until } = options;
   const signal = until === undefined ? closing : AbortSignal.any([until, closing]);
   const pacer = new LoopPacer(cluster.clock);

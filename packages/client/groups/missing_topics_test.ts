@@ -3,6 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import { GroupConsumer } from "./group_consumer.ts";
 
 const test = suite("groups/missing_topics");
@@ -23,7 +24,7 @@ test("a member warns once of a topic that does not exist, and reads it when it d
       if (type === "assigned") assigned.push(...partitions.map(({ topic }) => topic));
     },
   });
-  const reading = consumer.consume({ topic: ["there", "typo"] }).next();
+  const reading = singleRecords(consumer, ["there", "typo"]).next();
   await fake.clock.runUntil(10_000);
   assert.equal(told, [
     'ODRADEK_REFUSED Group "g" is waiting for topic "typo", which does not exist: ' +

@@ -27,15 +27,12 @@ export interface GroupOffset extends TopicPartition {
   readonly metadata?: string;
 }
 
-/**
- * Throws Fault "configuration" for an invalid offset. A negative one would erase the committed
- * offset. Numeric strings and bigints pass, because earlier releases accepted them.
- */
+/** Throws Fault "configuration" for an invalid offset. A negative one would erase the commit. */
 export function checkOffsets(offsets: readonly GroupOffset[]): void {
   checkArray("offsets", offsets);
+  const isIndex = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
   for (const one of offsets) {
-    const isPlace = typeof one?.topic === "string" && /^\d+$/.test(String(one.partition));
-    if (isPlace && /^\d+$/.test(String(one.offset))) continue;
+    if (typeof one?.topic === "string" && isIndex(one.partition) && isIndex(one.offset)) continue;
     throw wrongArgument("offset", one, "{ topic, partition, offset } with integers >= 0");
   }
 }

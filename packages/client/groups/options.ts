@@ -12,12 +12,7 @@ import {
   type BatchReadOptions,
   FOREIGN_BATCH_NAMES,
 } from "../consumer/records/batch_options.ts";
-import {
-  checkCloseOptions,
-  checkOptions,
-  type OptionContext,
-  type OptionNames,
-} from "../options/check_options.ts";
+import { checkCloseOptions, checkOptions, type OptionNames } from "../options/check_options.ts";
 import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
 import { ASSIGNOR_NAMES, type AssignorName } from "./assignors.ts";
 import type { Assignor } from "./assignors/assignor.ts";
@@ -61,8 +56,6 @@ export interface GroupConsumerOptions extends Partial<FetcherOptions> {
   readonly autoCommitMs?: number | false;
   /** Rebalance listener; it is awaited. It can still commit offsets of revoked partitions. */
   readonly onRebalance?: ((rebalance: Rebalance) => void | Promise<void>) | undefined;
-  /** @deprecated use `onRebalance` */
-  readonly rebalanced?: GroupConsumerOptions["onRebalance"];
 }
 
 type Defaulted =
@@ -99,7 +92,6 @@ export const CONSUMER_NAMES: OptionNames<GroupConsumerOptions> = {
     heartbeatMs: true,
     autoCommitMs: true,
     onRebalance: true,
-    rebalanced: "onRebalance",
     ...FETCH_NAMES,
   },
   foreign: {
@@ -146,20 +138,14 @@ const CLOSE_NAMES: OptionNames<ConsumerCloseOptions> = {
 };
 
 /** Throws Fault "configuration" for an invalid option. */
-export function closeSettings(
-  given: ConsumerCloseOptions,
-  cluster: OptionContext,
-): Required<ConsumerCloseOptions> {
+export function closeSettings(given: ConsumerCloseOptions): Required<ConsumerCloseOptions> {
   const defaults = { commit: true, drainTimeoutMs: DURATION_MS_MAX };
-  return withDefaults(defaults, checkCloseOptions(given, CLOSE_NAMES, cluster));
+  return withDefaults(defaults, checkCloseOptions(given, CLOSE_NAMES));
 }
 
 /** Throws Fault "configuration" for an invalid option. */
-export function consumerSettings(
-  given: GroupConsumerOptions,
-  cluster: OptionContext,
-): GroupConsumerSettings {
-  const options = checkOptions(given, CONSUMER_NAMES, cluster);
+export function consumerSettings(given: GroupConsumerOptions): GroupConsumerSettings {
+  const options = checkOptions(given, CONSUMER_NAMES);
   const choices = { autoCommitMs: [false], groupProtocol: GROUP_PROTOCOLS };
   const member = withDefaults(DEFAULTS, options, choices);
   checkMember(member);

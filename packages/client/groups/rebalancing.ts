@@ -113,7 +113,7 @@ export class Rebalancing {
   /** Has all partitions fetched again from where the program has come to. */
   readOn(): void {
     const { held: all, fetcher, handling } = this.#options;
-    if (handling.unfinished !== undefined) all.giveBack(handling.unfinished);
+    if (handling.place !== undefined) all.giveBack(handling.place);
     handling.end();
     for (const which of all.all) {
       const { offset = fetcher.startOf(which), leaderEpoch = -1 } = all.get(which) ?? {};

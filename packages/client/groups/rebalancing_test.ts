@@ -4,6 +4,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { topic } from "../serdes/topic.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import { GroupConsumer } from "./group_consumer.ts";
 
 const test = suite("groups/rebalancing");
@@ -20,7 +21,7 @@ test("partitions that are lost while their offsets are pending are not reported"
     heartbeatMs: 500,
     onRebalance: ({ type }) => void rebalances.push(type),
   });
-  const records = Array.fromAsync(consumer.consume({ topic: "t" }));
+  const records = Array.fromAsync(singleRecords(consumer, "t"));
   await pass(1000);
   const [memberId] = fake.group("g").members.keys();
   fake.group("g").leave(memberId as string);
@@ -149,7 +150,7 @@ for (const [event, options] of [
       const producer = fake.cluster().producer();
       const offsets: number[] = [];
       const running = (async () => {
-        for await (const { offset } of consumer.consume({ topic: "t" })) offsets.push(offset);
+        for await (const { offset } of singleRecords(consumer, "t")) offsets.push(offset);
       })();
       await pass(1000);
       for (const value of before) await fake.clock.runFor(producer.send({ topic: "t", value }));
@@ -164,7 +165,9 @@ for (const [event, options] of [
       // With manual commits, the application may not have processed the record that it received.
       const repeated = options.autoCommitMs === false ? [4] : [];
       assert.equal(offsets, before === "" ? [4] : [4, ...repeated, 5]);
-      assert.is(fake.group("g").offsets.size, 0);
+      // Auto-commit stores the start position before the first record is processed.
+      const committed = options.autoCommitMs === false ? [] : [4];
+      assert.equal([...fake.group("g").offsets.values()], committed);
       await fake.clock.runFor(Promise.all([consumer.close(), producer.close(), running]));
     });
   }

@@ -4,6 +4,5 @@ import type { OptionNames } from "./check_options.ts";
 
 /** For `CreateOptions`, `AlterOptions` and the options of `updateFeatures`. */
 export function validateOnlyNames(of: string): OptionNames<{ readonly validateOnly?: boolean }> {
-  const foreign = { dryRun: "validateOnly" };
-  return { of, known: { validateOnly: true }, foreign, critical: ["validateOnly"] };
+  return { of, known: { validateOnly: true }, foreign: { dryRun: "validateOnly" } };
 }

@@ -5,9 +5,8 @@ import { withDefaults, wrongArgument } from "../settings.ts";
 import type { TracePropagator } from "../telemetry/trace_headers.ts";
 import type { ClientTls } from "../tls_settings.ts";
 import type { WarningListener } from "../warning.ts";
-import { checkOptions, type OptionContext, type OptionNames } from "./check_options.ts";
+import { checkOptions, type OptionNames } from "./check_options.ts";
 import type { ClientCredentials } from "./credentials.ts";
-import type { Security } from "./security_names.ts";
 
 export interface ClusterSettings {
   readonly clientId?: string;
@@ -82,8 +81,8 @@ const DEFAULTS = {
   rebootstrapMs: 300_000,
   clusterId: "",
   clusterCheck: "strict",
-  retryBackoff: { firstMs: 100, mostMs: 1000 },
-  reconnectBackoff: { firstMs: 50, mostMs: 1000 },
+  retryBackoff: { initialMs: 100, maxMs: 1000 },
+  reconnectBackoff: { initialMs: 50, maxMs: 1000 },
   autoCreateTopics: false,
   ofControllers: false,
   onWarning: () => undefined,
@@ -92,7 +91,7 @@ const DEFAULTS = {
 /** With less, a new connection could expire before its first request. */
 const IDLE_MS_MIN = 1000;
 
-const NAMES: OptionNames<ClusterSettings> = {
+export const CONNECT_NAMES: OptionNames<ClusterSettings> = {
   of: "connect()",
   known: {
     clientId: true,
@@ -117,6 +116,7 @@ const NAMES: OptionNames<ClusterSettings> = {
   },
   foreign: {
     ssl: "tls",
+    securityProtocol: "tls and sasl",
     brokers: "the first argument of connect()",
     bootstrapServers: "the first argument of connect()",
     connectionsMaxIdleMs: "idleTimeoutMs",
@@ -132,28 +132,22 @@ const NAMES: OptionNames<ClusterSettings> = {
   },
 };
 
-const BACKOFF_NAMES: OptionNames<BackoffOptions>["known"] = {
-  initialMs: true,
-  maxMs: true,
-  firstMs: "initialMs",
-  mostMs: "maxMs",
-};
-
-/** Fills in the defaults. Throws Fault "configuration" for an invalid value. */
+/** Fills in the defaults. Throws Fault "configuration" for an invalid option. */
 function backoffOf(
   given: BackoffOptions | undefined,
   of: "retryBackoff" | "reconnectBackoff",
-  context: OptionContext,
 ): Backoff {
   const usual = DEFAULTS[of];
-  const options = checkOptions(given ?? {}, { of, known: BACKOFF_NAMES }, context);
-  const defaults = {
-    initialMs: usual.firstMs,
-    maxMs: Math.max(usual.mostMs, Number(options.initialMs) || 0),
-  };
-  const { initialMs, maxMs } = withDefaults(defaults, options);
-  return { firstMs: initialMs, mostMs: maxMs };
+  const options = checkOptions(given ?? {}, { of, known: usual });
+  const maxMs = Math.max(usual.maxMs, Number(options.initialMs) || 0);
+  return withDefaults({ ...usual, maxMs }, options);
 }
+
+const TLS_NAMES: OptionNames<ClientTls> = {
+  of: "tls",
+  known: { ca: true, cert: true, key: true, passphrase: true, verifyHostname: true },
+  foreign: { rejectUnauthorized: "ca to trust a certificate", pfx: "cert" },
+};
 
 type KeyOfAny<Union> = Union extends unknown ? keyof Union : never;
 type AnySasl = { readonly [Name in KeyOfAny<ClientCredentials>]?: unknown };
@@ -177,18 +171,12 @@ const SASL_NAMES: OptionNames<AnySasl> = {
 };
 
 /** Throws Fault "configuration" for an invalid option. */
-export function clusterTerms(given: ClusterSettings, security: Security): ClusterTerms {
-  const {
-    tls: _tls,
-    propagator: _propagator,
-    sasl,
-    retryBackoff,
-    reconnectBackoff,
-    ...rest
-  } = given;
-  // The values of unknown options are dropped, because they may be secrets.
-  const known = Object.entries(rest).filter(([name]) => Object.hasOwn(DEFAULTS, name));
-  const settings: ClusterTerms = withDefaults(DEFAULTS, Object.fromEntries(known), {
+export function clusterTerms(given: ClusterSettings): ClusterTerms {
+  checkOptions(given, CONNECT_NAMES);
+  const { tls, sasl, propagator: _, retryBackoff, reconnectBackoff, ...rest } = given;
+  if (tls && tls !== true) checkOptions(tls, TLS_NAMES);
+  if (sasl) checkOptions<AnySasl>(sasl, SASL_NAMES);
+  const settings: ClusterTerms = withDefaults(DEFAULTS, rest, {
     clusterCheck: ["strict", "follow", "off"],
   });
   if (settings.clusterId !== "" && settings.clusterCheck !== "strict") {
@@ -197,12 +185,9 @@ export function clusterTerms(given: ClusterSettings, security: Security): Cluste
   if (settings.idleTimeoutMs < IDLE_MS_MIN) {
     throw wrongArgument("idleTimeoutMs", settings.idleTimeoutMs, `a number >= ${IDLE_MS_MIN}`);
   }
-  const context = { settings, security };
-  checkOptions(given, NAMES, context);
-  if (sasl) checkOptions<AnySasl>(sasl, SASL_NAMES, context);
   return {
     ...settings,
-    retryBackoff: backoffOf(retryBackoff, "retryBackoff", context),
-    reconnectBackoff: backoffOf(reconnectBackoff, "reconnectBackoff", context),
+    retryBackoff: backoffOf(retryBackoff, "retryBackoff"),
+    reconnectBackoff: backoffOf(reconnectBackoff, "reconnectBackoff"),
   };
 }

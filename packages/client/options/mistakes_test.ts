@@ -25,10 +25,13 @@ test("an unknown name that would widen an admin call is rejected", async () => {
   const acl = { resourceType: "topic", resourceName: "t", principal: "User:a" };
   const allow = { ...acl, operation: "read", permission: "allow" };
   const cases: [() => unknown, RegExp][] = [
-    [() => admin.deleteAcls([loose({ topic: "t" })]), /"topic" .* any resourceType, /],
+    [() => admin.deleteAcls([loose({ topic: "t" })]), /"topic" of an ACL: expected resourceType, /],
     [() => admin.deleteAcls([loose({ ...acl, permissionType: "deny" })]), /"permissionType"/],
     [() => admin.createAcls([loose({ ...allow, hosts: "10.0.0.1" })]), /use host$/],
     [() => admin.createTopics([{ name: "a" }], loose({ dryRun: true })), /use validateOnly$/],
+    [() => admin.alterQuotas([loose({ entity: {}, unsett: [] })]), /use unset$/],
+    [() => admin.alterScramUser(loose({ user: "a", sett: [] })), /use set$/],
+    [() => admin.createDelegationToken(loose({ renewer: [] })), /use renewers$/],
   ];
   for (const [call, message] of cases) await assertRejected(bench, call, message);
   assert.equal(bench.fake.asked, []);
@@ -40,7 +43,7 @@ test("seek and pause reject an unknown field, unless they name one partition", a
   bench.watch(consumer.run(letters, () => undefined));
   await bench.pass(10_000);
   const seek = () => consumer.seek(loose({ partiton: 0, offset: 2 }));
-  await assertRejected(bench, seek, /"partiton" of seek\(\): .* any topic, partition would/);
+  await assertRejected(bench, seek, /"partiton" of seek\(\): use partition$/);
   const pause = () => consumer.pause(loose([{ topic: "t", partitions: [0] }]));
   await assertRejected(bench, pause, /"partitions" of pause\(\)/);
   const record = { topic: "t", partition: 0, offset: 0, value: "a" };
@@ -57,6 +60,7 @@ test("an argument of the wrong form is rejected by name", async () => {
   const signal = loose(new AbortController());
   const cases: [() => unknown, RegExp][] = [
     [() => consumer.commit([negative]), /Invalid offset .*-3/],
+    [() => consumer.commit([{ ...negative, offset: loose("3") }]), /Invalid offset .*"3"/],
     [() => consumer.commit(loose(negative)), /expected an array/],
     [() => consumer.run(letters, () => undefined, { signal }), /Invalid signal/],
     [() => consumer.run(loose(/^a/), () => undefined), /topicPattern\(\/\^a\/\)/],
@@ -75,16 +79,19 @@ test("an argument of the wrong form is rejected by name", async () => {
   assert.match(await bench.fake.clock.runFor(committing.catch(String).then(String)), /offset .*-3/);
 });
 
-test("a misspelled field of a record is reported", async () => {
+test("a misspelled field of any record is rejected, and other fields are not", async () => {
   const bench = new ConsumerBench();
-  const record = loose({ kye: "a", value: "a", id: 1 });
-  await bench.time(bench.cluster.producer().send(letters, record));
-  await bench.time(bench.cluster.producer().sendAll(letters, [record, record]));
-  const expected = 'Unknown field "kye" of a record for topic t is ignored: use key';
-  assert.equal(bench.messages("ODRADEK_UNKNOWN_OPTION"), [expected, expected]);
+  const producer = bench.cluster.producer();
+  await bench.time(producer.send(letters, loose({ value: "a", id: 1 })));
+  const record = loose({ kye: "a", value: "b" });
+  const message = /^Unknown field "kye" of a record: use key$/;
+  await assertRejected(bench, () => producer.send(letters, record), message);
+  const sending = producer.sendAll(letters, [{ value: "c" }, record]).catch(String);
+  assert.match(String(await bench.fake.clock.runFor(sending)), "use key");
+  assert.not(bench.fake.log("t").values().includes("b"));
 });
 
-test("unknown options of send, close, consumer and admin calls are reported", async () => {
+test("unknown options of send, close, consumer and admin calls are rejected", async () => {
   const bench = new ConsumerBench();
   const kafka = bench.cluster;
   const { admin } = kafka;
@@ -94,10 +101,26 @@ test("unknown options of send, close, consumer and admin calls are reported", as
   const transactional = kafka.producer({ transactionalId: "x" });
   const valid = { timeoutMs: 5000, signal: new AbortController().signal };
   await bench.time(transactional.transaction(({ send }) => send(letters, record, valid)));
-  assert.equal(bench.warnings, []);
+  const requestCount = bench.fake.asked.length;
+  const run = (options: object) => bench.consumer().run(letters, () => undefined, options);
   const cases: [() => unknown, string][] = [
     [() => producer.send(letters, record, timeout), "timeoutMs"],
     [() => producer.sendAll(letters, [record], loose({ acks: 0 })), "acks in producer()"],
+    [() => producer.send(loose({ topic: "t" }), timeout), "send(topic(name), record, options)"],
+    [() => bench.consumer(loose({ autoCommit: false })), "autoCommitMs: false"],
+    [() => run({ deadLetter: "other" }), "deadLetters"],
+    [() => run({ retry: { maxAttempt: 1 } }), "maxAttempts"],
+    [
+      () =>
+        bench
+          .consumer()
+          .batches(letters, loose({ batchSize: 1 }))
+          .next(),
+      "maxRecords",
+    ],
+    [() => kafka.read(letters, loose({ offset: 0 })).next(), "from"],
+    [() => kafka.table(letters, loose({ onchange: 1 })), "onChange"],
+    [() => kafka.queue("q", loose({ concurrency: 1 })), "concurrency in run()"],
     [() => bench.consumer(loose({ fromBeginning: false })), 'reset: "earliest" or "latest"'],
     [
       () => admin.alterReassignments([], loose({ allowReplicationFactorChange: false })),
@@ -114,12 +137,11 @@ test("unknown options of send, close, consumer and admin calls are reported", as
     [() => kafka.close(loose({ drainTimeoutMs: 1 })), "timeoutMs"],
   ];
   for (const [call, name] of cases) {
-    bench.warnings.length = 0;
-    // The fake cluster lacks some of these APIs.
-    await bench.time(Promise.allSettled([call()]));
-    const remedies = bench.messages("ODRADEK_UNKNOWN_OPTION").map((one) => one.split(": use ")[1]);
-    assert.equal(remedies, [name], String(call));
+    const outcome = (async () => await call())().catch((error: Fault) => error.message);
+    assert.is(String(await outcome).split(": use ")[1], name, String(call));
   }
+  await bench.pass(1000);
+  assert.is(bench.fake.asked.length, requestCount);
 });
 
 test("close works as a signal listener or promise callback", async () => {
@@ -136,13 +158,13 @@ test("close works as a signal listener or promise callback", async () => {
   }
 });
 
-test("an asynchronous shouldRetry is reported", async () => {
+test("an asynchronous shouldRetry fails the run", async () => {
   const bench = new ConsumerBench();
   bench.write("a");
   const retry = { maxAttempts: 2, shouldRetry: loose(() => Promise.resolve(false)) };
   bench.watch(bench.consumer().run(letters, () => Promise.reject(new Error("own")), { retry }));
   await bench.pass(10_000);
-  assert.match(String(bench.messages("ODRADEK_UNKNOWN_OPTION")), /shouldRetry is ignored/);
+  assert.match(String(bench.failures), /shouldRetry returned a promise/);
 });
 
 for (const isAsync of [false, true]) {

@@ -7,7 +7,6 @@ import { Consumer, FETCH_DEFAULTS } from "../consumer/consumer.ts";
 import { consumerSettings } from "../groups/options.ts";
 import { PRODUCER_DEFAULTS } from "../producer/producer.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
-import type { WarningListener } from "../warning.ts";
 
 const test = suite("options/options_page");
 
@@ -25,17 +24,20 @@ function documented(...titles: string[]): Map<string, string> {
 /** The value of a literal or quantity; undefined for a description. */
 function parsed(text: string): unknown {
   if (text.startsWith("`")) return JSON.parse(text.slice(1, -1));
-  const [firstMs, mostMs] = [...text.matchAll(/(\d+) (ms|s|minutes|KiB|MiB)\b/g)].map(
+  const [initialMs, maxMs] = [...text.matchAll(/(\d+) (ms|s|minutes|KiB|MiB)\b/g)].map(
     ([, count, unit = ""]) => Number(count) * (UNITS[unit] as number),
   );
-  return mostMs === undefined ? firstMs : { firstMs, mostMs };
+  return maxMs === undefined ? initialMs : { initialMs, maxMs };
 }
 
-/** The warning for an unknown option lists the valid names. */
-function accepted(call: (onWarning: WarningListener) => unknown): string[] {
-  const names: string[] = [];
-  call(({ message }) => names.push(...(message.split(": expected ")[1] ?? "").split(", ")));
-  return names.sort();
+/** The error for an unknown option lists the valid names. */
+function accepted(call: () => unknown): string[] {
+  try {
+    call();
+  } catch (error) {
+    return ((error as Error).message.split(": expected ")[1] ?? "").split(", ").sort();
+  }
+  return [];
 }
 
 function assertMatches(rows: Map<string, string>, names: string[], defaults: object): void {
@@ -50,23 +52,23 @@ function assertMatches(rows: Map<string, string>, names: string[], defaults: obj
 const cluster = (options: object = {}) => new FakeCluster().cluster(options);
 
 test("the page has the options of connect", () => {
-  const names = accepted((onWarning) => cluster({ onWarning, noSuchOption: 1 }));
+  const names = accepted(() => cluster({ noSuchOption: 1 }));
   assertMatches(documented("Connections"), names, cluster().settings);
 });
 
 test("the page has the options of a producer", () => {
-  const names = accepted((onWarning) => cluster({ onWarning }).producer(UNKNOWN));
+  const names = accepted(() => cluster().producer(UNKNOWN));
   assertMatches(documented("Producer"), names, PRODUCER_DEFAULTS);
 });
 
 test("the page has the options of a group consumer", () => {
-  const names = accepted((onWarning) => cluster({ onWarning }).consumer("g", UNKNOWN));
-  const { groupId: _, ...defaults } = consumerSettings({ groupId: "g" }, cluster());
+  const names = accepted(() => cluster().consumer("g", UNKNOWN));
+  const { groupId: _, ...defaults } = consumerSettings({ groupId: "g" });
   assertMatches(documented("Group consumer", "Fetching"), names, defaults);
 });
 
 test("the page has the fetch options", () => {
-  const names = accepted((onWarning) => new Consumer(cluster({ onWarning }), UNKNOWN));
+  const names = accepted(() => new Consumer(cluster(), UNKNOWN));
   assertMatches(documented("Fetching"), names, FETCH_DEFAULTS);
 });
 

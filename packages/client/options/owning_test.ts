@@ -88,15 +88,12 @@ test("owning copies nested arrays and bytes, and keeps instances and cycles", as
   assert.is(copy?.at, item.at);
 });
 
-test("createTopics reports kafkajs's names, but not the serdes of a topic", async () => {
-  const fake = new FakeCluster();
-  const messages: string[] = [];
-  const { admin } = fake.cluster({ onWarning: ({ message }) => void messages.push(message) });
-  const topics = [{ ...topic("a"), numPartitions: 6 }];
-  await fake.clock.runFor(admin.createTopics(topics).catch(() => undefined));
-  assert.equal(messages, [
-    'Unknown option "numPartitions" of a topic in createTopics() is ignored: use partitions',
-  ]);
+test("createTopics rejects kafkajs's names, but not the serdes of a topic", () => {
+  const { admin } = new FakeCluster().cluster();
+  assert.throws(
+    () => admin.createTopics([{ ...topic("a"), ...{ numPartitions: 6 } }]),
+    /^Unknown option "numPartitions" of a topic in createTopics\(\): use partitions$/,
+  );
 });
 
 test.run();

@@ -8,7 +8,7 @@ import type { ProducerSettings } from "../producer/producer.ts";
 import { withDefaults, wrongArgument } from "../settings.ts";
 
 /** The consumer options that exactly-once processing determines. */
-type FixedOptions = "groupId" | "autoCommitMs" | "isolationLevel" | "rebalanced";
+type FixedOptions = "groupId" | "autoCommitMs" | "isolationLevel";
 type OutputOptions = Pick<ProducerSettings, "compression" | "batchBytesMax" | "requestBytesMax">;
 
 export interface ProcessorOptions extends Omit<GroupConsumerOptions, FixedOptions>, OutputOptions {
@@ -60,7 +60,6 @@ const CONSUMER_OPTIONS = without(CONSUMER_NAMES.known, [
   "groupId",
   "autoCommitMs",
   "isolationLevel",
-  "rebalanced",
 ]);
 const OUTPUT_OPTIONS = { compression: true, batchBytesMax: true, requestBytesMax: true } as const;
 
@@ -87,7 +86,7 @@ export const PROCESSOR_NAMES: OptionNames<ProcessorOptions> = {
   },
 };
 
-const PROCESSOR_RUN_NAMES: OptionNames<ProcessorRunOptions> = {
+export const PROCESSOR_RUN_NAMES: OptionNames<ProcessorRunOptions> = {
   of: "run() of a processor",
   known: without(RUN_NAMES.known, [
     "order",
@@ -102,7 +101,7 @@ export function processorSettings(
   groupId: string,
   given: ProcessorOptions,
 ): ProcessorSettings {
-  const options = checkOptions(given, PROCESSOR_NAMES, cluster);
+  const options = checkOptions(given, PROCESSOR_NAMES);
   const own = pickOptions(options, DEFAULTS);
   const { transactionalIdPrefix, ...commits } = withDefaults(DEFAULTS, own);
   const { maxRecords, transactionTimeoutMs } = commits;
@@ -132,11 +131,6 @@ export function processorSettings(
       topicTimeoutMs: writeTimeoutMs,
     },
   };
-}
-
-/** Drops the options that a processor does not support, with a warning. */
-export function runOptionsOf(cluster: Connections, given: ProcessorRunOptions): RunOptions {
-  return pickOptions(checkOptions(given, PROCESSOR_RUN_NAMES, cluster), PROCESSOR_RUN_NAMES.known);
 }
 
 export function pickOptions<T extends object, Names extends object>(

@@ -16,6 +16,7 @@ import { GroupConsumer } from "../groups/group_consumer.ts";
 import { READING, type RecordSink, SINK } from "../groups/group_reading.ts";
 import type { Rebalance } from "../groups/rebalancing.ts";
 import { deadLetterTopicOf, type RunOptions } from "../groups/running/run_options.ts";
+import { checkOptions } from "../options/check_options.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { TransactionError } from "../transactions/transaction_error.ts";
@@ -26,7 +27,7 @@ import {
   type ProcessorOptions,
   type ProcessorRunOptions,
   processorSettings,
-  runOptionsOf,
+  PROCESSOR_RUN_NAMES,
 } from "./options.ts";
 import { OutputSerializer, type StagedOutput } from "./outputs.ts";
 
@@ -110,7 +111,7 @@ export class Processor implements AsyncDisposable {
       throw new Fault("configuration", "A processor can run only once: create another one");
     }
     if (this.#closing !== undefined) return;
-    const all = runOptionsOf(this.#cluster, options);
+    const all = checkOptions(options, PROCESSOR_RUN_NAMES);
     this.#writer.deadLetters = deadLetterTopicOf(all.deadLetters, new TopicSet(topics).named);
     this.#running = this.#run(this.#consume(topics, handler, all));
     await this.#running;

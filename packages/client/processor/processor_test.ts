@@ -251,12 +251,15 @@ test("invalid options are rejected, and unsafe ones are ignored", async () => {
   assert.ok(
     isInvalid(await bench.failureOf(kafka.processor("g").run(INPUT, copy, { concurrency: 0 }))),
   );
+  assert.throws(() => kafka.processor("g", { autoCommitMs: 10 } as object), /use commitIntervalMs/);
+  const processor = kafka.processor("g");
+  assert.ok(
+    isInvalid(await bench.failureOf(processor.run(INPUT, copy, { order: "key" } as object))),
+  );
   await bench.write(["a"]);
-  const processor = kafka.processor("g", { autoCommitMs: 10 } as object);
-  void processor.run(INPUT, copy, { order: "key" } as object);
+  void processor.run(INPUT, copy);
   await bench.pass(5000);
   assert.equal(await bench.committed(), ["a"]);
-  assert.is(bench.warned("ODRADEK_UNKNOWN_OPTION").length, 2);
   assert.not.ok(bench.fake.asked.includes("OffsetCommit"));
 });
 

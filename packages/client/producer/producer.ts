@@ -143,7 +143,7 @@ export class Producer implements RecordSender, AsyncDisposable {
 
   constructor(cluster: Connections, given: ProducerSettings = {}) {
     this.#cluster = cluster;
-    const settings = checkOptions(given, NAMES, cluster);
+    const settings = checkOptions(given, NAMES);
     const defaults = { ...PRODUCER_DEFAULTS, batchBytesMax: usualBatchBytes(settings) };
     const all = withDefaults(defaults, settings, { acks: [-1, 0, 1], compression: CODECS });
     this.#settings = all;
@@ -231,7 +231,7 @@ export class Producer implements RecordSender, AsyncDisposable {
    * Every call returns the same promise.
    */
   close(options: CloseOptions = {}): Promise<void> {
-    const timeoutMs = closeTimeoutMs(options, DURATION_MS_MAX, this.#cluster);
+    const timeoutMs = closeTimeoutMs(options, DURATION_MS_MAX);
     this.#closing ??= this.#close(timeoutMs);
     return this.#closing;
   }

@@ -36,7 +36,7 @@ export interface ShareMembershipOptions {
 const JOIN_EPOCH = 0;
 const LEAVE_EPOCH = -1;
 /** A new group gets its partitions only after their state is initialized, a heartbeat later. */
-const UNASSIGNED: Backoff = { firstMs: 10, mostMs: 5000 };
+const UNASSIGNED: Backoff = { initialMs: 10, maxMs: 5000 };
 /** After these errors the member joins with epoch 0. */
 const FENCING_ERRORS: ReadonlySet<string> = new Set([
   "FENCED_MEMBER_EPOCH",
@@ -109,7 +109,7 @@ export class ShareMembership {
       // A join needs a topic, and a pattern may match none yet.
       if (this.#topics.length === 0 && this.#epoch === JOIN_EPOCH) {
         this.#isCutOff = false;
-        return Math.min(settings.metadataAgeMsMax, UNASSIGNED.mostMs);
+        return Math.min(settings.metadataAgeMsMax, UNASSIGNED.maxMs);
       }
       return await this.#heartbeat(signal);
     } catch (error) {
@@ -117,7 +117,7 @@ export class ShareMembership {
       if (!(error instanceof BrokerRefused && FENCING_ERRORS.has(error.error))) throw error;
       if (error.error === "GROUP_ID_NOT_FOUND" && this.#epoch === JOIN_EPOCH) throw error;
       this.#epoch = JOIN_EPOCH;
-      return settings.retryBackoff.firstMs;
+      return settings.retryBackoff.initialMs;
     }
   }
 

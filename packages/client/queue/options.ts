@@ -1,6 +1,5 @@
 // The options of a queue and of its run, with their defaults.
 
-import { Fault } from "@odradek/base";
 import {
   type RetryOptions,
   RUN_NAMES,
@@ -9,12 +8,7 @@ import {
   type RunSettings,
   runSettings,
 } from "../groups/running/run_options.ts";
-import {
-  checkCloseOptions,
-  checkOptions,
-  type OptionContext,
-  type OptionNames,
-} from "../options/check_options.ts";
+import { checkCloseOptions, checkOptions, type OptionNames } from "../options/check_options.ts";
 import type { RecordPlace } from "../record_error.ts";
 import { withDefaults, wrongArgument } from "../settings.ts";
 
@@ -102,7 +96,11 @@ const { autoCommit: _auto, autoCommitInterval: _interval, ...FOREIGN } = RUN_NAM
 const QUEUE_RUN_NAMES: OptionNames<QueueRunOptions> = {
   of: "run() of a queue",
   known: RUN_OPTIONS as OptionNames<QueueRunOptions>["known"],
-  foreign: { ...FOREIGN, ...GROUP_CONFIGS },
+  foreign: {
+    ...FOREIGN,
+    ...GROUP_CONFIGS,
+    order: "the group config odradek.share.key.order.enable, or a consumer",
+  },
 };
 
 const CLOSE_NAMES: OptionNames<QueueCloseOptions> = {
@@ -112,15 +110,11 @@ const CLOSE_NAMES: OptionNames<QueueCloseOptions> = {
 };
 
 /** Throws Fault "configuration" for an invalid name or option. */
-export function queueSettings(
-  name: string,
-  given: QueueOptions,
-  cluster: OptionContext,
-): QueueOptions {
+export function queueSettings(name: string, given: QueueOptions): QueueOptions {
   if (typeof name !== "string" || name.trim() === "") {
     throw wrongArgument("queue name", name, "a non-empty string");
   }
-  const { rack, partitions, onAcknowledgement } = checkOptions(given, QUEUE_NAMES, cluster);
+  const { rack, partitions, onAcknowledgement } = checkOptions(given, QUEUE_NAMES);
   withDefaults({ rack: "", onAcknowledgement: (): void => undefined }, { rack, onAcknowledgement });
   withDefaults({ partitions: "all" }, { partitions }, { partitions: ["all", "assigned"] });
   return { rack, partitions, onAcknowledgement };
@@ -128,31 +122,21 @@ export function queueSettings(
 
 /** Throws Fault "configuration" for an invalid option. */
 export function queueRunSettings(
-  given: QueueRunOptions,
-  { cluster, topics }: Omit<RunContext, "usualTimeoutMs">,
+  options: QueueRunOptions,
+  topics: RunContext["topics"],
 ): WorkerSettings {
-  // A warning is not enough: the handler would rely on an order that it does not get.
-  if ((given as RunOptions | null)?.order !== undefined) {
-    const remedy = "Set the group config odradek.share.key.order.enable, or use a consumer";
-    throw new Fault("configuration", `A queue has no option "order". ${remedy}`);
-  }
-  const all = Object.entries(checkOptions(given, QUEUE_RUN_NAMES, cluster));
-  const options = Object.fromEntries(all.filter(([name]) => Object.hasOwn(RUN_OPTIONS, name)));
+  checkOptions(options, QUEUE_RUN_NAMES);
   const retryDefaults = { maxAttempts: Number.POSITIVE_INFINITY, initialMs: 1000 };
-  const context = { cluster, topics, usualTimeoutMs: DEFAULT_TIMEOUT_MS, retryDefaults };
+  const context = { topics, usualTimeoutMs: DEFAULT_TIMEOUT_MS, retryDefaults };
   const settings = runSettings(options, context);
-  const { initialMs, firstMs, maxAttempts, tries } = (options as RunOptions).retry ?? {};
-  const hasBackoff = (initialMs ?? firstMs) !== undefined;
-  const detectsOutages = !hasBackoff && (maxAttempts ?? tries) === undefined;
+  const hasBackoff = options.retry?.initialMs !== undefined;
+  const detectsOutages = !hasBackoff && options.retry?.maxAttempts === undefined;
   return { ...settings, detectsOutages, backoffOccupiesSlot: hasBackoff };
 }
 
 /** Undefined for the default. Throws Fault "configuration" for an invalid option. */
-export function drainTimeoutOf(
-  given: QueueCloseOptions,
-  cluster: OptionContext,
-): number | undefined {
-  const options = checkCloseOptions(given, CLOSE_NAMES, cluster);
+export function drainTimeoutOf(given: QueueCloseOptions): number | undefined {
+  const options = checkCloseOptions(given, CLOSE_NAMES);
   if (options.drainTimeoutMs === undefined) return undefined;
   return withDefaults({ drainTimeoutMs: 0 }, options).drainTimeoutMs;
 }

@@ -37,7 +37,7 @@ export class Queue implements AsyncDisposable {
   constructor(cluster: Connections, name: string, options: QueueOptions = {}) {
     this.#cluster = cluster;
     this.#groupId = name;
-    this.#options = queueSettings(name, options, cluster);
+    this.#options = queueSettings(name, options);
   }
 
   /** The worker's current state, for health checks. It is never "late". */
@@ -64,7 +64,7 @@ export class Queue implements AsyncDisposable {
     const [cluster, groupId] = [this.#cluster, this.#groupId];
     const sources = new TopicSet(topics);
     if (typeof handler !== "function") throw wrongArgument("handler", handler, "a function");
-    const settings = queueRunSettings(options, { cluster, topics: sources.named });
+    const settings = queueRunSettings(options, sources.named);
     if (this.#run !== undefined) {
       const remedy = "create another one, or pass all topics to one run";
       throw new Fault("configuration", `Queue "${groupId}" is already running: ${remedy}`);
@@ -100,7 +100,7 @@ export class Queue implements AsyncDisposable {
    */
   close(options: QueueCloseOptions = {}): Promise<void> {
     try {
-      return (this.#closed ??= this.#close(drainTimeoutOf(options, this.#cluster)));
+      return (this.#closed ??= this.#close(drainTimeoutOf(options)));
     } catch (error) {
       return Promise.reject(error);
     }

@@ -10,10 +10,10 @@ const test = suite("queue/queue");
 
 const JOBS = topic("jobs");
 
-async function failureOf(options: object, warnings: string[] = []): Promise<string> {
+async function failureOf(options: object): Promise<string> {
   const fake = new FakeCluster();
   fake.addTopic(JOBS.name, 1);
-  const cluster = fake.cluster({ onWarning: ({ message }) => warnings.push(message) });
+  const cluster = fake.cluster();
   const running = cluster.queue("q").run(JOBS, () => undefined, options as QueueRunOptions);
   return await fake.clock.runFor(running.then(String, ({ message }: Error) => message));
 }
@@ -23,7 +23,7 @@ test("a broker without the share APIs fails the run with a remedy", async () => 
 });
 
 test("invalid options are errors", async () => {
-  assert.match(await failureOf({ order: "key" }), /no option "order".*key.order.enable/);
+  assert.match(await failureOf({ order: "key" }), /Unknown option "order".*key.order.enable/);
   assert.match(await failureOf({ concurrency: 0 }), /Invalid concurrency 0/);
   assert.match(await failureOf({ deadLetters: "jobs" }), /other than those consumed/);
   assert.match(await failureOf({ signal: {} }), /Invalid signal/);
@@ -32,11 +32,8 @@ test("invalid options are errors", async () => {
   assert.throws(() => cluster.queue("q", { rack: 1 as never }), /Invalid rack 1/);
 });
 
-test("a consumer's option points to the group config, once", async () => {
-  const warnings: string[] = [];
-  await failureOf({ fromBeginning: true }, warnings);
-  assert.is(warnings.length, 1);
-  assert.match(warnings[0] ?? "", /use the group config share.auto.offset.reset/);
+test("a consumer's option points to the group config", async () => {
+  assert.match(await failureOf({ fromBeginning: true }), /use the group config share.auto.offset/);
 });
 
 test.run();

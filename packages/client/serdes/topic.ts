@@ -1,7 +1,7 @@
 // A topic that knows the types of its keys and values. Producers and consumers share the
 // value.
 
-import { checkCritical } from "../options/check_options.ts";
+import { checkOptions } from "../options/check_options.ts";
 import { wrongArgument } from "../settings.ts";
 import { bytes, type Serde, text } from "./serde.ts";
 
@@ -19,11 +19,7 @@ export interface TopicSerdes<K, V, KeyInput = K, ValueInput = V> {
   readonly value?: Serde<V, ValueInput>;
 }
 
-const SERDE_NAMES = {
-  of: "topic()",
-  known: { key: true, value: true },
-  critical: ["key", "value"],
-} as const;
+const SERDE_NAMES = { of: "topic()", known: { key: true, value: true } };
 
 /** Any topic, for parameters that take several of different types. */
 export type AnyTopic = Topic<unknown, unknown>;
@@ -45,12 +41,13 @@ export function topic<
   if (typeof name !== "string" || name === "") {
     throw wrongArgument("topic", name, "a non-empty string");
   }
-  checkCritical(serdes, SERDE_NAMES);
+  // Another topic is a valid source of serdes.
+  if (!isTopic(serdes)) checkOptions(serdes, SERDE_NAMES);
   // Without a serde, the type parameters have their defaults.
   const {
     key = text as Serde<unknown> as Serde<K, KeyInput>,
     value = bytes as Serde<unknown> as Serde<V, ValueInput>,
-  } = serdes;
+  } = serdes as TopicSerdes<K, V, KeyInput, ValueInput>;
   checkSerde("key", key);
   checkSerde("value", value);
   return { name, key, value };

@@ -1,6 +1,5 @@
 // The options of a table, with their defaults.
 
-import type { Connections } from "../cluster/connections.ts";
 import { FETCH_CHOICES, FETCH_DEFAULTS } from "../consumer/consumer.ts";
 import type { FetcherOptions } from "../consumer/fetch_request.ts";
 import type { BatchReadOptions } from "../consumer/records/batch_options.ts";
@@ -62,11 +61,8 @@ const NAMES: OptionNames<TableOptions<unknown, unknown>> = {
 };
 
 /** Throws Fault "configuration" for an invalid option. */
-export function tableSettings<K, V>(
-  cluster: Connections,
-  given: TableOptions<K, V>,
-): TableSettings<K, V> {
-  const all = withDefaults(DEFAULTS, checkOptions(given, NAMES, cluster), FETCH_CHOICES);
+export function tableSettings<K, V>(given: TableOptions<K, V>): TableSettings<K, V> {
+  const all = withDefaults(DEFAULTS, checkOptions(given, NAMES), FETCH_CHOICES);
   for (const name of ["onChange", "onUndecodable"] as const) {
     if (all[name] === undefined || typeof all[name] === "function") continue;
     throw wrongArgument(name, all[name], "a function");

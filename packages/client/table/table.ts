@@ -3,6 +3,7 @@
 import { Fault, reason, sleep, unlessAborted, withLinkedSignal } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
+import { checkOptions } from "../options/check_options.ts";
 import { BrokerRefused, ClusterClosed, mayRetry } from "../refused.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import { isTopic, type Topic } from "../serdes/topic.ts";
@@ -50,7 +51,7 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
   /** Starts to load. Applications use `kafka.table`, which also waits for the result. */
   constructor(cluster: Connections, topic: Topic<K, V>, options: TableOptions<K, V> = {}) {
     if (!isTopic(topic)) throw wrongArgument("topic", topic, "topic(name)");
-    const settings = tableSettings(cluster, options);
+    const settings = tableSettings(options);
     this.#options = { ...settings, cluster, topic, onChange: this.#watched(settings.onChange) };
     options.signal?.throwIfAborted();
     options.signal?.addEventListener("abort", this.#close, { once: true });
@@ -108,7 +109,8 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
    * Resolves when the table contains every record that was acknowledged before the call. Rejects
    * after `stallTimeoutMs` without progress; the table then continues to read.
    */
-  async sync({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  async sync(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    const { signal } = checkOptions(options, { of: "sync()", known: { signal: true } });
     await withLinkedSignal([this.#ending.signal, signal], (until) => this.#sync(until));
   }
 

@@ -76,25 +76,16 @@ test("a batch is told of until the loop asks for the next one, or ends", async (
 test("a record of consume is told of until the loop asks for the next one", async () => {
   const fake = await written(["a", "b"]);
   using heard = hear<ProcessEvent>("odradek.client.process");
-  const cluster = fake.cluster();
-  const consumer = cluster.consumer("billing");
-  const loops = [
-    consumer.consume({ topic: "orders" }),
-    new Consumer(cluster).consume({ topic: "orders", offset: 0 }),
-  ];
-  for (const records of loops) {
-    const before = heard.ended.length;
-    await fake.clock.runFor(records.next());
-    await fake.clock.runFor(records.next());
-    assert.is(heard.ended.length, before + 1);
-    const { attributes, headers } = heard.begun.at(-1) as ProcessEvent;
-    assert.equal([attributes["messaging.kafka.offset"], headers], [1, { traceparent: "b" }]);
-    await fake.clock.runFor(records.return());
-    assert.is(heard.ended.length, before + 2);
-  }
+  const records = new Consumer(fake.cluster()).consume({ topic: "orders", offset: 0 });
+  await fake.clock.runFor(records.next());
+  await fake.clock.runFor(records.next());
+  assert.is(heard.ended.length, 1);
+  const { attributes, headers } = heard.begun.at(-1) as ProcessEvent;
+  assert.equal([attributes["messaging.kafka.offset"], headers], [1, { traceparent: "b" }]);
+  await fake.clock.runFor(records.return());
+  assert.is(heard.ended.length, 2);
   const groups = heard.begun.map(({ attributes }) => attributes["messaging.consumer.group.name"]);
-  assert.equal(groups, ["billing", "billing", undefined, undefined]);
-  await fake.clock.runFor(consumer.close());
+  assert.equal(groups, [undefined, undefined]);
 });
 
 test("records of a stream that are written together are told of together", async () => {

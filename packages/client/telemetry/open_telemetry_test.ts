@@ -126,7 +126,7 @@ test("a dead letter belongs to the trace of its record", async () => {
   const handle = () => {
     throw new Error("no paper");
   };
-  const options = { deadLetters: "dead", retry: { tries: 1 } };
+  const options = { deadLetters: "dead", retry: { maxAttempts: 1 } };
   void cluster.consumer("billing").run(orders, handle, options);
   await fake.clock.runUntil(fake.clock.monotonic() + 6000);
   const written = ended.filter((span) => span.startsWith("send dead"));

@@ -10,6 +10,7 @@ import { READING } from "../groups/group_reading.ts";
 import { Producer } from "../producer/producer.ts";
 import { BrokerRefused } from "../refused.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
+import { singleRecords } from "../testing/single_records.ts";
 import { TransactionError } from "./transaction_error.ts";
 
 const COUNT = 40;
@@ -52,7 +53,7 @@ async function copy(
   fails: (tries: number) => boolean = () => false,
 ): Promise<void> {
   let tries = 0;
-  for await (const { value } of consumer.consume({ topic: "in" })) {
+  for await (const { value } of singleRecords(consumer, "in")) {
     const copying = producer.transaction(async (tx) => {
       tx.commit(consumer);
       await tx.send({ topic: "out", value });
@@ -103,7 +104,7 @@ for (const version of [0, 2]) {
     const [reader, writer] = [consumer(), producer("id")];
     let tries = 0;
     const copying = async (): Promise<void> => {
-      for await (const { value } of reader.consume({ topic: "in" })) {
+      for await (const { value } of singleRecords(reader, "in")) {
         const one = writer.transaction(async (tx) => {
           await tx.send({ topic: "out", value });
           if (tries++ % 5 === 3) throw new Error("own");
@@ -122,7 +123,7 @@ for (const version of [0, 2]) {
     const member = consumer({ instanceId: "one" });
     const lost = new BrokerRefused("ILLEGAL_GENERATION", "The partitions were reassigned");
     const reading = member[READING];
-    await fake.clock.runFor(member.consume({ topic: "in" })[Symbol.asyncIterator]().next());
+    await fake.clock.runFor(singleRecords(member, "in")[Symbol.asyncIterator]().next());
     const committer = reading.committer();
     reading.committer = () => {
       if (fake.asked.includes("TxnOffsetCommit")) throw lost;
@@ -141,7 +142,7 @@ for (const version of [0, 2]) {
     let failure: unknown;
     const p = producer("slow");
     const reading = (async () => {
-      for await (const { value } of slow.consume({ topic: "in" })) {
+      for await (const { value } of singleRecords(slow, "in")) {
         // Its heartbeats go on, but the group drops it.
         if (isStuck) await new Promise<void>((go) => fake.clock.schedule(8000, go));
         isStuck = false;
@@ -184,7 +185,7 @@ test("A transaction that fails has records come again where nothing was committe
   const writer = producer("id");
   const read: string[] = [];
   const work = async (): Promise<void> => {
-    for await (const { value } of reader.consume({ topic: "in" })) {
+    for await (const { value } of singleRecords(reader, "in")) {
       read.push(new TextDecoder().decode(value ?? undefined));
       const one = writer.transaction((tx) => {
         tx.commit(reader);
@@ -227,7 +228,7 @@ test("Transaction.commit takes offsets that the program chooses", async () => {
   const { fake, consumer, producer, pass } = await bench(2);
   const reader = consumer();
   void (async () => {
-    for await (const _ of reader.consume({ topic: "in" })) break;
+    for await (const _ of singleRecords(reader, "in")) break;
   })();
   await pass(5000);
   const offset = { topic: "in", partition: 1, offset: 7, metadata: "mine" };
@@ -244,7 +245,7 @@ test("Transaction.commit adds the leader epoch of the record before a chosen off
   const reader = consumer();
   const last = COUNT / 2;
   void (async () => {
-    for await (const { partition: index, offset } of reader.consume({ topic: "in" })) {
+    for await (const { partition: index, offset } of singleRecords(reader, "in")) {
       if (index === 1 && offset === last) break;
     }
   })();
@@ -265,7 +266,7 @@ moved("a rewind reads from the coordinator that accepted the last offsets", asyn
   const [member, writer] = [consumer({ heartbeatMs: 10_000 }), producer("t")];
   const seen: number[] = [];
   const work = async (): Promise<void> => {
-    for await (const { partition, offset } of member.consume({ topic: "in" })) {
+    for await (const { partition, offset } of singleRecords(member, "in")) {
       if (seen.push(100 * partition + offset) === 4) return;
       if (seen.length === 2) fake.coordinator = 2;
       const working = writer.transaction(async (tx) => {

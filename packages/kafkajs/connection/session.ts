@@ -180,10 +180,10 @@ class OwnSession implements KafkaSession {
       requestTimeoutMs: enforceRequestTimeout ? requestTimeout : Number.POSITIVE_INFINITY,
       callTimeoutMs: retryTimeMs(this.retry),
       retryBackoff: {
-        firstMs: Math.min(initialRetryTime, RETRY_MS.first),
-        mostMs: Math.min(maxRetryTime, RETRY_MS.most),
+        initialMs: Math.min(initialRetryTime, RETRY_MS.first),
+        maxMs: Math.min(maxRetryTime, RETRY_MS.most),
       },
-      reconnectBackoff: { firstMs: RECONNECT_MS, mostMs: RETRY_MS.most },
+      reconnectBackoff: { initialMs: RECONNECT_MS, maxMs: RETRY_MS.most },
       metadataAgeMsMax: metadataMaxAge,
       autoCreateTopics: allowAutoTopicCreation,
       onWarning: ({ code, message }) => this.#connectionLogger.warn(message, { code }),

@@ -17,9 +17,9 @@ export async function checkPassword(
   cluster: Cluster,
   { user: username, password, mechanisms }: PasswordCheck,
 ): Promise<"same" | "different" | "unknown"> {
-  const { route, settings, clock, random, security } = cluster;
+  const { route, settings, clock, random } = cluster;
   let result: "same" | "unknown" = "unknown";
-  for (const mechanism of security.sasl ? mechanisms : []) {
+  for (const mechanism of route.sasl ? mechanisms : []) {
     const sasl = saslLogin({ mechanism, username, password }, random);
     try {
       await cluster.persist(async () => {

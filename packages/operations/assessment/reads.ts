@@ -34,7 +34,7 @@ export async function readPrincipals(cluster: Cluster): Promise<ClusterPrincipal
   const { sasl } = cluster.route;
   const mechanism = sasl?.mechanism;
   if (!first) {
-    const name = sasl || cluster.security.tls ? sasl?.username : "ANONYMOUS";
+    const name = sasl || cluster.usesTls ? sasl?.username : "ANONYMOUS";
     const assumed = { host: undefined, superUsers: [], nodes: [], isOpenWithoutAcls: false };
     return { ...assumed, caller: name && `User:${name}`, mechanism, isReported: false };
   }

@@ -1,9 +1,9 @@
 // Writes records, arrays and maps.
 
 import type { AvroField, AvroRecord } from "@odradek/schemas/avro/types";
-import { classOf, isOpaque, type Losses, WELL_FORMED } from "../losses.ts";
+import { classOf, isOpaque, type Losses } from "../losses.ts";
 import { workOfRecord } from "./input.ts";
-import { lossReporter, Mismatch, mismatch, type WriteAvro, within } from "./mismatch.ts";
+import { Mismatch, mismatch, type WriteAvro, within } from "./mismatch.ts";
 import type { AvroOutput } from "./output.ts";
 import { appearanceOf } from "./values.ts";
 
@@ -25,7 +25,6 @@ export function recordWriter(
   const names = [...type.fields.keys()];
   const work = workOfRecord(type);
   const expected = `an object for ${type.name.full}`;
-  const reportOpaque = lossReporter(expected, losses);
   const checkUnknown = (output: AvroOutput, record: Members): void => {
     const unknown = losses.unknownOf(record, type.name.full, type.fields);
     if (unknown[0] === undefined) return;
@@ -36,7 +35,7 @@ export function recordWriter(
   };
   return (output, value) => {
     if (appearanceOf(value) !== "object") mismatch(expected, value);
-    if (isOpaque(value as Members, names)) reportOpaque(output, value);
+    if (isOpaque(value as Members, names)) mismatch(expected, value);
     compiled ??= [...type.fields.values()].map(compile);
     output.spend(work);
     output.enter();
@@ -95,14 +94,11 @@ export function arrayWriter(write: WriteAvro): WriteAvro {
   };
 }
 
-export function mapWriter(write: WriteAvro, losses: Losses): WriteAvro {
+export function mapWriter(writeKey: WriteAvro, write: WriteAvro): WriteAvro {
   const expected = "an object or a Map";
-  const reportOpaque = lossReporter(expected, losses);
-  const reportKey = lossReporter(WELL_FORMED, losses);
-  const reportKeys = lossReporter("distinct strings or numbers as keys", losses);
   const writeEntry = (output: AvroOutput, key: string, member: unknown): void => {
     try {
-      if (!output.string(key)) reportKey(output, key);
+      writeKey(output, key);
       write(output, member);
     } catch (error) {
       throw within(key, error);
@@ -113,11 +109,11 @@ export function mapWriter(write: WriteAvro, losses: Losses): WriteAvro {
     const isPlain = !isOpaque(value as Members);
     if (!isPlain && classOf(value) === "Map") {
       const map = value as ReadonlyMap<unknown, unknown>;
-      if (!hasDistinctKeys(map)) reportKeys(output, value);
+      if (!hasDistinctKeys(map)) mismatch("distinct strings or numbers as keys", value);
       startBlock(output, map.size);
       for (const [key, member] of map) writeEntry(output, String(key), member);
     } else {
-      if (!isPlain) reportOpaque(output, value);
+      if (!isPlain) mismatch(expected, value);
       const keys = Object.keys(value as Members);
       startBlock(output, keys.length);
       for (const key of keys) writeEntry(output, key, (value as Members)[key]);

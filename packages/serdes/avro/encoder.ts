@@ -9,7 +9,7 @@ import { parseExactly } from "../exact_json.ts";
 import { FLOAT_PRECISION, isDistortedAsFloat, Losses, WELL_FORMED } from "../losses.ts";
 import { arrayWriter, type FieldWriter, mapWriter, recordWriter } from "./container_writers.ts";
 import { workOf } from "./input.ts";
-import { lossReporter, Mismatch, mismatch, type WriteAvro } from "./mismatch.ts";
+import { Mismatch, mismatch, type WriteAvro } from "./mismatch.ts";
 import { writeValue } from "./output.ts";
 import { unionWriter } from "./union_writer.ts";
 import {
@@ -40,10 +40,7 @@ const encodedDefaults = new WeakMap<AvroField, Uint8Array>();
 export function encodedDefault(field: AvroField): Uint8Array {
   let bytes = encodedDefaults.get(field);
   if (bytes === undefined) {
-    const losses = new Losses(
-      { unknownProperties: "ignore", lossyValues: "warn" },
-      () => undefined,
-    );
+    const losses = new Losses({ unknownProperties: "ignore" }, () => undefined);
     const encode = avroEncoder(field.type, { isJson: true, isDefault: true, losses });
     // The copy does not keep the output's buffer in memory.
     bytes = Uint8Array.from(encode(parseExactly(printJson(field.default ?? null))));
@@ -108,13 +105,8 @@ class WriterCompiler {
         return this.#float();
       case "double":
         return this.#double();
-      case "string": {
-        const report = lossReporter(WELL_FORMED, this.#losses);
-        return (output, value) => {
-          if (typeof value !== "string") mismatch("a string", value);
-          if (!output.string(value)) report(output, value);
-        };
-      }
+      case "string":
+        return this.#string();
       case "bytes":
       case "fixed":
         return this.#bytes(type.kind === "fixed" ? type.size : undefined, hint);
@@ -123,7 +115,7 @@ class WriterCompiler {
       case "array":
         return arrayWriter(this.compile(type.items));
       case "map":
-        return mapWriter(this.compile(type.values), this.#losses);
+        return mapWriter(this.#string(), this.compile(type.values));
       case "union":
         return unionWriter(type, (branch) => this.compile(branch), this.#form);
       case "record":
@@ -131,25 +123,37 @@ class WriterCompiler {
     }
   }
 
+  /** A schema's default is written even if that changes it, because Java accepts such schemas. */
+  #rejectChange(expected: string, value: unknown): void {
+    if (!this.#form.isDefault) mismatch(expected, value);
+  }
+
+  #string(): WriteAvro {
+    return (output, value) => {
+      if (typeof value !== "string") mismatch("a string", value);
+      if (!output.string(value)) this.#rejectChange(WELL_FORMED, value);
+    };
+  }
+
   #float(): WriteAvro {
-    const reportOverflow = lossReporter("a float, at most 3.4e38", this.#losses);
     const warn = (): void => this.#losses.warnOfChange(FLOAT_PRECISION);
     return (output, value) => {
       const number = this.#asDouble(value);
       if (isDistortedAsFloat(number) || isRounded(value)) {
         if (Number.isFinite(Math.fround(number))) output.warnIfKept(warn);
-        else reportOverflow(output, value);
+        else this.#rejectChange("a float, at most 3.4e38", value);
       }
       output.float(number);
     };
   }
 
   #double(): WriteAvro {
-    const report = lossReporter("a number that a double holds", this.#losses);
     const { isJson } = this.#form;
     return (output, value) => {
       // JSON prints the double 2^60 as 1152921504606847000.
-      if (isRounded(value) && !(isJson && `${Number(value)}` === `${value}`)) report(output, value);
+      if (isRounded(value) && !(isJson && `${Number(value)}` === `${value}`)) {
+        this.#rejectChange("a number that a double holds", value);
+      }
       output.double(this.#asDouble(value));
     };
   }

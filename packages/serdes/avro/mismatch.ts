@@ -1,6 +1,6 @@
 // How the encoder reports a value that does not match its type.
 
-import { describeValue, type Losses } from "../losses.ts";
+import { describeValue } from "../losses.ts";
 import type { AvroOutput } from "./output.ts";
 
 /** Throws Mismatch. */
@@ -18,12 +18,6 @@ export class Mismatch {
 
 export function mismatch(expected: string, value: unknown): never {
   throw new Mismatch(`expected ${expected}, found ${describeValue(value)}`);
-}
-
-/** The function rejects a value that would be changed, or warns of it. */
-export function lossReporter(expected: string, losses: Losses): WriteAvro {
-  if (losses.rejectsChanges) return (_, value) => mismatch(expected, value);
-  return (output) => output.warnIfKept(() => losses.warnOfChange(expected));
 }
 
 export function within(key: string | number, error: unknown): unknown {

@@ -78,7 +78,7 @@ test("an unknown property gets one warning, an error, or neither", async () => {
   assert.throws(() => avro(registry, USER, { unknownProperties: true as never }), /warn or error/);
 });
 
-test("a value that would change is rejected, or with lossyValues gets one warning", async () => {
+test("a value that would change is rejected", async () => {
   for (const [schema, value] of [
     [USER, new Map([["email", "x"]])],
     [{ type: "map", values: "int" }, new Set([1])],
@@ -88,13 +88,20 @@ test("a value that would change is rejected, or with lossyValues gets one warnin
     ["string", "\ud83d"],
   ] as const) {
     const server = new MemoryRegistry();
-    const lenient = avro(server.client(), schema, { lossyValues: "warn" });
-    for (const _ of [1, 2]) await through(lenient, value);
-    assert.is(server.warnings.length, 1);
+    await server.client().register("orders-value", { schema: JSON.stringify(schema) });
     for (const serde of [avro(server.client(), schema), avro(server.client())]) {
       assert.is((await failureOf(() => serde.encode(value, ORDERS))).name, "SchemaMismatch");
     }
   }
+});
+
+test("a default that its type would change does not make the schema invalid", async () => {
+  const fields = `{"name":"a","type":"double","default":9007199254740993},
+    {"name":"b","type":"float","default":1e39},
+    {"name":"c","type":{"type":"map","values":"int"},"default":{"\\ud83d":1}}`;
+  const schema = `{"type":"record","name":"R","fields":[${fields}]}`;
+  const read = await through(avro(new MemoryRegistry().client(), schema), {});
+  assert.equal(read, { a: 2 ** 53, b: Infinity, c: { "\ufffd": 1 } });
 });
 
 test("a float that changes an integer, or becomes 0, gets a warning", async () => {

@@ -7,9 +7,9 @@
 import { SchemaMismatch } from "@odradek/client";
 import { InvalidRecord } from "../errors.ts";
 import { parseInto, sourceJson } from "../exact_json.ts";
-import { describeValue, isOpaque, type Losses } from "../losses.ts";
+import { describeValue, isOpaque } from "../losses.ts";
 
-export type LargeIntegers = "auto" | "bigint" | "number";
+export type LargeIntegers = "auto" | "bigint";
 
 /** Ajv cannot validate bigints, so `value` is rounded. `exactMember` restores the integers. */
 export interface JsonDocument {
@@ -33,7 +33,7 @@ export function parseDocument(
   mode: LargeIntegers,
   { allowsInfinity = false } = {},
 ): JsonDocument {
-  if (mode === "number" || !MAY_BE_LARGE.test(text)) {
+  if (!MAY_BE_LARGE.test(text)) {
     return { value: JSON.parse(text), hasBigints: false, hasLargeNumbers: false };
   }
   const isMarked = mode === "bigint" || text.endsWith(" ");
@@ -67,15 +67,14 @@ export function exactValue(document: JsonDocument): unknown {
 }
 
 /** Also writes bigints. Throws SchemaMismatch for what `JSON.stringify` would change. */
-export function printDocument(value: unknown, mode: LargeIntegers, losses: Losses): string {
+export function printDocument(value: unknown, mode: LargeIntegers): string {
   if (isPlain(value, 0)) return JSON.stringify(value);
   let needsMark = false;
   const print = (areIntegersBigints: boolean): string =>
     JSON.stringify(value, function (this: object, key, member: unknown) {
-      const isRounded = mode === "number" && typeof member === "bigint" && isLarge(member);
-      if (isRounded || isChanged(this, key, member)) reportChange(this, key, losses);
+      if (isChanged(this, key, member)) throw mismatchOf(this, key);
       if (typeof member === "bigint") {
-        needsMark ||= mode !== "number" && isLarge(member) && `${Number(member)}` === `${member}`;
+        needsMark ||= isLarge(member) && `${Number(member)}` === `${member}`;
         return sourceJson.rawJSON(String(member));
       }
       if (Object.is(member, -0)) return sourceJson.rawJSON("-0");
@@ -122,9 +121,8 @@ function isChanged(holder: object, key: string, member: unknown): boolean {
   }
 }
 
-function reportChange(holder: object, key: string, losses: Losses): void {
-  const expected = "a value that JSON holds";
-  const message = `expected ${expected}, found ${describeValue(Reflect.get(holder, key))}`;
-  if (losses.rejectsChanges) throw new SchemaMismatch([{ message, path: key === "" ? [] : [key] }]);
-  losses.warnOfChange(expected);
+function mismatchOf(holder: object, key: string): SchemaMismatch {
+  const found = describeValue(Reflect.get(holder, key));
+  const message = `expected a value that JSON holds, found ${found}`;
+  return new SchemaMismatch([{ message, path: key === "" ? [] : [key] }]);
 }

@@ -4,7 +4,6 @@ import { Fault } from "@odradek/base";
 import { SchemaMismatch, type Serde, type StandardSchema } from "@odradek/client";
 import { checkSerdeOptions, payloadOf, schemaIdOf } from "../framing.ts";
 import { andThen, type Eventually } from "../lookups.ts";
-import { Losses } from "../losses.ts";
 import {
   latestVersionEncoder,
   OwnSchema,
@@ -27,7 +26,7 @@ export interface StandardJsonSchema<Output, Input = Output> {
 export interface JsonSchemaOptions extends ReferenceOptions {
   /**
    * How an integer above 2^53 is decoded. "auto", the default, gives a bigint if it was written as
-   * one, or if a number would have other digits. "number" rounds it, as `JSON.parse` does.
+   * one, or if a number would have other digits. "bigint" always gives a bigint.
    */
   readonly largeIntegers?: LargeIntegers;
 }
@@ -57,7 +56,6 @@ export function jsonSchema<T>(
 ): Serde<T> {
   checkSerdeOptions(options, "jsonSchema", ["references", "largeIntegers"]);
   const { largeIntegers: mode = "auto" } = options;
-  const losses = new Losses(options, registry.onWarning);
   const setup = { registry, schemaType: "JSON", options } as const;
   const standard = isStandard<T>(schema) ? schema : undefined;
   const source = standard === undefined ? schema : describe(standard);
@@ -67,7 +65,7 @@ export function jsonSchema<T>(
   const compile = (loaded: LoadedSchema): PayloadEncoder<T> => {
     const check: (text: string) => unknown = readStandard ?? textChecker(loaded, mode);
     return (value) => {
-      const text = printDocument(value, mode, losses);
+      const text = printDocument(value, mode);
       return andThen(check(text), () => Buffer.from(text));
     };
   };

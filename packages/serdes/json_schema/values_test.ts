@@ -73,7 +73,6 @@ test("largeIntegers selects how another producer's integers are read", () => {
   for (const [largeIntegers, expected] of [
     ["auto", [LARGE, 1e18, 1e18, 5]],
     ["bigint", [LARGE, 10n ** 18n, 1e18, 5]],
-    ["number", [2 ** 53, 1e18, 1e18, 5]],
   ] as const) {
     const serde = jsonSchema(registry, undefined, { largeIntegers });
     assert.equal(serde.decode(framed(`[${LARGE}, ${1e18}, 1e18, 5]`), ORDERS), expected);
@@ -102,13 +101,6 @@ test("keywords are exact, and schemas of other validators compile", async () => 
     assert.equal(serde.decode((await serde.encode(valid, ORDERS)) as Buffer, ORDERS), valid);
     assert.is((await failureOf(() => serde.encode(invalid, ORDERS))).name, "SchemaMismatch");
   }
-});
-
-test("with lossyValues, NaN is written as null after one warning", async () => {
-  const server = new MemoryRegistry();
-  const serde = jsonSchema(server.client(), {}, { lossyValues: "warn" });
-  assert.equal(await serde.encode([Number.NaN, 1 / 0], ORDERS), framed("[null,null]"));
-  assert.is(server.warnings.length, 1);
 });
 
 test.run();

@@ -35,7 +35,7 @@ export class ValueChecker {
     checkDepth(depth);
     const known = this.#propertiesOf(type);
     if (!isObject(value, known)) {
-      this.#changed(type, describeMessage(type), value);
+      rejectChange(type, describeMessage(type), value);
       return;
     }
     // `create` takes null and undefined for absent, but returns an existing message as it is.
@@ -78,18 +78,18 @@ export class ValueChecker {
       if (Object.values(given).every((one) => one === undefined || one === null)) return;
     }
     const cases = oneof.fields.map(({ localName }) => localName).join(" or ");
-    this.#changed(oneof, `{ case, value } with the case ${cases}`, given);
+    rejectChange(oneof, `{ case, value } with the case ${cases}`, given);
   }
 
   #field(field: DescField, value: unknown, depth: number): void {
     if (field.fieldKind === "list") {
       const isList = Array.isArray(value) || (ArrayBuffer.isView(value) && "length" in value);
-      if (!isList) this.#changed(field, "an array", value);
+      if (!isList) rejectChange(field, "an array", value);
       else for (const item of value as Iterable<unknown>) this.#item(field, item, depth);
     } else if (field.fieldKind === "map") {
-      if (!isObject(value)) this.#changed(field, "a plain object", value);
+      if (!isObject(value)) rejectChange(field, "a plain object", value);
       for (const [key, item] of Object.entries(value ?? {})) {
-        if (!isKey(field.mapKey, key)) this.#changed(field, "keys of the map's key type", key);
+        if (!isKey(field.mapKey, key)) rejectChange(field, "keys of the map's key type", key);
         this.#item(field, item, depth);
       }
     } else if (field.message !== undefined && isWrapperDesc(field.message)) {
@@ -105,12 +105,12 @@ export class ValueChecker {
     if (message === undefined) {
       this.#scalar(field, field.scalar ?? ScalarType.INT32, value);
       if (field.enum?.open === false && field.enum.value[value as number] === undefined) {
-        this.#changed(field, `a value of ${field.enum.typeName}`, value);
+        rejectChange(field, `a value of ${field.enum.typeName}`, value);
       }
     } else if (message.typeName !== STRUCT || parent.typeName === "google.protobuf.Value") {
       this.check(message, value, depth + 1);
     } else if (!isObject(value)) {
-      this.#changed(field, "a JSON object", value);
+      rejectChange(field, "a JSON object", value);
     } else {
       this.#json(field, value, depth);
     }
@@ -126,22 +126,21 @@ export class ValueChecker {
     } else if (typeof value === "string") {
       this.#scalar(field, ScalarType.STRING, value);
     } else if (value !== null && typeof value !== "number" && typeof value !== "boolean") {
-      this.#changed(field, "only JSON values", value);
+      rejectChange(field, "only JSON values", value);
     }
   }
 
   #scalar(field: DescField, type: ScalarType, value: unknown): void {
     const expected = unmetExpectation(type, value);
-    if (expected !== undefined) this.#changed(field, expected, value);
+    if (expected !== undefined) rejectChange(field, expected, value);
     else if (type === ScalarType.FLOAT && isDistortedAsFloat(Number(value))) {
       this.#losses.warnOfChange(`${FLOAT_PRECISION} (${field})`);
     }
   }
+}
 
-  #changed(element: Element, expected: string, value: unknown): void {
-    if (!this.#losses.rejectsChanges) this.#losses.warnOfChange(`${expected} (${element})`);
-    else throw new Error(`${element}: expected ${expected}, found ${describeValue(value)}`);
-  }
+function rejectChange(element: Element, expected: string, value: unknown): never {
+  throw new Error(`${element}: expected ${expected}, found ${describeValue(value)}`);
 }
 
 function checkDepth(depth: number): void {

@@ -90,13 +90,13 @@ test("a generated value is rejected or read back equal", async () => {
   trips.assertBothOutcomes();
 });
 
-test("an unknown property gets one warning, as does a change with lossyValues", async () => {
+test("an unknown property gets one warning", async () => {
   const server = new MemoryRegistry();
-  const serde = protobuf(server.client(), DurationSchema, { lossyValues: "warn" });
-  for (const _ of [1, 2]) await serde.encode({ nanos: "", secs: 1n } as never, ORDERS);
+  const serde = protobuf(server.client(), DurationSchema);
+  for (const _ of [1, 2]) await serde.encode({ secs: 1n } as never, ORDERS);
   assert.equal(
     server.warnings.map(({ code }) => code),
-    ["ODRADEK_VALUE_CHANGED", "ODRADEK_UNKNOWN_PROPERTY"],
+    ["ODRADEK_UNKNOWN_PROPERTY"],
   );
 });
 

@@ -1,6 +1,7 @@
 // The options of a registry client.
 
 import { Fault } from "@odradek/base";
+import { checkOptions } from "@odradek/client/internal";
 import type { SerdeWarningListener } from "../warning.ts";
 
 /** HTTP Basic authentication, or a bearer token. A function is called for every request. */
@@ -38,12 +39,14 @@ export interface SchemaRegistryOptions {
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
-/** Throws Fault "configuration" for an unknown name, which may be a misspelled credential. */
-export function checkOptionNames(options: object, known: readonly string[], call: string): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name));
-  if (unknown === undefined) return;
-  const message = `Unknown option "${unknown}" of ${call}(): expected ${known.join(", ")}`;
-  throw new Fault("configuration", message);
+/** Returns the options. Throws Fault "configuration" for an unknown name. */
+export function checkOptionNames<Options extends object>(
+  options: Options,
+  names: readonly string[],
+  of: string,
+): Options {
+  checkOptions<object>(options, { of, known: Object.fromEntries(names.map((one) => [one, true])) });
+  return options;
 }
 
 export function checkRegistryOptions(options: SchemaRegistryOptions): void {
@@ -58,8 +61,10 @@ export function checkRegistryOptions(options: SchemaRegistryOptions): void {
     "fetch",
     "onWarning",
   ];
-  checkOptionNames(options, names, "schemaRegistry");
-  const { auth, timeoutMs = 1, retries = 0 } = options;
+  checkOptionNames(options, names, "schemaRegistry()");
+  const { auth, tls, timeoutMs = 1, retries = 0 } = options;
+  if (auth !== undefined) checkOptionNames(auth, ["username", "password", "token"], "auth");
+  if (tls !== undefined) checkOptionNames(tls, ["ca", "cert", "key", "passphrase"], "tls");
   const isAuth =
     auth === undefined || Object.hasOwn(auth, "token") || Object.hasOwn(auth, "password");
   const problem = [

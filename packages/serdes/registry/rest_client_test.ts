@@ -106,4 +106,15 @@ test("invalid options are rejected without showing a password", () => {
   rejects(() => schemaRegistry("http://host", { timeoutMs: 0 }), "Invalid timeoutMs 0");
 });
 
+test("an unknown option is rejected before any request", async () => {
+  const fetch = () => Promise.reject(new Error("A request was sent"));
+  const url = "http://127.0.0.1:1";
+  const nested = [{ tls: { cer: "x" } }, { auth: { usernam: "u", password: "p" } }];
+  for (const options of nested) {
+    assert.throws(() => schemaRegistry(url, options as never), /of (tls: use cert|auth: use user)/);
+  }
+  const deleting = schemaRegistry(url, { fetch }).deleteSubject("s", { permanant: true } as never);
+  assert.match(await deleting.then(String, String), "of deleteSubject(): use permanent");
+});
+
 test.run();

@@ -12,7 +12,7 @@ import type { SchemaId } from "@odradek/schemas/wire";
 import { SchemaRegistryError } from "../errors.ts";
 import { type Eventually, LookupCache } from "../lookups.ts";
 import { emitSerdeWarning, type SerdeWarningListener } from "../warning.ts";
-import { checkRegistryOptions, type SchemaRegistryOptions } from "./options.ts";
+import { checkOptionNames, checkRegistryOptions, type SchemaRegistryOptions } from "./options.ts";
 import { type RestCall, RestClient } from "./rest_client.ts";
 import type {
   CompatibilityVerdict,
@@ -67,21 +67,26 @@ export class SchemaRegistryClient {
     this.#normalize = normalize;
   }
 
-  subjects(options: Deleted & { readonly prefix?: string | undefined } = {}): Promise<string[]> {
-    const query = { deleted: options.deleted, subjectPrefix: options.prefix };
-    return this.#rest.call({ path: ["subjects"], query });
+  async subjects(
+    options: Deleted & { readonly prefix?: string | undefined } = {},
+  ): Promise<string[]> {
+    const { deleted, prefix } = checkOptionNames(options, ["deleted", "prefix"], "subjects()");
+    const query = { deleted, subjectPrefix: prefix };
+    return await this.#rest.call({ path: ["subjects"], query });
   }
 
-  versions(subject: string, { deleted }: Deleted = {}): Promise<number[]> {
-    return this.#rest.call({ path: ["subjects", subject, "versions"], query: { deleted } });
+  async versions(subject: string, options: Deleted = {}): Promise<number[]> {
+    const query = checkOptionNames(options, ["deleted"], "versions()");
+    return await this.#rest.call({ path: ["subjects", subject, "versions"], query });
   }
 
-  version(
+  async version(
     subject: string,
     version: number | "latest" = "latest",
-    { deleted }: Deleted = {},
+    options: Deleted = {},
   ): Promise<SchemaVersion> {
-    return this.#schemaAt({ path: ["subjects", subject, "versions", version], query: { deleted } });
+    const query = checkOptionNames(options, ["deleted"], "version()");
+    return await this.#schemaAt({ path: ["subjects", subject, "versions", version], query });
   }
 
   /** `subject` selects the context of an id. */
@@ -136,18 +141,20 @@ export class SchemaRegistryClient {
   }
 
   /** Returns the deleted versions. */
-  deleteSubject(subject: string, { permanent }: Permanent = {}): Promise<number[]> {
-    return this.#rest.call({ method: "DELETE", path: ["subjects", subject], query: { permanent } });
+  async deleteSubject(subject: string, options: Permanent = {}): Promise<number[]> {
+    const query = checkOptionNames(options, ["permanent"], "deleteSubject()");
+    return await this.#rest.call({ method: "DELETE", path: ["subjects", subject], query });
   }
 
   /** Returns the deleted version. */
-  deleteVersion(
+  async deleteVersion(
     subject: string,
     version: number | "latest",
-    { permanent }: Permanent = {},
+    options: Permanent = {},
   ): Promise<number> {
+    const query = checkOptionNames(options, ["permanent"], "deleteVersion()");
     const path = ["subjects", subject, "versions", version];
-    return this.#rest.call({ method: "DELETE", path, query: { permanent } });
+    return await this.#rest.call({ method: "DELETE", path, query });
   }
 
   /** @internal A client of the same registry that sends schemas as they are. */

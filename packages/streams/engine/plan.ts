@@ -22,11 +22,6 @@ export interface TopologyOptions {
    * over an hour ahead is processed with a warning, but does not advance stream time.
    */
   readonly maxFutureMs?: number;
-  /**
-   * False: tasks wait neither for upstream tasks nor for unreachable inputs. That lowers latency,
-   * but windows and joins then lose records of a backlog. Default: true.
-   */
-  readonly alignInputs?: boolean;
   /** The state and drained repartitions of other versions that this one abandons, by name. */
   readonly removed?: readonly string[];
   /**
@@ -136,7 +131,7 @@ export class ExecutionPlan {
     const last = this.subtopologies.findLastIndex(
       (one) => one.isDownstream && (one.isTimed || one.inputs.length > 1),
     );
-    this.aligned = options.alignInputs === false ? [] : this.subtopologies.slice(0, last + 1);
+    this.aligned = this.subtopologies.slice(0, last + 1);
     const inputs = this.subtopologies.flatMap((one) => one.inputs);
     this.inputs = new Map(inputs.map((input) => [input.name, input]));
     this.repartitions = inputs.filter(({ topic }) => isRepartition(topic));

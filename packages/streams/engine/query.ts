@@ -1,7 +1,7 @@
 // Reads the committed state of one declaration, by key or as a scan.
 
 import { Fault } from "@odradek/client";
-import { wrongArgument } from "@odradek/client/internal";
+import { checkOptions, wrongArgument } from "@odradek/client/internal";
 import { type Binary, type StateRow, toBinary, toBytes } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import { keyInputOf, type PlannedSubtopology, type ExecutionPlan } from "./plan.ts";
@@ -65,12 +65,9 @@ export class StateQuery<K, Result> {
     options: KeyScanOptions,
     check?: () => void,
   ): AsyncGenerator<ScanEntry<K, Result>> {
-    const { prefix = "", ...others } = options;
-    if (
-      Object.keys(others).length > 0 ||
-      !(typeof prefix === "string" || ArrayBuffer.isView(prefix))
-    ) {
-      throw wrongArgument("scan options", options, "{ prefix } with a string or bytes");
+    const { prefix = "" } = checkOptions(options, { of: "scan()", known: { prefix: true } });
+    if (typeof prefix !== "string" && !ArrayBuffer.isView(prefix)) {
+      throw wrongArgument("prefix", prefix, "a string or bytes");
     }
     const { name: topic, topic: serdes } = keyInputOf(this.subtopology);
     check?.();

@@ -49,8 +49,8 @@ export class TaskProtocol implements EmbeddedProtocol {
   }
 
   /**
-   * Instances with other inputs have other names, and cannot be in one group. The first name omits
-   * the partition counts, which instances learn at different times. Release 0.4.0 has the second.
+   * Instances with other inputs have other names, and cannot be in one group. The name omits the
+   * partition counts, which instances learn at different times.
    */
   offers(subscription: MemberSubscription, generation: number): OfferedAssignor[] {
     const { tasks, endpoint, holdings } = this.#options;
@@ -58,7 +58,7 @@ export class TaskProtocol implements EmbeddedProtocol {
     this.#offeredTaskCount = tasks.length;
     const userData = toJson({ endpoint, holdings: holdings() });
     const metadata = encodeSubscription({ ...subscription, generation, userData });
-    return [`${nameOf(first)}-inputs`, nameOf(tasks)].map((name) => ({ name, metadata }));
+    return [{ name: nameOf(first), metadata }];
   }
 
   joined(): void {
@@ -112,7 +112,7 @@ export class TaskProtocol implements EmbeddedProtocol {
 function nameOf(tasks: TaskProtocolOptions["tasks"]): string {
   const all = tasks.map(({ id, inputs }) => [id, inputs.map(({ topic }) => topic).sort()]);
   const hash = createHash("sha256").update(JSON.stringify(all.sort())).digest("hex");
-  return `odradek-streams-${hash.slice(0, 12)}`;
+  return `odradek-streams-${hash.slice(0, 12)}-inputs`;
 }
 
 function toJson(value: InstanceReport | InstanceAssignment): Uint8Array {

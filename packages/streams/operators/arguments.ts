@@ -1,8 +1,8 @@
 // Validates declarations for callers without a type checker. Every check throws Fault
-// "configuration". An unknown option is an error, because ignoring one would change results.
+// "configuration".
 
 import { Fault, type Serde } from "@odradek/client";
-import { isPromise, isTopic, wrongArgument } from "@odradek/client/internal";
+import { checkOptions, isPromise, isTopic, wrongArgument } from "@odradek/client/internal";
 import { OPERATOR, type KeyedState } from "../engine/state.ts";
 import { TIMESTAMP_MAX } from "../engine/input.ts";
 
@@ -82,12 +82,7 @@ export function checkFields<Options extends object>(
   options: Options,
   rules: Record<keyof NoInfer<Options>, ArgumentRule>,
 ): void {
-  checkArgument(`${call} options`, options, OBJECT);
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(rules, name));
-  if (unknown !== undefined) {
-    const known = Object.keys(rules).join(", ");
-    throw new Fault("configuration", `Unknown ${call} option "${unknown}": expected ${known}`);
-  }
+  checkOptions<object>(options, { of: call, known: rules });
   for (const [name, own] of Object.entries<ArgumentRule>(rules)) {
     checkArgument(`${call} option ${name}`, Reflect.get(options, name), own);
   }

@@ -6,6 +6,7 @@
 //   map entry    1 + 96 bits of the SHA-256 of its name   NAME_AS_JSON newline VALUE
 
 import { hash } from "node:crypto";
+import { checkOptions } from "@odradek/client/internal";
 import {
   type KeyedState,
   OPERATOR,
@@ -226,6 +227,7 @@ class Collection<V> implements Operator {
   }
 
   #range(step: OperatorStep, range: TimeRange = { start: 0 }): StateRow[] {
+    checkOptions(range, RANGE_NAMES);
     checkArgument("range", range, TIME_RANGE);
     const { start = 0, end = NEVER } = range;
     if (step.key === null) return [];
@@ -237,6 +239,8 @@ class Collection<V> implements Operator {
     writeSummary(step.storeOf(this), { ...summary, size: summary.size - count });
   }
 }
+
+const RANGE_NAMES = { of: "a time range", known: { start: true, end: true } };
 
 const TIME_RANGE: ArgumentRule = {
   expected: "{ start, end } in epoch ms",

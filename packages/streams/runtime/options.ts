@@ -130,7 +130,7 @@ export function streamsSettings(
     ...pickOptions(options, PROCESSOR_NAMES.known),
     maxRecords,
   });
-  const consumer = consumerSettings(processor.consumer, cluster);
+  const consumer = consumerSettings(processor.consumer);
   return {
     ...pickOptions(options, OWN_RULES),
     ...processor,

@@ -58,11 +58,11 @@ export class StepWarnings {
   }
 
   #remedyFor({ task, source }: TaskWork, topic: string, isBackdated: boolean): string | undefined {
-    const { subtopologies, inputs, options } = this.#context.plan;
+    const { subtopologies, inputs } = this.#context.plan;
     const input = inputs.get(topic);
     const reader = subtopologies.find((one) => input && one.inputs.includes(input));
     const hasGrace = reader?.operators.some(({ clock }) => clock === "window" || clock === "join");
-    if (!input || !reader || !hasGrace || options.alignInputs === false) return undefined;
+    if (!input || !reader || !hasGrace) return undefined;
     if (!isRepartition(input.topic)) return "Use repartition() instead of an ordinary topic";
     const distance = subtopologies.indexOf(reader) - subtopologies.indexOf(task.spec.definition);
     const isRecord = source instanceof InputQueue;

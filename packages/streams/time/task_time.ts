@@ -69,14 +69,13 @@ export class TaskTime {
   constructor(task: TimedTask, context: InstanceContext) {
     const { plan, cluster } = context;
     const { definition } = task.spec;
-    const { alignInputs = true, idleMs } = plan.options;
+    const { idleMs } = plan.options;
     this.#context = context;
     this.#task = task;
     this.#clock = task.engine.clock;
     this.#startMs = cluster.clock.now();
     this.#isAligned = plan.aligned.includes(definition);
-    this.#confirmsEnds =
-      alignInputs && task.inputs.length > 1 && (definition.isTimed || definition.isDownstream);
+    this.#confirmsEnds = task.inputs.length > 1 && (definition.isTimed || definition.isDownstream);
     this.feedsRepartition = definition.isDownstream;
     this.firesWallTimers = !task.engine.hasWallTimers;
     this.isPolled =

@@ -2,6 +2,7 @@
 
 import { Fault } from "@odradek/base";
 import type { ClusterSettings } from "@odradek/client";
+import { checkOptions } from "@odradek/client/internal";
 import type { BrokerConfig, TestBrokerOptions, TestTls } from "../broker_options.ts";
 import { selfSigned } from "./certificate.ts";
 
@@ -46,6 +47,7 @@ export function clientSecurity({ tls, users }: ListenerSecurity): ClusterSetting
 }
 
 function usersOf(sasl: NonNullable<TestBrokerOptions["sasl"]>): Map<string, string> {
+  if (typeof sasl === "object") checkOptions(sasl, { of: "sasl", known: { users: true } });
   const users = Object.entries(typeof sasl?.users === "object" ? (sasl.users ?? {}) : {});
   const areValid = users.every((pair) => pair.every((one) => typeof one === "string" && one));
   if (users.length > 0 && areValid) return new Map(users);

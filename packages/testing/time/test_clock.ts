@@ -73,11 +73,6 @@ export class TestClock implements Clock {
     return this.#isPassing ? this.#passing : undefined;
   }
 
-  /** @deprecated use `advance` */
-  pass(ms: number): Promise<void> {
-    return this.advance(ms);
-  }
-
   async #pass(ms: number): Promise<void> {
     this.#isPassing = true;
     for (const task of this.#tasks) task.timer?.cancel();

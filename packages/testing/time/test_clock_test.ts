@@ -23,7 +23,7 @@ test("pass runs what is due in its order, and what that schedules", async () => 
   });
   clock.schedule(2 * MINUTE, note("cancelled")).cancel();
   clock.schedule(10 * MINUTE, note("later"));
-  await clock.pass(5 * MINUTE);
+  await clock.advance(5 * MINUTE);
   assert.equal(ran, [
     ["first", 60],
     ["second", 120],
@@ -31,7 +31,7 @@ test("pass runs what is due in its order, and what that schedules", async () => 
   ]);
   // It is read in whole ms, the other one in parts of them.
   assert.ok(clock.now() - startWallMs >= 5 * MINUTE - 1, "the wall clock goes on, too");
-  await clock.pass(5 * MINUTE);
+  await clock.advance(5 * MINUTE);
   assert.equal(ran.at(-1), ["later", 600]);
 });
 
@@ -42,7 +42,7 @@ test("pass waits for what comes of a task before the next one is due", async () 
     clock.soon(() => clock.soon(() => void Promise.resolve().then(() => order.push("done"))));
   });
   clock.schedule(1001, () => void order.push("next"));
-  await clock.pass(2000);
+  await clock.advance(2000);
   assert.equal(order, ["done", "next"]);
 });
 
@@ -51,14 +51,17 @@ test("without pass a task waits for the machine's clock, and no longer than is l
   const awake = setInterval(() => undefined, 1000);
   await sleep(clock, 5);
   const left = sleep(clock, MINUTE);
-  await clock.pass(MINUTE - 5);
+  await clock.advance(MINUTE - 5);
   await left;
   clearInterval(awake);
 });
 
 test("pass refuses what is no time", () => {
   for (const ms of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
-    assert.throws(() => new TestClock().pass(ms), /^Cannot advance the clock by .* ms: expected/);
+    assert.throws(
+      () => new TestClock().advance(ms),
+      /^Cannot advance the clock by .* ms: expected/,
+    );
   }
 });
 

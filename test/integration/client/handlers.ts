@@ -43,7 +43,7 @@ test("run keeps the order of keys, tries again, and puts aside what fails", asyn
     {
       concurrency: 8,
       order: "key",
-      retry: { tries: 2, firstMs: 5 },
+      retry: { maxAttempts: 2, initialMs: 5 },
       deadLetters,
       signal: ending.signal,
     },
@@ -90,7 +90,7 @@ test("run stops at a permanent failure, and others resume there", async (tested)
   const fail = ({ value }: { readonly value: string | null }): void => {
     if (value === "b") throw new Error("no such customer");
   };
-  const error = await errorOf(failing.run(orders, fail, { retry: { tries: 1 } }));
+  const error = await errorOf(failing.run(orders, fail, { retry: { maxAttempts: 1 } }));
   assert.instance(error, RecordError);
   assert.equal([(error as RecordError).topic, (error as RecordError).offset], [orders.name, 1]);
   await failing.close();

@@ -19,5 +19,5 @@ await consumer.run(
     if (Number(key) % 100 === 0) throw new Error("no such customer");
     appendFileSync(file, `${partition} ${offset} ${key} ${value}\n`);
   },
-  { concurrency: 8, order: "key", deadLetters, retry: { tries: 3, firstMs: 20 } },
+  { concurrency: 8, order: "key", deadLetters, retry: { maxAttempts: 3, initialMs: 20 } },
 );

@@ -1,6 +1,7 @@
 // Partitions move between the threads of a real node while a client writes and reads them.
 // Runs in test:full.
 
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { setTimeout as delay } from "node:timers/promises";
 import { Admin, connect, GroupConsumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
@@ -32,7 +33,7 @@ test("records stay in order while partitions are gathered and return home", asyn
   const next = new Array<number>(PARTITIONS).fill(0);
   const reading = (async () => {
     const { signal } = stopping;
-    for await (const { partition, offset, value } of consumer.consume({ topic: TOPIC, signal })) {
+    for await (const { partition, offset, value } of singleRecords(consumer, TOPIC, signal)) {
       assert.is(offset, next[partition]);
       assert.is(Buffer.from(value ?? []).toString(), `${offset} ${PADDING}`);
       next[partition] = offset + 1;

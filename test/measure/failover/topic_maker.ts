@@ -32,7 +32,7 @@ export class TopicMaker implements AsyncDisposable {
     this.#cluster = connect(addresses, {
       requestTimeoutMs: REQUEST_MS_MAX,
       callTimeoutMs: CALL_MS_MAX,
-      retryBackoff: { firstMs: 10, mostMs: 50 },
+      retryBackoff: { initialMs: 10, maxMs: 50 },
     });
     this.#prefix = prefix;
     this.#replicas = replicas;

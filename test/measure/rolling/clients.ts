@@ -1,6 +1,7 @@
 // The clients that work through a rolling restart: a producer of one record at a time and a member
 // of a group each, with the settings that they come with.
 
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -92,7 +93,7 @@ export function ourClient({ addresses, topic, everyMs }: Target): RollingClient 
     const { signal } = reading;
     await using consumer = new GroupConsumer(cluster, { groupId: "ours" });
     try {
-      for await (const { value } of consumer.consume({ topic, signal })) {
+      for await (const { value } of singleRecords(consumer, topic, signal)) {
         seen.reads("ours", new TextDecoder().decode(value ?? undefined));
       }
     } catch (error) {

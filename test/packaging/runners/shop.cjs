@@ -30,7 +30,7 @@ exports.sellWithoutTime = async () => {
   const kafka = broker.connect();
   const producer = kafka.producer();
   await producer.send({ topic: "orders", value: "apples" });
-  await broker.clock.pass(60_000);
+  await broker.clock.advance(60_000);
   const [{ value }] = await broker.records("orders");
   await producer.close();
   kafka.close();

@@ -9,6 +9,7 @@ import {
   GroupConsumer,
   Producer,
 } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { originOf, originText, valueText } from "../truth/stored.ts";
 import { Reader } from "./clients/consumers.ts";
 import { type ClientSurroundings, clusterOf, GROUP } from "./surroundings.ts";
@@ -148,7 +149,7 @@ async function readAsGroup(
   await using consumer = new GroupConsumer(cluster, options);
   const topics = surroundings.topics.map(({ name }) => name);
   if (left.size === 0) return;
-  for await (const record of consumer.consume({ topic: topics })) {
+  for await (const record of singleRecords(consumer, topics)) {
     const { topic, partition, offset } = record;
     reader.read(record);
     if (offset >= (ends.get(`${topic}-${partition}`) ?? -1)) left.delete(`${topic}-${partition}`);

@@ -3,6 +3,7 @@
 // Runs in test:full.
 
 import { Admin, GroupConsumer, Producer, unwrap } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { CONTROLLER, ScriptedCluster } from "../scenarios/scripted_cluster.ts";
@@ -34,7 +35,7 @@ class GrowingCluster extends ScriptedCluster {
         if (!signal.aborted) throw error;
       });
     await write();
-    for await (const { offset } of consumer.consume({ topic: TOPIC, signal })) {
+    for await (const { offset } of singleRecords(consumer, TOPIC, signal)) {
       await consumer.commit();
       this.committed = offset + 1;
       await write();

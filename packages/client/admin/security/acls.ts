@@ -10,7 +10,7 @@ import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import { DeleteAcls } from "@odradek/protocol/messages/delete_acls";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import type { Connections } from "../../cluster/connections.ts";
-import { checkFilter, checkOptions, type OptionNames } from "../../options/check_options.ts";
+import { checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { noAnswer, refusalOf, throwIfRefused } from "../../refused.ts";
 import { checkArray } from "../../settings.ts";
 import { isNotYetDone, type Outcome, settle } from "../outcome.ts";
@@ -99,15 +99,12 @@ const NAMES: OptionNames<AclFilter> = {
   foreign: { resourcePatternType: "patternType", permissionType: "permission" },
 };
 
-/** A new ACL without these would apply to all hosts, or to other resources. */
-const NEW_NAMES: OptionNames<AclFilter> = { ...NAMES, critical: ["host", "patternType"] };
-
 /** The rules that a filter selects. */
 export function describeAcls(
   cluster: Connections,
   filter: AclFilter = {},
 ): Promise<Required<Acl>[]> {
-  checkOptions(filter, NAMES, cluster);
+  checkOptions(filter, NAMES);
   return cluster.persist(async () => {
     const answer = await cluster.ask("any", DescribeAcls, numbersOf(filter));
     throwIfRefused(answer.errorCode, answer.errorMessage);
@@ -123,7 +120,7 @@ export function createAcls<A extends Acl>(
   acls: readonly A[],
 ): Promise<Map<A, Outcome<true>>> {
   checkArray("acls", acls);
-  for (const acl of acls) checkOptions<AclFilter>(acl, NEW_NAMES, cluster);
+  for (const acl of acls) checkOptions<AclFilter>(acl, NAMES);
   const ask = async (items: readonly A[]) => {
     const { results } = await cluster.ask("any", CreateAcls, { creations: items.map(aclCodes) });
     return new Map(
@@ -143,10 +140,7 @@ export function deleteAcls<F extends AclFilter>(
   filters: readonly F[],
 ): Promise<Map<F, Outcome<Required<Acl>[]>>> {
   checkArray("filters", filters);
-  for (const filter of filters) {
-    checkFilter(filter ?? {}, Object.keys(NAMES.known), "a filter in deleteAcls()");
-    checkOptions<AclFilter>(filter, NAMES, cluster);
-  }
+  for (const filter of filters) checkOptions<AclFilter>(filter, NAMES);
   const ask = async (items: readonly F[]) => {
     const { filterResults } = await cluster.ask("any", DeleteAcls, {
       filters: items.map(numbersOf),

@@ -4,6 +4,7 @@ import { SCRAM_MECHANISMS, type ScramMechanism } from "@odradek/network/security
 import { AlterUserScramCredentials } from "@odradek/protocol/messages/alter_user_scram_credentials";
 import { DescribeUserScramCredentials } from "@odradek/protocol/messages/describe_user_scram_credentials";
 import type { Connections } from "../../cluster/connections.ts";
+import { checkOptions } from "../../options/check_options.ts";
 import { noAnswer, refusalOf, throwIfRefused } from "../../refused.ts";
 import { isNotYetDone } from "../outcome.ts";
 
@@ -61,6 +62,7 @@ export interface ScramChange {
 
 /** Throws BrokerRefused for the first credential that is refused. */
 export async function alterScramUser(cluster: Connections, change: ScramChange): Promise<void> {
+  checkOptions(change, { of: "alterScramUser()", known: { user: true, set: true, unset: true } });
   const { user: name, set = [], unset = [] } = change;
   const outcomes = await cluster.persist(async () => {
     const { results } = await cluster.ask("any", AlterUserScramCredentials, {

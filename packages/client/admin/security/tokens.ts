@@ -5,6 +5,7 @@ import { DescribeDelegationToken } from "@odradek/protocol/messages/describe_del
 import { ExpireDelegationToken } from "@odradek/protocol/messages/expire_delegation_token";
 import { RenewDelegationToken } from "@odradek/protocol/messages/renew_delegation_token";
 import type { Connections } from "../../cluster/connections.ts";
+import { checkOptions } from "../../options/check_options.ts";
 import { throwIfRefused } from "../../refused.ts";
 import { wrongArgument } from "../../settings.ts";
 
@@ -38,8 +39,11 @@ const AS_CONFIGURED = -1;
 
 export function createDelegationToken(
   cluster: Connections,
-  { owner, renewers = [], lifetimeMsMax = AS_CONFIGURED }: NewDelegationToken = {},
+  token: NewDelegationToken = {},
 ): Promise<DelegationToken> {
+  const known = { owner: true, renewers: true, lifetimeMsMax: true };
+  checkOptions(token, { of: "createDelegationToken()", known });
+  const { owner, renewers = [], lifetimeMsMax = AS_CONFIGURED } = token;
   const [ownerType, ownerName] = owner === undefined ? [null, null] : partsOf(owner);
   const request = {
     ownerPrincipalType: ownerType,

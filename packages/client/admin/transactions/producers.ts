@@ -42,7 +42,7 @@ export function describeProducers<P extends TopicPartition>(
   partitions: readonly P[],
   options: DescribeProducersOptions = {},
 ): Promise<Map<P, Outcome<DescribedProducer[]>>> {
-  const { node } = checkOptions(options, DESCRIBE_PRODUCERS_NAMES, cluster);
+  const { node } = checkOptions(options, DESCRIBE_PRODUCERS_NAMES);
   const askNode = (id: number, some: readonly P[]) => askProducers(cluster, some, id);
   const ask = (items: readonly P[]) =>
     node === undefined ? askLeaders(cluster, items, askNode) : askNode(node, items);

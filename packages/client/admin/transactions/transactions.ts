@@ -55,7 +55,7 @@ export async function listTransactions(
   cluster: Connections,
   options: TransactionFilter = {},
 ): Promise<ListedTransaction[]> {
-  checkOptions(options, LIST_TRANSACTIONS_NAMES, cluster);
+  checkOptions(options, LIST_TRANSACTIONS_NAMES);
   const { states = [], producerIds = [], openForMs, pattern } = options;
   const nodes = await cluster.persist(() => cluster.nodes());
   const draft = (version: number) => {

@@ -9,6 +9,7 @@ import type { GroupConsumer } from "../../groups/group_consumer.ts";
 import { text } from "../../serdes/serde.ts";
 import { topic } from "../../serdes/topic.ts";
 import { FakeCluster } from "../../testing/fake_cluster.ts";
+import { singleRecords } from "../../testing/single_records.ts";
 import type { Warning } from "../../warning.ts";
 import { Consumer } from "../consumer.ts";
 import type { ConsumerRecord } from "../record.ts";
@@ -44,7 +45,7 @@ async function behind(open: (cluster: Cluster) => AsyncGenerator<ConsumerRecord>
   return { fake, told, read, write, elect };
 }
 
-const inGroup = (cluster: Cluster) => cluster.consumer("billing").consume({ topic: "orders" });
+const inGroup = (cluster: Cluster) => singleRecords(cluster.consumer("billing"), "orders");
 
 test("a consumer reads on where the log of a new leader differs, and says so", async () => {
   const { fake, told, read, write, elect } = await behind(inGroup);
@@ -87,9 +88,6 @@ test("a leader with all records is asked once", async () => {
 });
 
 const ways: Record<string, (consumer: GroupConsumer, signal: AbortSignal) => Promise<void>> = {
-  consume: async (consumer, signal) => {
-    for await (const _ of consumer.consume({ topic: "orders", signal }));
-  },
   batches: async (consumer, signal) => {
     for await (const _ of consumer.batches(orders, { signal }));
   },

@@ -83,7 +83,7 @@ test("commits that cross a join are retried, and do not drop the member", async 
     await b.sleep(3000);
     if (value === "x") throw new Error("invalid");
   };
-  const options = { deadLetters: "dead", retry: { tries: 1 } };
+  const options = { deadLetters: "dead", retry: { maxAttempts: 1 } };
   b.watch(b.consumer(COOPERATIVE).run(letters, handle, options));
   await b.pass(1000);
   await stallRebalance(b);

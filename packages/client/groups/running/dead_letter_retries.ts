@@ -19,7 +19,7 @@ export interface DeadLetterAttempts {
   readonly signal: AbortSignal;
 }
 
-const BACKOFF: Backoff = { firstMs: 100, mostMs: 1000 };
+const BACKOFF: Backoff = { initialMs: 100, maxMs: 1000 };
 /** A write that a rebalance or an election delays succeeds sooner, and needs no warning. */
 const QUIET_MS = 2000;
 

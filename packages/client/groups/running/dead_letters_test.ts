@@ -159,20 +159,14 @@ test("a dead letter that is too large loses its stack trace before its value", a
   }
 });
 
-test("deprecated retry options work, and unknown options are reported", async () => {
+test("a record is dead-lettered after the attempts and backoff of retry", async () => {
   const b = new Bench();
   b.write("x");
-  const retry = { tries: 2, firstMs: 5000, mostMs: 5000, isWorthwhile: () => true };
-  b.run({ retry, deadLetter: "other" } as RunOptions);
+  b.run({ retry: { maxAttempts: 2, initialMs: 5000, maxMs: 5000, shouldRetry: () => true } });
   await b.pass(3000);
   assert.is(b.counted("dead_letters"), 0);
   await b.pass(5000);
   assert.is(b.header(DEAD_LETTER_HEADERS.deliveryCount), "2");
-  b.consumer({ autoCommit: false } as never);
-  assert.equal(b.messages("ODRADEK_UNKNOWN_OPTION"), [
-    'Unknown option "deadLetter" of run() is ignored: use deadLetters',
-    'Unknown option "autoCommit" of consumer() is ignored: use autoCommitMs: false',
-  ]);
 });
 
 test.run();

@@ -177,7 +177,7 @@ class World {
       {
         concurrency: 1 + this.random.below(6),
         order: this.order,
-        retry: { tries: 1000, isWorthwhile: (error) => !(error instanceof TypeError) },
+        retry: { maxAttempts: 1000, shouldRetry: (error) => !(error instanceof TypeError) },
         deadLetters: "dead",
       },
     );

@@ -1,7 +1,7 @@
 // The options of `run`, with their defaults.
 
 import type { Backoff, BackoffOptions } from "../../cluster/backoff.ts";
-import { checkOptions, type OptionContext, type OptionNames } from "../../options/check_options.ts";
+import { checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { type AnyTopic, isTopic } from "../../serdes/topic.ts";
 import { withDefaults, wrongArgument } from "../../settings.ts";
 import type { RecordOrder } from "./partition_work.ts";
@@ -11,10 +11,6 @@ export interface RetryOptions extends BackoffOptions {
   readonly maxAttempts?: number;
   /** Whether to retry after this error. Default: always. */
   readonly shouldRetry?: (error: unknown) => boolean;
-  /** @deprecated use `maxAttempts` */
-  readonly tries?: number;
-  /** @deprecated use `shouldRetry` */
-  readonly isWorthwhile?: (error: unknown) => boolean;
 }
 
 export interface RunOptions {
@@ -109,16 +105,7 @@ export const RUN_NAMES: OptionNames<RunOptions> = {
 
 const RETRY_NAMES: OptionNames<RetryOptions> = {
   of: "retry",
-  known: {
-    maxAttempts: true,
-    initialMs: true,
-    maxMs: true,
-    shouldRetry: true,
-    tries: "maxAttempts",
-    firstMs: "initialMs",
-    mostMs: "maxMs",
-    isWorthwhile: "shouldRetry",
-  },
+  known: RETRY_DEFAULTS,
   foreign: {
     retries: "maxAttempts",
     attempts: "maxAttempts",
@@ -128,7 +115,6 @@ const RETRY_NAMES: OptionNames<RetryOptions> = {
 };
 
 export interface RunContext {
-  readonly cluster: OptionContext;
   /** The topics that are consumed by name. */
   readonly topics: ReadonlyMap<string, unknown>;
   readonly usualTimeoutMs: number;
@@ -139,15 +125,15 @@ export interface RunContext {
 /** Throws Fault "configuration" for an invalid option. */
 export function runSettings(
   options: RunOptions,
-  { cluster, topics, usualTimeoutMs, retryDefaults }: RunContext,
+  { topics, usualTimeoutMs, retryDefaults }: RunContext,
 ): RunSettings {
-  const { retry, deadLetters, signal: _, ...others } = checkOptions(options, RUN_NAMES, cluster);
+  const { retry, deadLetters, signal: _, ...others } = checkOptions(options, RUN_NAMES);
   const all = withDefaults({ ...DEFAULTS, timeoutMs: usualTimeoutMs }, others, CHOICES);
   const { concurrency, order, deadLetterTimeoutMs, timeoutMs, onTimeout } = all;
   if (!(concurrency >= 1)) throw wrongArgument("concurrency", concurrency, "a number >= 1");
   return {
     ...{ concurrency, order, deadLetterTimeoutMs, timeoutMs, onTimeout },
-    ...retrySettings(retry, cluster, retryDefaults),
+    ...retrySettings(retry, retryDefaults),
     deadLetters: deadLetterTopicOf(deadLetters, topics),
   };
 }
@@ -155,17 +141,16 @@ export function runSettings(
 /** Throws Fault "configuration" for an invalid option. */
 export function retrySettings(
   retry: RetryOptions | undefined,
-  cluster: OptionContext,
   defaults: RunContext["retryDefaults"] = {},
 ): RetrySettings {
   if (retry !== undefined && (typeof retry !== "object" || retry === null)) {
     throw wrongArgument("retry", retry, "{ maxAttempts, initialMs, maxMs, shouldRetry }");
   }
-  const given = checkOptions(retry ?? {}, RETRY_NAMES, cluster);
+  const given = checkOptions(retry ?? {}, RETRY_NAMES);
   const all = withDefaults({ ...RETRY_DEFAULTS, ...defaults }, given);
   const { maxAttempts, initialMs, maxMs, shouldRetry } = all;
   if (!(maxAttempts >= 1)) throw wrongArgument("maxAttempts", maxAttempts, "a number >= 1");
-  return { maxAttempts, shouldRetry, backoff: { firstMs: initialMs, mostMs: maxMs } };
+  return { maxAttempts, shouldRetry, backoff: { initialMs, maxMs } };
 }
 
 /** The name in the option `deadLetters`. Throws Fault "configuration" if it is invalid. */

@@ -195,7 +195,7 @@ test("GroupConsumer.run dead-letters a permanent failure and continues", async (
     if (value === "a") throw new Error("no such customer");
     done.push(value);
   };
-  void b.run(handle, { deadLetters: "dead", retry: { tries: 3 } });
+  void b.run(handle, { deadLetters: "dead", retry: { maxAttempts: 3 } });
   await b.pass(6000);
   assert.equal([done, b.committed], [["b"], 2]);
   const [batch] = b.fake.log("dead").batches;
@@ -230,7 +230,7 @@ test("GroupConsumer.run writes a dead letter once, though it is not acknowledged
     if (value === "a") throw new Error("no such customer");
     done.push(value);
   };
-  void b.run(handle, { deadLetters: "dead", retry: { tries: 1 } });
+  void b.run(handle, { deadLetters: "dead", retry: { maxAttempts: 1 } });
   await b.pass(20_000);
   assert.equal([done, b.fake.log("dead").values(), b.committed], [["b"], ["a"], 2]);
 });
@@ -243,7 +243,10 @@ test("GroupConsumer.run keeps few records back, however many fail", async () => 
     count++;
     throw new Error("not yet");
   };
-  void b.run(handle, { order: "key", retry: { tries: 100, firstMs: 60_000, mostMs: 60_000 } });
+  void b.run(handle, {
+    order: "key",
+    retry: { maxAttempts: 100, initialMs: 60_000, maxMs: 60_000 },
+  });
   await b.pass(5000);
   // All have the same key: the others wait, and most of them have not been looked at.
   assert.is(count, 1);
@@ -257,7 +260,7 @@ test("GroupConsumer.run throws on a permanent failure without dead letters", asy
   const handle: Handle = (value) => {
     if (value === "b") throw new Error("no such customer");
   };
-  void b.run(handle, { retry: { tries: 2 } });
+  void b.run(handle, { retry: { maxAttempts: 2 } });
   await b.pass(4000);
   assert.ok(b.failure instanceof RecordError);
   assert.is(b.failure.message, "The handler failed 2 times on t-0 at offset 1: no such customer");

@@ -197,8 +197,8 @@ export class BulkSend implements EndableCall {
   #hold(held: HeldRecords, isSerialized: boolean): void {
     const record = this.#own;
     this.#aheadBytes += memoryOf(isSerialized ? record : (record.source ?? record));
-    // RecordWarnings examines the sources of the first record and of consumed ones.
-    const needsSource = this.#options.needsSources || record.index === 0 || record.isConsumed;
+    // RecordWarnings examines the sources of consumed records.
+    const needsSource = this.#options.needsSources || record.isConsumed;
     if (isSerialized && !needsSource) return held.pack(record);
     if (isSerialized) record.own();
     held.keep(record);

@@ -49,6 +49,7 @@ export class Intake {
       const isTyped = isTopic(to);
       const topic = isTyped ? to : topicOf(to);
       if (isTyped) this.#checkNames(terms);
+      else if (typeof record === "object") throw optionsWithoutTopic();
       const source = isTyped ? record : (to as AnyRecord);
       call.take(source as AnyRecord, topic, this.#options.cluster.clock.now());
       this.#take(call, topic, terms);
@@ -104,9 +105,9 @@ export class Intake {
   /** Runs for every call, so it allocates nothing unless a name is unknown. */
   #checkNames(terms: SendTerms): void {
     for (const name in terms) {
-      if (name === "doom" || name in CALL_NAMES.known) continue;
+      if (name === "doom" || Object.hasOwn(CALL_NAMES.known, name)) continue;
       const { doom: _, ...options } = terms;
-      return void checkOptions(options, CALL_NAMES, this.#options.cluster);
+      return void checkOptions(options, CALL_NAMES);
     }
   }
 
@@ -127,6 +128,11 @@ export class Intake {
   #throwIfClosed(): void {
     if (this.#isClosed) throw new Fault("network", "The producer is closed");
   }
+}
+
+function optionsWithoutTopic(): Fault {
+  const remedy = "use send(topic(name), record, options)";
+  return new Fault("configuration", `send(record) has no options: ${remedy}`);
 }
 
 function checkTopic(topic: unknown): void {

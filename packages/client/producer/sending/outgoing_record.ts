@@ -11,6 +11,7 @@ import { bytes, type Serde, type SerdeContext, text } from "../../serdes/serde.t
 import type { AnyTopic, Topic } from "../../serdes/topic.ts";
 import { shown, wrongArgument } from "../../settings.ts";
 import type { HeaderContent, ProducerRecord, TypedRecord } from "../record.ts";
+import { checkRecordFields } from "./record_fields.ts";
 
 export type AnyRecord = TypedRecord<unknown, unknown>;
 
@@ -171,6 +172,7 @@ function checkRecord(record: AnyRecord): void {
   if (typeof record !== "object" || record === null) {
     throw wrongArgument("record", record, "{ key, value, headers, partition, timestamp }");
   }
+  checkRecordFields(record);
   const { partition, headers, timestamp } = record;
   if (partition !== undefined && !(Number.isInteger(partition) && partition >= 0)) {
     throw wrongArgument("partition", partition, "a number >= 0");

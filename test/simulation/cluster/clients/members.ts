@@ -3,6 +3,7 @@
 
 import { type Random, reason, type TopicPartition } from "@odradek/base";
 import { type ConsumerRecord, GroupConsumer, type GroupOffset } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { between, oneOf, weighted } from "../../workload/chances.ts";
 import { Reader } from "./consumers.ts";
 import { anyRack, type ClientSurroundings, clusterOf, GROUP, rest } from "../surroundings.ts";
@@ -48,7 +49,7 @@ class Member {
       onRebalance: ({ type, partitions }) => this.#onRebalance(type, partitions),
     });
     try {
-      for await (const record of consumer.consume({ topic: isOurs, signal })) {
+      for await (const record of singleRecords(consumer, isOurs, signal)) {
         this.#read(record);
         if (random.below(16) === 0) await this.#commit(consumer);
       }

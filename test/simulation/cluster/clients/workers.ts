@@ -3,6 +3,7 @@
 
 import { type Random, reason } from "@odradek/base";
 import { type ConsumerRecord, GroupConsumer, type Producer } from "@odradek/client";
+import { singleRecords } from "@odradek/client/testing/single_records";
 import { Abort, TransactionRecord } from "../../../history/transaction_record.ts";
 import { originText, valueText } from "../../truth/stored.ts";
 import { between } from "../../workload/chances.ts";
@@ -86,7 +87,7 @@ class Worker {
       autoCommitMs: false,
     });
     try {
-      for await (const input of consumer.consume({ topic: INPUTS, signal })) {
+      for await (const input of singleRecords(consumer, INPUTS, signal)) {
         if (!(await this.#work(input, { producer, consumer }))) break;
       }
     } catch (error) {

@@ -37,15 +37,6 @@ export const driver: Driver = {
         { signal: ending.signal },
       );
     },
-    async loop(job) {
-      await using reading = open(job);
-      const ending = new AbortController();
-      void job.enough.then(() => ending.abort());
-      const records = reading.consumer.consume({ topic: job.topic, signal: ending.signal });
-      for await (const { key, value, headers } of records) {
-        job.take(key, value, headers[0]?.value as Uint8Array);
-      }
-    },
     async batches(job) {
       await using reading = open(job);
       const ending = new AbortController();
