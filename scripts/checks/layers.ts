@@ -108,6 +108,8 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
       [/^packages\/schemas\/json_schema\/drafts\.ts$/],
     ]),
   ),
+  "csv-parse/sync": [/^packages\/cli\/input\/csv\.ts$/],
+  "jsonc-parser": [/^packages\/cli\/input\/json_syntax\.ts$/],
   "asn1js": [/^packages\/cli\/certificates\/issue\.ts$/],
   "pkijs": [/^packages\/cli\/certificates\/issue\.ts$/],
 };

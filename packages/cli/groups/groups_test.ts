@@ -335,7 +335,9 @@ test("parseDatetime and parseDuration read what Java does", () => {
   assert.is(parseDuration("P1D"), day);
   assert.is(parseDuration("PT2H3M4.5S"), 2 * 3_600_000 + 3 * 60_000 + 4500);
   assert.is(parseDuration("-P1D"), -day);
-  for (const text of ["P", "PT", "1D", "P1H"]) assert.throws(() => parseDuration(text));
+  for (const text of ["P", "PT", "1D", "P1H", "P1M", "PT-5M"]) {
+    assert.throws(() => parseDuration(text), /is not a duration: use PnDTnHnMnS/);
+  }
 });
 
 test("parseTopicScope reads partitions behind a topic", () => {

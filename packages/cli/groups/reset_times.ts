@@ -2,11 +2,6 @@
 
 import { Failure } from "../failure.ts";
 
-const SECOND_MS = 1000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
-
 /** `2026-01-31T12:00:00.000`, in UTC if it names no zone: ms since 1970. Failure for others. */
 export function parseDatetime(text: string): number {
   const match =
@@ -18,14 +13,13 @@ export function parseDatetime(text: string): number {
   throw new Failure(`"${text}" is not a time: ${form}`);
 }
 
-/** `P1DT2H3M4.5S`: ms. Failure for others. */
+/** The milliseconds of an ISO 8601 duration such as `P1DT2H3M4.5S`. Throws Failure. */
 export function parseDuration(text: string): number {
-  const match = /^(-)?P(?:(-?\d+)D)?(T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?\d+(?:\.\d+)?)S)?)?$/i
-    .exec(text);
-  const isEmpty = match === null || /(P|T)$/i.test(text);
-  if (isEmpty) throw new Failure(`"${text}" is not a duration: use PnDTnHnMnS, such as P1DT12H`);
-  const [, sign, days = 0, , hours = 0, minutes = 0, seconds = 0] = match;
-  const ms = Number(days) * DAY_MS + Number(hours) * HOUR_MS + Number(minutes) * MINUTE_MS +
-    Number(seconds) * SECOND_MS;
-  return sign === undefined ? ms : -ms;
+  try {
+    // Without a reference date, `total` rejects years, months and weeks, as Java does.
+    return Math.trunc(Temporal.Duration.from(text).total("milliseconds"));
+  } catch (cause) {
+    const remedy = "use PnDTnHnMnS, such as P1DT12H, or -PT5M for a negative one";
+    throw new Failure(`"${text}" is not a duration: ${remedy}`, { cause });
+  }
 }

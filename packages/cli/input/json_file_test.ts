@@ -59,9 +59,10 @@ test("a syntax error is reported with its line and column", async () => {
   const cases: readonly (readonly [string, string])[] = [
     ["", "line 1, column 1: expected a value, found the end of the file"],
     ['{"a":[1,\n]}', "line 2, column 1: expected a value, found ']}'"],
-    ["{\r“a”:1}", "line 2, column 1: expected a field name in straight double quotes"],
+    ["{\r“a”:1}", "line 2, column 1: expected a value or a field name in straight double quotes"],
     ['{"a":"C:\\data"}', "line 1, column 6: expected a string that is closed on its line"],
-    ['{"a":1\n"b":2}', `line 2, column 1: expected "," or "}", found '"b":2}'`],
+    ['{"a":1\n"b":2}', `line 2, column 1: expected "," or a closing bracket, found '"b":2}'`],
+    ["{\n// plan\n}", "line 2, column 1: expected JSON without comments"],
     ["{}\n{}", "line 2, column 1: expected the end of the file"],
   ];
   for (const [text, problem] of cases) {

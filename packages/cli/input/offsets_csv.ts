@@ -3,9 +3,8 @@
 
 import { problemOfTopicName } from "@odradek/metadata/topic_names";
 import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
-import { type CsvRow, csvRows, declaredSeparator, SEPARATORS } from "./csv.ts";
+import { type CsvRow, declaredSeparator, ROW_LENGTH_MAX, readCsv, SEPARATORS } from "./csv.ts";
 import { excerpt } from "./excerpt.ts";
-import { spreadsheetInteger } from "./spreadsheet_integer.ts";
 
 export interface OffsetRow {
   /** Undefined if the file has no group column. */
@@ -48,8 +47,8 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
   const overridden: OffsetRow[] = [];
   const names = new Map<string, string>();
   let columns: Columns | undefined;
-  for (const row of csvRows(text, declared ?? detectSeparator(text))) {
-    if (declared !== undefined && row.line === 1) continue;
+  readCsv(text, declared ?? detectSeparator(text), (row) => {
+    if (declared !== undefined && row.line === 1) return;
     if (columns !== undefined || isData(row) || titles.length === HEAD_ROWS) {
       columns ??= defaultColumns(row);
       const earlier = addRow(rows, readRow(row, columns, names));
@@ -57,11 +56,11 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
       if (exceedsLimit(rows.size + overridden.length, OFFSETS_MAX)) {
         fail(row, `the file exceeds the limit of ${OFFSETS_MAX} offsets; ${LARGE_INPUT_REMEDY}`);
       }
-      continue;
+      return;
     }
     columns = headerColumns(row);
     if (columns === undefined) titles.push(row);
-  }
+  });
   const [title] = titles;
   if (title !== undefined && columns === undefined)
     failShape(title, "[group,]topic,partition,offset");
@@ -71,12 +70,13 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
 /** The separator with which most of the first rows have enough cells. */
 function detectSeparator(text: string): string {
   const scores = SEPARATORS.map((separator) => {
-    let score = 0;
+    let [score, rows] = [0, 0];
     try {
-      for (const { cells } of csvRows(text, separator).take(2 * HEAD_ROWS)) {
+      readCsv(text.slice(0, ROW_LENGTH_MAX), separator, ({ cells }) => {
+        if (++rows > 2 * HEAD_ROWS) return;
         if (cells.length > 1) score++;
         if (cells.length > 2 && cells.slice(0, -2).some(isTopicName)) score += HEAD_ROWS;
-      }
+      });
     } catch (error) {
       // Quotes are misplaced with the wrong separator. The right one reports the error later.
       if (!(error instanceof SyntaxError)) throw error;
@@ -135,9 +135,9 @@ function readRow(row: CsvRow, columns: Columns, names: Map<string, string>): Off
   }
   const cell = (column: Column): string => cells[columns.indexOf(column)] ?? "";
   const integer = (column: Column, max: number): number => {
-    const value = spreadsheetInteger(cell(column), max);
-    if (typeof value === "number") return value;
-    return fail(row, `${column} "${excerpt(cell(column))}" ${value}`);
+    const text = cell(column).trim();
+    if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
+    return fail(row, `${column} "${excerpt(text)}" ${problemOfInteger(text, max)}`);
   };
   const topic = intern(names, cell("topic").trim());
   if (!isTopicName(topic)) {
@@ -149,6 +149,16 @@ function readRow(row: CsvRow, columns: Columns, names: Map<string, string>): Off
   const partition = integer("partition", PARTITION_MAX);
   // An offset beyond the log, such as Java's Long.MAX_VALUE, is reset to the end of the log.
   return { groupId, topic, partition, offset: integer("offset", Infinity), line };
+}
+
+/** Other notations are rejected, because `1,234` and `1.234` depend on the locale. */
+function problemOfInteger(text: string, max: number): string {
+  if (/^\d+$/.test(text)) return `is larger than the limit of ${max}`;
+  if (/^[\d.,]+e[+-]?\d+$/i.test(text)) {
+    return "may have lost digits to scientific notation; format the column as text and refill it";
+  }
+  const remedy = "in a spreadsheet, format the column as a number without separators or decimals";
+  return `is not an integer of at least 0 in digits only; ${remedy}`;
 }
 
 /** Returns the row that it replaces, if that has another offset. */

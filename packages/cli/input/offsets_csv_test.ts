@@ -38,8 +38,8 @@ const FORMS: Readonly<Record<string, string>> = {
   "a header in another language": "Thema;Partition;Position\nt;0;5\nt;1;7",
   "an index column": ",topic,partition,offset\n0,t,0,5\n1,t,1,7",
   "titles": "Offsets, by Ann, 2024-01-31;;\n;;\ntopic;partition;offset\nt;0;5\nt;1;7",
-  "numbers as text": `t,'0,="5"\nt,"=""1""",' 7`,
-  "zero decimals": "t;0,0;5,00\nt;+1;007.0",
+  "leading zeros": "t;00;5\nt;1;007",
+  "CR as the line ending": "t,0,5\rt,1,7\r",
   "a repeated row": "t,0,5\nt,1,7\nt,0,5",
 };
 
@@ -47,11 +47,12 @@ for (const [form, text] of Object.entries(FORMS)) {
   test(`parseOffsetsCsv reads ${form}`, () => assert.is(read(text), "t 0 5 / t 1 7"));
 }
 
-test("parseOffsetsCsv reads thousands separators that have one meaning", () => {
-  const cells = ["1,234,000", "1.234.000", "1 234 000", "1\u202f234\u202f000", "1'234'000"];
-  for (const cell of [...cells, "1,234,000.00", "1.234.000,0"]) {
-    assert.is(read(`t;0;${cell}`), "t 0 1234000", cell);
-    assert.is(read(`t,0,"${cell}"`), "t 0 1234000", cell);
+test("parseOffsetsCsv rejects the number formats of spreadsheets, with the remedy", () => {
+  const grouped = ["1,234", "1.234.000", "1 234 000", "1\u202f234", "1'234'000", "1,234,000.00"];
+  for (const cell of [...grouped, "5,00", "5.0", "+5", "'5", '="5"']) {
+    for (const text of [`t;0;${cell}\nt;1;7`, `t,0,"${cell.replaceAll('"', '""')}"\nt,1,7`]) {
+      assert.match(read(text), /^line 1: offset ".+" is not an integer .* format the column/, text);
+    }
   }
 });
 
@@ -83,8 +84,6 @@ test("parseOffsetsCsv accepts Long.MAX_VALUE, which scripts use for the end of t
 const ERRORS: readonly (readonly [string, string])[] = [
   ["t;0;1,23457E+11", 'line 1: offset "1,23457E+11" may have lost digits'],
   ["t,2147483648,5", 'line 1: partition "2147483648" is larger than the limit'],
-  ["t;0;1.000", 'line 1: offset "1.000" is ambiguous'],
-  ['t,0,"12,345"', 'line 1: offset "12,345" is ambiguous'],
   ["t,0,5.5", 'line 1: offset "5.5" is not an integer'],
   ["t,0,-1", 'line 1: offset "-1" is not an integer'],
   ["t,0,#####\nt,1,7", 'line 1: offset "#####" is not an integer'],
@@ -98,8 +97,10 @@ const ERRORS: readonly (readonly [string, string])[] = [
   ["topic,offset,part\nt,5,0", "line 1: expected a header with the columns"],
   ["topic,partition,offset,team\nt,0,5,a", "line 1: expected a header with the columns"],
   ['"a\nb",t,0,5\n"g,t,1,7', "line 3: cell 1 starts with a quote but does not end with one"],
+  ['\r\n"a\r\nb",t,0,5\r\n \r\n,,\r\ng,t,1,x', 'line 6: offset "x"'],
   ["no table", 'line 1: expected [group,]topic,partition,offset, found "no table"'],
-  [",".repeat(ROW_LENGTH_MAX + 1), "line 1: the row is longer than the limit of 65536 characters"],
+  ['t,0,5\r\n\r\n"t,1,7\r\n', "line 3: cell 1 starts with a quote but does not end with one"],
+  [",".repeat(2 * ROW_LENGTH_MAX), "line 1: the row is longer than the limit of 65536 bytes"],
 ];
 
 test("parseOffsetsCsv rejects what it would have to guess, with the line and the value", () => {

@@ -16,7 +16,7 @@ import { producerSettings } from "../flags/producer_settings.ts";
 import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
-import { Latencies } from "./latencies.ts";
+import { Histogram } from "./histogram.ts";
 import { letters } from "./payload.ts";
 
 interface EndToEndFlags {
@@ -75,7 +75,7 @@ async function run(flags: EndToEndFlags, terminal: Terminal): Promise<void> {
   const line = new Line({ cluster, producer, topic: flags.topic, signal: stop.signal });
   try {
     await line.open();
-    const latencies = new Latencies();
+    const latencies = new Histogram();
     using progress = new ProgressLine(terminal, { unit: "records", total: flags.numRecords });
     for (let i = 0; i < flags.numRecords; i++) {
       const ms = await line.pass(letters(flags.recordSize), envelope);
@@ -116,10 +116,8 @@ function envelopeOf(flags: EndToEndFlags): Envelope {
   return { key: letters(recordKeySize), headers };
 }
 
-function tell(latencies: Latencies, { json }: EndToEndFlags, terminal: Terminal): void {
-  const [p50 = 0, p99 = 0, p999 = 0] = [0.5, 0.99, 0.999].map((part) =>
-    latencies.percentile(part)
-  );
+function tell(latencies: Histogram, { json }: EndToEndFlags, terminal: Terminal): void {
+  const { p50 = 0, p99 = 0, p999 = 0 } = latencies.percentiles ?? {};
   if (json === true) {
     const { count: records, average, max } = latencies;
     const latencyMs = { average, max, p50, p99, p999 };

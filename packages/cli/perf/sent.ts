@@ -1,6 +1,6 @@
 // What `perf produce` tells of the records that were answered: now and then, and in the end.
 
-import { Latencies } from "./latencies.ts";
+import { Histogram } from "./histogram.ts";
 
 const MEGABYTE = 1024 * 1024;
 
@@ -9,10 +9,10 @@ export class Sent {
   readonly #intervalMs: number;
   /** Behind the count of the summary. */
   readonly #what: string;
-  readonly #all = new Latencies();
+  readonly #all = new Histogram();
   readonly #beganMs = performance.now();
   #bytes = 0;
-  #window = new Latencies();
+  #window = new Histogram();
   #windowBytes = 0;
   #windowBeganMs = this.#beganMs;
 
@@ -35,9 +35,13 @@ export class Sent {
     const now = performance.now();
     if (now - this.#windowBeganMs < this.#intervalMs) return;
     this.#print(this.#progress(now - this.#windowBeganMs));
-    this.#window = new Latencies();
+    this.#window = new Histogram();
     this.#windowBytes = 0;
     this.#windowBeganMs = now;
+  }
+
+  #quantile(fraction: number): number {
+    return Math.round(this.#all.quantile(fraction));
   }
 
   #progress(elapsedMs: number): string {
@@ -52,7 +56,7 @@ export class Sent {
   get totals() {
     const elapsedMs = Math.max(1, performance.now() - this.#beganMs);
     const { count, average, max } = this.#all;
-    const at = (part: number): number => this.#all.percentile(part);
+    const at = (fraction: number): number => this.#quantile(fraction);
     return {
       records: count,
       bytes: this.#bytes,
@@ -69,7 +73,7 @@ export class Sent {
     const rate = (1000 * count / elapsedMs).toFixed(6);
     const megabytes = (1000 * this.#bytes / elapsedMs / MEGABYTE).toFixed(2);
     const parts = [[0.5, "50th"], [0.95, "95th"], [0.99, "99th"], [0.999, "99.9th"]] as const;
-    const percentiles = parts.map(([part, name]) => `${this.#all.percentile(part)} ms ${name}`);
+    const percentiles = parts.map(([part, name]) => `${this.#quantile(part)} ms ${name}`);
     return `${count}${this.#what} records sent, ${rate} records/sec (${megabytes} MB/sec), ` +
       `${average.toFixed(2)} ms avg latency, ${max.toFixed(2)} ms max latency, ` +
       `${percentiles.join(", ")}.`;

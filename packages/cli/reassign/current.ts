@@ -4,8 +4,7 @@ import { type Admin, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { isMissingTopic } from "../topics/missing.ts";
 import type { ReassignContext } from "./flags.ts";
-import { ANY, nameOf, type Placement } from "./placement.ts";
-import type { PlacedPartition } from "./spread.ts";
+import { ANY, nameOf, type Placement, type PlacedPartition } from "./placement.ts";
 import { liveBrokers } from "./unresponsive.ts";
 
 /** Shown among the results, as Kafka's tool does. */

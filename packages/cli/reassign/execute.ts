@@ -7,8 +7,14 @@ import { printJson } from "../json_output.ts";
 import { failed, partitionsOf, withLogDirs } from "./current.ts";
 import { directoryMoves, moveDirectories } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
-import { byName, nameOf, type Placement, placementsJson, readPlacements } from "./placement.ts";
-import type { PlacedPartition } from "./spread.ts";
+import {
+  byName,
+  nameOf,
+  type PlacedPartition,
+  type Placement,
+  placementsJson,
+  readPlacements,
+} from "./placement.ts";
 import { copyingOf, setDirectoryThrottle, setThrottles } from "./throttles.ts";
 import { checkBrokers, requiredToExecute } from "./unresponsive.ts";
 import { untilMoved } from "./until_moved.ts";

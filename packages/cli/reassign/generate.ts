@@ -5,8 +5,8 @@ import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import { warnOfUnknown } from "../operations/unknown.ts";
 import { failed, partitionsOf, withLogDirs } from "./current.ts";
 import type { ReassignContext } from "./flags.ts";
-import { ANY, placementsJson, readTopics } from "./placement.ts";
-import { type Host, type PlacedPartition, spread } from "./spread.ts";
+import { ANY, type PlacedPartition, placementsJson, readTopics } from "./placement.ts";
+import { type Host, proposeAssignment } from "./proposal.ts";
 import { checkBrokers } from "./unresponsive.ts";
 
 const NAMES_MAX = 10;
@@ -24,7 +24,7 @@ export async function generate(context: ReassignContext): Promise<void> {
   if (file === undefined) warnOfUnknown(await findHiddenTopics(cluster), terminal);
   await checkBrokers(context);
   const current = placementsJson(await withLogDirs(context, partitions));
-  const spreadOut = spread(await withoutLeaving(admin, partitions), hosts)
+  const spreadOut = proposeAssignment(await withoutLeaving(admin, partitions), hosts)
     .map((one) => ({ ...one, logDirs: one.replicas.map(() => ANY) }));
   const proposed = placementsJson(spreadOut);
   if (flags.json === true) return terminal.print(JSON.stringify({ current, proposed }));

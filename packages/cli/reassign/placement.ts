@@ -1,10 +1,15 @@
 // The current or planned replicas of partitions, in the JSON of Kafka's tool; log_dirs is optional:
 //   {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":["any"]}]}
 
+import type { TopicPartition } from "@odradek/base";
 import { type JsonValue, readJson } from "../input/json_file.ts";
 import { checkVersion, readPartitionList, readTopicPartition } from "../input/partition_list.ts";
 import type { Terminal } from "../terminal.ts";
-import type { PlacedPartition } from "./spread.ts";
+
+export interface PlacedPartition extends TopicPartition {
+  /** The preferred leader first. */
+  readonly replicas: readonly number[];
+}
 
 export interface Placement extends PlacedPartition {
   /** By replica: a path, or `ANY`. */

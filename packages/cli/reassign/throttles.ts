@@ -12,8 +12,7 @@ import {
 } from "@odradek/operations/balance/throttles";
 import { isMissingTopic } from "../topics/missing.ts";
 import type { ReassignContext } from "./flags.ts";
-import { nameOf } from "./placement.ts";
-import type { PlacedPartition } from "./spread.ts";
+import { nameOf, type PlacedPartition } from "./placement.ts";
 import { liveBrokers } from "./unresponsive.ts";
 
 const OF_BROKERS = [...THROTTLE_RATES, DIRECTORY_THROTTLE_RATE];

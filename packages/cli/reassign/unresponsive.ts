@@ -9,8 +9,7 @@ import {
 } from "@odradek/operations/snapshot/unknown";
 import { readUnresponsive, rejectUnknown, warnOfUnknown } from "../operations/unknown.ts";
 import type { ReassignContext } from "./flags.ts";
-import { nameOf } from "./placement.ts";
-import type { PlacedPartition } from "./spread.ts";
+import { nameOf, type PlacedPartition } from "./placement.ts";
 
 const UNCHECKED: Unknown = {
   subject: "brokers",

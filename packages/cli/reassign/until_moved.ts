@@ -6,8 +6,7 @@ import { ProgressLine } from "../progress.ts";
 import { Silence } from "../silence.ts";
 import { directoryMoves, directoryStates } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
-import { nameOf, type Placement } from "./placement.ts";
-import type { PlacedPartition } from "./spread.ts";
+import { nameOf, type Placement, type PlacedPartition } from "./placement.ts";
 import { liveBrokers } from "./unresponsive.ts";
 
 const LOOK_MS = 1000;

@@ -1,7 +1,7 @@
 // A broker's object store as a feature of its registration. A dedicated controller has no store
 // settings, and learns from this whether all brokers use the same store. It is never finalized.
 
-import { crcOf } from "@odradek/protocol/plain/crc";
+import { crc32 } from "@odradek/protocol/wire/crc32";
 import type { RegisteredFeature } from "../compatibility.ts";
 import type { ResolvedConfig } from "../configs/mod.ts";
 import {
@@ -20,14 +20,13 @@ export const BACKUP_VERSION_FEATURE = "odradek.backup.version";
 export const FOLDER_STORE = 1;
 /** A feature level is an int16. */
 const BUCKET_FINGERPRINTS = 32_766;
-const CRC32_POLYNOMIAL = 0xedb8_8320;
 
 /** The fingerprint omits the endpoint, since brokers may reach one store at several addresses. */
 export function storeFeature(store: ObjectStoreConfig): RegisteredFeature {
   const feature = { name: STORE_FEATURE, minSupportedVersion: 0 };
   if (store.kind === "folder") return { ...feature, maxSupportedVersion: FOLDER_STORE };
   const location = new TextEncoder().encode(`${store.bucket}/${store.keyPrefix}`);
-  const hash = crcOf(CRC32_POLYNOMIAL)(location) >>> 0;
+  const hash = crc32(location);
   return { ...feature, maxSupportedVersion: FOLDER_STORE + 1 + (hash % BUCKET_FINGERPRINTS) };
 }
 

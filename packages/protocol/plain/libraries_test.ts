@@ -1,7 +1,6 @@
 // What plain JavaScript writes, the native libraries read, and the other way round.
 
 import { createRequire } from "node:module";
-import { crc32 } from "node:zlib";
 import { type Random, seededRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -87,11 +86,9 @@ test("damaged blocks are refused, or become no more than they say", () => {
 
 test("checksums", () => {
   const castagnoli = crcOf(0x82f6_3b78);
-  const ieee = crcOf(0xedb8_8320);
   assert.is(castagnoli(Buffer.from("123456789")), 0xe306_9283);
   for (const content of contents()) {
     assert.is(castagnoli(content), nativeCrc.crc32c(content));
-    assert.is(ieee(content), crc32(content));
   }
 });
 

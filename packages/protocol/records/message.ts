@@ -8,7 +8,7 @@
 //
 // Attributes: bits 0-2 codec, 3 LogAppendTime. In format 1 offsets count from 0 in a wrapper.
 
-import { crc32 } from "../wire/crc32c.ts";
+import { crc32 } from "../wire/crc32.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
 import { Writer } from "../wire/writer.ts";

@@ -2,7 +2,7 @@
 // in this project does.
 
 import { compress } from "../records/compression.ts";
-import { crc32 } from "../wire/crc32c.ts";
+import { crc32 } from "../wire/crc32.ts";
 
 export interface MessageDraft {
   readonly key?: Uint8Array | null;

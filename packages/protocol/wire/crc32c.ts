@@ -1,5 +1,4 @@
-// CRC-32C (Castagnoli) for record batches and producer snapshots, and CRC-32 for the legacy message
-// formats.
+// CRC-32C (Castagnoli) for record batches and producer snapshots.
 
 import { native } from "../native.ts";
 import { crcOf } from "../plain/crc.ts";
@@ -10,7 +9,6 @@ const SHORTENED_BYTES_MIN = 32 * 1024;
 
 const library = native<typeof import("@node-rs/crc32")>("@node-rs/crc32");
 const castagnoli = library?.crc32c ?? crcOf(0x82f6_3b78);
-const ieee = library?.crc32 ?? crcOf(0xedb8_8320);
 /** Created for the first long input. */
 let shorten: Shorten | undefined;
 
@@ -19,9 +17,4 @@ export function crc32c(bytes: Uint8Array): number {
   if (bytes.length < SHORTENED_BYTES_MIN) return castagnoli(bytes) >>> 0;
   shorten ??= createShorten() ?? ((whole) => whole);
   return castagnoli(shorten(bytes)) >>> 0;
-}
-
-/** Unsigned. The digits 123456789 give cbf43926. */
-export function crc32(bytes: Uint8Array): number {
-  return ieee(bytes) >>> 0;
 }

@@ -3,7 +3,7 @@
 import { type EventLoopUtilization, performance } from "node:perf_hooks";
 import { type BrokerUsage, brokerUsage, jvmCompilerSeconds } from "./broker_usage.ts";
 import type { Workload } from "./catalog.ts";
-import { Histogram } from "./histogram.ts";
+import { Histogram } from "../histogram.ts";
 import type { WorkloadResult } from "./result.ts";
 
 /** Totals of a run so far. */

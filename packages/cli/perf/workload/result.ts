@@ -1,6 +1,6 @@
 // The result of a workload run, as `--json` prints it, and its text form.
 
-import type { Percentiles } from "./histogram.ts";
+import type { Percentiles } from "../histogram.ts";
 
 /** MB and GB are decimal, and count record values before compression. */
 export interface WorkloadResult {

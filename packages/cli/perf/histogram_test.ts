@@ -26,4 +26,14 @@ test("percentiles are at most 1 % above the exact ones", async () => {
   await fc.assert(property, { seed: 1 });
 });
 
+test("count, average and max are exact, and 0 without samples", () => {
+  const histogram = new Histogram();
+  const summary = () => [histogram.count, histogram.average, histogram.max];
+  assert.equal([...summary(), histogram.quantile(0.5)], [0, 0, 0, 0]);
+  for (let ms = 100; ms > 0; ms--) histogram.add(ms);
+  assert.equal(summary(), [100, 50.5, 100]);
+  const quantiles = [0.5, 0.95, 0.999].map((fraction) => Math.round(histogram.quantile(fraction)));
+  assert.equal(quantiles, [50, 95, 100]);
+});
+
 test.run();
