@@ -98,12 +98,6 @@ export interface DataFile {
   isInMemory(position: number, length: number): boolean;
   /** Reads the bytes into memory without blocking this thread. */
   warm(position: number, length: number): Promise<void>;
-  /**
-   * Writes the bytes to the device and frees their memory, as far as that is possible. This does
-   * not make them durable. Rejects with Fault "disk" if a write was lost, and so does every later
-   * `sync`. Absent if the file has no cache.
-   */
-  evict?(position: number, length: number): Promise<void>;
   /** A copy of the bytes; shorter than `length` at the end of the file. */
   read(position: number, length: number): Promise<Uint8Array>;
   /** Resolves when everything written so far survives a crash of the machine. */

@@ -78,8 +78,6 @@ export interface ReactorThreadOptions {
   readonly loads: SharedArrayBuffer;
   /** Its share of the files that the node's logs may have open. */
   readonly descriptorsMax: number;
-  /** The machine's memory, or the container's limit. */
-  readonly memoryBytes: number;
   /** The heap limit of each reactor. */
   readonly heapBytes: number;
   /** Whether partitions may move to reactor 0 under a light load. */
@@ -191,9 +189,9 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
   if (metadata !== undefined) reactor.startFrom(metadata);
 }
 
-function memoryOptions({ memoryBytes, heapBytes, mayGather }: ReactorThreadOptions) {
+function memoryOptions({ heapBytes, mayGather }: ReactorThreadOptions) {
   const balancing = mayGather ? BALANCING : { ...BALANCING, lightSamples: Infinity };
-  return { memoryBytes, heapBytes, balancing };
+  return { heapBytes, balancing };
 }
 
 /** During the import, `parentPort` has no listener, so it queues the main thread's calls. */

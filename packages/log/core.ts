@@ -33,8 +33,6 @@ export interface LogConfig extends RollConfig {
   readonly retention: RetentionLimits | undefined;
   /** Time for which the renamed files of removed segments are kept. */
   readonly deleteDelayMs: number;
-  /** Whether bytes that were loaded for one sequential reader are evicted behind it. */
-  readonly evictsScans?: boolean;
   /** Present if the topic is tiered. `retention` is then undefined. */
   readonly tiering?: TierConfig | undefined;
 }

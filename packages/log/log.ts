@@ -16,7 +16,6 @@ import type { CompactionRange, DirtyPart } from "./compaction/range.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
-import { type EvictionRequest, evictOffsets } from "./eviction.ts";
 import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { BatchList, type ListRequest } from "./reading/batch_list.ts";
@@ -41,8 +40,6 @@ export type { LogConfig, LogState };
 /** The log of a partition. */
 export class PartitionLog {
   readonly #core: LogCore;
-  /** As `takeLowestRead`; undefined: there was no read. */
-  #lowestRead: number | undefined;
 
   constructor(state: LogState, files: Files, clock: Clock) {
     this.#core = new LogCore(state, files, clock);
@@ -121,11 +118,6 @@ export class PartitionLog {
     if (localStartOffset > list.startOffset) return false;
     // A tiered log checkpoints its log start anyway, and needs the snapshot at its first segment.
     return unsyncedRemovals === 0 || tier !== undefined;
-  }
-
-  /** @deprecated Use `logStartOffset` or `localStartOffset`. */
-  get startOffset(): number {
-    return this.localStartOffset;
   }
 
   /** Undefined: the log is not tiered. */
@@ -231,27 +223,7 @@ export class PartitionLog {
    * be loaded from disk; it rejects with OFFSET_OUT_OF_RANGE if the offset has left the log.
    */
   read(request: ReadRequest): LogSlice | Promise<LogSlice> {
-    if (request.isOnlySent === true) this.noteRead(request.offset);
     return readTail(this.#core, request) ?? this.readFiles(request);
-  }
-
-  private noteRead(offset: number): void {
-    if (this.#lowestRead === undefined || offset < this.#lowestRead) this.#lowestRead = offset;
-  }
-
-  /** The lowest offset that was read for a client since the last call; Infinity if none was. */
-  takeLowestRead(): number {
-    const offset = this.#lowestRead ?? Number.POSITIVE_INFINITY;
-    this.#lowestRead = undefined;
-    return offset;
-  }
-
-  /**
-   * Writes a range of records to the device and frees their memory. If the disk fails, that
-   * becomes the log's `failure`.
-   */
-  evict(request: EvictionRequest): Promise<void> {
-    return evictOffsets(this.#core, request);
   }
 
   private readFiles(request: ReadRequest): LogSlice | Promise<LogSlice> {
@@ -269,7 +241,6 @@ export class PartitionLog {
    * loaded first, the lookup is abandoned: call again when the returned promise resolves.
    */
   withBatches<T>(request: ListRequest, lookup: (batches: BatchList) => T): T | Promise<void> {
-    this.noteRead(request.offset);
     const result = withoutBlocking(() => lookup(BatchList.read(this.#core, request)));
     return result instanceof ColdBytes ? warmFor(this, result) : result;
   }

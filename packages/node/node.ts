@@ -41,7 +41,6 @@ import {
   type Hosts,
   initialReactorCount,
   mayGather,
-  memoryBytes,
   reactorCount,
 } from "./hosts.ts";
 import type { HttpServices } from "./http/http_services.ts";
@@ -382,7 +381,6 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     },
     reactor: { ...own, incarnationId, directories, descriptorsMax, initialCount, isTiered },
     shared: {
-      memoryBytes: memoryBytes(),
       heapBytes: heapBytes(threading.node),
       mayGather: mayGather(threading.node, storedReplicas(opened)),
       progress: progress.memory,

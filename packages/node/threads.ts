@@ -26,7 +26,6 @@ import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
 
 type Shared = Pick<
   ReactorThreadOptions,
-  | "memoryBytes"
   | "heapBytes"
   | "mayGather"
   | "progress"

@@ -8,7 +8,6 @@ import { Analysis } from "./analysis/analysis.ts";
 import { Analyzer } from "./analysis/analyzer.ts";
 import type { RunJob } from "./analysis/jobs.ts";
 import { type ApiOptions, handleRequest, renderError } from "./api/api.ts";
-import { InputPolicy } from "./api/input_policy.ts";
 import type { RegistryAccess } from "./api/permissions.ts";
 import { claimProblem, type RecordClaim } from "./claims.ts";
 import { RegistryError } from "./errors.ts";
@@ -22,8 +21,6 @@ export interface RegistryOptions {
   readonly runJob: RunJob;
   /** `odradek.schema.registry.max.bytes` */
   readonly sizeBytesMax: number;
-  /** `odradek.schema.registry.ignore.unsupported` */
-  readonly ignoresUnsupported?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Pick<Logger, "info" | "warn" | "error" | "audit">;
@@ -43,11 +40,9 @@ export class SchemaRegistry implements HttpApp {
       seen = { state, removals: state.removals };
       void analyzer.indexForeign(state);
     };
-    const inputPolicy = new InputPolicy(options.ignoresUnsupported ?? false, options.logger);
     this.#api = {
       ...options,
       analyzer,
-      inputPolicy,
       audit: options.logger.audit,
       store: new SchemaStore({ ...options, changed }),
     };
@@ -97,11 +92,6 @@ export class SchemaRegistry implements HttpApp {
         "unparsable_versions",
         "Versions from another registry that cannot be parsed.",
         state && this.#api.analyzer.unparsableCount(state),
-      ),
-      metric(
-        "ignored_inputs_total",
-        "Unsupported parameters and body fields that were ignored.",
-        this.#api.inputPolicy.ignoredCount,
       ),
       metric(
         "write_conflicts_total",

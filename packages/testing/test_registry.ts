@@ -28,7 +28,6 @@ export async function startRegistry(
     log,
     runJob: runJobInline,
     sizeBytesMax: options.node.config.value("odradek.schema.registry.max.bytes"),
-    ignoresUnsupported: options.node.config.value("odradek.schema.registry.ignore.unsupported"),
     // On the broker's clock, a test that skips weeks would run the registry's poll for each second.
     clock: new TestClock(),
     invalidate: () => validation.invalidate(),

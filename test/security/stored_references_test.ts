@@ -1,11 +1,15 @@
 // A real node restarts after the secrets that its dynamic configs refer to have disappeared.
 // Runs in test:full.
 
-import { copyFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { Admin, connect } from "@odradek/client";
+import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { readBatches } from "@odradek/protocol/records/batch";
+import { buildBatch } from "@odradek/protocol/records/builder";
+import { encodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
@@ -139,10 +143,18 @@ test("a stored reference in a path does not fall back to the static keystore", a
   const folder = await temporaryFolder("stored_references");
   const port = await freePorts(5);
   await writeFile(join(folder, "path"), `${STORES}/renewed.pem`);
-  let node = await start(folder, port, "odradek.dynamic.references.in.all.keys=true");
+  let node = await start(folder, port);
   try {
-    await alter(node, { "listener.name.tls.ssl.keystore.location": `$\{dir:${folder}:path}` });
     await node.stop();
+    // Kafka stores such a value, and a request to this node cannot.
+    const log = join(folder, "data/__cluster_metadata-0/00000000000000000000.log");
+    const last = [...readBatches(await readFile(log))].at(-1);
+    const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: "1" };
+    const name = "listener.name.tls.ssl.keystore.location";
+    const config = { ...resource, name, value: `$\{dir:${folder}:path}` };
+    const value = encodeMetadataRecord({ type: "ConfigRecord", ...config }, 0);
+    const header = { baseOffset: last?.nextOffset ?? 0, leaderEpoch: last?.leaderEpoch ?? 0 };
+    await appendFile(log, buildBatch([{ value }], header));
     node = await start(folder, port);
     assert.not(await completesHandshake(port + 2));
   } finally {

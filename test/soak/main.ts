@@ -15,11 +15,6 @@ const CYCLE_MS_MAX = 30_000;
 const CYCLES_MIN = 5;
 /** In MB/s. At a higher rate, retention could overtake the mirror during a fault. */
 const FEATURE_RATE_MAX = 2;
-const EVICTION = [
-  "odradek.log.cache.eviction.enable=true",
-  // The default is far above this load.
-  "odradek.log.cache.eviction.bytes.per.second=500000",
-];
 /** A cluster's first node always uses the rings, the second gathers, and the third has defaults. */
 const REACTOR_MODES = [["odradek.reactor.balancing.enable=false"], [], [LAZY_REACTORS]];
 const FLAGS = {
@@ -62,7 +57,7 @@ await runTask("soak", async (task) => {
   const { reactors, ...settings } = readArguments(process.argv.slice(2));
   const deployment = await deploy(task, {
     settings,
-    config: [`odradek.reactors=${reactors}`, ...(settings.featureCycleMs ? [] : EVICTION)],
+    config: [`odradek.reactors=${reactors}`],
     configOf: (id) => REACTOR_MODES[(id - 1) % REACTOR_MODES.length] ?? [],
     backupRetentionMs: 300_000,
   });

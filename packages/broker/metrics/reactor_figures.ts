@@ -5,7 +5,6 @@ import type { Clock, Uuid } from "@odradek/base";
 import type { TransactionCounts } from "../coordinators/transaction_counts.ts";
 import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { ShareTotals } from "../features/share/partitions/share_partitions.ts";
-import type { CacheEvictionTotals } from "../partitions/upkeep/cache_eviction.ts";
 import type { CompactionTotals } from "../partitions/upkeep/compactor.ts";
 import type { ScrubTotals } from "../features/scrubbing/scrubber.ts";
 import type { ShareSessionTotals } from "../features/share/share_sessions.ts";
@@ -51,12 +50,7 @@ export interface Totals
 }
 
 /** Figures of all partitions of a reactor together. */
-export interface PartitionTotals
-  extends ScrubTotals,
-    GuardTotals,
-    ShareTotals,
-    CompactionTotals,
-    CacheEvictionTotals {
+export interface PartitionTotals extends ScrubTotals, GuardTotals, ShareTotals, CompactionTotals {
   readonly inSyncShrinks: number;
   readonly inSyncExpands: number;
   readonly failedInSyncChanges: number;

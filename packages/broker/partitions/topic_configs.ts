@@ -96,7 +96,6 @@ function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): Lo
     recordBytesMax: topic.decompressedBytesMax,
     retention: isExpired ? { ms: topic.retentionMs, bytes: topic.retentionBytes } : undefined,
     deleteDelayMs: topic.deleteDelayMs,
-    evictsScans: node.value("odradek.log.cache.eviction.enable"),
     compaction: isCompacted
       ? {
           dirtyRatioMin: topic.cleanableRatioMin,

@@ -21,7 +21,6 @@ import { Partitions } from "../partitions/partitions.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
 import { ShareCounts } from "../features/share/partitions/context.ts";
 import { SharePartitions } from "../features/share/partitions/share_partitions.ts";
-import { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { Upkeep } from "../partitions/upkeep/upkeep.ts";
 import { type ReplicaFeature, ReplicaFeatures } from "../replica/feature.ts";
 import type { ReadableLog } from "../replica/reading/log_reader.ts";
@@ -67,7 +66,6 @@ export class DataPlane {
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
   readonly #upkeep: Upkeep;
-  readonly #eviction: CacheEviction;
   readonly #scrubber: Scrubber;
   #image: ClusterImage = EMPTY_IMAGE;
   readonly #guard: ReplicaGuard;
@@ -75,7 +73,7 @@ export class DataPlane {
   constructor(options: DataPlaneOptions) {
     this.#options = options;
     const {
-      reactor: { broker, ports, shared, diagnostics, gathering, memoryBytes },
+      reactor: { broker, ports, shared, diagnostics, gathering },
       config,
       controller,
     } = options;
@@ -92,16 +90,8 @@ export class DataPlane {
     this.#upkeep = this.#makeUpkeep(warn);
     const throttle = this.#replication.leaderThrottle;
     const { transactions } = options;
-    this.#eviction = new CacheEviction({
-      clock,
-      config,
-      memoryBytes,
-      isUnderReplicated: (partition) => partitions.isUnderReplicated(partition),
-      info: (line) => diagnostics.logger.info(line),
-    });
     const producerLimit = this.#limitProducers();
-    const eviction = this.#eviction;
-    const more = { throttle, gathering, transactions, eviction, producerLimit };
+    const more = { throttle, gathering, transactions, producerLimit };
     this.service = new OwnPartitions(partitions, { clock, appendCopy: appendCopyLazily, ...more });
     this.shares = new SharePartitions(partitions, {
       clock,
@@ -121,7 +111,6 @@ export class DataPlane {
     const { features } = this;
     features.attach("coordinators", this.#options.coordinators);
     features.attach("replication", this.#replication);
-    features.attach("eviction", this.#eviction);
     features.attach("upkeep", this.#upkeep);
     features.attach("scrubbing", this.#scrubber);
     features.attach("identity", this.#guard);
@@ -321,7 +310,6 @@ export class DataPlane {
     return {
       ...this.#scrubber.totals,
       ...this.#upkeep.totals,
-      ...this.#eviction.totals,
       inSyncShrinks: shrinks,
       inSyncExpands: expands,
       failedInSyncChanges: failures,

@@ -41,8 +41,6 @@ export interface ReactorOptions {
   readonly main: MainThread;
   readonly shared: SharedByReactors;
   readonly diagnostics: ReactorDiagnostics;
-  /** As `CacheEvictionOptions.memoryBytes`. */
-  readonly memoryBytes?: number | undefined;
   /** As `ProducerLimitOptions.heapBytes`. */
   readonly heapBytes?: number | undefined;
   /** As `OwnPartitionsOptions.gathering`. */

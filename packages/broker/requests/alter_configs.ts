@@ -18,7 +18,6 @@ import {
   type ResolvedConfig,
   valuesOf,
   withAlteredTls,
-  withoutSecrets,
 } from "@odradek/metadata/configs/mod";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
@@ -249,11 +248,7 @@ async function checkTls(
   try {
     if (change !== undefined) await checkListeners(change.config, change.keys);
   } catch (error) {
-    // Without this setting no message quotes a referenced value, and masking would only confirm
-    // a client's guess of one.
-    const mayQuote = config.value("odradek.dynamic.references.in.all.keys");
-    const found = (mayQuote && config.dynamic.found) || new Map<string, string>();
-    throw new Refusal("INVALID_REQUEST", withoutSecrets(reason(error), found));
+    throw new Refusal("INVALID_REQUEST", reason(error));
   }
 }
 

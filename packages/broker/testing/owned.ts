@@ -12,7 +12,6 @@ import type { TransactionEntryOptions } from "../partitions/serving/transaction_
 import { ProducerLimit } from "../partitions/serving/producer_limit.ts";
 import { Partitions } from "../partitions/partitions.ts";
 import type { PartitionsOptions } from "../partitions/partitions_options.ts";
-import type { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { ReplicaFeatures } from "../replica/feature.ts";
 import type { Replica } from "../replica/replica.ts";
 import { logDirectory } from "./directories.ts";
@@ -40,7 +39,6 @@ export interface OwnedDraft {
   readonly gathering?: GatheringTerms;
   /** As `OwnPartitionsOptions.transactions`. */
   readonly transactions?: TransactionEntryOptions;
-  readonly eviction?: CacheEviction;
   /** Counts the producer states. */
   readonly bounds?: NodeBounds;
 }
@@ -96,7 +94,6 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       clock: world.clock,
       gathering: draft.gathering,
       transactions: draft.transactions,
-      eviction: draft.eviction,
       producerLimit,
     }),
     directories,

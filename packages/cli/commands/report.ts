@@ -18,9 +18,8 @@ export const report: CliCommand = {
     "odradek report show report-2026-12-23_04-05-06.zip",
   ],
   describe(program, terminal) {
-    addConnectionFlags(program, { withController: true, withProfile: false });
+    addConnectionFlags(program, { withController: true });
     program
-      .option("--profile [profile]", "use a saved profile; without a name, same as --cpu-profile")
       .option("--as-node [file]", "authenticate as the local node, with its server.properties")
       .option("--offline <directory...>", "read the log directories of stopped nodes directly")
       .option("--partition <topic-0...>", "include the batches in each replica's last segment")

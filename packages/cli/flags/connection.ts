@@ -36,8 +36,6 @@ export interface ConnectionFlagsOptions {
   readonly withShortFlags?: boolean;
   /** --command-property takes several values, as in kafka-producer-perf-test. */
   readonly withPropertyList?: boolean;
-  /** False if the command declares --profile itself. */
-  readonly withProfile?: boolean;
 }
 
 const DEFAULT_SERVER = "localhost:9092";
@@ -64,7 +62,7 @@ export function addConnectionFlags(
   } else {
     command.option("--command-property <key=value>", "one client property", gatherProperty);
   }
-  if (options.withProfile !== false) command.option(PROFILE_FLAG, PROFILE_HELP);
+  command.option(PROFILE_FLAG, PROFILE_HELP);
   const old = (flag: string) => command.addOption(new Option(flag).hideHelp());
   if (withBrokerList) old("--broker-list <host:port,…>");
   old("--zookeeper <address>");

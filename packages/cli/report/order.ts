@@ -34,8 +34,7 @@ export interface ReportFlags {
   readonly docker: boolean;
   readonly acls?: boolean;
   readonly producers?: boolean;
-  /** A saved profile. Without a value, the flag is the old spelling of --cpu-profile. */
-  readonly profile?: string | boolean;
+  readonly profile?: string;
   readonly cpuProfile?: boolean;
   readonly heap?: boolean;
   readonly outDir: string;
@@ -50,7 +49,7 @@ const STANDARD_OUTPUT = "-";
 export async function orderedReport(flags: ReportFlags, terminal: Terminal): Promise<void> {
   check(flags);
   const { secrets, outDir, acls = false, producers = false, heap = false } = flags;
-  const profile = flags.cpuProfile === true || flags.profile === true;
+  const { cpuProfile = false } = flags;
   const { offline = [], partition = [], namespace, cluster = "" } = flags;
   const names = namespace === undefined ? undefined : { ...flags, namespace, cluster };
   const isPiped = outDir === STANDARD_OUTPUT;
@@ -66,7 +65,7 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
           ...Object.entries({
             "--acls": acls,
             "--producers": producers,
-            "--profile": profile,
+            "--cpu-profile": cpuProfile,
             "--heap": heap,
           }).flatMap(([flag, isOn]) => (isOn ? flag : [])),
           ...partition.map((name) => `--partition=${name}`),
@@ -87,7 +86,7 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
       withAcls: acls,
       withProducers: producers,
       partitions: partition,
-      extra: [...(profile ? (["profile"] as const) : []), ...(heap ? (["heap"] as const) : [])],
+      extra: [...(cpuProfile ? (["profile"] as const) : []), ...(heap ? (["heap"] as const) : [])],
       print: isPiped ? (line) => terminal.remark(line) : (line) => terminal.print(line),
       signal: terminal.interruption(),
     });
@@ -149,7 +148,7 @@ async function liveCluster(flags: ReportFlags, terminal: Terminal): Promise<Node
     const { loginAsNode } = await import("./as_node.ts");
     return await loginAsNode(asNode === true ? undefined : asNode, limits);
   }
-  const isNamed = typeof (bootstrapServer ?? bootstrapController ?? flags.profile) === "string";
+  const isNamed = (bootstrapServer ?? bootstrapController ?? flags.profile) !== undefined;
   if (!isNamed && (offline !== undefined || namespace !== undefined)) return undefined;
   return await connection({ ...flags }, { terminal, isQuiet: true, ...limits });
 }

@@ -10,7 +10,6 @@ import {
   referring,
   valuesOf,
   withAlteredTls,
-  withoutSecrets,
 } from "@odradek/metadata/configs/mod";
 import type { ThreadTls } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -52,12 +51,7 @@ export async function withTlsCheck(
       const set = configs.filter(({ configOperation }) => configOperation !== DELETE);
       checkNewBrokerValues(set, config);
       const altered = await withReferences(change.config);
-      await tls.check(altered, change.keys).catch((error: unknown) => {
-        // Only keys that are not passwords are ever quoted.
-        const mayQuote = config.value("odradek.dynamic.references.in.all.keys");
-        const found = (mayQuote && altered.dynamic.found) || new Map<string, string>();
-        throw new Refusal("INVALID_REQUEST", withoutSecrets(reason(error), found));
-      });
+      await tls.check(altered, change.keys);
       return undefined;
     } catch (error) {
       return error instanceof Refusal ? error : new Refusal("INVALID_REQUEST", reason(error));

@@ -11,7 +11,6 @@ import { currentSize } from "@odradek/native/files/size";
 import { syncContent, syncContentNow } from "@odradek/native/files/sync";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
-import { FileEvictions, wholeUnits } from "./eviction.ts";
 import { readAll, readAllSync, readOver, type ReadSource } from "./read_all.ts";
 import type { ReplacementRate } from "./replacement_rate.ts";
 import { type Residency, wholeBlocks } from "./residency.ts";
@@ -75,10 +74,6 @@ export class DiskFile implements DataFile, Reopenable {
   #lateSync: Promise<void> | undefined;
   /** The parts that the file has behind `size`. They keep the descriptor open. */
   #staged: readonly Uint8Array[] | "in progress" | undefined;
-  /** Undefined until the first eviction. */
-  #evictions: FileEvictions | undefined;
-  /** Resolves to whether all syncs so far have succeeded. */
-  #syncs: Promise<boolean> | undefined;
 
   constructor(path: string, size: number, context: DiskContext) {
     this.#path = path;
@@ -242,7 +237,6 @@ export class DiskFile implements DataFile, Reopenable {
 
   isInMemory(position: number, length: number): boolean {
     const { residency } = this.#context;
-    if (this.#evictions?.dropping(position, length) !== undefined) return false;
     if (residency.has(this, position, position + length)) return true;
     const { start, end } = wholeBlocks(position, length, this.#size);
     if (!this.#isCached(start, end - start)) return false;
@@ -271,8 +265,6 @@ export class DiskFile implements DataFile, Reopenable {
     const source = this.#source();
     const { start, end } = wholeBlocks(position, length, this.#size);
     await this.#waitFor(async () => {
-      const dropping = this.#evictions?.dropping(start, end - start);
-      if (dropping !== undefined) await dropping;
       if (!(await this.#populate(start, end - start))) await readOver(source, start, end);
     });
     this.#context.residency.add(this, start, end);
@@ -291,19 +283,6 @@ export class DiskFile implements DataFile, Reopenable {
     }
   }
 
-  async evict(position: number, length: number): Promise<void> {
-    const { kernel, residency } = this.#context;
-    const range = wholeUnits(position, Math.min(length, this.#size - position));
-    if (kernel.eviction === undefined || range === undefined) return;
-    const areSyncsSuccessful = () => this.#syncs;
-    const calls = kernel.eviction;
-    const file = { path: this.path, fd: this.#descriptor(), calls, areSyncsSuccessful };
-    this.#evictions ??= new FileEvictions();
-    const evictions = this.#evictions;
-    await this.#waitFor(() => evictions.run(file, range, () => this.#windows));
-    residency.forget(this);
-  }
-
   async read(position: number, length: number): Promise<Uint8Array> {
     const bytes = new Uint8Array(Math.max(0, Math.min(length, this.#size - position)));
     if (bytes.length === 0) return bytes;
@@ -311,17 +290,7 @@ export class DiskFile implements DataFile, Reopenable {
     return await this.#waitFor(() => readAll(source, bytes, position));
   }
 
-  sync(): Promise<void> {
-    const syncing = this.#sync();
-    const earlier = this.#syncs ?? true;
-    this.#syncs = syncing.then(
-      () => earlier,
-      () => false,
-    );
-    return syncing;
-  }
-
-  async #sync(): Promise<void> {
+  async sync(): Promise<void> {
     const fd = this.#descriptor();
     // What is written meanwhile is for the next one.
     this.#markUnsynced(false);
@@ -334,7 +303,6 @@ export class DiskFile implements DataFile, Reopenable {
       const sync = () => onDiskAsync("sync", this.path, () => syncContent(fd));
       await this.#waitFor(() => bulk(sync));
     }
-    if (this.#evictions !== undefined) await this.#evictions.checkWrites();
     if (this.#lateSync !== undefined) await this.#lateSync;
     if (this.#lostWrite !== undefined) throw this.#lostWrite;
     synced(this.path, clock.monotonic() - beganMs);

@@ -37,10 +37,6 @@ export class Residency {
     }
   }
 
-  forget(file: object): void {
-    this.#blocks.delete(file);
-  }
-
   #expire(): void {
     const nowMs = this.#clock.monotonic();
     if (nowMs < this.#expiresMs) return;

@@ -4,7 +4,6 @@
 // always sees one state of the log, and must have no side effect before its last read.
 
 import { type DataFile, Fault } from "@odradek/base";
-import { noteLoad } from "./scans.ts";
 
 /** Bytes that are loaded at a time, since readers go on sequentially. */
 const READ_AHEAD_BYTES = 4 * 1024 * 1024;
@@ -27,7 +26,6 @@ export class ColdBytes {
   warm(): Promise<void> {
     const { file, position } = this;
     const length = Math.min(file.size - position, Math.max(this.length, READ_AHEAD_BYTES));
-    noteLoad(file, position, length);
     return file.warm(position, length);
   }
 }
@@ -72,7 +70,6 @@ function prefetch(file: DataFile, position: number, readBytes: number): void {
   if (length <= 0 || prefetching.has(file)) return;
   if (file.isInMemory(position + Math.floor(length / 2), 1)) return;
   prefetching.add(file);
-  noteLoad(file, position, length);
   void file
     .warm(position, length)
     .catch(ignoreFault)

@@ -4,7 +4,6 @@
 import { assert, type ByteRange } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { LogCore } from "../core.ts";
-import { evictScanned } from "../eviction.ts";
 import { findRange, leaseOf, type LogSlice, type ReadRequest } from "../reads.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
@@ -51,7 +50,6 @@ export function readSlice(core: LogCore, request: ReadRequest): LogSlice {
     ? abortedBetween(core, offset, () => Math.min(upTo, offsetAfter(segment, range) ?? end))
     : undefined;
   const lease = leaseOf(segment, range, request);
-  if (request.isOnlySent === true) evictScanned(core, segment, range.position);
   return { lease, sizeBytes: range.length, aborted };
 }
 

@@ -228,13 +228,6 @@ export class SimulatedFile implements DataFile {
     for (const page of pagesOf(position, position + length)) this.#warmPages.add(page);
   }
 
-  /** Evicts the bytes before the range too, which is the worst case. */
-  async evict(position: number, length: number): Promise<void> {
-    await this.#files.disk.delay(this.#files, "sync", this.path);
-    this.#writtenFrom = Math.max(this.#writtenFrom, Math.min(position + length, this.size));
-    for (const page of pagesOf(position, position + length)) this.#warmPages.delete(page);
-  }
-
   #forgetEvicted(): void {
     const { evictions } = this.#files.disk.faults;
     if (evictions === this.#evictions) return;

@@ -27,7 +27,6 @@ export class DirectoryGuard {
   /** Large transfers pass one of these before `run`, so that they hold up no other operation. */
   readonly transfers: Readonly<Record<"stage" | "warm", Gate>>;
   readonly #syncs: Gate | undefined;
-  readonly #evictions = atMost(1);
   /** The `reject` of each promise that has not settled. */
   readonly #pending = new Set<(fault: Fault) => void>();
 
@@ -67,12 +66,6 @@ export class DirectoryGuard {
   #gated<T>(kind: OperationClass, counted: () => Promise<T>): Promise<T> {
     const gate = this.#gates?.[kind];
     return this.abortable(gate === undefined ? counted : () => gate(counted));
-  }
-
-  /** Runs the eviction of so many bytes. It has a gate of its own, so no sync waits for it. */
-  evict(work: () => Promise<void>, bytes: number): Promise<void> {
-    const counted = (): Promise<void> => this.#counted("background", work, Math.ceil(bytes / 1024));
-    return this.abortable(() => this.#evictions(counted));
   }
 
   /** Runs work that may take any time, but must not outlast a hung directory. */

@@ -86,11 +86,6 @@ export class WatchedFile implements DataFile {
     return this.#transfer("warm", () => this.#file.warm(position, length));
   }
 
-  evict(position: number, length: number): Promise<void> {
-    const evict = async (): Promise<void> => await this.#file.evict?.(position, length);
-    return this.#tracked((start) => this.#watch.guard.evict(start, length), evict);
-  }
-
   read(position: number, length: number): Promise<Uint8Array> {
     return this.#run("read", () => this.#file.read(position, length));
   }

@@ -64,8 +64,6 @@ export interface Row<T extends ConfigValue | null | undefined> {
   readonly substitutes: readonly Substitute[];
   /** False: the key is accepted, so that files for Kafka can be used, but nothing reads it. */
   readonly hasEffect: boolean;
-  /** Why the key should no longer be set, and what to do; undefined if it is not deprecated. */
-  readonly deprecated: string | undefined;
   /** When a dynamic value applies; undefined: at once. */
   readonly applies: DelayedEffect | undefined;
   /** The meaning of the key, in one sentence. */
@@ -94,7 +92,6 @@ interface Options {
   readonly substitutes?: readonly Substitute[];
   /** Marks a key that nothing reads. The reference page and a warning at the start say so. */
   readonly noEffect?: true;
-  readonly deprecated?: string;
   readonly applies?: DelayedEffect;
   /** A rule that the other options cannot express. */
   readonly validity?: Validity;
@@ -126,9 +123,8 @@ function row<T extends ConfigValue | null | undefined>(
   validity?: Validity,
 ): Row<T> {
   const hasEffect = options.noEffect !== true;
-  const { applies, deprecated } = options;
-  const meaning = head.documentation + (applies ? ` ${DELAYED_EFFECTS[applies]}` : "") +
-    (deprecated ? ` Deprecated: ${deprecated}.` : "");
+  const { applies } = options;
+  const meaning = head.documentation + (applies ? ` ${DELAYED_EFFECTS[applies]}` : "");
   return {
     ...head,
     documentation: hasEffect ? meaning : `No effect. ${meaning}`,
@@ -141,7 +137,6 @@ function row<T extends ConfigValue | null | undefined>(
     broker: options.broker,
     substitutes: options.substitutes ?? [],
     hasEffect,
-    deprecated,
   };
 }
 

@@ -39,7 +39,6 @@ export * from "./security/jaas.ts";
 export * from "./security/sasl.ts";
 export * from "./sources/java_properties.ts";
 export * from "./sources/look_up.ts";
-export { withoutSecrets } from "./sources/references.ts";
 export {
   type NodeConfigSources,
   providersOf,

@@ -64,9 +64,6 @@ export function resolveConfig(
       checkSentLength(setting);
       refuseBadValue(setting, definition);
       if (!definition.hasEffect && asksForSomething(setting, definition)) idle.push(setting);
-      if (definition.deprecated !== undefined) {
-        warnings.push(`${name} (${setting.origin}) is deprecated: ${definition.deprecated}`);
-      }
     }
   }
   if (unknownKeys > UNKNOWN_WARNINGS_MAX) {

@@ -200,11 +200,4 @@ test("resolveConfig does not quote a line of a private key that was parsed as a 
   assert.match(warnings.join(), /^Unknown key \[hidden\] \(line 5\) has no effect; if it/);
 });
 
-test("resolveConfig applies a deprecated key, with a warning", () => {
-  const name = "odradek.log.cache.eviction.enable";
-  const { config, warnings } = resolveConfig([given({ [name]: "true" })]);
-  assert.is(config.value(name), true);
-  assert.match(warnings.join(), `${name} (given) is deprecated: a later release`);
-});
-
 test.run();

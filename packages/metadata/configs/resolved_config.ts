@@ -163,7 +163,7 @@ export class ResolvedConfig {
   /** A dynamic text, or what its references stand for. */
   #meant(name: string, text: string | null | undefined): string | null | undefined {
     if (!text?.includes("${") || referring([text]).length === 0) return text;
-    return resolvesStoredReferences(name, this) ? this.dynamic.found?.get(text) : undefined;
+    return resolvesStoredReferences(name) ? this.dynamic.found?.get(text) : undefined;
   }
 
   /** The text of a key in one source. Dynamic values of keys that are read-only are ignored. */

@@ -4,7 +4,6 @@
 // | what native/ calls on Linux | since |
 // |---|---|
 // | `mmap` (all flags), `mremap` of length 0, `mincore`, `lseek`, `fsync`, `fdatasync` | always |
-// | `sync_file_range`, `posix_fadvise` | 2.6.17 |
 // | `TCP_NOTSENT_LOWAT` of `setsockopt` | 3.12 |
 // | `F_OFD_SETLK` of `fcntl` | 3.15 |
 // | what Node 26 itself needs | 4.18 |
@@ -12,7 +11,6 @@
 // | `cachestat` | 6.5 |
 // | `STATX_MNT_ID_UNIQUE` of `statx` | 6.8 |
 
-import { type EvictionCalls, loadEvictionCalls } from "./eviction.ts";
 import { knowsPopulate, populate } from "./mapping.ts";
 import { hasMincore, isFileInMemory, isMappingInMemory, knowsCachestat } from "./page_cache.ts";
 
@@ -24,13 +22,10 @@ export interface Kernel {
   readonly isFileInMemory: typeof isFileInMemory | undefined;
   /** Else bytes that were not written lately are taken for cold. */
   readonly isMappingInMemory: typeof isMappingInMemory | undefined;
-  /** Without them, only the kernel evicts pages. */
-  readonly eviction?: EvictionCalls | undefined;
 }
 
 export const kernel: Kernel = {
   populate: knowsPopulate() ? populate : undefined,
   isFileInMemory: knowsCachestat() ? isFileInMemory : undefined,
   isMappingInMemory: hasMincore() ? isMappingInMemory : undefined,
-  eviction: loadEvictionCalls(),
 };

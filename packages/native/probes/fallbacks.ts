@@ -24,7 +24,6 @@ const OPTIONAL_CALLS: readonly OptionalCall[] = [
   ["MADV_POPULATE_READ", () => kernel.populate !== undefined, "cold records are loaded by reads"],
   ["cachestat", () => kernel.isFileInMemory !== undefined, "mincore is used if available"],
   ["mincore", () => kernel.isMappingInMemory !== undefined, "more reads may use the thread pool"],
-  ["sync_file_range or fadvise", () => kernel.eviction !== undefined, "no page cache eviction"],
   ["fdatasync", hasFdatasync, "fsync is used"],
   ["syncfs", hasSyncfs, "a write that fails while a killed broker is down may go undetected"],
   ["lseek", () => HAS_LSEEK, "fstat is used"],

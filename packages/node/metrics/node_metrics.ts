@@ -60,7 +60,6 @@ import { scrubbingFamilies } from "./families/scrubbing.ts";
 import { compactionFamilies } from "./families/compaction.ts";
 import { sharePartitionFamilies } from "./families/share/partitions.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
-import { pageCacheFamilies } from "./families/page_cache.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family, ScrapeScope } from "./family.ts";
 import { type FigureReader, Figures } from "./figures.ts";
@@ -343,7 +342,6 @@ export class NodeMetrics {
       ...shareStateFamilies(figures),
       ...compactionFamilies(figures),
       ...scrubbingFamilies(figures),
-      ...pageCacheFamilies(figures),
       ...trafficFamilies(hasDetails ? hosted : [], figures),
       ...lossFamilies(figures),
       ...directoryFamilies(disks),

@@ -16,13 +16,10 @@ const POLL_MS = 5000;
 
 /** Throws Fault "configuration" if the material cannot be used. `pollMs`: the reload interval. */
 export async function httpTls<Config extends object>(
-  options: LiveMaterialOptions<Config> & {
-    readonly logger: Logger;
-    readonly ignoresUntrusted?: boolean;
-  },
+  options: LiveMaterialOptions<Config> & { readonly logger: Logger },
   pollMs = POLL_MS,
 ): Promise<HttpTls> {
-  const { listener, logger, ignoresUntrusted = false } = options;
+  const { listener, logger } = options;
   const live = await LiveMaterial.load(options);
   await live.poll();
   const timer = setInterval(() => void live.poll(), pollMs).unref();
@@ -41,7 +38,7 @@ export async function httpTls<Config extends object>(
     try {
       const material = await live.newest();
       if (socket.destroyed) return;
-      await acceptHttpTls(socket, { material, ignoresUntrusted }, (stream, certificateIds) => {
+      await acceptHttpTls(socket, material, (stream, certificateIds) => {
         live.watch({
           certificateIds,
           get isOpen() {

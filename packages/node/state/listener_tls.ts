@@ -20,7 +20,6 @@ export async function tlsOfListener(
   const read = readListenerTls(config, listener);
   if (read === undefined) return undefined;
   const name = "odradek.state.listener";
-  const ignoresUntrusted = config.value("odradek.ssl.http.ignore.untrusted.certificates");
   const sources = { ...read, config: () => config, files };
-  return await httpTls({ ...sources, listener: name, logger, ignoresUntrusted });
+  return await httpTls({ ...sources, listener: name, logger });
 }

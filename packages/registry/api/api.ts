@@ -11,7 +11,6 @@ import { contextNamed, DEFAULT_CONTEXT } from "../model/subject.ts";
 import type { SchemaStore } from "../store/store.ts";
 import { auditedHandler } from "./audit.ts";
 import { type ApiCall, type RegistryRoute, BareSchema, LazyList } from "./call.ts";
-import type { InputPolicy } from "./input_policy.ts";
 import { readQuery } from "./inputs.ts";
 import { Permissions, type RegistryAccess } from "./permissions.ts";
 import { SCHEMA_ROUTES } from "./schemas.ts";
@@ -23,7 +22,6 @@ export interface ApiOptions {
   readonly access: RegistryAccess;
   readonly store: SchemaStore;
   readonly analyzer: Analyzer;
-  readonly inputPolicy: InputPolicy;
   readonly clock: Clock;
   readonly sizeBytesMax: number;
   readonly audit: AuditTrail | undefined;
@@ -47,14 +45,13 @@ const STREAMED = { entriesMin: 1000, chunkLength: 64 * 1024 };
 
 export async function handleRequest(
   request: HttpRequest,
-  { clusterId, access, store, analyzer, inputPolicy, clock, sizeBytesMax, audit }: ApiOptions,
+  { clusterId, access, store, analyzer, clock, sizeBytesMax, audit }: ApiOptions,
 ): Promise<HttpResponse> {
   const principal = await access.authenticate(request);
   const { context, segments } = splitContext(request.segments);
   const { route, handler, params } = ROUTER.match({ method: request.method, segments });
   const [unaudited, ...parameters] = handler;
-  const reportUnsupported = inputPolicy.reporterFor(route);
-  const query = readQuery(request, parameters, reportUnsupported);
+  const query = readQuery(request, parameters);
   const { clientAddress } = request;
   const caller = { principal, clientAddress, api: route };
   const permissions = new Permissions(access, caller);
@@ -67,7 +64,6 @@ export async function handleRequest(
     request,
     params,
     query,
-    reportUnsupported,
     context,
     permissions,
     store,

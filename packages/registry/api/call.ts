@@ -8,7 +8,6 @@ import { DEFAULT_CONTEXT, isContextScope, qualify } from "../model/subject.ts";
 import { LATEST, resolveAlias } from "../state/queries.ts";
 import type { RegistryState } from "../state/state.ts";
 import type { SchemaStore } from "../store/store.ts";
-import type { InputReporter } from "./input_policy.ts";
 import { type BodyFields, checkBody, type QueryParameter } from "./inputs.ts";
 import type { Permissions } from "./permissions.ts";
 
@@ -18,7 +17,6 @@ export interface ApiCall {
   readonly params: Readonly<Record<string, string>>;
   /** Checked by `readQuery`. */
   readonly query: URLSearchParams;
-  readonly reportUnsupported: InputReporter;
   /** From the path prefix `/contexts/.ctx`, or the default context. */
   readonly context: string;
   readonly permissions: Permissions;
@@ -75,10 +73,7 @@ export function page<T>({ query }: ApiCall, all: readonly T[]): readonly T[] {
   return all.slice(start, limit < 0 ? undefined : start + limit);
 }
 
-export async function readBody(
-  { request, reportUnsupported }: ApiCall,
-  fields: BodyFields,
-): Promise<JsonFields> {
+export async function readBody({ request }: ApiCall, fields: BodyFields): Promise<JsonFields> {
   const type = request.header("content-type");
   if (type === undefined ? request.header("origin") !== undefined : !BODY_TYPES.test(type)) {
     const expected = "application/vnd.schemaregistry.v1+json or application/json";
@@ -89,7 +84,8 @@ export async function readBody(
     throw isTooLarge ? new RegistryError("TOO_LARGE", error.message) : error;
   });
   if (!isObject(body)) throw new HttpError(400, "The request body must be a JSON object");
-  return checkBody(body, fields, reportUnsupported);
+  checkBody(body, fields);
+  return body;
 }
 
 /** The scope of a config or mode: the subject in the path, or else the context. */

@@ -4,7 +4,6 @@
 import { HttpError, type HttpRequest } from "@odradek/http";
 import { RegistryError, type RegistryErrorName } from "../errors.ts";
 import type { JsonFields } from "../model/json.ts";
-import type { InputReporter } from "./input_policy.ts";
 
 const FLAG = ["true", "false"];
 const ANY = undefined;
@@ -58,26 +57,25 @@ const SYNONYMS = new Map([
 /** Clients also send the flags that the application has not set. */
 const UNSET = ["false", "undefined", "none"];
 
-/** Returns the supported parameters under their standard names. Throws HttpError 400. */
+/** Returns the parameters under their standard names. Throws HttpError 400. */
 export function readQuery(
   request: HttpRequest,
   implemented: readonly QueryParameter[],
-  report: InputReporter,
 ): URLSearchParams {
   const query = new URLSearchParams();
   for (const [given, text] of request.query) {
     const [name, value] = [(SYNONYMS.get(given) ?? given) as QueryParameter, text.toLowerCase()];
     const isUnset = value === "" || (PARAMETERS[name] === FLAG && UNSET.includes(value));
-    if (isUnset && Object.hasOwn(PARAMETERS, name)) {
-      query.append(name, text);
-    } else if (!implemented.includes(name) && !EVERYWHERE.includes(name)) {
-      report(unsupported("parameter", name, implemented), badRequest);
-    } else if (PARAMETERS[name]?.includes(value) === false) {
-      const valid = PARAMETERS[name].join(", ");
-      report(`Invalid ${name} ${quote(text)}: expected one of ${valid}`, badRequest);
-    } else {
-      query.append(name, text);
+    if (!isUnset || !Object.hasOwn(PARAMETERS, name)) {
+      if (!implemented.includes(name) && !EVERYWHERE.includes(name)) {
+        throw badRequest(unsupported("parameter", name, implemented));
+      }
+      if (PARAMETERS[name]?.includes(value) === false) {
+        const valid = PARAMETERS[name].join(", ");
+        throw badRequest(`Invalid ${name} ${quote(text)}: expected one of ${valid}`);
+      }
     }
+    query.append(name, text);
   }
   return query;
 }
@@ -90,8 +88,8 @@ export interface BodyFields {
   readonly implemented: readonly string[];
   /** Confluent's other fields. They may be false or empty, which requests nothing. */
   readonly unsupported?: readonly string[];
-  /** Unsupported fields that are never ignored, with the remedy. */
-  readonly critical?: { readonly names: readonly string[]; readonly remedy: string };
+  /** The remedy for some of the unsupported fields. */
+  readonly replaced?: { readonly names: readonly string[]; readonly remedy: string };
   /** Read-only fields of a response, which tools send back when they copy a schema. */
   readonly echoed?: readonly string[];
   /** A minimal body, for the error message. */
@@ -99,20 +97,18 @@ export interface BodyFields {
   readonly error: RegistryErrorName;
 }
 
-/** Returns the supported fields. A null field counts as absent. Throws RegistryError. */
-export function checkBody(body: JsonFields, fields: BodyFields, report: InputReporter): JsonFields {
-  const { implemented, critical, echoed, example, error } = fields;
-  const toError = (message: string): Error => new RegistryError(error, message);
-  const supported = Object.entries(body).filter(([name, value]) => {
-    if (value === null || implemented.includes(name) || echoed?.includes(name)) return true;
+/** Throws RegistryError for an unsupported field. A null field counts as absent. */
+export function checkBody(body: JsonFields, fields: BodyFields): void {
+  const { implemented, replaced, echoed, example, error } = fields;
+  for (const [name, value] of Object.entries(body)) {
+    if (value === null || implemented.includes(name) || echoed?.includes(name)) continue;
     const isOff = value === false || value === "" || (Array.isArray(value) && value.length === 0);
-    if (isOff && fields.unsupported?.includes(name)) return true;
-    if (critical?.names.includes(name))
-      throw toError(`${name} is not supported; ${critical.remedy}`);
-    report(`${unsupported("field", name, implemented)}, as in ${example}`, toError);
-    return false;
-  });
-  return Object.fromEntries(supported);
+    if (isOff && fields.unsupported?.includes(name)) continue;
+    const message = replaced?.names.includes(name)
+      ? `${name} is not supported; ${replaced.remedy}`
+      : `${unsupported("field", name, implemented)}, as in ${example}`;
+    throw new RegistryError(error, message);
+  }
 }
 
 function unsupported(kind: string, name: string, implemented: readonly string[]): string {

@@ -19,23 +19,9 @@ test("every route rejects an unknown parameter or field, and writes nothing", as
     await node.fails(400, `GET /schemas?${query}`);
   }
   await node.fails(42203, "PUT /config", { normalize: true, validateFields: true });
+  assert.match(await node.fails(42203, "PUT /config", { defaultRuleSet: {} }), "with each schema");
   await node.fails(42201, "POST /subjects/a/versions", { schema: A, schemaTagsToAdd: [{}] });
   assert.equal(node.log.texts, []);
-});
-
-test("the override ignores unsupported input, logs it once and counts it", async () => {
-  await using strict = new TestNode();
-  assert.match(await strict.fails(400, "GET /subjects?_=1"), "registry.ignore.unsupported=true");
-  await using node = new TestNode(undefined, { ignoresUnsupported: true });
-  for (const subject of ["a", "b"]) await node.register(subject, A, { token: "secret" });
-  assert.is((await node.ok<object[]>("GET /schemas?_=1&deleted=1&format=serialized")).length, 2);
-  const config = await node.ok("PUT /config", { normalize: true, validateFields: true });
-  assert.equal(config, { normalize: true });
-  await node.fails(42203, "PUT /config", { normalize: true, defaultRuleSet: {} });
-  assert.is(node.logged.filter((line) => line.includes('"token"')).length, 1);
-  assert.not.match(node.logged.join(), "secret");
-  const metric = node.registry.metrics().find(({ name }) => name.endsWith("ignored_inputs_total"));
-  assert.equal(metric?.samples, [{ value: 6 }]);
 });
 
 test("explicit defaults and the fields of a response are accepted", async () => {

@@ -108,10 +108,7 @@ async function listSchemas(call: ApiCall): Promise<LazyList<SubjectVersion>> {
   const [deleted, latestOnly] = [flag(call, "deleted"), flag(call, "latestOnly")];
   const { query } = call;
   if (query.get("format")) {
-    call.reportUnsupported(
-      'The parameter "format" is not supported in a list; get each schema by id',
-      badRequest,
-    );
+    throw badRequest('The parameter "format" is not supported in a list; get each schema by id');
   }
   const ruleType = query.get("ruleType");
   const entries = await call.store.read((state) =>

@@ -58,8 +58,7 @@ const UNSUPPORTED_CHECKS = ["validateFields", "validateRules"];
 const CONFIG_FIELDS: BodyFields = {
   implemented: [...Object.keys(SETTINGS), "compatibilityLevel"],
   unsupported: [...UNSUPPORTED_SETTINGS, ...UNSUPPORTED_CHECKS, "aliasForDeks"],
-  // Ignoring a default rule set could leave fields unencrypted.
-  critical: { names: UNSUPPORTED_SETTINGS, remedy: "send metadata and rules with each schema" },
+  replaced: { names: UNSUPPORTED_SETTINGS, remedy: "send metadata and rules with each schema" },
   example: '{"compatibility":"FULL"}',
   error: "INVALID_CONFIG",
 };

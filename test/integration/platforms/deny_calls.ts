@@ -16,8 +16,6 @@ const RULES: Readonly<Record<string, Rule>> = {
   MADV_POPULATE_READ: [28, 233, 2, 22],
   cachestat: [451, 451],
   mincore: [27, 232],
-  sync_file_range: [277, 84],
-  fadvise: [221, 223],
   fdatasync: [75, 83],
   lseek: [8, 62, 2, 2],
   F_OFD_SETLK: [72, 25, 1, 37],

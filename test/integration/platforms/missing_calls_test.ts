@@ -15,9 +15,9 @@ const test = suite("missing system calls");
 /** Two sets, because some calls are the fallbacks of others. */
 const DENIED = {
   ENOSYS:
-    "mremap,sendfile,process_vm_readv,MADV_POPULATE_READ,cachestat,mincore,sync_file_range," +
+    "mremap,sendfile,process_vm_readv,MADV_POPULATE_READ,cachestat,mincore," +
     "fdatasync,lseek,F_OFD_SETLK,F_DUPFD_CLOEXEC,TCP_NOTSENT_LOWAT,sched_setattr",
-  EPERM: "mmap,fadvise,setpriority,statx",
+  EPERM: "mmap,setpriority,statx",
 };
 const PARTITIONS = Array.from({ length: 24 }, (_, partition) => partition);
 const payload = (partition: number): Buffer => Buffer.alloc(200_000, partition + 1);

@@ -101,9 +101,8 @@ test("a node whose keystore has become unusable keeps serving with one reactor",
 test("reactors that start later authenticate clients as the first one does", async () => {
   await using cleanup = new AsyncDisposableStack();
   const secrets = cleanup.adopt(await temporaryFolder("secrets"), removeFolder);
-  await writeFile(`${secrets}/location`, pemFile("server"));
+  await writeFile(`${secrets}/password`, "changeit");
   const { nodes, alter, producer, samples, disableBalancing } = await lazyNode(cleanup, [
-    "odradek.dynamic.references.in.all.keys=true",
     "config.providers=dir",
     "config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider",
     `config.providers.dir.param.allowed.paths=${secrets}`,
@@ -112,11 +111,13 @@ test("reactors that start later authenticate clients as the first one does", asy
   await alter("1", {
     // This change applies at the next restart.
     "listener.name.sasl_ssl.sasl.enabled.mechanisms": "PLAIN",
-    "listener.name.sasl_ssl.ssl.keystore.location": `\${dir:${secrets}:location}`,
+    "listener.name.sasl_ssl.ssl.keystore.type": "PKCS12",
+    "listener.name.sasl_ssl.ssl.keystore.location": pemFile("server").replace(/pem$/, "p12"),
+    "listener.name.sasl_ssl.ssl.keystore.password": `\${dir:${secrets}:password}`,
   });
   await send();
   // The node keeps the last value of a reference that it can no longer resolve.
-  await rm(`${secrets}/location`);
+  await rm(`${secrets}/password`);
   await disableBalancing();
   await until(() => nodes.logOf(1).includes("Started the remaining reactors"));
   assert.not.match(nodes.logOf(1), "rejects all connections");

@@ -27,7 +27,6 @@ const files = {
   modifiedMs: () => 0,
 };
 const CRL = "odradek.ssl.crl.location=crl";
-const IGNORE = "odradek.ssl.http.ignore.untrusted.certificates=true";
 
 function consoleOf(...overrides: string[]) {
   const properties = [
@@ -59,12 +58,11 @@ async function outcome({ key, pem }: TestCertificate, ...overrides: string[]): P
   return await client.toArray().then(String, String).finally(tls.close);
 }
 
-test("an override treats an optional, untrusted certificate as none", async () => {
+test("an untrusted or revoked certificate is rejected, even if it is optional", async () => {
   assert.match(await outcome(stranger), "alert");
-  assert.match(await outcome(stranger, IGNORE), "anonymous");
-  assert.match(await outcome(own, IGNORE), "authenticated");
-  assert.match(await outcome(revoked, IGNORE), "alert certificate revoked");
-  assert.match(await outcome(stranger, IGNORE, "ssl.client.auth=required"), "alert");
+  assert.match(await outcome(own), "authenticated");
+  assert.match(await outcome(revoked), "alert certificate revoked");
+  assert.match(await outcome(stranger, "ssl.client.auth=required"), "alert");
 });
 
 test("with a CRL file, the console starts with the node and sees all its versions", () => {

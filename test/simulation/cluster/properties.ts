@@ -104,9 +104,6 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     ...(scrubIntervalMs && { "odradek.scrub.interval.ms": scrubIntervalMs }),
     "odradek.connection.queued.max.response.bytes": oneOf(random, [1024, 65_536]),
     "replica.high.watermark.checkpoint.interval.ms": between(random, 500, 8000),
-    "odradek.log.cache.eviction.enable": true,
-    // Every load then evicts. It is not random, which would change what each seed tests.
-    "odradek.log.cache.eviction.bytes.per.second": 1,
     "odradek.fsync": isSynced ? "always" : weighted(random, [[4, "kafka"], [1, "group:5"]]),
     "odradek.reactors": oneOf(random, reactors === undefined ? REACTORS : [reactors]),
   };

@@ -19,8 +19,8 @@ const CONFIGS = {
 const FILLER = ".".repeat(600);
 
 /** Returns the values that broker 3 serves after it has missed a tombstone and an abort marker. */
-async function valuesAfterAbsence(settings = {}): Promise<string[]> {
-  const options = { settings: { ...SETTINGS, ...settings }, configs: CONFIGS };
+async function valuesAfterAbsence(): Promise<string[]> {
+  const options = { settings: SETTINGS, configs: CONFIGS };
   const cluster = await TieredCluster.start({ brokers: 3, ...options });
   const client = cluster.connect("producer");
   const [plain, writer] = [new Producer(client), new Producer(client, { transactionalId: "w" })];
@@ -55,11 +55,6 @@ async function valuesAfterAbsence(settings = {}): Promise<string[]> {
 
 test("it serves neither a deleted key nor an aborted record", async () => {
   assert.equal(await valuesAfterAbsence(), ["v"]);
-});
-
-test("it serves both if the cleaner does not wait for replicas, as in Kafka", async () => {
-  const settings = { "odradek.log.cleaner.wait.for.replicas": "false" };
-  assert.equal(await valuesAfterAbsence(settings), ["deleted", "aborted", "v"]);
 });
 
 test.run();

@@ -88,10 +88,6 @@ class WatchedFile implements DataFile {
     return this.#file.warm(position, length);
   }
 
-  async evict(position: number, length: number): Promise<void> {
-    await this.#file.evict?.(position, length);
-  }
-
   read(position: number, length: number): Promise<Uint8Array> {
     return this.#file.read(position, length);
   }

@@ -18,7 +18,6 @@ import type {
   Outcomes,
   TransactionTerms,
 } from "../service.ts";
-import type { CacheEviction } from "../upkeep/cache_eviction.ts";
 import { SharedAppend } from "../../replica/writing/shared_write.ts";
 import { type GatheringTerms, WriteTurn } from "../../replica/writing/write_turn.ts";
 import { CommitWait, whenDecided } from "./committed.ts";
@@ -69,8 +68,6 @@ export interface AppendsOptions {
   readonly gathering?: GatheringTerms | undefined;
   /** As `OwnPartitionsOptions.transactions`. */
   readonly transactions?: TransactionEntryOptions | undefined;
-  /** As `OwnPartitionsOptions.eviction`. */
-  readonly eviction?: CacheEviction | undefined;
   /** As `OwnPartitionsOptions.producerLimit`. */
   readonly producerLimit?: ProducerLimit | undefined;
 }
@@ -80,7 +77,6 @@ export class Appends {
   readonly #clock: Clock;
   readonly #turn: WriteTurn;
   readonly #entry: TransactionEntry | undefined;
-  readonly #eviction: CacheEviction | undefined;
   readonly #producerLimit: ProducerLimit | undefined;
   readonly #rejected = new RejectedFirstBatches();
   /** How many appends wait for the in-sync replicas. */
@@ -88,7 +84,6 @@ export class Appends {
 
   constructor(access: PartitionAccess, options: AppendsOptions) {
     const { clock, gathering, transactions } = options;
-    this.#eviction = options.eviction;
     this.#producerLimit = options.producerLimit;
     this.#access = access;
     this.#clock = clock;
@@ -201,7 +196,6 @@ export class Appends {
         rejected: this.#rejected,
       });
       const { recordCount } = batch;
-      this.#eviction?.produced(partition, sizeBytes);
       if (appended instanceof Promise) {
         return this.#finish(wanted, counted(wanted, appended, recordCount));
       }

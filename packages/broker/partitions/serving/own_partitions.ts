@@ -42,7 +42,6 @@ import type {
   WaitTerms,
 } from "../service.ts";
 import type { DirectoryPreference } from "../../directories/log_directories.ts";
-import type { CacheEviction } from "../upkeep/cache_eviction.ts";
 import type { GatheringTerms } from "../../replica/writing/write_turn.ts";
 import { Appends } from "./appends.ts";
 import { ConditionalAppends } from "./conditional_appends.ts";
@@ -64,8 +63,6 @@ export interface OwnPartitionsOptions {
   readonly gathering?: GatheringTerms | undefined;
   /** Confirms transactions before they begin in a partition. Absent: none has to be. */
   readonly transactions?: TransactionEntryOptions | undefined;
-  /** Is told what producers write. Absent: consumed records stay in the page cache. */
-  readonly eviction?: CacheEviction | undefined;
   /** Absent: every new producer id is accepted. */
   readonly producerLimit?: ProducerLimit | undefined;
 }

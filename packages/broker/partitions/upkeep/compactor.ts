@@ -214,8 +214,7 @@ export class Compactor {
 
   /** Followers wait too, because each may become the leader before the other replica returns. */
   #suspendsExpiry(partition: Replica): boolean {
-    const { clock, config, isUnderReplicated } = this.#options;
-    if (!config().value("odradek.log.cleaner.wait.for.replicas")) return false;
+    const { clock, isUnderReplicated } = this.#options;
     const nowMs = clock.monotonic();
     if (isUnderReplicated?.(partition)) this.#underReplicatedMs.set(partition, nowMs);
     const graceMs = Math.min(partition.config.deleteRetentionMs, EXPIRY_GRACE_MS_MAX);

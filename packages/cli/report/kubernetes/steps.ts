@@ -44,7 +44,7 @@ const NAME = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/;
 
 export interface KubernetesOptions {
   readonly secrets: SecretsShown;
-  /** What else nodes are to tell: `--acls`, `--profile`. */
+  /** Further flags for the report of each node, such as `--acls`. */
   readonly flags: readonly string[];
   /** In which kubectl is found, and its configuration. */
   readonly environment: Readonly<Record<string, string | undefined>>;

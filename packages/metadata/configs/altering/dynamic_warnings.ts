@@ -32,7 +32,6 @@ export function dynamicConfigWarnings(
       const text = current.get(name);
       if (text === old?.get(name) || isHiddenKey(name)) continue;
       const problem = problemOf(name, listeners) ?? policiesProblem(name, text);
-      const deprecated = brokerDefinition(name)?.deprecated;
       if (problem !== undefined) {
         if (text === undefined) continue;
         const shown = mayBeSecretName(name, text) ? HIDDEN : name;
@@ -40,8 +39,6 @@ export function dynamicConfigWarnings(
       } else if (before !== undefined && brokerDefinition(name)?.applies === "restart") {
         const effect = "the old value stays in effect until this node restarts";
         warnings.push(() => `Dynamic config ${name} has changed, but ${effect}`);
-      } else if (deprecated !== undefined && text !== undefined) {
-        warnings.push(() => `Dynamic config ${name} is deprecated: ${deprecated}`);
       }
     }
   }

@@ -48,11 +48,4 @@ test("an invalid policy that another release has stored is logged and ignored", 
   assert.equal(dynamicConfigWarnings(invalid, stored({})), []);
 });
 
-test("a deprecated key is logged when it is set and at startup, but not when it is deleted", () => {
-  const config = stored({ "odradek.log.cache.eviction.bytes.per.second": "1" });
-  assert.match(dynamicConfigWarnings(undefined, config).join(), "second is deprecated");
-  assert.match(dynamicConfigWarnings(stored({}), config).join(), "second is deprecated");
-  assert.equal(dynamicConfigWarnings(config, stored({})), []);
-});
-
 test.run();

@@ -16,7 +16,7 @@ export function checkNewBrokerValues(
     if (value === null) continue;
     const problem =
       referencesIn(value).length > 0
-        ? problemOfNewReference(name, value, config)
+        ? problemOfNewReference(name, value)
         : problemOfPasswordKey(name, value, config);
     if (problem !== undefined) {
       throw new Refusal("INVALID_REQUEST", `Cannot use ${name}: ${problem}`);

@@ -6,28 +6,16 @@ import { referencesIn } from "@odradek/base/texts/references.mjs";
 import { brokerDefinition } from "../catalogue.ts";
 import type { ConfigType } from "../definition.ts";
 
-export const REFERENCES_IN_ALL_KEYS = "odradek.dynamic.references.in.all.keys";
-
-/** The part of `ResolvedConfig` that has the override. */
-interface ReferencePolicy {
-  value(name: typeof REFERENCES_IN_ALL_KEYS): boolean;
-}
-
 const PASSWORD_KEYS_ONLY =
-  "a dynamic configuration may use references only in keys of type password; " +
-  `set the value itself, or start the nodes with ${REFERENCES_IN_ALL_KEYS}=true`;
+  "a dynamic configuration may use references only in keys of type password; set the value itself";
 const FREE_FORM_TYPES: readonly ConfigType[] = ["string", "list", "class"];
 
 /** Why a request may not set this value; undefined if it may. */
-export function problemOfNewReference(
-  name: string,
-  text: string,
-  config: ReferencePolicy,
-): string | undefined {
+export function problemOfNewReference(name: string, text: string): string | undefined {
   const type = brokerDefinition(name)?.type;
   // The value of an unknown key is stored, but never resolved.
   if (type === undefined || type === "password" || referencesIn(text).length === 0) return;
-  return config.value(REFERENCES_IN_ALL_KEYS) ? undefined : PASSWORD_KEYS_ONLY;
+  return PASSWORD_KEYS_ONLY;
 }
 
 /**
@@ -35,21 +23,18 @@ export function problemOfNewReference(
  * holds for numbers, booleans and choices, which Kafka or an earlier release may have stored: such
  * a value cannot disclose a string, and ignoring a retention setting would delete records.
  */
-export function resolvesStoredReferences(name: string, config: ReferencePolicy): boolean {
+export function resolvesStoredReferences(name: string): boolean {
   const definition = brokerDefinition(name);
   if (definition === undefined) return false;
-  const isFreeForm = FREE_FORM_TYPES.includes(definition.type) && !definition.validity?.isChoice;
-  return !isFreeForm || config.value(REFERENCES_IN_ALL_KEYS);
+  return !FREE_FORM_TYPES.includes(definition.type) || definition.validity?.isChoice === true;
 }
 
 /** One warning for each stored value whose references are not resolved. */
-export function storedReferenceWarnings(
-  config: ReferencePolicy & {
-    readonly dynamic: Readonly<Record<"cluster" | "broker", ReadonlyMap<string, string>>>;
-  },
-): string[] {
+export function storedReferenceWarnings(config: {
+  readonly dynamic: Readonly<Record<"cluster" | "broker", ReadonlyMap<string, string>>>;
+}): string[] {
   return [...config.dynamic.cluster, ...config.dynamic.broker]
     .filter(([name, text]) => brokerDefinition(name) !== undefined && referencesIn(text).length > 0)
-    .filter(([name]) => !resolvesStoredReferences(name, config))
+    .filter(([name]) => !resolvesStoredReferences(name))
     .map(([name]) => `The dynamic value of ${name} is not used: ${PASSWORD_KEYS_ONLY}`);
 }

@@ -5,11 +5,6 @@ import { boolean, int, list, long, password, string, table } from "../definition
 import { TOPIC_POLICIES } from "../topic_policies.ts";
 import { form, oneOf } from "../validity.ts";
 
-const EVICTION = {
-  scope: "both",
-  deprecated: "a later release will ignore it and leave the page cache to the kernel, so remove it",
-} as const;
-
 export const OWN = table({
   "cluster.id": string(null, { internal: true },
     "Cluster id with which empty directories are formatted: a UUID or any other string."),
@@ -161,9 +156,6 @@ export const OWN = table({
   "odradek.schema.registry.max.bytes": long(134_217_728, { min: 1 },
     "Estimated memory of all schema versions above which new ones are rejected. Every broker " +
       "with a registry holds them all, so keep it below a sixth of a broker's memory."),
-  "odradek.schema.registry.ignore.unsupported": boolean(false, {},
-    "Whether the schema registry logs and ignores unsupported query parameters and body fields, " +
-      "instead of rejecting the request."),
   "odradek.schema.registry.topic.replication.factor": int(3, { min: 1, max: 32_767 },
     "Replication factor of `_schemas`. If it is unset, a smaller cluster starts with fewer " +
       "replicas and adds more as brokers join."),
@@ -176,10 +168,6 @@ export const OWN = table({
     "Addresses, as host:port, that serve the node's state to the Strimzi operator: " +
       "`/v1/broker-state`, `/v1/ready` and `/livez`. They use the TLS and client authentication " +
       "settings of the controller listener; loopback addresses such as 127.0.0.1 use neither."),
-  "odradek.dynamic.references.in.all.keys": boolean(false, {},
-    "Whether a dynamic configuration may use references in keys that are not of type password. " +
-      "Errors and logs quote such values, so principals with AlterConfigs on the cluster can " +
-      "then read whatever the config providers can."),
   "odradek.allow.placeholder.credentials": boolean(false, {},
     "Whether a password or a JAAS option may look like a variable that was not substituted, such " +
       "as `$NAME`. Commands read this key from `--command-config` too."),
@@ -198,18 +186,9 @@ export const OWN = table({
     "The free space of a log directory's volume below which produced records are rejected, so " +
       "that metadata, offset commits and retention can still write. The default is 1 % of the " +
       "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
-  "odradek.log.cache.eviction.enable": boolean(false, EVICTION,
-    "Whether the broker evicts records from the page cache once they are consumed, if they were " +
-      "read from disk or produced at a high rate."),
-  "odradek.log.cache.eviction.bytes.per.second": long(null, { min: 1, ...EVICTION },
-    "Produce rate of a reactor, in bytes per second, above which consumed records are evicted. " +
-      "The default is the rate that would fill the node's memory in five minutes."),
   "odradek.resolve.hanging.transactions": boolean(true, {},
     "Whether leaders commit or abort hanging transactions, which their coordinators have " +
       "completed or lost."),
-  "odradek.log.cleaner.wait.for.replicas": boolean(true, { scope: "both" },
-    "Whether compaction keeps expired tombstones and transaction markers while a replica is " +
-      "out of sync."),
   "odradek.scrub.interval.ms": long(604_800_000, { min: 1000, scope: "both" },
     "The interval, in ms, at which the scrubber verifies the CRCs and indexes of each closed " +
       "segment."),

@@ -77,9 +77,6 @@ export const SECURITY = table({
   "odradek.ssl.native.enable": boolean(true, { importance: "low" },
     "Whether reactors call OpenSSL directly. If false, they use the TLS sockets of Node.js, " +
       "which take more CPU time and cannot move between reactors."),
-  "odradek.ssl.http.ignore.untrusted.certificates": boolean(false, { importance: "low" },
-    "Whether HTTP services with ssl.client.auth=requested treat an untrusted or expired client " +
-      "certificate as none, instead of rejecting the connection."),
   "odradek.ignore.restrictions": list([], { importance: "low" },
     "Keys and Java system properties that restrict access in Kafka, have no effect here, and " +
       "should not prevent the start."),

@@ -49,22 +49,16 @@ export function acceptTls(socket: Socket, material: TlsMaterial): Promise<Socket
   );
 }
 
-interface HttpHandshakeOptions {
-  readonly material: TlsMaterial;
-  /** Whether an optional certificate that is not trusted counts as none. */
-  readonly ignoresUntrusted: boolean;
-}
-
 /**
  * Like `acceptTls`, for an HTTP server, which needs a stream. `serve` is called in the turn in
  * which the handshake ends, before the stream has data.
  */
 export function acceptHttpTls(
   socket: NetSocket,
-  { material, ignoresUntrusted }: HttpHandshakeOptions,
+  material: TlsMaterial,
   serve: (stream: TLSSocket, certificateIds: Socket["certificateIds"]) => void,
 ): Promise<void> {
-  const check = new PeerCheck(material, ignoresUntrusted);
+  const check = new PeerCheck(material);
   const remote = { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 };
   const stream = new TLSSocket(socket, { ...serverOptions(material), ALPNProtocols: ["http/1.1"] });
   const own = stream as unknown as Undeclared;

@@ -13,12 +13,9 @@ import type { Undeclared } from "./tls_stream.ts";
 export class PeerCheck {
   readonly material: TlsMaterial;
   readonly #ids = new Set<string>();
-  readonly #ignoresUntrusted: boolean;
   #revocation: string | undefined;
 
-  /** `ignoresUntrusted`: only for servers that check `authorized` before they use a certificate. */
-  constructor(material: TlsMaterial, ignoresUntrusted = false) {
-    this.#ignoresUntrusted = ignoresUntrusted;
+  constructor(material: TlsMaterial) {
     this.material = material;
   }
 
@@ -82,8 +79,6 @@ export class PeerCheck {
       const peer = stream.getPeerX509Certificate();
       const problem = peer && this.problemOf(stream, peer);
       stream.authorized = peer !== undefined && problem === undefined;
-      const isOptional = this.#ignoresUntrusted && this.material.clientAuth === "requested";
-      if (isOptional && this.#revocation === undefined) return undefined;
       const record = problem && alertOf(ALERT_CODES[problem] ?? ALERTS.certificateUnknown);
       if (record) send(record);
       return this.clientRejection(problem, peer !== undefined);

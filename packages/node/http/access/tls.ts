@@ -26,8 +26,7 @@ export async function serviceTls(options: ServiceTlsOptions): Promise<HttpTls | 
   const { node, listener, ...sources } = options;
   const { prefix, tlsFile, security } = listener;
   const shared = nodeTls(node).find((use) => use.listener === security.name);
-  const ignoresUntrusted = node.config.value("odradek.ssl.http.ignore.untrusted.certificates");
-  const live = { ...sources, ignoresUntrusted, listener: `${prefix}.listener` };
+  const live = { ...sources, listener: `${prefix}.listener` };
   if (tlsFile === undefined) {
     return shared && (await httpTls({ ...live, settings: shared.settings }));
   }

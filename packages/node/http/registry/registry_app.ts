@@ -40,7 +40,6 @@ export async function createRegistry(
     },
     runJob: parser.run,
     sizeBytesMax: config.value("odradek.schema.registry.max.bytes"),
-    ignoresUnsupported: config.value("odradek.schema.registry.ignore.unsupported"),
     invalidate: () => void Promise.allSettled([...verifying].map((one) => one.ask("invalidate"))),
   });
   return registry;
