@@ -6,6 +6,7 @@ import { CONFIG_RESOURCE } from "@odradek/metadata";
 import {
   type AlteredKey,
   alterLoggers,
+  brokerDefinition,
   checkBrokerSettings,
   checkNewBrokerValues,
   ignoresDynamic,
@@ -207,6 +208,8 @@ async function withFound(
 
 /** The value may be a secret, and is not shown. */
 function checkFound({ name, value }: { name: string; value: string }, resourceName: string): void {
+  // The controller decides about an unknown key.
+  if (brokerDefinition(name) === undefined) return;
   try {
     checkBrokerSettings(new Map([[name, value]]), { isForAll: resourceName === "" });
   } catch (error) {

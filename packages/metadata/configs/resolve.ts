@@ -4,10 +4,9 @@
 import { editDistance } from "@odradek/base/texts/edit_distance";
 import { Fault } from "@odradek/base";
 import { excessText, SENT_BYTES_MAX, SENT_KEYS } from "@odradek/base/texts/size_limits.mjs";
-import { BROKER_CONFIGS, brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
+import { brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
 import type { ConfigDefinition } from "./definition.ts";
 import { isIgnored, isTieringKey, REFUSED, SUCCESSORS } from "./ignored.ts";
-import { nearest } from "./nearest.ts";
 import { allowed, HIDDEN, parseConfig, textOf } from "./parse.ts";
 import { mayBeSecretName } from "./redaction/stray_lines.ts";
 import { ResolvedConfig } from "./resolved_config.ts";
@@ -15,6 +14,7 @@ import type { LookUp } from "./sources/look_up.ts";
 import { merged } from "./sources/merged.ts";
 import { isOfProvider } from "./sources/references.ts";
 import type { Setting } from "./sources/setting.ts";
+import { meantBy, unknownOwnKeyProblem } from "./unknown_keys.ts";
 
 export interface Resolution {
   readonly config: ResolvedConfig;
@@ -48,6 +48,7 @@ export function resolveConfig(
   for (const [name, setting] of settings) {
     if (isOfProvider(name)) continue;
     refuseWhatIsNot(setting);
+    rejectUnknownOwnKey(setting);
     const definition = brokerDefinition(name);
     const successor = SUCCESSORS.get(name);
     if (successor !== undefined) {
@@ -111,6 +112,13 @@ function refuseWhatIsNot(setting: Setting): void {
   if (never !== undefined) refuse(setting, `${never.reason}; ${never.remedy}`);
 }
 
+/** The value is not quoted, because the misspelt key may be that of a secret. */
+function rejectUnknownOwnKey({ name, origin }: Setting): void {
+  const problem = unknownOwnKeyProblem(name);
+  if (problem === undefined) return;
+  throw new Fault("configuration", `Cannot use ${name} (${origin}): ${problem}`);
+}
+
 /** Keys that keep clients out: without them a node is open. */
 const CLOSING = ["authorizer.class.name", "ssl.client.auth", "odradek.oauth.groups.claim"];
 /** As many characters may differ in what is taken for a misspelling of one. */
@@ -119,11 +127,8 @@ const MISSPELT_MAX = 3;
 /** Refuses a misspelt key where a warning would leave open what its operator meant to close. */
 function refuseMisspelt(setting: Setting): void {
   const name = withoutListener(setting.name);
-  // A wider match would reject configurations with which released versions start.
   const meant = CLOSING.find(
-    (key) =>
-      name.length - key.length <= MISSPELT_MAX &&
-      editDistance(name, key, { swapCost: 2 }) <= MISSPELT_MAX,
+    (key) => name.length - key.length <= MISSPELT_MAX && editDistance(name, key) <= MISSPELT_MAX,
   );
   if (meant !== undefined) refuse(setting, `unknown key; use ${meant}`);
 }
@@ -172,13 +177,4 @@ function unknown({ name, text, origin }: Setting): string {
   if (origin.startsWith("environment ") || !mayBeSecretName(name, text)) return what;
   const remedy = "if it continues a value, end the line before it with a backslash";
   return `Unknown key ${HIDDEN} (${origin}) has no effect; ${remedy}`;
-}
-
-const LISTENER_PREFIX = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/;
-
-/** The key that an unknown one is probably a misspelling of. */
-export function meantBy(unknownName: string): string | undefined {
-  const [prefix = ""] = LISTENER_PREFIX.exec(unknownName) ?? [];
-  const meant = nearest(unknownName.slice(prefix.length), Object.keys(BROKER_CONFIGS));
-  return meant === undefined ? undefined : prefix + meant;
 }

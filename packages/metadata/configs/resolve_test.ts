@@ -155,7 +155,7 @@ test("resolveConfig refuses a misspelt key that was to keep clients out", () => 
   assert.match(refusal({ "authoriser.class.name": "x" }), told);
   assert.match(refusal({ "listener.name.a.ssl.client.atuh": "required" }), told);
   assert.is(refusal({ "authorizer.name": "x" }), "");
-  assert.is(refusal({ "ssl.cleint.atuh": "none" }), "", "0.3.0 starts with this key");
+  assert.match(refusal({ "ssl.cleint.atuh": "required" }), told);
 });
 
 test("resolveConfig warns of unknown keys and says what was probably meant", () => {

@@ -4,6 +4,7 @@ import { Fault } from "@odradek/base";
 import { brokerDefinition, parseConfig } from "@odradek/metadata/configs/mod";
 import { resolveConfig } from "@odradek/metadata/configs/resolve";
 import { lostRestrictions } from "@odradek/metadata/configs/security/restrictions/check";
+import { unknownOwnKeyProblem } from "@odradek/metadata/configs/unknown_keys";
 import { KRAFT_VERSION } from "@odradek/metadata/features";
 import { nodeNames } from "../texts.ts";
 import { type ConfigReading, defaultOf, readConfiguration } from "./config_reading.ts";
@@ -169,6 +170,8 @@ function changedDefaults(
 
 function dynamicFindings(id: number, details: NodeDetails | undefined): Finding[] {
   return [...(details?.dynamicConfigs ?? [])].flatMap(([name, text]): Finding[] => {
+    // A node ignores a stored key that it does not know.
+    if (unknownOwnKeyProblem(name) !== undefined) return [];
     try {
       resolveConfig([[{ name, text, origin: "dynamic config" }]]);
       return [];

@@ -7,6 +7,7 @@ import { isStoreKey } from "../security/altered_tls.ts";
 import { problemOfLogin } from "../security/sasl.ts";
 import { problemOfTlsValue } from "../security/tls.ts";
 import { parseConfig } from "../parse.ts";
+import { unknownOwnKeyProblem } from "../unknown_keys.ts";
 
 export interface BrokerSettingsOptions {
   /** Meant for all brokers, not for one of them. */
@@ -14,8 +15,8 @@ export interface BrokerSettingsOptions {
 }
 
 /**
- * Refuses with INVALID_REQUEST, as Kafka does: what is read at start only, what each broker must
- * have for itself, and values that cannot be read. Keys that nobody knows may be set.
+ * Throws Refusal, as Kafka does, for a read-only key, a per-broker key that is set for all brokers,
+ * and an invalid value. An unknown key is accepted, unless it begins with `odradek.`.
  */
 export function checkBrokerSettings(
   settings: ReadonlyMap<string, string>,
@@ -45,6 +46,8 @@ function refuseIfAny(names: readonly string[], why: string): void {
 
 function checkValue(name: string, text: string): void {
   if (name === "config.providers" && text.trim() !== "") refuseProviders(name);
+  const unknown = unknownOwnKeyProblem(name);
+  if (unknown !== undefined) throw new Refusal("INVALID_CONFIG", `Cannot set ${name}: ${unknown}`);
   const definition = brokerDefinition(name);
   // Only the brokers themselves can look up references.
   if (definition === undefined || referencesIn(text).length > 0) return;

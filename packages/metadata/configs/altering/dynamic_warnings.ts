@@ -6,8 +6,8 @@ import { BROKER_CONFIGS, brokerDefinition } from "../catalogue.ts";
 import { LISTENER_KEYS, listenerNames, listenerPrefixProblem } from "../node/listener_prefixes.ts";
 import { HIDDEN, parseConfig } from "../parse.ts";
 import { mayBeSecretName } from "../redaction/stray_lines.ts";
-import { meantBy } from "../resolve.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
+import { meantBy } from "../unknown_keys.ts";
 
 /** Finding the nearest key takes milliseconds, so further keys of a change are only counted. */
 const WARNINGS_MAX = 20;

@@ -3,8 +3,9 @@
 
 import { Fault } from "@odradek/base";
 import { type BrokerConfigName, brokerDefinition } from "../catalogue.ts";
-import { meantBy, named } from "../resolve.ts";
+import { named } from "../resolve.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
+import { meantBy } from "../unknown_keys.ts";
 
 /** Longer defaults say nothing to anybody. */
 const DEFAULT_SHOWN_MAX = 40;

@@ -17,7 +17,8 @@ export const MIRRORING = table({
   ),
 });
 
-const CLIENT_KEYS: Readonly<Record<string, ConfigDefinition>> = table({
+/** The properties of a source that are no broker keys. */
+export const SOURCE_CLIENT_KEYS: Readonly<Record<string, ConfigDefinition>> = table({
   "bootstrap.servers": string(null, {}, "Addresses of the source cluster."),
   "security.protocol": string(null, {}, "Security protocol of the source's listener."),
   "sasl.mechanism": string(null, {}, "SASL mechanism for the source."),
@@ -32,6 +33,6 @@ export function sourceDefinition(
 ): ConfigDefinition | undefined {
   const property = SOURCE_KEY.exec(name)?.[1];
   if (property === undefined) return undefined;
-  const definition = CLIENT_KEYS[property] ?? brokerKeys.get(property);
+  const definition = SOURCE_CLIENT_KEYS[property] ?? brokerKeys.get(property);
   return definition && { ...definition, scope: "read-only" };
 }
