@@ -1,4 +1,4 @@
-// Rules for a cluster that contains Kafka nodes or nodes of an older release. A node applies them
+// Rules for a cluster that contains Kafka nodes or nodes of another release. A node applies them
 // when it starts and while it runs; the migration check applies them to a Kafka cluster.
 
 import type { NodeId } from "@odradek/base";
@@ -29,7 +29,18 @@ export function registeredFeatures(): RegisteredFeature[] {
   }));
 }
 
-/** The brokers that last registered as Kafka or as Odradek 0.2.0 or older, even if stopped. */
+/** The level of `EXTENSIONS_FEATURE` in release 0.5.0. */
+const OLDEST_PEER_LEVEL = 5;
+
+export const UPGRADE_RULE =
+  "a rolling upgrade starts from 0.5.0, so stop all older nodes, or upgrade to 0.5.0 first";
+
+/** Whether a node with this level of `EXTENSIONS_FEATURE` is too old. Kafka has no level. */
+export function isUnsupportedRelease(level = 0): boolean {
+  return level > 0 && level < OLDEST_PEER_LEVEL;
+}
+
+/** The brokers that last registered without the extensions, as Kafka does, even if stopped. */
 export function brokersWithoutExtensions({ brokers }: Pick<ClusterImage, "brokers">): NodeId[] {
   return [...brokers.values()]
     .filter(({ features }) => !features.has(EXTENSIONS_FEATURE))

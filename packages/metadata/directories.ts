@@ -8,9 +8,8 @@ export const UNASSIGNED_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 const KAFKA_LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAg";
 
 /**
- * The directory to which a broker assigns a replica that must not lead. Older releases take 1 for
- * lost and 2 for online, the reverse of Kafka. All controllers agree that an id is offline if the
- * broker has not registered it, so this is an ordinary id that no directory has.
+ * The directory to which a broker assigns a replica that must not lead. It is an ordinary id that
+ * no broker registers, so Kafka's controllers consider it offline too. Metadata logs contain it.
  */
 export const LOST_DIRECTORY = "odradek-offline-dir-AA" as Uuid;
 

@@ -82,7 +82,7 @@ export const KAFKA_TASKS: readonly Task[] = [
     module: "test/migration/rollback/main.ts",
     usage: "[--from CHECKOUT|COMMIT] [--without-kafka]",
     details:
-      "--from runs the nodes from another checkout, of 0.4.0 or later. --without-kafka stops " +
+      "--from runs the nodes from another checkout, of 0.5.0 or later. --without-kafka stops " +
       "once the check passes.",
     needs: ["Kafka", "MinIO"],
     smoke: { runs: ["--without-kafka"], seconds: 25 },

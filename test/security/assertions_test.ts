@@ -83,6 +83,12 @@ test("an assertion replaces the secret of the client credentials grant", async (
   assert.is((await jwtVerify(assertion, elliptic.publicKey)).payload.jti?.length, 32);
 });
 
+test("an issuer claim without a private key is an error, even beside a client secret", async () => {
+  const client = ["id=node", "secret=word"].map((line) => `client.credentials.client.${line}`);
+  const outcome = await formOf([...client, "assertion.claim.iss=node"], {}).then(String, String);
+  assert.match(outcome, /assertion\.private\.key\.file: it is missing/);
+});
+
 test("an assertion in a file is sent as it is", async () => {
   assert.is((await formOf([BEARER, "assertion.file=a"], { a: "x.y.z\n" }))["assertion"], "x.y.z");
 });

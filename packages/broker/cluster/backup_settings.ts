@@ -7,7 +7,7 @@ import { backupStoreId } from "@odradek/metadata/configs/node/object_store";
 
 export interface SettingsProof {
   readonly storeId: string;
-  /** Null without a secret, and from releases up to 0.4.0. */
+  /** Null without a secret. */
   readonly secretProof: Uint8Array | null;
 }
 

@@ -7,10 +7,10 @@ import {
   type ClusterImage,
   hasDirectories,
   isOnline,
-  LOST_DIRECTORY,
   type PartitionImage,
   UNASSIGNED_DIRECTORY,
 } from "@odradek/metadata";
+import { UPGRADE_RULE } from "@odradek/metadata/compatibility";
 import { errors } from "@odradek/protocol/errors";
 import type {
   AssignReplicasToDirsRequest,
@@ -33,7 +33,7 @@ interface Assigned {
   readonly partition: number;
 }
 
-/** Refuses the whole with STALE_BROKER_EPOCH, BROKER_ID_NOT_REGISTERED or UNSUPPORTED_VERSION. */
+/** Throws Refusal for an error of the whole request, such as STALE_BROKER_EPOCH. */
 export function* decideAssignReplicasToDirs(
   next: ClusterImage,
   { brokerId, brokerEpoch, directories }: AssignReplicasToDirsRequest,
@@ -43,6 +43,11 @@ export function* decideAssignReplicasToDirs(
     throw new Refusal("UNSUPPORTED_VERSION", "Directory assignment is not supported yet.");
   }
   checkBrokerEpoch(next, brokerId, brokerEpoch);
+  // Kafka never sends this id. It counts as online, so a replica that is lost could lead.
+  if (directories.some(({ id }) => id === UNASSIGNED_DIRECTORY)) {
+    const why = `Broker ${brokerId} cannot assign replicas to the reserved directory UNASSIGNED`;
+    throw new Refusal("INVALID_REQUEST", `${why}: ${UPGRADE_RULE}`);
+  }
   const ground = { image: next, config };
   const records: MetadataRecordDraft[] = [];
   const assignOne = (one: Assigned): number => {
@@ -60,7 +65,7 @@ export function* decideAssignReplicasToDirs(
     const results: Answer["topics"][number][] = [];
     for (const { topicId, partitions } of topics) {
       const outcomes = yield* mapInSteps(partitions, ({ partitionIndex: partition }) => {
-        const one = { id: brokerId as NodeId, directory: storedId(directory), topicId, partition };
+        const one = { id: brokerId as NodeId, directory, topicId, partition };
         return { partitionIndex: partition, errorCode: assignOne(one) };
       });
       results.push({ topicId, partitions: outcomes });
@@ -68,11 +73,6 @@ export function* decideAssignReplicasToDirs(
     reply.push({ id: directory, topics: results });
   }
   return { records, reply };
-}
-
-/** Older releases report a lost replica with Kafka's UNASSIGNED, which Kafka never sends. */
-function storedId(directory: Uuid): Uuid {
-  return directory === UNASSIGNED_DIRECTORY ? LOST_DIRECTORY : directory;
 }
 
 function assigned(

@@ -90,9 +90,8 @@ test("decideAssignReplicasToDirs takes what lies in a failed directory for lost"
   }
 });
 
-test("decideAssignReplicasToDirs understands how older releases report a lost replica", () => {
-  const { partitions } = assigned(uuidFromKafka(1));
-  assert.equal([partitions[0]?.directories[0], partitions[0]?.isr], [LOST_DIRECTORY, [2]]);
+test("decideAssignReplicasToDirs rejects the reserved directory UNASSIGNED", () => {
+  refuses(() => assigned(uuidFromKafka(1)), "INVALID_REQUEST", /reserved directory/);
 });
 
 test("isOnline agrees with Kafka on its reserved directory ids", () => {
@@ -102,7 +101,6 @@ test("isOnline agrees with Kafka on its reserved directory ids", () => {
     reserved.map((id) => isOnline(id, broker)),
     [true, true, false],
   );
-  // Kafka and older releases disagree on these, so none of them can withdraw a replica.
   assert.not(reserved.includes(LOST_DIRECTORY));
   assert.ok(isUuid(LOST_DIRECTORY));
 });

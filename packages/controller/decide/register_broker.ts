@@ -9,9 +9,11 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import {
   type BrokerImage,
   type ClusterImage,
+  EXTENSIONS_FEATURE,
   hasDirectories,
   METADATA_VERSION,
 } from "@odradek/metadata";
+import { isUnsupportedRelease, UPGRADE_RULE } from "@odradek/metadata/compatibility";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
 import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
@@ -50,6 +52,7 @@ export function* decideRegisterBroker(
   if (known?.incarnationId === request.incarnationId) {
     return { records: moreOf(next, known, request), reply: known.epoch };
   }
+  checkReleases(next, request, sessions);
   checkRegistration(next, { id, features: request.features });
   checkBrokerStore(next, request, config);
   if (known !== undefined) checkOldLife(known, request, sessions);
@@ -116,6 +119,26 @@ function checkOldLife(
   );
 }
 
+/** Only running brokers count: a stopped cluster keeps the registrations of its last release. */
+function checkReleases(
+  { brokers }: ClusterImage,
+  { brokerId, features }: BrokerRegistrationRequest,
+  sessions: KnownSessions,
+): void {
+  const level = features.find(({ name }) => name === EXTENSIONS_FEATURE)?.maxSupportedVersion;
+  const isOldPeer = ({ id, epoch, features }: BrokerImage): boolean =>
+    id !== brokerId &&
+    isUnsupportedRelease(features.get(EXTENSIONS_FEATURE)?.max) &&
+    sessions.isAlive({ id, epoch });
+  const old = isUnsupportedRelease(level) ? brokerId : brokers.values().find(isOldPeer)?.id;
+  if (old === undefined) return;
+  throw new Refusal(
+    "INVALID_REGISTRATION",
+    `Broker ${brokerId} cannot register, because broker ${old} runs a release before 0.5.0: ` +
+      UPGRADE_RULE,
+  );
+}
+
 function checkCluster({ brokerId, clusterId }: BrokerRegistrationRequest, own: string): void {
   if (clusterId === own) return;
   throw new Refusal(
@@ -134,8 +157,8 @@ function checkDirectories(
   if (logDirs.length === 0) refuse("no log directory");
   if (logDirs.some(isReserved)) refuse("a log directory with a reserved id");
   if (new Set(logDirs).size < logDirs.length) refuse("a log directory twice");
-  // Kafka's controllers exit when they replay a directory that has two brokers. Older releases
-  // allowed that, so a broker keeps the directories that it has registered before.
+  // Kafka's controllers exit when they replay a directory that has two brokers. A stored
+  // registration can have such a directory, so a broker keeps those that it has registered.
   const own = brokers.get(brokerId as NodeId)?.directories ?? [];
   const added = logDirs.filter((directory) => !own.includes(directory));
   for (const { id, directories } of added.length === 0 ? [] : brokers.values()) {

@@ -2,7 +2,7 @@
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { CONFIG_RESOURCE, METADATA_VERSION, SUPPORTED_FEATURES } from "@odradek/metadata";
-import { registeredFeatures } from "@odradek/metadata/compatibility";
+import { EXTENSIONS_FEATURE, registeredFeatures } from "@odradek/metadata/compatibility";
 import { COPY_SOURCE_KEY, MIRROR_KEY } from "@odradek/metadata/copies";
 import {
   brokerRecord,
@@ -236,7 +236,26 @@ test("decideRegisterBroker keeps a shared directory that an older release has ac
   assert.is(records.at(-1)?.type, "RegisterBrokerRecord");
 });
 
-test("an older release cannot register while a topic is being restored", () => {
+test("a broker of a release before 0.5.0 cannot register, and none can while one runs", () => {
+  const withLevel = (max: number) =>
+    registeredFeatures().map((one) =>
+      one.name === EXTENSIONS_FEATURE ? { ...one, maxSupportedVersion: max } : one
+    );
+  const register = (level: number, peer: number, isAlive: boolean) => () => {
+    const other = brokerRecord({ id: 2, features: { [EXTENSIONS_FEATURE]: peer } });
+    const request = registration({ features: withLevel(level) });
+    return decideRegisterBroker(imageOf([...FRESH, other]), request, given(1000, { isAlive }));
+  };
+  // Release 0.3.0 has level 1, 0.4.0 has 4, and 0.5.0 has 5.
+  for (const old of [1, 4]) {
+    refuses(register(old, 5, true), "INVALID_REGISTRATION", /broker 1 runs a release before 0.5.0/);
+    refuses(register(5, old, true), "INVALID_REGISTRATION", /broker 2 runs .* stop all older/);
+    assert.is(register(5, old, false)().records.length, 1, "the old cluster was stopped");
+  }
+  assert.is(register(5, 5, true)().records.length, 1);
+});
+
+test("Kafka cannot register while a topic is being restored", () => {
   const topic = { resourceType: CONFIG_RESOURCE.topic, resourceName: "t" };
   const image = imageOf([
     ...FRESH,
@@ -248,7 +267,7 @@ test("an older release cannot register while a topic is being restored", () => {
   assert.is(register({ features: registeredFeatures() }).records.length, 1);
 });
 
-test("an older release cannot register while a topic is a mirror", () => {
+test("Kafka cannot register while a topic is a mirror", () => {
   const topic = { resourceType: CONFIG_RESOURCE.topic, resourceName: "t" };
   const image = imageOf([
     ...FRESH,

@@ -39,7 +39,6 @@ export function electLeadersEndpoint(controller: Controller, hooks: Hooks): Endp
     if (type === undefined) {
       throw new Refusal("INVALID_REQUEST", `Unknown election type ${electionType}`);
     }
-    // A broker of an older release drops the designations when it forwards the request.
     if (type === "designated" && topics?.every((one) => one.designations !== null) !== true) {
       throw new Refusal("INVALID_REQUEST", "A designated election must name the replicas to elect");
     }

@@ -23,7 +23,7 @@ export interface BrokerPrincipals {
   readonly nodes: readonly NodePrincipal[];
   readonly isOpenWithoutAcls: boolean;
   readonly callerGroups?: PrincipalGroups | undefined;
-  /** Whether the broker reads groups from tokens. Releases up to 0.4.0 omit it. */
+  /** Whether the broker reads groups from tokens. Absent if it does not. */
   readonly usesGroups?: boolean | undefined;
 }
 

@@ -1,13 +1,9 @@
 // Which brokers take part in backups. Such a broker registers a feature with the fingerprint of its
-// store, so that the coordinator sends no request to Kafka or to an older release.
+// store, so that the coordinator sends no request to Kafka.
 
 import type { NodeId } from "@odradek/base";
 import type { BrokerImage, ClusterImage } from "../image.ts";
-import {
-  BACKUP_FEATURE,
-  BACKUP_VERSION_FEATURE,
-  FOLDER_STORE,
-} from "../tiering/registered_store.ts";
+import { BACKUP_FEATURE, FOLDER_STORE } from "../tiering/registered_store.ts";
 
 type Brokers = Pick<ClusterImage, "brokers">;
 
@@ -31,16 +27,6 @@ export function backupProblemOf(
   if (isShared || id === coordinatorId) return undefined;
   const remedy = "give all brokers the same S3 bucket and key prefix";
   return `Brokers ${coordinatorId} and ${id} do not share an object store: ${remedy}`;
-}
-
-/**
- * A registered broker that, as the coordinator, would drop holds and show incomplete points as
- * complete. While there is one, no point is held or finishes with exceptions.
- */
-export function outdatedBackupBroker({ brokers }: Brokers): NodeId | undefined {
-  return brokers
-    .values()
-    .find((one) => storeOf(one) !== undefined && !one.features.has(BACKUP_VERSION_FEATURE))?.id;
 }
 
 function storeOf(broker: BrokerImage | undefined): number | undefined {

@@ -4,12 +4,8 @@ import type { NodeId } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { BrokerImage } from "../image.ts";
-import {
-  BACKUP_FEATURE,
-  BACKUP_VERSION_FEATURE,
-  FOLDER_STORE,
-} from "../tiering/registered_store.ts";
-import { backupCoordinatorId, backupProblemOf, outdatedBackupBroker } from "./brokers.ts";
+import { BACKUP_FEATURE, FOLDER_STORE } from "../tiering/registered_store.ts";
+import { backupCoordinatorId, backupProblemOf } from "./brokers.ts";
 
 const test = suite("backup brokers");
 
@@ -38,17 +34,6 @@ test("a broker must have backups and the coordinator's store", () => {
   assert.match(problemOf(2, 1) ?? "", /Broker 2 takes no backups/);
   assert.match(problemOf(3, 1) ?? "", /do not share/);
   assert.match(problemOf(5, 4) ?? "", /do not share/);
-});
-
-test("a broker of 0.4.0 with backups is outdated, even while it is fenced", () => {
-  const image = imageOf(7, 0, 7);
-  for (const id of [0, 2]) {
-    assert.is(outdatedBackupBroker(image), id);
-    const broker = image.brokers.get(id as NodeId) as BrokerImage;
-    const features = new Map(broker.features).set(BACKUP_VERSION_FEATURE, { min: 0, max: 1 });
-    image.brokers.set(broker.id, { ...broker, features });
-  }
-  assert.is(outdatedBackupBroker(image), undefined);
 });
 
 test.run();

@@ -55,10 +55,10 @@ const HEAD = `# Configuration
 
 Keys, defaults and validation follow Kafka 4.4. Keys that Odradek accepts but does not use are in
 the [appendix](#appendix-keys-without-effect). An unknown key that begins with
-\`odradek.\` prevents the start, and is rejected as a dynamic config. If the metadata log already has
-one, nodes log a warning and ignore it until you delete it. Any other unknown key, such as that of a
-plugin, causes a warning; an invalid value
-prevents startup. \`node scripts/run.ts write-docs\` generates this page.
+\`odradek.\` prevents startup, and is rejected as a dynamic config. If the metadata log already
+has one, nodes log a warning and ignore it. Any other unknown key, such as that of a plugin, causes
+a warning. An invalid value prevents startup.
+\`node scripts/run.ts write-docs\` generates this page.
 
 ## Precedence
 

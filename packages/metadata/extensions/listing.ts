@@ -1,10 +1,10 @@
 // Lists extension state for tools, without its values. A tool names one of these keys in a
 // DescribeConfigs request for the cluster-wide broker configs. The response repeats the key: first
-// without a value, then once for each state. Kafka and releases up to 0.4.0 return no entry.
+// without a value, then once for each state. Kafka returns no entry.
 
 import type { ClusterImage } from "../image.ts";
 import { nameOf, type StateAddress } from "./keys.ts";
-import { oldVoterProblem } from "./old_nodes.ts";
+import { oldVoterProblem, unsupportedVoterProblem } from "./old_nodes.ts";
 import { allState, type StateEntry } from "./stored.ts";
 import { EXTENSION_STATE, RESERVED_PREFIXES } from "./table.ts";
 
@@ -69,7 +69,7 @@ export function listState(
       isDisclosed(state, isVisible) ? state : anonymize(state);
     if (name === LISTING_KEYS.oldControllers) {
       const old = [...image.controllers.values()].flatMap(({ id }): OldController[] => {
-        const problem = oldVoterProblem(image, id, redact);
+        const problem = unsupportedVoterProblem(image, id) ?? oldVoterProblem(image, id, redact);
         return problem === undefined ? [] : [{ id, problem }];
       });
       return entriesOf(name, old);

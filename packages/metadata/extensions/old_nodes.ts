@@ -2,7 +2,7 @@
 
 import type { NodeId } from "@odradek/base";
 import type { NodeRole } from "@odradek/protocol/node_apis";
-import { EXTENSIONS_FEATURE } from "../compatibility.ts";
+import { EXTENSIONS_FEATURE, isUnsupportedRelease, UPGRADE_RULE } from "../compatibility.ts";
 import type { ClusterImage } from "../image.ts";
 import { allState, type StateEntry } from "./stored.ts";
 import { EXTENSIONS_LEVEL } from "./table.ts";
@@ -19,6 +19,13 @@ export function oldVoterProblem(
   const level = image.controllers.get(id)?.features.get(EXTENSIONS_FEATURE)?.max ?? 0;
   const conflict = conflictOf(image, { role: "controller", level }, redact);
   return conflict && `Controller ${id} must not be a voter ${conflict}`;
+}
+
+/** Undefined if the controller last registered with a supported release, or as Kafka. */
+export function unsupportedVoterProblem(image: ClusterImage, id: NodeId): string | undefined {
+  const level = image.controllers.get(id)?.features.get(EXTENSIONS_FEATURE)?.max;
+  if (!isUnsupportedRelease(level)) return undefined;
+  return `Controller ${id} runs a release before 0.5.0: ${UPGRADE_RULE}`;
 }
 
 /** The end of a message about a node with this level of the extensions feature. */

@@ -13,8 +13,8 @@ import type { BrokerImage } from "../image.ts";
 
 const STORE_FEATURE = "odradek.tiered.store";
 export const BACKUP_FEATURE = "odradek.backup.store";
-/** Absent up to 0.4.0, which knows neither held nor incomplete backup points. */
-export const BACKUP_VERSION_FEATURE = "odradek.backup.version";
+/** A coordinator of 0.5.0 holds no point while a broker lacks this feature. */
+const BACKUP_VERSION_FEATURE = "odradek.backup.version";
 
 /** The fingerprint of every folder. Those of buckets are larger. */
 export const FOLDER_STORE = 1;

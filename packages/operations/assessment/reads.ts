@@ -24,7 +24,7 @@ export interface ClusterPrincipals extends Omit<BrokerPrincipals, "caller" | "ho
   readonly host: string | undefined;
   /** The SASL mechanism of the caller's connection. */
   readonly mechanism: string | undefined;
-  /** False for Apache Kafka, earlier releases and controllers: only the caller may be known. */
+  /** False for Apache Kafka and controllers: only the caller may be known. */
   readonly isReported: boolean;
 }
 
@@ -48,7 +48,7 @@ export async function readPrincipals(cluster: Cluster): Promise<ClusterPrincipal
   return { ...first, superUsers, nodes, usesGroups, mechanism, isReported: true };
 }
 
-/** Whether the cluster protects its internal topics. The same releases report their principals. */
+/** Whether the cluster protects its internal topics. Kafka does not, and reports no principals. */
 export async function hasGuards(cluster: Cluster): Promise<boolean> {
   return (await cluster.persist(() => principalsAt(cluster, "any"))) !== undefined;
 }

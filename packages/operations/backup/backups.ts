@@ -125,11 +125,11 @@ export async function holdBackup(
     if (point !== undefined) return point;
     throw new BrokerRefused("RESOURCE_NOT_FOUND", `Backup ${pointId} does not exist`);
   };
-  // Up to 0.4.0, a request with the next id would begin a point.
+  // The coordinator ignores an unknown id.
   await find();
   await send(cluster, AlterBackups, { pointId, hold: release ? -1 : 1, holder });
   if (release || (await find()).holders.includes(holder)) return;
-  const problem = "The backup coordinator cannot hold points: upgrade all brokers";
+  const problem = `The coordinator has not held backup ${pointId}: check that it runs this release`;
   throw new BrokerRefused("UNSUPPORTED_VERSION", problem);
 }
 

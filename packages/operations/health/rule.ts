@@ -3,7 +3,7 @@
 import type { ReportFacts } from "../diagnosis/facts/facts.ts";
 import type { FindingFields } from "./finding.ts";
 
-/** Pure. It must accept the facts of an older release's report, which may lack newer files. */
+/** Pure. It must accept the facts of a report that lacks some files. */
 export type Rule = (facts: ReportFacts) => readonly FindingFields[];
 
 /**

@@ -216,7 +216,7 @@ export const HEALTH_RULES: readonly HealthRule[] = [
   {
     code: "old-voter",
     scope: "state",
-    summary: "A voter runs Kafka or an older release beside mirrors or tiered topics",
+    summary: "A voter runs a release before 0.5.0, or Kafka beside mirrors or tiered topics",
     check: oldVoters,
   },
   {

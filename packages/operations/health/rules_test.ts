@@ -17,19 +17,18 @@ const ruleOf = (name: string) => HEALTH_RULES.find(({ code }) => code === name)?
 const started = { level: "info", time: at(9e5), msg: "odradek 2 ready in 9 ms" };
 const served = { ...started, msg: "odradek 2 ready in 9 ms on :9092" };
 const stopping = { level: "info", time: at(6e5), msg: "odradek 2 stops: it received SIGTERM" };
-const failed = { level: "fatal", time: at(6e5), msg: "The node ends: no space left" };
+const failed = { level: "fatal", time: at(6e5), msg: "The node exits: no space left" };
 const pod = { name: "p", phase: "Running", isReady: true, sinceMs: 5, problems: [], restarts: 0 };
 
 const noLeader = { askedMs: NOW_MS, trouble: "None of them leads" };
 const voters = new Map([["3", node(3, { voters: 3 })]]);
 const ofReplica = (text: string) => logged(`Replica ${text}`, 5);
 const lostVoter = (id: number, agoMs: number) =>
-  logged(`Node ${id} has another directory than the one that votes under this number`, agoMs);
+  logged(`Node ${id} has a different directory id than the voter with its node id`, agoMs);
 
-/** The user "d" gets the log line of 0.2.0, so that both formats are tested. */
 const refused = (user: string, agoMs: number) =>
   logged(
-    `${user === "d" ? "Login" : "Connection"} from 10.0.0.7 on CLIENTS: ` +
+    "Connection from 10.0.0.7 on CLIENTS: " +
       `failed authentication: user ${JSON.stringify(user)}: ` +
       "Authentication failed due to invalid credentials with SASL mechanism SCRAM-SHA-512",
     agoMs,
@@ -515,8 +514,11 @@ const CASES: readonly RuleCase[] = [
   [
     "rejected-writes",
     {
-      samples: ["failedproducerequests", "bytesrejected"].map((what) => ({
-        ...{ node: "1", name: `kafka_server_brokertopicmetrics_${what}_total`, value: 9, grown: 5 },
+      samples: [
+        "odradek_rejected_produce_requests_total",
+        "kafka_server_brokertopicmetrics_bytesrejected_total",
+      ].map((name) => ({
+        ...{ node: "1", name, value: 9, grown: 5 },
         labels: { topic: "t" },
       })),
     },
@@ -620,11 +622,6 @@ test("a controller that lost its directory is not told to start", () => {
 test("a topic with fewer replicas than min.insync.replicas accepts writes", () => {
   const partitions = [{ ...partition, replicas: [1], inSyncReplicas: [1] }];
   assert.equal(findingsOf({ ...HEALTHY, partitions }), []);
-});
-
-test("a report of an older release does not pass for the features that it omits", () => {
-  const { mirrors: _, ...old } = HEALTHY;
-  assert.match(findingsOf(old)[0]?.message ?? "", "0.1.0 omits backups, restores and mirrors");
 });
 
 test("each rule has a case", () => {

@@ -53,8 +53,8 @@ export interface MigrationFacts {
   readonly topicConfigs: ResourceConfigs;
   /** Empty unless all brokers run Odradek. */
   readonly groupConfigs: ResourceConfigs;
-  /** Null if no broker lists it, and undefined if a request failed. */
-  readonly extensionState: readonly ListedState[] | null | undefined;
+  /** Undefined if no broker has listed it. */
+  readonly extensionState: readonly ListedState[] | undefined;
   readonly files: readonly NodeFile[];
   /** The ACLs of `Group:` principals, if a node reads groups from tokens. */
   readonly groupAcls?: readonly Pick<Acl, "principal">[] | undefined;
@@ -79,7 +79,10 @@ export async function readMigrationFacts(
   const ownBrokers = nodes
     .filter(({ roles, software }) => roles.includes("broker") && software === "odradek")
     .map(({ id }) => id);
-  const extensionState = await ifAvailable(brokers, listExtensionState(brokers, ownBrokers, "all"));
+  const listed = await ifAvailable(brokers, listExtensionState(brokers, ownBrokers, "all"));
+  // Kafka has no listing, and its brokers cannot register while there is state that blocks them.
+  const hasKafka = nodes.some((one) => one.roles.includes("broker") && one.software === "kafka");
+  const extensionState = listed ?? (ownBrokers.length === 0 && hasKafka ? [] : undefined);
   // Kafka before 4.1 cannot list the groups that have configs.
   const isAllOdradek = nodes.every(
     ({ roles, software }) => !roles.includes("broker") || software === "odradek",

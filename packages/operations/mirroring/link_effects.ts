@@ -74,13 +74,10 @@ export async function assessMirrors(
   ];
 }
 
-/** By topic. A broker of 0.4.0 reports only the configs of the selected topics. */
+/** By topic. */
 function previewsOf({ before, check }: RunningChange): Map<string, MirrorPreview> {
   const mirrored = new Set(before.partitions.map(({ topic }) => topic));
-  const selected = new Map(check.topics.map(({ name, configs }) => [name, configs]));
-  const all: readonly MirrorPreview[] =
-    check.mirrors ??
-    [...mirrored].map((name) => ({ name, configs: selected.get(name) ?? [], startOffsets: [] }));
+  const all = check.mirrors ?? [];
   return new Map(all.filter(({ name }) => mirrored.has(name)).map((one) => [one.name, one]));
 }
 

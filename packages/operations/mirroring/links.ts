@@ -1,6 +1,7 @@
 // Plans the creation and the deletion of a link.
 
 import { unlessAborted } from "@odradek/base";
+import { UPGRADE_RULE } from "@odradek/metadata/compatibility";
 import { rollbackNotice } from "@odradek/metadata/extensions/messages";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { KEPT_OVERRIDE } from "@odradek/metadata/mirroring/overrides";
@@ -48,9 +49,7 @@ export const DEFAULT_SETTINGS: LinkSettings = {
 };
 
 export const FROZEN_ACLS_TEXT = "Permissions that the source revokes now stay in force here";
-const ALL_ACLS_TEXT = "Brokers of release 0.4.0 copy all ACLs, also those of unselected topics";
-const UPGRADE_TEXT =
-  "Brokers of release 0.4.0 ignore --exclude-groups and --start-time: upgrade all nodes first";
+const OUTDATED_TEXT = `A broker runs a release before 0.5.0: ${UPGRADE_RULE}`;
 const KEPT_TEXT = "although excluded, or deleted or denied at the source, until a failover";
 const STALLED_TEXT = "Overrides do not reach halted or paused mirrors: use odradek configs --alter";
 const SETTING_FLAGS = {
@@ -90,8 +89,7 @@ export async function planLink(
   const acls = reached.find((one) => one.acls !== null)?.acls ?? null;
   const consequences = acls ? await assessAclChange(cluster, acls) : [];
   if (existing && reached[0]) {
-    const check = reached.find((one) => one.mirrors !== null) ?? reached[0];
-    const change = { before: existing, settings, check };
+    const change = { before: existing, settings, check: reached[0] };
     consequences.push(...(await assessMirrors(cluster, change)));
   }
   const losses = judgeConsequences(consequences, { allowDataLoss, allowLockout });
@@ -100,10 +98,7 @@ export async function planLink(
     ? changeNotes(existing, settings, reached[0] && topics)
     : [rollbackNotice(EXTENSION_STATE.link.rollback, [link])];
   if (acls) notes.push(...aclWarnings(acls));
-  const hasOldBroker = reached.some((one) => one.mirrors === null);
-  if (hasOldBroker && settings.copiesAcls) notes.push(ALL_ACLS_TEXT);
-  const needsUpgrade = settings.excludedGroupPattern || Number(settings.startTimeMs) >= 0;
-  if (hasOldBroker && needsUpgrade) losses.obstacles.push(UPGRADE_TEXT);
+  if (reached.some((one) => one.mirrors === null)) losses.obstacles.push(OUTDATED_TEXT);
   const mixed = `The brokers reach different sources (${ids.join(", ")}): compare their configs`;
   const selected = topics.length === 0 ? "no topic yet" : counted("topic", topics);
   const step = `${existing ? "Change" : "Create"} link ${link}, which selects ${selected}`;

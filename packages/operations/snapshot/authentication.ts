@@ -13,7 +13,7 @@ export interface BrokerAuthenticationProblem extends AuthenticationProblem {
   readonly broker: number;
 }
 
-/** Needs DescribeConfigs on the cluster. Kafka and releases up to 0.4.0 report no problem. */
+/** Needs DescribeConfigs on the cluster. Kafka reports no problem. */
 export async function readAuthenticationProblems(
   cluster: Cluster,
   broker: number,

@@ -8,7 +8,7 @@ import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 
 /**
  * Combines the listings of these brokers, whose releases and metadata offsets may differ. Returns
- * null if all run Kafka or a release up to 0.4.0. Needs DescribeConfigs on the cluster.
+ * null if all run Kafka. Needs DescribeConfigs on the cluster.
  */
 export async function listExtensionState<Name extends keyof Listings>(
   cluster: Cluster,

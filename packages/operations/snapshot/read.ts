@@ -220,7 +220,6 @@ export function quorumOf({
   const nowMs = Math.max(0, ...voters.map(({ caughtUpAtMs = 0 }) => caughtUpAtMs));
   return {
     leaderId,
-    // Older releases report the leader's directory id in a static quorum too.
     isDynamic: voters.every(({ directoryId }) => directoryId !== ZERO_UUID),
     voters: voters
       .map(({ id, directoryId, caughtUpAtMs = null }) => ({

@@ -63,7 +63,7 @@ export function factsWith(fields: Partial<MigrationFacts> = {}): MigrationFacts 
     nodes: [1, 2, 3].map((id) => nodeWith(id)),
     topicConfigs: new Map(),
     groupConfigs: new Map(),
-    extensionState: null,
+    extensionState: [],
     files: [],
     ...fields,
   };

@@ -17,7 +17,7 @@ export const DefaultPrincipal = schema({
 export type DefaultPrincipal = MessageOf<typeof DefaultPrincipal>;
 
 /**
- * The version that precedes a `TokenPrincipal`. Kafka and releases up to 0.4.0 reject it with
+ * The version that precedes a `TokenPrincipal`. Kafka rejects it with
  * PRINCIPAL_DESERIALIZATION_FAILURE. They would skip a tagged field, and with it a group's Deny.
  */
 export const TOKEN_PRINCIPAL_VERSION = 30_000;

@@ -115,7 +115,7 @@ export function decodeVersion(
   const schema = readSchemaContent(value);
   if (!isId(id) || typeof schema === "string") return undefined;
   // Confluent stores `md5` if it has encrypted sensitive metadata. Our own records without it keep
-  // the legacy guid, which brokers of an earlier release can resolve during a rolling upgrade.
+  // the legacy guid, which the headers of stored records may contain.
   const stored = typeof md5 === "string" ? Buffer.from(md5, "base64").toString("hex") : "";
   const computed = isOwn ? legacyGuidOf(schema) : guidOf(schema, partsOf(value));
   const guid = stored.length === 32 ? formatGuid(stored) : computed;

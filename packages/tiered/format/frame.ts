@@ -8,7 +8,7 @@ import { corruptObject, StorageError } from "../failure.ts";
 
 export type FrameKind = "manifest" | "page" | "index" | "snapshot";
 
-/** Version 2 is only for incomplete backup points, which 0.4.0 would take for complete ones. */
+/** Version 2 is only for incomplete backup points, which must not be read as complete ones. */
 const VERSION_MAX = 2;
 const HEADER_BYTES_MAX = 40;
 

@@ -125,14 +125,6 @@ scenario("the mirrors of a lost link are reported, and need no source", {}, asyn
   await b.eventually(async () => assert.equal(await readLinkHealth(b.client), []));
 });
 
-scenario("it finds mirrors without a listing, as on release 0.4.0", {}, async (a, b) => {
-  await b.mirror(a);
-  await b.catchUp(a);
-  const facts = await readMigrationFacts({ brokers: b.client }, []);
-  const { reasons } = migrationStatus(facts && { ...facts, extensionState: null }, "kafka");
-  assert.match(reasons.join(), /1 mirrored topic \(orders\).*1 mirror link \(a\)/);
-});
-
 const OPEN = { ...AUTHORIZER, "super.users": "User:admin", "allow.everyone.if.no.acl.found": true };
 
 scenario(

@@ -1,12 +1,11 @@
-// Links whose brokers run, or have run, release 0.4.0. Edited responses imitate that release.
+// Mirrors without stored progress, as release 0.4.0 left them, and a broker of that release.
 // Runs in test:full.
 
-import { planLink } from "@odradek/operations/mirroring/links";
 import { CheckMirror, PollMirror } from "@odradek/protocol/messages/odradek/mirrors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, scenariosOf } from "./scenario.ts";
-import { AUTHORIZER, type Site } from "./site.ts";
+import type { Site } from "./site.ts";
 
 const test = suite("upgrade of a link");
 const scenario = scenariosOf(test);
@@ -18,13 +17,8 @@ const TABLE = {
 };
 
 /** Restarts a mirror that is older than its tombstones, while the source compacts new records. */
-async function upgrade(a: Site, b: Site, { isRolling = false, downMs = 0 } = {}): Promise<void> {
-  b.edit(PollMirror, (response) => {
-    const old = response.partitions.map((one) => {
-      return { ...one, isFirstCopy: false, completeOffset: -1 };
-    });
-    return { ...response, partitions: isRolling ? old : [] };
-  });
+async function upgrade(a: Site, b: Site, { downMs = 0 } = {}): Promise<void> {
+  b.edit(PollMirror, (response) => ({ ...response, partitions: [] }));
   await b.mirror(a);
   await b.pass(45_000);
   await a.produce("a");
@@ -36,11 +30,6 @@ async function upgrade(a: Site, b: Site, { isRolling = false, downMs = 0 } = {})
     await a.pass(downMs);
   });
 }
-
-scenario("the progress of an old leader is stored", { configs: TABLE }, async (a, b) => {
-  await upgrade(a, b, { isRolling: true });
-  await b.catchUp(a);
-});
 
 const LIMITED = { configs: { ...TABLE, "message.timestamp.after.max.ms": "5000" } };
 scenario("the source's timestamp limit replaces missing progress", LIMITED, async (a, b) => {
@@ -58,15 +47,10 @@ scenario("a timestamp without a tight limit proves nothing", { configs: TABLE },
   await b.reports(/halted.*tombstones/);
 });
 
-const SECURED = { a: { settings: AUTHORIZER }, b: { settings: AUTHORIZER, brokers: 2 } };
-scenario("a plan names what one old broker would ignore", SECURED, async (a, b) => {
+scenario("one outdated broker stops a plan", { b: { brokers: 2 } }, async (a, b) => {
   const untagged = { bytesToCopy: -1, replicationFactor: -1, acls: null, mirrors: null };
   b.edit(CheckMirror, (one) => (one.bytesToCopy < 0 ? one : { ...one, ...untagged }));
-  const { warnings } = await planLink(b.context, "a", { copiesAcls: true });
-  assert.match(warnings.join(), "0.4.0 copy all ACLs");
-  for (const change of [{ excludedGroupPattern: "moved" }, { startTimeMs: 0 }]) {
-    await assertFails(b.mirror(a, change), /0.4.0 ignore.*upgrade/);
-  }
+  await assertFails(b.mirror(a), /a rolling upgrade starts from 0.5.0/);
 });
 
 test.run();

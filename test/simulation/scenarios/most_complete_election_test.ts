@@ -62,7 +62,7 @@ test("it shows the replicas, and elects the longest only with --execute", async 
   assert.match(shown, /orders-0 +1 +down +- +- +had all committed records\n/);
   assert.match(shown, /orders-0 +2 +live +0 +10 +-\norders-0 +3 +live +0 +20 +to be elected\n/);
 
-  // An older broker forwards the request without its designations.
+  // A request without designations.
   const stripped = cluster.ask("any", ElectLeaders, {
     electionType: DESIGNATED_ELECTION,
     topicPartitions: [{ topic: TOPIC, partitions: [0] }],

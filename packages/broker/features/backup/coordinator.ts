@@ -6,7 +6,6 @@ import { isDeepStrictEqual } from "node:util";
 import { sleep } from "@odradek/base";
 import { atMost } from "@odradek/base/async/at_most";
 import { withTimeout } from "@odradek/base/async/deadline";
-import { outdatedBackupBroker } from "@odradek/metadata/backup/brokers";
 import type {
   AlterBackups,
   DescribeBackups,
@@ -171,11 +170,6 @@ export class BackupCoordinator {
 
   async alter(request: Request<typeof AlterBackups>): Promise<object> {
     const { pointId, isDeletion, isFull, hold } = request;
-    const outdated = hold > 0 ? outdatedBackupBroker(this.#context.metadata.newest) : undefined;
-    if (outdated !== undefined) {
-      const problem = `Broker ${outdated} would drop the hold: upgrade it, or unregister it`;
-      throw new Refusal("UNSUPPORTED_VERSION", problem);
-    }
     await this.#update((catalog) => {
       if (hold > 0) return withHold(catalog, request);
       if (hold < 0) return withoutHold(catalog, request, this.#context.metadata.newest);

@@ -13,7 +13,7 @@ import {
 } from "@odradek/base";
 import { atMost, type Gate } from "@odradek/base/async/at_most";
 import type { ClusterImage } from "@odradek/metadata";
-import { backupProblemOf, outdatedBackupBroker } from "@odradek/metadata/backup/brokers";
+import { backupProblemOf } from "@odradek/metadata/backup/brokers";
 import { isAnyPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/guards/paused_topics";
 import { errorName } from "@odradek/protocol/errors";
 import { BackUpPartitions } from "@odradek/protocol/messages/odradek/backup";
@@ -176,14 +176,13 @@ export class LeaderPolls {
 
   /** Each task gets one attempt, even if its partition was given up in an earlier step. */
   #isOverdue(task: LeaderTask): boolean {
-    const { clock, config, metadata } = this.#context;
+    const { clock, config } = this.#context;
     const sinceMs = this.#failingSinceMs.get(idKeyOf(task));
     if (sinceMs === undefined || !this.#problems.has(task)) return false;
     const timeoutMs = config().value("odradek.backup.partition.timeout.ms");
     const isUrgent = isAnyPaused(config().value(PAUSED_TOPICS_KEY) ?? [], clock.now());
     const limitMs = isUrgent ? Math.min(timeoutMs, PAUSED_TIMEOUT_MS) : timeoutMs;
-    if (clock.monotonic() - sinceMs < limitMs) return false;
-    return outdatedBackupBroker(metadata.newest) === undefined;
+    return clock.monotonic() - sinceMs >= limitMs;
   }
 
   #imageOf({ topicId, partition }: LeaderTask) {

@@ -9,7 +9,6 @@
 
 import { Fault, onAbort, sleep } from "@odradek/base";
 import { BackupSource } from "@odradek/log/tier/backup_source";
-import { outdatedBackupBroker } from "@odradek/metadata/backup/brokers";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { BackedUpPartition } from "@odradek/protocol/schemas/backup";
 import type { AppendRequest, SavedUpload, UploadBase } from "@odradek/tiered/backup/contract";
@@ -76,8 +75,7 @@ export class LogUpload {
     this.#options = options;
     this.#source = partition.log.extend(BackupSource);
     this.#savedMs = context.clock.monotonic();
-    const allowsExceptions = outdatedBackupBroker(context.metadata.newest) === undefined;
-    this.#halt = allowsExceptions ? tieringHaltOf(partition) : undefined;
+    this.#halt = tieringHaltOf(partition);
     const { previous, previousLog, pointId } = options;
     this.#firstPointId = previous === null ? pointId : (previousLog?.firstPointId ?? 0);
   }
@@ -174,7 +172,6 @@ export class LogUpload {
     // The damage may be in records that the bucket has already.
     this.#tail = [];
     if (++this.#damagedReads < DAMAGED_READS_MAX) return;
-    if (outdatedBackupBroker(this.#context.metadata.newest) !== undefined) throw error;
     this.#damage = `Its backup ends at offset ${this.#endOffset}. ${problemOf(error)}`;
     if (this.#endOffset >= this.#partition.log.localStartOffset) {
       this.#context.damaged(this.#partition);

@@ -1,7 +1,7 @@
 // Section "partitions": the batches in the last segment of each replica of some partitions, so that
 // replicas can be compared. Records stay where they are.
 
-import { METADATA_TOPIC, reason } from "@odradek/base";
+import { METADATA_TOPIC } from "@odradek/base";
 import { readReport } from "@odradek/client/admin/report";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
 import type { Miss, ReportStep, Save } from "@odradek/operations/diagnosis/collect/step";
@@ -67,8 +67,6 @@ async function readReplica(
       if (!isThere) throw new Error(`node ${id} has no replica of ${partition}`);
     });
   } catch (error) {
-    const isOld = /There is no section /.test(reason(error));
-    const old = `node ${id} runs an older version without per-partition diagnostics`;
-    miss(`${folder}${partition}.txt`, isOld ? new Error(old) : error);
+    miss(`${folder}${partition}.txt`, error);
   }
 }

@@ -255,7 +255,7 @@ const createTopic = route({
   },
 });
 
-/** The controller's guard may be turned off, or missing while it runs an earlier release. */
+/** The controller's guard may be turned off, and a Kafka controller has none. */
 export function rejectStateTopic(topic: string): void {
   if (!isStateTopic(topic)) return;
   throw new HttpError(422, `Topic ${topic} is internal, and read-only here; use the command line`);

@@ -30,6 +30,8 @@ import {
 } from "@odradek/metadata/testing/extension_samples";
 import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import { completedSweepRecords, sweepLedger } from "@odradek/metadata/tiering/sweep_ledger";
+import { EXTENSIONS_FEATURE } from "@odradek/metadata/compatibility";
+import { unsupportedVoterProblem } from "@odradek/metadata/extensions/old_nodes";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ExtensionMonitor } from "../../gauges/extension_monitor.ts";
@@ -176,6 +178,15 @@ test("unreadable state starts no sweep and no link, and keeps a topic detached",
   assert.equal(completedSweepRecords(image, [sweep.key]), []);
   assert.equal(linksOf(planted(LINK, '{"settings":1}')), []);
   assert.ok(detachedTopics(planted(stateSample("detachedTopic"), "?"), "dr").has("old"));
+});
+
+test("a voter of a release before 0.5.0 is reported, even without any state", () => {
+  const problemOf = (features: readonly RegisteredFeature[]) =>
+    unsupportedVoterProblem(withController(imageOf([]), features), nodeId(9));
+  const old = { name: EXTENSIONS_FEATURE, minSupportedVersion: 0, maxSupportedVersion: 4 };
+  assert.match(`${problemOf([old])}`, "Controller 9 runs a release before 0.5.0");
+  assert.is(problemOf(registeredFeatures()), undefined);
+  assert.is(problemOf([]), undefined, "Kafka");
 });
 
 test("a link copies and owns an infinite quota in the format of 0.4.0", () => {

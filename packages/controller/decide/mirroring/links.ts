@@ -2,6 +2,7 @@
 
 import { forEachInSteps, type Steps } from "@odradek/base/steps";
 import type { ClusterImage } from "@odradek/metadata";
+import { UPGRADE_RULE } from "@odradek/metadata/compatibility";
 import { producerIdRange } from "@odradek/metadata/copies";
 import type { StateKind } from "@odradek/metadata/extensions/kind";
 import { checkedState, readStates, stateRecord } from "@odradek/metadata/extensions/stored";
@@ -25,10 +26,10 @@ import type { Request } from "@odradek/protocol/schema/mod";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Circumstances } from "../decision.ts";
 import { checkNodes } from "../extensions/nodes.ts";
-import { followAcls, followQuotas } from "./access.ts";
+import { followQuotas } from "./quotas.ts";
 import { removedOverrideRecords } from "./overrides.ts";
 import { mirrorRecord, producerJumpRecords, type Records } from "./records.ts";
-import { checkLeaderEpochs, checkUncomparedResync, replaceWithSettings } from "./replacement.ts";
+import { checkLeaderEpochs, replaceWithSettings } from "./replacement.ts";
 import { detachTopic, followTopic, haltTopic, type LinkContext, resyncTopic } from "./topics.ts";
 
 export function* decideAlterMirror(
@@ -58,7 +59,8 @@ export function* decideAlterMirror(
     const replaced = image.topics.get(topicId);
     if (replaced && leaderEpochs.length > 0) checkLeaderEpochs(replaced, leaderEpochs);
     else if (replaced && request.endOffsetSum !== FORCED_RESYNC) {
-      checkUncomparedResync(context, replaced, source);
+      const why = `The request to resync ${replaced.name} has not compared its logs`;
+      throw new Refusal("POLICY_VIOLATION", `${why}: use odradek mirror resync of this release`);
     }
     // The registry has chosen the settings that keep its topic durable.
     const replace = source.name === SCHEMAS_TOPIC ? replaceWithSettings : resyncTopic;
@@ -69,9 +71,10 @@ export function* decideAlterMirror(
 
 export function* decideUpdateMirror(
   image: ClusterImage,
-  { link: name, sourceClusterId, topic, halt, producer, acls, revokesOnly, quotas }: MirrorUpdate,
+  { link: name, sourceClusterId, topic, halt, producer, acls, quotas }: MirrorUpdate,
   circumstances: Circumstances,
 ): Steps<Records> {
+  if (acls !== null) throw invalid(`Cannot copy ACLs for an outdated broker: ${UPGRADE_RULE}`);
   const link = findLink(image, name);
   checkSource(link, sourceClusterId);
   const context = { ...circumstances, image, link };
@@ -83,9 +86,6 @@ export function* decideUpdateMirror(
   if (link.isPaused) return [];
   if (topic !== null) return followTopic(context, topic);
   if (link.isClosed) return [];
-  if (acls !== null && link.settings.copiesAcls) {
-    return yield* followAcls(context, acls, revokesOnly);
-  }
   return quotas !== null && link.settings.copiesQuotas ? yield* followQuotas(context, quotas) : [];
 }
 

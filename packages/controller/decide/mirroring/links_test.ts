@@ -1,4 +1,4 @@
-// Mirror decisions that visit all ACLs, quotas or topics run in steps.
+// Mirror decisions that visit all quotas or topics run in steps.
 
 import { ZERO_UUID } from "@odradek/base";
 import type { Steps } from "@odradek/base/steps";
@@ -17,9 +17,7 @@ const test = suite("large mirror decisions");
 const COUNT = 1000;
 const NAMES = Array.from({ length: COUNT }, (_, i) => `n${i}`);
 const LINK = stateSample("link");
-const LINKED = imageOf([
-  plantedRecord(LINK, LINK.text.replace('"copiesAcls":false', '"copiesAcls":true')),
-]);
+const LINKED = imageOf([plantedRecord(LINK, LINK.text)]);
 
 /** Fails unless the decision has a step for every 200 items. */
 function sliced(steps: Steps<Records>): Records {
@@ -37,16 +35,8 @@ function update(image: ClusterImage, fields: Partial<MirrorUpdate>): Records {
   return sliced(decideUpdateMirror(image, request, circumstances()));
 }
 
-test("ACLs are copied, compared and revoked in steps", () => {
-  const acl = { resourceType: 2, resourcePatternType: 3, principal: "User:u", host: "*" };
-  const acls = NAMES.map((resourceName, i) => {
-    return { ...acl, resourceName, operation: 3, permissionType: 2 + (i % 2) };
-  });
-  const image = imageOf(update(LINKED, { acls }), LINKED);
-  assert.is(image.acls.size, COUNT);
-  assert.equal(update(image, { acls }), []);
-  assert.is(update(image, { acls: [], revokesOnly: true }).length, COUNT / 2, "denials stay");
-  assert.is(update(image, { acls: [] }).length, COUNT);
+test("a request that replaces all ACLs is rejected, and not ignored", () => {
+  assert.throws(() => update(LINKED, { acls: [] }), /a rolling upgrade starts from 0.5.0/);
 });
 
 test("quotas are copied in steps", () => {

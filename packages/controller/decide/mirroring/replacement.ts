@@ -2,9 +2,7 @@
 
 import type { Uuid } from "@odradek/base";
 import { storedTopicConfigs, type TopicImage } from "@odradek/metadata";
-import { isCopiedEpoch, isReadOnly } from "@odradek/metadata/copies";
 import { isHiddenKey } from "@odradek/metadata/extensions/keys";
-import { detachedTopics } from "@odradek/metadata/mirroring/state";
 import type { SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Records } from "./records.ts";
@@ -19,26 +17,6 @@ export function checkLeaderEpochs(
   throw new Refusal(
     "INVALID_UPDATE_VERSION",
     `Topic ${name} has changed its leaders: repeat the command`,
-  );
-}
-
-/**
- * The tool of release 0.4.0 compares no logs, and requires `--discard-writes` only for a promoted
- * topic. Even then, a source with far higher epochs may be that topic's own mirror.
- */
-export function checkUncomparedResync(
-  { image, link }: LinkContext,
-  { name, partitions }: TopicImage,
-  source: SourceTopic,
-): void {
-  const hadFlag =
-    detachedTopics(image, link.name).get(name)?.isPromoted === true &&
-    !isReadOnly(storedTopicConfigs(image, name));
-  if (hadFlag && !isCopiedEpoch(partitions[0]?.leaderEpoch ?? 0, source.leaderEpoch)) return;
-  throw new Refusal(
-    "POLICY_VIOLATION",
-    `Topic ${name} may have records that the source lacks, which this tool does not check: ` +
-      "run odradek mirror resync of a later release than 0.4.0",
   );
 }
 

@@ -23,11 +23,9 @@ interface AssertionKeys {
 }
 
 /** As in Kafka, either key makes the client credentials grant use an assertion (KIP-1258). */
-export function hasClientAssertion({ value }: AssertionKeys, hasSecret: boolean): boolean {
-  if (value("sasl.oauthbearer.assertion.file")) return true;
-  // Earlier releases ignored the claim, so without a key it does not displace a secret.
-  if (hasSecret && !value("sasl.oauthbearer.assertion.private.key.file")) return false;
-  return Boolean(value("sasl.oauthbearer.assertion.claim.iss"));
+export function hasClientAssertion({ value }: AssertionKeys): boolean {
+  const file = value("sasl.oauthbearer.assertion.file");
+  return Boolean(file || value("sasl.oauthbearer.assertion.claim.iss"));
 }
 
 /** Throws Fault "configuration". */

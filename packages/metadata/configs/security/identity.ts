@@ -165,9 +165,7 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
     timeoutMs: value("sasl.login.read.timeout.ms") ?? TOKEN_TIMEOUT_MS,
   };
   const grant = retriever?.endsWith(".JwtBearerJwtRetriever") ? "jwt-bearer" : "client_credentials";
-  const secret = value("sasl.oauthbearer.client.credentials.client.secret");
-  const hasSecret = secret !== null || entry.options.has("clientSecret");
-  if (grant === "jwt-bearer" || hasClientAssertion(keys, hasSecret)) {
+  if (grant === "jwt-bearer" || hasClientAssertion(keys)) {
     const clientId =
       value("sasl.oauthbearer.client.credentials.client.id") ?? entry.options.get("clientId");
     return { kind: "assertion", ...endpoint, grant, clientId, assertion: readAssertion(keys) };

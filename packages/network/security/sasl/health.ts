@@ -5,7 +5,7 @@ import type { MechanismSource, ThreadCounters } from "../../counters/thread_coun
 
 /**
  * Tools request this key alone, with DescribeConfigs for the cluster-wide broker configs. Its value
- * is the JSON of the node's problems. Kafka and releases up to 0.4.0 return no entry.
+ * is the JSON of the node's problems. Kafka returns no entry.
  */
 export const AUTHENTICATION_KEY = "odradek.authentication.problems";
 

@@ -186,7 +186,7 @@ async function* topicConfigs(admin: Admin, names: readonly string[], isBrief: bo
 type ToldEntry = Pick<ConfigEntry, "name" | "value" | "source" | "isSensitive">;
 
 function setting({ name, value, source, isSensitive }: ToldEntry) {
-  // Kafka and 0.1.0 list stray lines of a secret as unknown keys, whose values they hide.
+  // Kafka lists stray lines of a secret as unknown keys, whose values it hides.
   const isStray = isSensitive && mayBeSecretName(name, HIDDEN);
   return {
     name: isStray ? HIDDEN : name,

@@ -1,9 +1,8 @@
 // Lists the log directories of each broker, which shows stray directories and lost records.
 // A report gets the same file from the node's storage section.
 
-import { BrokerRefused } from "@odradek/client";
 import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
-import { readReport, type ReportSection } from "@odradek/client/admin/report";
+import { readReport } from "@odradek/client/admin/report";
 import type { Link } from "@odradek/client/cluster/link";
 import { throwIfRefused } from "@odradek/client/refused";
 import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
@@ -31,11 +30,7 @@ export function directorySteps(live: LiveCluster): ReportStep[] {
       onLink(live, node, async (link) => {
         // Kafka would log an error for the unknown request.
         if (!(await runsOdradek(link, node.id))) return;
-        const bytes = await readListing(link, "directories").catch((error: unknown) => {
-          if (!(error instanceof BrokerRefused && error.error === "INVALID_REQUEST")) throw error;
-          // Releases up to 0.4.0 lack that section, but begin this one with the same file.
-          return readListing(link, "storage");
-        });
+        const bytes = await readListing(link);
         await save(`nodes/${node.id}/storage/${FILE}`, bytes);
         const marked = await markedPartitions(live, bytes);
         if (marked !== "") await save(`topics/marked-${node.id}.jsonl`, Buffer.from(marked));
@@ -64,9 +59,9 @@ async function runsOdradek(link: Link, id: number): Promise<boolean> {
   return isOdradekConfig(result?.configs ?? []);
 }
 
-async function readListing(link: Link, section: ReportSection): Promise<Uint8Array> {
-  for await (const { name, bytes } of readReport(link, section, { timeoutMs: LIMIT_MS })) {
+async function readListing(link: Link): Promise<Uint8Array> {
+  for await (const { name, bytes } of readReport(link, "directories", { timeoutMs: LIMIT_MS })) {
     if (name === FILE) return bytes;
   }
-  throw new Error(`The node's ${section} section has no ${FILE}`);
+  throw new Error(`The node's directories section has no ${FILE}`);
 }

@@ -1,7 +1,6 @@
 // Section "metrics": two samples of each node, since most metrics are counters.
 
-import { BrokerRefused } from "@odradek/client";
-import { type ReportSection, readReport } from "@odradek/client/admin/report";
+import { readReport } from "@odradek/client/admin/report";
 import type { ReportStep } from "./step.ts";
 import { type LiveCluster, nodeName, nodeSource, onLink } from "./live_cluster.ts";
 
@@ -17,17 +16,10 @@ export function metricSteps(live: LiveCluster): ReportStep[] {
     limitMs: LIMIT_MS,
     collect: (save, signal) =>
       onLink(live, node, async (link) => {
-        const read = async (section: ReportSection): Promise<void> => {
-          for await (const { name, bytes } of readReport(link, section, { signal })) {
-            await save(`metrics/${node.id}/${name}`, bytes);
-          }
-        };
-        await read(live.isBrief ? "health-metrics" : "metrics").catch((error: unknown) => {
-          const isUnknown = error instanceof BrokerRefused && error.error === "INVALID_REQUEST";
-          if (!isUnknown || !live.isBrief) throw error;
-          // Releases up to 0.4.0 lack that section.
-          return read("metrics");
-        });
+        const section = live.isBrief ? "health-metrics" : "metrics";
+        for await (const { name, bytes } of readReport(link, section, { signal })) {
+          await save(`metrics/${node.id}/${name}`, bytes);
+        }
       }),
   }));
 }

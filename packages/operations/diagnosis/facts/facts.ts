@@ -2,7 +2,7 @@
 // empty here.
 
 import type { DescribedLogDir, DescribedTransaction, TopicPartition } from "@odradek/client";
-import type { GroupPosition, PartitionLag } from "../../groups/lag.ts";
+import type { PartitionLag } from "../../groups/lag.ts";
 import type { Way } from "../../doctor/way.ts";
 import type { Unknown } from "../../snapshot/unknown.ts";
 import type { FeatureFacts } from "../collect/feature_steps.ts";
@@ -57,8 +57,7 @@ export interface ToldGroup {
   readonly groupId: string;
   readonly state: string;
   readonly members?: readonly { readonly clientId: string; readonly host: string }[];
-  /** Reports of older releases lack fields of the lag. */
-  readonly offsets: readonly (GroupPosition & Partial<PartitionLag>)[] | null;
+  readonly offsets: readonly PartitionLag[] | null;
 }
 
 export interface ToldQuorum {

@@ -6,12 +6,11 @@ import { parsed } from "./parsed.ts";
 import type { LogLine } from "./runs.ts";
 
 /** Its number is the first group. */
-export const LOST_VOTER =
-  /^Node (\d+) has (?:a different directory id than|another directory than the one that votes)/;
+export const LOST_VOTER = /^Node (\d+) has a different directory id than/;
 
-/** Captures the client's host, the user as JSON if any, and the reason. 0.2.0 logs "Login". */
+/** Captures the client's host, the user as JSON if any, and the reason. */
 export const REFUSED_LOGIN = new RegExp(
-  String.raw`^(?:Connection|Login) from (\S+) on \S+: failed (?:re)?authentication: ` +
+  String.raw`^Connection from (\S+) on \S+: failed (?:re)?authentication: ` +
     String.raw`(?:user ("(?:[^"\\]|\\.)*"): )?(.*)$`,
   "s",
 );

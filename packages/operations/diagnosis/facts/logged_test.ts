@@ -8,7 +8,7 @@ import { loggedLines } from "./logged.ts";
 const test = suite("logged lines");
 
 const line = (time: string, msg: string): string => JSON.stringify({ level: "warn", time, msg });
-const LOST = "Node 1 has another directory than the one that votes under this number";
+const LOST = "Node 1 has a different directory id than the voter with its node id";
 
 test("a line that node and pod have is told once, with those left out before it", async () => {
   const both = line("2026-12-23T05:00:02Z", `${LOST} (and 253 more since the last such line)`);
@@ -33,13 +33,6 @@ test("a line that node and pod have is told once, with those left out before it"
       count: 254,
     },
   ]);
-});
-
-test("a voter's changed directory is found in the current and the released wording", async () => {
-  const current = "Node 1 has a different directory id than the voter with its node id";
-  const log = [current, LOST].map((msg) => line("2026-12-23T05:00:01Z", msg)).join("\n");
-  const found = await loggedLines(contentOf({ "docker/logs/a.log": log }));
-  assert.equal(found.map(({ msg }) => msg).sort(), [current, LOST]);
 });
 
 test("limits that clients reached are reported, except harmless ones", async () => {

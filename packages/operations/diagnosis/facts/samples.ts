@@ -19,7 +19,6 @@ export const SAMPLED_METRICS: readonly string[] = [
   "kafka_server_fetch_throttle_time",
   "kafka_server_request_throttle_time",
   "kafka_server_brokertopicmetrics_bytesrejected_total",
-  "kafka_server_brokertopicmetrics_failedproducerequests_total",
   "odradek_rejected_produce_requests_total",
 ];
 const NAMES = new RegExp(`^(?:${SAMPLED_METRICS.join("|")})\\{`);

@@ -8,7 +8,7 @@ import { clientSamples } from "./samples.ts";
 const test = suite("samples of metrics");
 
 const THROTTLE = 'kafka_server_produce_throttle_time{user="a \\"b\\"",client_id="c d"}';
-const REFUSED = "kafka_server_brokertopicmetrics_failedproducerequests_total";
+const REFUSED = "odradek_rejected_produce_requests_total";
 
 test("a metric that both samples have has grown, one that is new began at 0", async () => {
   const found = await clientSamples(

@@ -1,5 +1,7 @@
 // What a report of a healthy cluster of three nodes tells.
 
+import { keyOf } from "@odradek/base";
+import { lagAt } from "../../groups/lag.ts";
 import type { Way } from "../../doctor/way.ts";
 import type { ReportFacts } from "../facts/facts.ts";
 import type { NodeFacts } from "../facts/nodes.ts";
@@ -37,7 +39,8 @@ export const node = (id: number, some: Partial<NodeFacts> = {}): NodeFacts => ({
 
 export const partition = { topic: "t", partition: 0, leader: 1, replicas: [1, 2, 3] } as const;
 const group = { look: 1, atMs: NOW_MS, groupId: "g", state: "Stable" } as const;
-export const offset = (value: number) => [{ topic: "t", partition: 0, offset: value }];
+const ENDS = new Map([[keyOf({ topic: "t", partition: 0 }), 9]]);
+export const offset = (value: number) => [lagAt({ topic: "t", partition: 0, offset: value }, ENDS)];
 
 export const HEALTHY: ReportFacts = {
   manifest: {

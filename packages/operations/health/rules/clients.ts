@@ -56,8 +56,7 @@ export const refusedWrites: Rule = ({ samples }) => {
     .flatMap(([topic, some]): FindingFields[] => {
       const sum = (pattern: RegExp): number =>
         some.filter(({ name }) => pattern.test(name)).reduce((all, { grown }) => all + grown, 0);
-      // Releases up to 0.4.0 count all rejections as failed.
-      const refused = Math.max(sum(/rejected_produce/), sum(/failedproducerequests/));
+      const refused = sum(/rejected_produce/);
       if (refused < REFUSED_MIN) return [];
       const isTooLarge = sum(/bytesrejected/) > 0;
       return [

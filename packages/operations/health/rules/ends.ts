@@ -57,8 +57,7 @@ function remedyOf({ end, wasStopping }: NodeRun, isLive: boolean): string {
 export function messageOf(line: LogLine | undefined): string {
   if (line === undefined) return "";
   const { msg, err } = line;
-  // Releases up to 0.2.0 log "ends".
-  const text = msg.replace(/^The node (?:exits|ends): /, "");
+  const text = msg.replace(/^The node exits: /, "");
   return err?.message === undefined || text.includes(err.message)
     ? text
     : `${text}: ${err.message}`;
@@ -102,8 +101,7 @@ function keyOf({ time, msg }: LogLine): string {
   return `${time} ${msg}`;
 }
 
-/** The first wording is that of release 0.1.0. */
-const OLD_CERTIFICATE = / keeps (its old certificate|old TLS material and will retry): /;
+const OLD_CERTIFICATE = / keeps old TLS material and will retry: /;
 const NEW_CERTIFICATE =
   "the node keeps the old certificate until it restarts: fix the reported error before any " +
   "restart; a new certificate must cover all host names that clients and nodes use";

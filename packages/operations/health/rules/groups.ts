@@ -1,7 +1,6 @@
 // Rules about groups that stand still, and transactions that never end.
 
 import { keyOf } from "@odradek/base";
-import { lagAt } from "../../groups/lag.ts";
 import type { ReportFacts, ToldGroup } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
@@ -9,7 +8,6 @@ import { counted, durationText, placeName } from "../../texts.ts";
 
 /** Members were looked at twice. */
 export const stuckGroups: Rule = (facts) => {
-  const ends = new Map(facts.offsets.map((one) => [keyOf(one), one.highWatermark ?? 0]));
   const looks = Map.groupBy(facts.groups, ({ groupId }) => groupId);
   return [...looks].flatMap(([groupId, both]): FindingFields[] => {
     const [first, second] = [1, 2].map((look) => both.find((one) => one.look === look));
@@ -17,7 +15,7 @@ export const stuckGroups: Rule = (facts) => {
     const trouble =
       rebalancing(first, second) ??
       notReady(first, second) ??
-      unmoved(first, second, ends) ??
+      unmoved(first, second) ??
       reconciling(first, second);
     if (trouble === undefined) return [];
     const pause = durationText(second.atMs - first.atMs);
@@ -77,11 +75,7 @@ function reconciling(first: ToldGroup, second: ToldGroup): Trouble | undefined {
   };
 }
 
-function unmoved(
-  first: ToldGroup,
-  second: ToldGroup,
-  ends: ReadonlyMap<string, number>,
-): Trouble | undefined {
+function unmoved(first: ToldGroup, second: ToldGroup): Trouble | undefined {
   const before = new Map(first.offsets?.map((one) => [keyOf(one), one]));
   const hasMoved = second.offsets?.some((one) => {
     const { offset, nextOffset, shareLag } = before.get(keyOf(one)) ?? {};
@@ -91,7 +85,7 @@ function unmoved(
   });
   // Records that arrived after the first sample may be too new to be committed.
   const behind = (first.offsets ?? [])
-    .map((one) => ({ ...one, lag: one.lag ?? lagAt(one, ends).lag ?? 0 }))
+    .map((one) => ({ ...one, lag: one.lag ?? 0 }))
     .filter(({ lag }) => lag > 0);
   if (behind.length === 0 || hasMoved !== false || !second.members?.length) return undefined;
   const lag = behind.reduce((sum, one) => sum + one.lag, 0);

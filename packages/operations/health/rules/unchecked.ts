@@ -3,7 +3,6 @@
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import type { ManifestFile } from "../../diagnosis/facts/manifest.ts";
 import { CONTROLLERS_DENIED } from "../../doctor/visit.ts";
-import { reachedOf } from "../../doctor/way.ts";
 import { QUORUM_DENIED, type Unknown } from "../../snapshot/unknown.ts";
 import { counted } from "../../texts.ts";
 import { type Finding, type FindingFields, finding } from "../finding.ts";
@@ -35,7 +34,6 @@ export const hiddenTopics: Rule = ({ unknown = [] }) => unknown.map(describeUnkn
 export const unreadState: Rule = (facts) => [
   ...(facts.way?.controllerTrouble === CONTROLLERS_DENIED ? [describeUnknown(QUORUM_DENIED)] : []),
   ...failedReads(facts, ({ subjects = [] }) => subjects),
-  ...uncollectedFeatures(facts),
 ];
 
 /** Clients often cannot reach dedicated controllers, whose files a report only lists as missing. */
@@ -70,15 +68,6 @@ function failedNode(source: string, error: string): string {
   const [, address] = /\b(?:from|to|at) (\S+:\d+)\b/.exec(error) ?? [];
   if (address !== undefined) return source.endsWith(` ${address}`) ? source : address;
   return /^(?:broker|controller) /.test(source) ? source : "every broker";
-}
-
-/** Releases up to 0.4.0 did not collect them. */
-function uncollectedFeatures({ way, manifest, mirrors }: ReportFacts): FindingFields[] {
-  if (mirrors !== undefined || reachedOf(way?.bootstraps ?? []) === undefined) return [];
-  if (manifest.files.some(({ file }) => file.startsWith("features/"))) return [];
-  const message = `a report of Odradek ${manifest.odradek} omits backups, restores and mirrors`;
-  const remedy = "collect another report with this release";
-  return [{ severity: "unknown", subject: "features", message, remedy }];
 }
 
 /** One failed sample is enough: `stuckGroups` needs both. */

@@ -3,7 +3,6 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { HEALTHY } from "../../diagnosis/testing/healthy.ts";
 import { factsWith, fileWith, nodeWith } from "../../testing/migration_facts.ts";
 import type { MigrationFacts } from "../facts.ts";
 import { migrationStatus } from "../status.ts";
@@ -96,12 +95,9 @@ test("it warns of the services that stop, and of internal topics that need more 
 });
 
 test("state that it cannot read or does not know is a blocker", () => {
-  const { mirrors: _, ...withoutMirrors } = HEALTHY;
   const cases: Partial<MigrationFacts>[] = [
     { extensionState: undefined },
     { extensionState: [{ resource: "topic", resourceName: "t", key: "odradek.extension.new" }] },
-    { health: withoutMirrors },
-    { health: { ...HEALTHY, restores: [{ topic: "t", source: null }] } },
   ];
   for (const fields of cases) assert.match(findingsWith({}, fields), /^error unknown-state/);
 });

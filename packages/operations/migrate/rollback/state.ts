@@ -1,6 +1,6 @@
 // Applies the rollback rules of metadata/extensions/table.ts to the state that a cluster has.
 
-import { addressOf, kindOf, nameOf } from "@odradek/metadata/extensions/keys";
+import { kindOf, nameOf } from "@odradek/metadata/extensions/keys";
 import type { StateResource } from "@odradek/metadata/extensions/kind";
 import type { ListedState } from "@odradek/metadata/extensions/listing";
 import {
@@ -8,18 +8,17 @@ import {
   unreadableMessage,
   unreadableRemedy,
 } from "@odradek/metadata/extensions/messages";
-import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import type { Finding } from "../../health/finding.ts";
 import { counted } from "../../texts.ts";
 import { migrationFinding } from "../codes.ts";
-import { type MigrationFacts, ownTieredTopics } from "../facts.ts";
+import type { MigrationFacts } from "../facts.ts";
 import { effectiveConfigs } from "../nodes.ts";
 
 export function stateFindings(facts: MigrationFacts): Finding[] {
-  const listed = facts.extensionState ?? inferredState(facts);
+  const listed = facts.extensionState ?? [];
   const states = [...listed, ...configuredState(facts)];
   return [
-    ...(isStateKnown(facts) ? [] : [UNKNOWN_STATE]),
+    ...(facts.extensionState === undefined ? [UNKNOWN_STATE] : []),
     ...listed.flatMap(unreadableFindings),
     ...ruleFindings(states.filter(({ problem }) => problem === undefined)),
   ];
@@ -31,11 +30,6 @@ const UNKNOWN_STATE = migrationFinding("unknown-state", {
     "Run the command while all brokers respond, as a user with Describe and DescribeConfigs on " +
     "the cluster and all topics",
 });
-
-function isStateKnown({ extensionState, health: { mirrors, restores } }: MigrationFacts): boolean {
-  if (extensionState !== null) return extensionState !== undefined;
-  return mirrors !== undefined && restores?.every(({ source }) => source !== null) === true;
-}
 
 function unreadableFindings({ problem, ...address }: ListedState): Finding[] {
   if (problem === undefined) return [];
@@ -63,21 +57,7 @@ function ruleFindings(states: readonly ListedState[]): Finding[] {
   });
 }
 
-/** Release 0.4.0 has no listing, but shows its hidden state in the status of each feature. */
-function inferredState(facts: MigrationFacts): ListedState[] {
-  const { tieringId, copySource, link, mirror } = EXTENSION_STATE;
-  const { mirrors = [], restores = [] } = facts.health;
-  return [
-    ...Array.from(ownTieredTopics(facts), (topic) => addressOf(tieringId, topic)),
-    ...restores.flatMap(({ topic, source }) =>
-      source === null ? [] : addressOf(copySource, topic),
-    ),
-    ...mirrors.flatMap(({ partitions }) => partitions.map(({ topic }) => addressOf(mirror, topic))),
-    ...mirrors.map(({ name }) => addressOf(link, name)),
-  ];
-}
-
-/** The state in documented configs, which every release describes, and a node's file can set. */
+/** The state in documented configs, which Kafka describes too, and a node's file can set. */
 function configuredState({ nodes, topicConfigs, groupConfigs }: MigrationFacts): ListedState[] {
   const statesIn = (
     resource: StateResource,

@@ -26,7 +26,7 @@ export function topicNames(topics: readonly { readonly name: string }[]): string
   );
 }
 
-/** Uses the first broker that responds, and needs no controller. Older releases list none. */
+/** Uses the first broker that responds, and needs no controller. Kafka lists none. */
 export async function readFencedNames(cluster: OperationContext["cluster"]): Promise<string[]> {
   const nodes = await cluster.persist(() => cluster.nodes());
   const listed = await Promise.race(

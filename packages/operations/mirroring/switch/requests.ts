@@ -36,7 +36,7 @@ export async function readSwitchTopics(
   link: string,
 ): Promise<Map<string, SwitchTopic>> {
   const { cluster, signal } = context;
-  // An older broker would close the connection, like one that has failed.
+  // Kafka would close the connection, like one that has failed.
   const nodes = await cluster.persist(() => cluster.nodes(), { signal });
   const listings = nodes.map(({ id }) => listExtensionState(cluster, [id], "fences"));
   if ((await unlessAborted(Promise.race(listings), signal)) === null) {

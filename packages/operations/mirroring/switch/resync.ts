@@ -216,7 +216,7 @@ async function compare(
 ): Promise<Findings> {
   const { topic, source } = resync;
   const logs = await compareTopic(context, local, resync);
-  // Only epochs show a longer cycle, or one with 0.4.0: a mirror's are far above its source's.
+  // Only epochs show a longer cycle: a mirror's are far above its source's.
   const isCycle = logs.some(
     (log) =>
       log.upstreamClusterId === context.cluster.view.clusterId ||

@@ -1,5 +1,5 @@
 // The mirroring APIs for group offsets and ACLs. Like those of mirrors.ts, they are this project's
-// own. Release 0.4.0 lacks them, and closes the connection.
+// own.
 
 import {
   api,

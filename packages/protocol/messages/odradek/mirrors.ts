@@ -88,7 +88,7 @@ const PARTITIONS = array({
   isFirstCopy: boolean.default(false).tag(0),
   /** The source's high watermark `lagMs` ago; -1 if unknown. */
   completeOffset: quantity.default(-1).tag(1),
-  /** An `OldRecordsVerdict`; empty if the source has no older records, and in release 0.4.0. */
+  /** An `OldRecordsVerdict`; empty if the source has no older records. */
   oldRecords: string.default("").tag(2),
 });
 
@@ -154,7 +154,7 @@ export const CheckMirror = api({
     /**
      * The existing mirrors that would follow the source, whether selected or not. `configs` is
      * empty if they are unknown. `startOffsets` are the source's, by partition, and are read only
-     * with `followsLogStart`; -1 if unknown. Null without a source, and in release 0.4.0.
+     * with `followsLogStart`; -1 if unknown. Null without a source.
      */
     mirrors: array({ name: string, configs: CONFIGS, startOffsets: array(quantity) })
       .nullable()
@@ -204,10 +204,7 @@ export const VerifyMirror = api({
 
 export type MirrorAction = "create" | "pause" | "resume" | "close" | "delete" | "detach" | "resync";
 
-/**
- * The `endOffsetSum` of a resync that discards a topic without a comparison. A broker of release
- * 0.4.0 would drop a tagged field when it forwards the request.
- */
+/** The `endOffsetSum` of a resync that discards a topic without a comparison. */
 export const FORCED_RESYNC = -2;
 
 /** An administrator's change of a link. Every action is idempotent. */
@@ -247,6 +244,7 @@ export const UpdateMirror = api({
     halt: struct({ topicId: uuid, reason: string }).nullable(),
     /** A mirrored producer, from whose range this cluster must no longer issue ids. */
     producer: struct({ id: quantity }).nullable(),
+    /** Always null. This and `revokesOnly` are part of the encoding that 0.5.0 uses. */
     acls: array({
       resourceType: int8,
       resourceName: string,
@@ -256,7 +254,6 @@ export const UpdateMirror = api({
       operation: int8,
       permissionType: int8,
     }).nullable(),
-    /** Whether `acls` only removes the Allows that it omits. */
     revokesOnly: boolean.default(false),
     quotas: array({
       entity: array({ entityType: string, entityName: string.nullable() }),

@@ -7,13 +7,13 @@ import { readSwitchTopics } from "@odradek/operations/mirroring/switch/requests"
 import { planResync, resync } from "@odradek/operations/mirroring/switch/resync";
 import type { OperationContext } from "@odradek/operations/operation";
 import { Fetch } from "@odradek/protocol/messages/fetch";
-import { AlterMirror } from "@odradek/protocol/messages/odradek/mirrors";
+import { AlterMirror, FORCED_RESYNC } from "@odradek/protocol/messages/odradek/mirrors";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { CompareMirror } from "@odradek/protocol/messages/odradek/switches";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
-import { PARTITION, type Site, TOPIC } from "../site.ts";
+import { PARTITION, TOPIC } from "../site.ts";
 import { commit, committed, interruptedAt, link, split } from "./steps.ts";
 
 const test = suite("resync");
@@ -191,13 +191,13 @@ scenario("a switch that a resync overtakes does not report success", {}, async (
   await link(a, b);
   await b.promote();
   const { source } = await planResync(b.context, "a", { topic: TOPIC });
-  // The last request of a resync arrives late, while the switch fences the old primary.
+  // The request of a forced resync arrives late, while the switch fences the old primary.
   const request = { link: "a", action: "resync", topicId: b.leader().topicId, source } as const;
   const connect = a.client.link.bind(a.client);
   a.client.link = async (...target) => {
     if (a.replicas()[0]?.origin === "fenced") {
       a.client.link = connect;
-      await alterLink(b.context, request);
+      await alterLink(b.context, { ...request, endOffsetSum: FORCED_RESYNC });
     }
     return await connect(...target);
   };
@@ -215,24 +215,18 @@ scenario("a cycle is found without a common id or batch", {}, async (a, b) => {
   await assertFails(a.resync(), /mirror of this one/);
 });
 
-scenario("the request of a 0.4.0 tool deletes only what its flag covers", {}, async (a, b) => {
-  const resyncAsOldTool = async ({ context }: Site, link: string): Promise<void> => {
-    const { topicId, source } = await planResync(context, link, { topic: TOPIC });
-    await alterLink(context, { link, action: "resync", topicId, source });
+scenario("a request without a comparison deletes nothing, unless forced", {}, async (a, b) => {
+  const resyncUncompared = async (): Promise<void> => {
+    const { topicId, source } = await planResync(b.context, "a", { topic: TOPIC });
+    await alterLink(b.context, { link: "a", action: "resync", topicId, source });
   };
   await link(a, b);
-  await assertFails(resyncAsOldTool(b, "a"), /later release than 0.4.0/);
+  await assertFails(resyncUncompared(), /has not compared its logs/);
   const plan = await planResync(b.context, "a", { topic: TOPIC, discardWrites: true });
   await resync(b.context, { ...plan, isUnchecked: true });
   await b.catchUp(a);
   await b.promote([TOPIC]);
-  await resyncAsOldTool(b, "a");
-  await b.catchUp(a);
-  await a.mirror(b);
-  await assertFails(resyncAsOldTool(a, "b"), /later release than 0.4.0/);
-  await b.reverse(a);
-  await a.catchUp(b);
-  await assertFails(resyncAsOldTool(b, "a"), /later release than 0.4.0/);
+  await assertFails(resyncUncompared(), /has not compared its logs/);
   assert.is(await b.produce("d"), 3);
 });
 

@@ -4,7 +4,6 @@
 
 import { idKeyOf } from "@odradek/base";
 import { describedLinks, mirroredTopics, mirrorOf } from "@odradek/metadata/mirroring/state";
-import type { MirrorPartitionStatus } from "@odradek/protocol/messages/odradek/mirrors";
 import { isOffline } from "../../../directories/log_directories.ts";
 import { delay, type MirrorContext } from "../context.ts";
 import { describeLink, liveBrokers } from "../status.ts";
@@ -79,12 +78,6 @@ async function pollLeaders(context: MirrorContext): Promise<[id: string, Complet
   const polls = describedLinks(context.metadata.image).map((link) => describeLink(context, link));
   return (await Promise.all(polls))
     .flatMap(({ partitions }) => partitions)
-    .filter((one) => completeOffsetOf(one) >= 0)
-    .map((one) => [idKeyOf(one), { atMs: startMs - one.lagMs, offset: completeOffsetOf(one) }]);
-}
-
-/** A leader of 0.4.0 reports no `completeOffset`, but its lag is exact once it has caught up. */
-function completeOffsetOf(status: MirrorPartitionStatus): number {
-  const { completeOffset, highWatermark, sourceEndOffset } = status;
-  return completeOffset < 0 && highWatermark >= sourceEndOffset ? sourceEndOffset : completeOffset;
+    .filter((one) => one.completeOffset >= 0)
+    .map((one) => [idKeyOf(one), { atMs: startMs - one.lagMs, offset: one.completeOffset }]);
 }

@@ -147,7 +147,7 @@ async function compareWith(
   };
 }
 
-/** Kafka and release 0.4.0 report neither key. */
+/** Kafka reports neither key. */
 async function readRole({ connection, source }: LogPair) {
   // A broker's replicas get new metadata a moment before its request handlers do.
   const request = { topics: [{ name: source.topic }], allowAutoTopicCreation: false };

@@ -7,8 +7,8 @@ import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { Client } from "../../security/access/client.ts";
-import { House } from "./house.ts";
+import { House } from "../simulation/node/house.ts";
+import { Client } from "./access/client.ts";
 
 const test = suite("unknown keys in dynamic configs");
 
