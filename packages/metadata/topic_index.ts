@@ -82,11 +82,7 @@ function summarize(
 }
 
 function addBroker(set: number[], id: NodeId): void {
-  let bit = bits.get(id);
-  if (bit === undefined) {
-    bit = bits.size;
-    bits.set(id, bit);
-  }
+  const bit = bits.getOrInsert(id, bits.size);
   addWord(set, bit >>> 5, 1 << bit);
 }
 

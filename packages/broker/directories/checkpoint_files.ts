@@ -131,12 +131,10 @@ export class CheckpointFiles {
 
   /** A leader change truncates many logs at once, so they share a round. */
   #lower({ directory, key }: CheckpointEntry, endOffset: number): Promise<void> {
-    let lowering = this.#lowerings.get(directory);
-    if (lowering === undefined) {
+    const lowering = this.#lowerings.getOrInsertComputed(directory, () => {
       const limits = new Map<string, number>();
-      lowering = { limits, done: this.#next(() => this.#writeLowered(directory, limits)) };
-      this.#lowerings.set(directory, lowering);
-    }
+      return { limits, done: this.#next(() => this.#writeLowered(directory, limits)) };
+    });
     lowering.limits.set(key, Math.min(endOffset, lowering.limits.get(key) ?? endOffset));
     return lowering.done;
   }

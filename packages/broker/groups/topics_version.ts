@@ -6,7 +6,5 @@ const VERSIONS = new WeakMap<ClusterImage["topics"], object>();
 
 /** An object that differs after any topic has changed. Keeping it does not keep the image alive. */
 export function topicsVersion({ topics }: ClusterImage): object {
-  let version = VERSIONS.get(topics);
-  if (version === undefined) VERSIONS.set(topics, (version = {}));
-  return version;
+  return VERSIONS.getOrInsert(topics, {});
 }

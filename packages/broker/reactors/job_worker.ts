@@ -49,9 +49,7 @@ async function runJob({ module, name, arguments_, watched, state }: Order): Prom
 const watches = new WeakMap<WatchedDirectory, Files>();
 
 function watchedFiles(directory: WatchedDirectory): Files {
-  const watched = watches.get(directory) ?? new DiskWatch([directory]).files(files);
-  watches.set(directory, watched);
-  return watched;
+  return watches.getOrInsertComputed(directory, () => new DiskWatch([directory]).files(files));
 }
 
 async function load(module: string, name: string): Promise<Job<unknown, unknown>> {

@@ -46,9 +46,7 @@ export function pooledJobs({ threadsMax }: PooledJobsOptions): PooledJobs {
   const pools = new Map<string, Pool>();
   const runBatch = ({ lane, orders }: JobBatch): Promise<readonly JobOutcome[]> => {
     const key = lane === "long" ? lane : `${lane} ${orders[0]?.watched?.path}`;
-    const pool = pools.get(key) ?? new Pool(limits[lane]);
-    pools.set(key, pool);
-    return pool.run(orders);
+    return pools.getOrInsertComputed(key, () => new Pool(limits[lane])).run(orders);
   };
   return {
     ...jobClient([], runBatch),

@@ -70,9 +70,7 @@ export class Ownership {
 
   assign({ partitions, owner, metadataEnd }: OwnerChange): void {
     for (const { topicId, partition } of partitions) {
-      const topic = this.#moved.get(topicId) ?? { owners: [], metadataEnd };
-      topic.owners[partition] = owner;
-      this.#moved.set(topicId, topic);
+      this.#moved.getOrInsert(topicId, { owners: [], metadataEnd }).owners[partition] = owner;
     }
     if (partitions.length > 0) this.version++;
   }

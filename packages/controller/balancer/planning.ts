@@ -60,9 +60,8 @@ function* inputOf(image: ClusterImage, { loads, pinned }: PlanningFacts): Steps<
     .values()
     .flatMap((directories) => directories.flatMap(({ replicas }) => replicas));
   yield* forEachInSteps(stored, ({ topic, partition, sizeBytes }) => {
-    const ofTopic = sizes.get(topic) ?? [];
+    const ofTopic = sizes.getOrInsert(topic, []);
     ofTopic[partition] = Math.max(ofTopic[partition] ?? 0, sizeBytes);
-    sizes.set(topic, ofTopic);
   });
   const brokers = [...image.brokers.values()].map((broker) => {
     const available: BrokerAvailability = isActive(broker) ? "open" : "unavailable";

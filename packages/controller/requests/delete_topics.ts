@@ -49,11 +49,9 @@ function topicRights(hooks: Hooks, context: RequestContext): (name: string) => T
   return (name) => {
     if (isOpen) return { mayDescribe: true, mayDelete: true };
     const resource = { type: "Topic", name } as const;
-    const rights = known.get(name) ?? {
+    return known.getOrInsertComputed(name, () => ({
       mayDescribe: hooks.authorize(context, "Describe", resource),
       mayDelete: hooks.authorize(context, "Delete", resource),
-    };
-    known.set(name, rights);
-    return rights;
+    }));
   };
 }

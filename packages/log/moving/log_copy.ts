@@ -141,8 +141,7 @@ export class LogCopy {
     for (const segment of segments) {
       if (segment.isGone) continue;
       const { revision } = segment;
-      const copy = this.#segments.get(segment) ?? { revision, bytes: 0, isComplete: false };
-      this.#segments.set(segment, copy);
+      const copy = this.#segments.getOrInsert(segment, { revision, bytes: 0, isComplete: false });
       // A truncation can make a closed segment the active one again, without changing its bytes.
       const isClosed = ClosedSegment.at(core, segment.baseOffset) !== undefined;
       if (copy.isComplete && isClosed && copy.bytes === segment.sizeBytes) continue;

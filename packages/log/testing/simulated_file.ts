@@ -59,11 +59,8 @@ const leasesByProcess = new WeakMap<Mounted, WeakMap<FileNode, LeaseEnds>>();
 
 /** As in the real driver, a truncation finds the leases of every owner in its process. */
 function leasesOn(node: FileNode, files: Mounted): LeaseEnds {
-  const byNode = leasesByProcess.get(files) ?? new WeakMap<FileNode, LeaseEnds>();
-  leasesByProcess.set(files, byNode);
-  const leases = byNode.get(node) ?? new Map<Lease, number>();
-  byNode.set(node, leases);
-  return leases;
+  const byNode = leasesByProcess.getOrInsertComputed(files, () => new WeakMap());
+  return byNode.getOrInsertComputed(node, () => new Map());
 }
 
 /** An open file of a process. Only what it has written or warmed counts as in memory. */

@@ -103,13 +103,11 @@ export class AclIndex {
   #add(acl: AclImage): void {
     if (isGroupDenial(acl)) this.#groupDenials.add(acl);
     const { resourceType, resourceName: name, principal } = acl;
-    const own = this.#byPrincipal.get(principal) ?? new Set<AclImage>();
-    this.#byPrincipal.set(principal, own.add(acl));
-    const ofType = this.#byType.get(resourceType) ?? {
+    this.#byPrincipal.getOrInsertComputed(principal, () => new Set()).add(acl);
+    const ofType = this.#byType.getOrInsertComputed(resourceType, () => ({
       names: new Map(),
       prefixes: new PrefixTree(),
-    };
-    this.#byType.set(resourceType, ofType);
+    }));
     const patterns = patternsOf(ofType, acl);
     const acls = patterns.get(name) ?? new ResourceAcls();
     acls.add(acl);

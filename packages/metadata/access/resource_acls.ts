@@ -46,9 +46,7 @@ export class ResourceAcls {
       return;
     }
     this.#byPrincipal ??= new Map();
-    const acls = this.#byPrincipal.get(acl.principal) ?? new PrincipalAcls();
-    acls.add(acl);
-    this.#byPrincipal.set(acl.principal, acls);
+    this.#byPrincipal.getOrInsertComputed(acl.principal, () => new PrincipalAcls()).add(acl);
   }
 
   remove(acl: AclImage): void {

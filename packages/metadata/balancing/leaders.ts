@@ -125,8 +125,7 @@ export class Leaders {
     const { handovers } = this.#leaders.get(hosts[0] as PlanHost) as Leader;
     for (let i = 1; i < hosts.length; i++) {
       const follower = this.#leaders.get(hosts[i] as PlanHost) as Leader;
-      let slots = handovers.get(follower);
-      if (slots === undefined) handovers.set(follower, (slots = new Set()));
+      const slots = handovers.getOrInsertComputed(follower, () => new Set());
       if (isOffered) slots.add(slot);
       else slots.delete(slot);
     }

@@ -111,10 +111,9 @@ function anonymizer(): (state: StateEntry) => StateEntry {
   return (state) => {
     const { kind, resource, resourceName, key } = state;
     const prefix = kind?.key ?? RESERVED_PREFIXES.find((one) => key.startsWith(one)) ?? "";
-    const aliases = byPrefix.get(prefix) ?? new Map<string, string>();
+    const aliases = byPrefix.getOrInsertComputed(prefix, () => new Map());
     const name = resource === "cluster" ? key : resourceName;
-    const alias = aliases.get(name) ?? `<unauthorized-${aliases.size + 1}>`;
-    byPrefix.set(prefix, aliases.set(name, alias));
+    const alias = aliases.getOrInsert(name, `<unauthorized-${aliases.size + 1}>`);
     if (resource === "cluster") return { ...state, key: prefix + alias };
     return { ...state, resourceName: alias, key: prefix };
   };

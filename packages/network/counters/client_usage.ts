@@ -69,9 +69,8 @@ function add(all: Map<string, ClientTotals>, { facts, usage }: CountedConnection
     software === undefined ? "" : `${software.name} ${software.version}`,
   ];
   const key = JSON.stringify(identity.map((name) => name.slice(0, NAME_LENGTH_MAX)));
-  const totals = all.get(key) ?? newClientTotals(key);
+  const totals = all.getOrInsertComputed(key, newClientTotals);
   for (const name of USAGE_COUNTERS) totals[name] += usage[name];
-  all.set(key, totals);
   return totals;
 }
 

@@ -230,8 +230,7 @@ export class ClientQuotas {
     if (this.#namesLength >= NAMES_LENGTH_MAX) this.#forget();
     this.#namesLength += CLIENT_LENGTH + user.length + clientId.length;
     const allowances: Allowances = new Map();
-    const ofUser = this.#clients.get(user) ?? new Map<string, Allowances>();
-    this.#clients.set(user, ofUser.set(clientId, allowances));
+    this.#clients.getOrInsertComputed(user, () => new Map()).set(clientId, allowances);
     return allowances;
   }
 

@@ -37,9 +37,7 @@ export class KeptLog {
 
   /** The instance of this thread. */
   static of(state: KeptLogState): KeptLog {
-    let log = opened.get(state.memory);
-    if (log === undefined) opened.set(state.memory, (log = new KeptLog(state)));
-    return log;
+    return opened.getOrInsertComputed(state.memory, () => new KeptLog(state));
   }
 
   /** Undefined before `begin`, and on other threads. */

@@ -21,15 +21,12 @@ export function directoryViews(
   // One call per directory at a time, since each one that hangs occupies a thread of the pool.
   const calls = new Map<string, Promise<Space | undefined>>();
   const spaceOf = (path: string): Promise<Space | undefined> => {
-    let call = calls.get(path);
-    if (call === undefined) {
+    return calls.getOrInsertComputed(path, () => {
       const reading = readSpace(path)
         .catch(() => NO_SPACE)
         .finally(() => calls.delete(path));
-      call = withTimeout(reading, { clock, timeoutMs: TIMEOUT_MS });
-      calls.set(path, call);
-    }
-    return call;
+      return withTimeout(reading, { clock, timeoutMs: TIMEOUT_MS });
+    });
   };
   const viewOf = async (directory: LogDirectory): Promise<DirectoryView> => {
     const space = await spaceOf(directory.path);

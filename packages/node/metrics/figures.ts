@@ -73,9 +73,7 @@ export class FigureReader {
 function rowsOf({ topicIds, numbers, topics }: NonNullable<ReactorFigures["partitions"]>): Rows {
   const partitions = new Map<Uuid, number[]>();
   for (const [row, topicId] of topicIds.entries()) {
-    const own = partitions.get(topicId) ?? [];
-    own[numbers[row] ?? 0] = row;
-    partitions.set(topicId, own);
+    partitions.getOrInsert(topicId, [])[numbers[row] ?? 0] = row;
   }
   return { partitions, topics: new Map(topics.map((topicId, row) => [topicId, row])) };
 }

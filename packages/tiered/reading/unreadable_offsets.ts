@@ -24,8 +24,7 @@ export class UnreadableOffsets {
   }
 
   add(prefix: string, offset: number, problem: string): void {
-    const failures = this.#byPrefix.get(prefix) ?? { problems: new Map(), isChecking: false };
-    this.#byPrefix.set(prefix, failures);
+    const failures = this.#byPrefix.getOrInsert(prefix, { problems: new Map(), isChecking: false });
     const problems = failures.problems.set(offset, problem);
     if (problems.size > OFFSETS_MAX) problems.delete(Math.min(...problems.keys()));
   }

@@ -123,8 +123,7 @@ export class LeaderPolls {
       }
       const [leader] = byLeader.keys();
       if (leader === undefined) return remaining.forEach(finish);
-      const turn = this.#turns.get(leader) ?? atMost(1);
-      this.#turns.set(leader, turn);
+      const turn = this.#turns.getOrInsertComputed(leader, () => atMost(1));
       await turn(async () => {
         for await (const task of this.#pollLeader(leader, runId, [...remaining])) finish(task);
       }).catch((error: unknown) => {

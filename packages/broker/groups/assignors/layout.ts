@@ -142,9 +142,7 @@ export function* targetsOf({
       const owner = owners[partition] as number;
       const assignment = assigned[owner] ?? new Map<Uuid, number[]>();
       assigned[owner] = assignment;
-      const partitions = assignment.get(image.id);
-      if (partitions === undefined) assignment.set(image.id, [partition]);
-      else partitions.push(partition);
+      assignment.getOrInsert(image.id, []).push(partition);
       if (meter.isDue()) yield;
     }
   }

@@ -55,16 +55,13 @@ export class RackMatching {
     if (partition.rack !== undefined) this.addSlot(partition.rack);
     this.takeSlot(rack);
     partition.rack = rack;
-    const byTarget = this.#movable.get(rack) ?? new Map<string, Movable>();
-    this.#movable.set(rack, byTarget);
+    const byTarget = this.#movable.getOrInsertComputed(rack, () => new Map());
     for (const target of partition.racks) {
       if (target === rack) continue;
       const movable: Movable = byTarget.get(target) ?? { all: [], byPreviousOwner: new Map() };
       byTarget.set(target, movable);
       movable.all.push(partition);
-      const siblings = movable.byPreviousOwner.get(partition.previous);
-      if (siblings === undefined) movable.byPreviousOwner.set(partition.previous, [partition]);
-      else siblings.push(partition);
+      movable.byPreviousOwner.getOrInsert(partition.previous, []).push(partition);
     }
   }
 

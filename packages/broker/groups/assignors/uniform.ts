@@ -168,9 +168,7 @@ class Balancer {
     this.#loads[member] = (this.#loads[member] as number) + 1;
     const owned = this.#owned[member] ?? new Map<Pool, Partition[]>();
     this.#owned[member] = owned;
-    const partitions = owned.get(pool);
-    if (partitions === undefined) owned.set(pool, [partition]);
-    else partitions.push(partition);
+    owned.getOrInsert(pool, []).push(partition);
   }
 
   #take(member: number, pool: Pool): Partition {

@@ -49,8 +49,7 @@ export function withHeld(
     for (let i = 0; i < partitions.length;) {
       const chunkIndex = (partitions[i] as number) >> CHUNK_BITS;
       const key = keyOf(topicId, chunkIndex);
-      const chunk = changed.get(key) ?? holders.get(key)?.slice() ?? [];
-      changed.set(key, chunk);
+      const chunk = changed.getOrInsertComputed(key, () => holders.get(key)?.slice() ?? []);
       for (; i < partitions.length && (partitions[i] as number) >> CHUNK_BITS === chunkIndex; i++) {
         const at = (partitions[i] as number) & CHUNK_MASK;
         while (chunk.length <= at) chunk.push(0);

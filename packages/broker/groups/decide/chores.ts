@@ -82,10 +82,8 @@ interface TopicIndex {
 const indexes = new WeakMap<readonly DeletedTopic[], TopicIndex>();
 
 function indexOf(topics: readonly DeletedTopic[]): TopicIndex {
-  const index = indexes.get(topics) ?? {
+  return indexes.getOrInsertComputed(topics, () => ({
     idsByName: new Map(topics.map(({ name, id }) => [name, id])),
     ids: new Set(topics.map(({ id }) => id)),
-  };
-  indexes.set(topics, index);
-  return index;
+  }));
 }

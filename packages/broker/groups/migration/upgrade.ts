@@ -165,10 +165,9 @@ class MemberConverter {
   #take(wanted: ReturnType<typeof byTopicId>): ConsumerGroupMember["assigned"] {
     const parsed = parseAssignment(wanted, ({ topicId }) => topicId, this.#group.generation);
     return mapAssignment(parsed, (set, topicId) => {
-      const taken = this.#taken.get(topicId) ?? new Set<number>();
+      const taken = this.#taken.getOrInsertComputed(topicId, () => new Set());
       const free = set.filter((partition) => !taken.has(partition));
       for (const partition of free.partitions) taken.add(partition);
-      this.#taken.set(topicId, taken);
       return free;
     });
   }

@@ -102,9 +102,7 @@ function* subscribersByName(
   const subscribers = new Map<string, Assignee[]>();
   for (const member of members) {
     for (const name of member.topics) {
-      const known = subscribers.get(name);
-      if (known === undefined) subscribers.set(name, [member]);
-      else known.push(member);
+      subscribers.getOrInsert(name, []).push(member);
       if (meter.isDue()) yield;
     }
   }
@@ -273,9 +271,7 @@ class SharePool {
       for (const partition of partitions) {
         for (const end = slot + this.#sharing; slot < end; slot++) {
           const { assigned } = this.#members[this.#holders[slot] as number] as Assignee;
-          const known = assigned.get(id);
-          if (known === undefined) assigned.set(id, [partition]);
-          else known.push(partition);
+          assigned.getOrInsert(id, []).push(partition);
           if (this.#meter.isDue()) yield;
         }
       }

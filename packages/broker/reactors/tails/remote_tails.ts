@@ -83,7 +83,7 @@ export class RemoteTails {
     if (previous !== undefined) this.#unsubscribe(previous);
     const tail = new RemoteTail(id, subscribed, this.#options.memory);
     this.#byId.set(id, tail);
-    this.#byTopic.set(topicId, (this.#byTopic.get(topicId) ?? new Map()).set(partition, tail));
+    this.#byTopic.getOrInsertComputed(topicId, () => new Map()).set(partition, tail);
     this.#expireLater();
   }
 

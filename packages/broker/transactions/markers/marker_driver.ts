@@ -98,8 +98,7 @@ export class MarkerDriver implements Driver<TransactionTypes> {
   }
 
   #sendTo(id: NodeId, partitions: readonly DuePartition[]): void {
-    const leader = this.#leaders.get(id) ?? newLeader();
-    this.#leaders.set(id, leader);
+    const leader = this.#leaders.getOrInsertComputed(id, newLeader);
     if (leader.underWay >= REQUESTS_MAX) {
       for (const partition of partitions) leader.held.push(partition);
       this.#watch(leader);

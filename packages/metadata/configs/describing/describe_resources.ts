@@ -65,9 +65,7 @@ export function resourceDescriber(
     topics.add(resourceName);
     const overrides = node.image.configs.get(configKey(resourceType, resourceName)) ?? [];
     const key = JSON.stringify([configurationKeys, ...overrides]);
-    const configs = shared.get(key) ?? selected(describe(node, asked), asked, request);
-    shared.set(key, configs);
-    return configs;
+    return shared.getOrInsertComputed(key, () => selected(describe(node, asked), asked, request));
   };
   const ofOther = (asked: Asked): Answered["configs"] => {
     const all = describe(node, asked);

@@ -32,8 +32,7 @@ export function userConnector(options: UserConnectorOptions): AppContext["connec
   const connectors = new Map<string, AppContext["connect"]>();
   return (credentials, settings) => {
     const name = listenerFor(credentials?.mechanism, options);
-    const connect = connectors.get(name) ?? listenerConnector(name, options);
-    connectors.set(name, connect);
+    const connect = connectors.getOrInsertComputed(name, () => listenerConnector(name, options));
     return connect(credentials, settings);
   };
 }

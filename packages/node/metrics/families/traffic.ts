@@ -179,9 +179,7 @@ function changeFamilies(figures: Figures): Family[] {
 const known = new WeakMap<TopicImage, string>();
 
 function labelOf(topic: TopicImage): string {
-  const label = known.get(topic) ?? labelText("topic", topic.name);
-  known.set(topic, label);
-  return label;
+  return known.getOrInsertComputed(topic, ({ name }) => labelText("topic", name));
 }
 
 /** Metrics of log directories and their volumes. */

@@ -96,9 +96,8 @@ async function totalsOf(sources: TrafficSources): Promise<Totals> {
   await inSlices(sources.clock, forEachInSteps(sources.image().topics.values(), addTopic));
   const clients = new Map<string, ClientTotals>();
   for (const one of byReactor.flat()) {
-    const sum = clients.get(one.key) ?? newClientTotals(one.key);
+    const sum = clients.getOrInsertComputed(one.key, newClientTotals);
     for (const name of [...USAGE_COUNTERS, "connections"] as const) sum[name] += one[name];
-    clients.set(one.key, sum);
   }
   return { atMs, partitions, clients, sizeBytes };
 }

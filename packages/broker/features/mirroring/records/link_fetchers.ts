@@ -178,9 +178,8 @@ export class LinkFetchers {
     if (running.size >= Math.min(FETCHERS_PER_BROKER, rate / FETCHER_BYTES_PER_SECOND)) {
       return [...running].reduce((least, one) => (one.size < least.size ? one : least));
     }
-    const topicIds =
-      this.#topicIds.get(brokerId) ?? new TopicIdCheck(this.#context, this.#cluster, brokerId);
-    this.#topicIds.set(brokerId, topicIds);
+    const create = () => new TopicIdCheck(this.#context, this.#cluster, brokerId);
+    const topicIds = this.#topicIds.getOrInsertComputed(brokerId, create);
     const fetcher = new SourceFetcher(this.#context, {
       brokerId,
       topicIds,

@@ -160,11 +160,8 @@ function batched<Query extends { readonly source: SourcePartition }, Result>(
 ): (connection: SourceConnection, query: Query) => Promise<Result | undefined> {
   const batchers = new WeakMap<SourceConnection, PartitionBatcher<Query, Result>>();
   return (connection, query) => {
-    const batcher =
-      batchers.get(connection) ??
-      new PartitionBatcher<Query, Result>((all) => send(connection, all));
-    batchers.set(connection, batcher);
-    return batcher.get(query);
+    const create = () => new PartitionBatcher<Query, Result>((all) => send(connection, all));
+    return batchers.getOrInsertComputed(connection, create).get(query);
   };
 }
 

@@ -194,9 +194,7 @@ function scopeOf(known: readonly string[], follows: (name: string) => boolean, e
       const isSelected = follows(acl.resourceName);
       return { names: [], isSelected, isExact: isSelected };
     }
-    const reach = byPrefix.get(prefix) ?? reachOf(prefix);
-    byPrefix.set(prefix, reach);
-    return reach;
+    return byPrefix.getOrInsertComputed(prefix, reachOf);
   };
 }
 

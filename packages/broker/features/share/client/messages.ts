@@ -127,9 +127,8 @@ function outcomesOf<Status extends PartitionStatus, Result>(
 ): CallOutcome<Result>[] {
   const statuses = new Map<Uuid, Map<number, Status>>();
   for (const { topicId, partitions } of results) {
-    const ofTopic = statuses.get(topicId) ?? new Map<number, Status>();
+    const ofTopic = statuses.getOrInsert(topicId, new Map());
     for (const status of partitions) ofTopic.set(status.partition, status);
-    statuses.set(topicId, ofTopic);
   }
   return calls.map(({ topicId, partition }): CallOutcome<Result> => {
     const status = statuses.get(topicId)?.get(partition);

@@ -54,8 +54,7 @@ export class DeadLetterProducer implements DeadLetterQueue {
   write(range: DeadLetterRange, signal: AbortSignal): Promise<boolean> {
     if (signal.aborted || this.#options.signal.aborted) return Promise.resolve(false);
     if (range.lastOffset < range.firstOffset) return Promise.resolve(true);
-    const backlogs = this.#backlogs.get(signal) ?? new Map<string, LetterBacklog>();
-    this.#backlogs.set(signal, backlogs);
+    const backlogs = this.#backlogs.getOrInsertComputed(signal, () => new Map());
     const key = shareKeyOf(range);
     const known = backlogs.get(key);
     // An empty backlog is no longer drained.

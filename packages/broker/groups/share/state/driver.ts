@@ -59,7 +59,7 @@ export async function runStateOperation(
 }
 
 function put<T>(map: Map<Uuid, Map<number, T>>, key: SharePartitionRef, value: T): void {
-  map.set(key.topicId, (map.get(key.topicId) ?? new Map()).set(key.partition, value));
+  map.getOrInsertComputed(key.topicId, () => new Map()).set(key.partition, value);
 }
 
 /** No state has this version, so the first round only learns the versions of existing state. */

@@ -44,9 +44,7 @@ function* groupsOf(
 ): Steps<{ items: TaskCopy[]; members: readonly MemberLoad[] }[]> {
   const groups = new Map<TaskKind, TaskCopy[]>();
   yield* forEachInSteps(copies, (copy) => {
-    const items = groups.get(copy.task[kind]);
-    if (items === undefined) groups.set(copy.task[kind], [copy]);
-    else items.push(copy);
+    groups.getOrInsert(copy.task[kind], []).push(copy);
   });
   return [...groups.values()].map((items) => ({ items, members }));
 }
@@ -70,8 +68,7 @@ export class ProcessShares {
 
   /** Counts the task, unless the process would exceed a share by more than `excessMax`. */
   take(task: PlacedTask, process: ProcessLoad, excessMax: number): boolean {
-    const taken = this.#taken.get(process) ?? new Map<TaskKind, number>();
-    this.#taken.set(process, taken);
+    const taken = this.#taken.getOrInsertComputed(process, () => new Map());
     const kinds = [task.subtopologyId, task.isStateful];
     const share = (kind: TaskKind): number =>
       ((this.#totals.get(kind) ?? 0) * process.members.length) / this.#memberCount;
