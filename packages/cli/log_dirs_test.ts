@@ -6,7 +6,7 @@ import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { readPropertiesText } from "./flags/text_file.ts";
+import { readText } from "./flags/text_file.ts";
 import { logDirs } from "./launcher/log_dirs.mjs";
 
 const test = suite("log_dirs");
@@ -38,7 +38,6 @@ const IDENTITY_IN_ENVIRONMENT = Object.fromEntries(
 const CASES: readonly (readonly [string, Given, string[]])[] = [
   ["a continued line", { file: file("log.dirs=/a1,\\\n  /a2") }, ["/a1", "/a2"]],
   ["an escape", { file: file("log.dirs=/d\\u00fcsseldorf") }, ["/düsseldorf"]],
-  ["Latin-1", { file: Buffer.from(`${IDENTITY}\nlog.dirs=/dü`, "latin1") }, ["/dü"]],
   ["a byte-order mark", { file: utf8(`\uFEFFlog.dirs=/a\n${IDENTITY}`) }, ["/a"]],
   ["UTF-16", { file: Buffer.from(`\uFEFFlog.dirs=/a\n${IDENTITY}`, "utf16le") }, ["/a"]],
   ["a key that comes twice", { file: file("log.dirs=/a\nlog.dirs : /b") }, ["/b"]],
@@ -72,7 +71,7 @@ for (const [what, { file, environment = {}, overrides = [] }, expected] of CASES
       ];
       const absolute = expected.map((dir) => resolve(dir));
       assert.equal(logDirs(args, environment), absolute);
-      const properties = file === undefined ? undefined : await readPropertiesText(path);
+      const properties = file === undefined ? undefined : await readText(path);
       const { node } = readNodeConfig({ properties, environment, overrides });
       const ofNode = new Set([...node.logDirs, node.metadataLogDir].map((dir) => resolve(dir)));
       assert.equal([...ofNode], absolute);

@@ -4,16 +4,9 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { Fault } from "@odradek/base";
+import { DIRECTORY_KEYS } from "@odradek/base/texts/directory_keys";
 import { shellWord } from "@odradek/base/texts/shell_word";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
-
-/** With `log.dirs`, the keys from which the launcher derives the node's write permissions. */
-const DIRECTORY_KEYS = [
-  "metadata.log.dir",
-  "odradek.audit.log.dir",
-  "rsm.config.storage.root",
-  "odradek.backup.storage.root",
-] as const;
 
 /** False if the path cannot be examined: reading it then reports why. */
 export function isPiped(path: string | undefined): boolean {

@@ -1,7 +1,7 @@
 // Connects by TLS with the certificates that a program gives.
 
 import { Fault, reason, type Transport } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { decodeLossily } from "@odradek/base/texts/decode";
 import {
   readStore,
   readTrustStore,
@@ -63,16 +63,11 @@ function read(name: string, file: TlsContent, passphrase: string | undefined): S
 }
 
 function isPem(bytes: Uint8Array): boolean {
-  // A binary keystore can look like the start of UTF-16, and then cannot be decoded.
-  try {
-    return textOf(bytes).includes("-----BEGIN ");
-  } catch {
-    return false;
-  }
+  return textOf(bytes).includes("-----BEGIN ");
 }
 
 function textOf(file: TlsContent): string {
-  return typeof file === "string" ? file : decodeText(file, { otherwise: "windows-1252" });
+  return typeof file === "string" ? file : decodeLossily(file);
 }
 
 function unusable(name: string, why: string): Fault {

@@ -2,7 +2,7 @@
 // for all of them. The parts and the order in which they start and stop are the same whether they
 // run on threads of their own or all on one (`one_thread.ts`).
 
-import type { Found } from "@odradek/base/texts/references.mjs";
+import type { Found } from "@odradek/base/texts/resources";
 import { type Broker, forgetAllFound } from "@odradek/broker";
 import { writeCleanShutdown } from "@odradek/log/directories/mod";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";

@@ -43,9 +43,7 @@ export async function build({ isChecked = false } = {}): Promise<void> {
       }
       const dist = join(root, "packages", name, "dist");
       await rm(dist, { recursive: true, force: true });
-      // Plain JavaScript is published where it stands.
-      const filter = (path: string): boolean => !/\.m(js|ts)$/.test(path);
-      await cp(join(output, name), dist, { recursive: true, filter });
+      await cp(join(output, name), dist, { recursive: true });
       await writePackageNotices(sbom, name);
     }
     await bundle();

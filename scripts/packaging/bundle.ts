@@ -77,6 +77,8 @@ export async function bundle(
     plugins: [ownAddresses(edit)],
   };
   await build({ ...common, entryPoints: ENTRIES.map(entryPoint), splitting: true, format: "esm" });
+  const launcher = { in: join(packages, "base/texts/launcher.ts"), out: "launcher" };
+  await build({ ...common, entryPoints: [launcher], format: "esm" });
   const entryPoints = THREADS.map(entryPoint);
   const { outputFiles } = await build({ ...common, ...THREAD_SCRIPT, entryPoints, write: false });
   for (const { path, text } of outputFiles) await writeFile(path, escapeNonAscii(text));

@@ -3,7 +3,6 @@
 
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
-import { root } from "../checks/sources.ts";
 
 /** A comment line, which may contain an example, or a module specifier. */
 const REFERENCE = /^\s*(?:\/\*|\*|\/\/).*|(\b(?:from |import |import\()")([^"\s]+)"/gm;
@@ -24,9 +23,7 @@ export async function copyModules(entries: Iterable<string>, tree: Tree): Promis
   const fileOf = (path: string) => (kind === "code" ? path : path.replace(/\.js$/, ".d.ts"));
   const modules = new Set(entries);
   for (const module of modules) {
-    // The compiler does not emit plain JavaScript.
-    const folder = module.endsWith(".mjs") ? join(root, "packages") : compiled;
-    const text = await readFile(join(folder, fileOf(module)), "utf8");
+    const text = await readFile(join(compiled, fileOf(module)), "utf8");
     const rewritten = rewriteImports(text, module, (target) => {
       const specifier = external?.(target);
       if (specifier === undefined) modules.add(target);
@@ -39,7 +36,7 @@ export async function copyModules(entries: Iterable<string>, tree: Tree): Promis
 }
 
 /** Replaces the specifiers of Odradek's modules in `text`, which is the module `from`. */
-export function rewriteImports(
+function rewriteImports(
   text: string,
   from: string,
   specifierOf: (module: string) => string,
@@ -53,7 +50,7 @@ export function rewriteImports(
 /** Undefined for a module of Node.js or of a library. */
 export function moduleOf(specifier: string, from = ""): string | undefined {
   const [, owner, path = "mod"] = /^@odradek\/([^/]+)(?:\/(.+))?$/.exec(specifier) ?? [];
-  if (owner !== undefined) return `${owner}/${path}${path.endsWith(".mjs") ? "" : ".js"}`;
+  if (owner !== undefined) return `${owner}/${path}.js`;
   if (!specifier.startsWith(".")) return undefined;
   return posix.join(posix.dirname(from), specifier.replace(/\.ts$/, ".js"));
 }

@@ -4,7 +4,6 @@
 import { cp, glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
-import { relativeSpecifier, rewriteImports } from "./module_tree.ts";
 
 const folder = join(root, "dist", "package");
 /** `import … from "odradek/client"`: what a package exports may not lie in node_modules itself. */
@@ -24,20 +23,8 @@ export async function gatherPackages(names: readonly string[]): Promise<void> {
       await cp(join(from, file), join(to, file), { recursive: true });
     }
   }
-  await relocateLauncher();
   await writeFile(join(folder, "client.js"), CLIENT);
   await writeFile(join(folder, "client.cjs"), COMMON_JS);
   await writeFile(join(folder, "client.d.ts"), CLIENT);
   await writeFile(join(folder, "client.d.cts"), CLIENT.replace("/dist/", "/dist/cjs/"));
-}
-
-/** Makes the launcher's imports relative: Yarn's Plug'n'Play searches no node_modules folder. */
-async function relocateLauncher(): Promise<void> {
-  const packages = join(folder, "node_modules", "@odradek");
-  for await (const name of glob("**/*.mjs", { cwd: join(packages, "cli", "launcher") })) {
-    const module = `cli/launcher/${name.replaceAll("\\", "/")}`;
-    const text = await readFile(join(packages, module), "utf8");
-    const relocated = rewriteImports(text, module, (target) => relativeSpecifier(module, target));
-    await writeFile(join(packages, module), relocated);
-  }
 }

@@ -60,10 +60,8 @@ export async function assembleTree(
 
 /** The bundle, and the plain JavaScript that launches it. */
 async function addOwnCode(scope: string): Promise<void> {
-  const isLauncher = (path: string) => /^(package\.json|(launcher|texts)\/.*\.mjs)$/.test(path);
-  for (const name of ["base", "cli"]) {
-    copyFiles(join(root, "packages", name), join(scope, name), isLauncher);
-  }
+  const isLauncher = (path: string) => /^(package\.json|launcher\/.*\.mjs)$/.test(path);
+  copyFiles(join(root, "packages", "cli"), join(scope, "cli"), isLauncher);
   await bundle(join(scope, "cli"));
 }
 

@@ -54,9 +54,8 @@ test("produce keeps small binary integers, which resemble UTF-16", async (contex
   assert.equal(result, { code: 0, errors: "", values: ["01000200", "03000400"] });
 });
 
-test("produce warns if it guesses UTF-16, and --binary keeps the bytes", async (context) => {
-  const input = [Buffer.from("a\0b\0c\n")];
-  assert.match((await produce(context, input)).errors, /looks like UTF-16LE.*use --binary/);
+test("produce converts nothing without a byte-order mark, or with --binary", async (context) => {
+  assert.equal((await produce(context, [Buffer.from("a\0b\0c\n")])).values, ["6100620063"]);
   for (const hex of ["6100620063", "fffe61", "efbbbf61"]) {
     const result = await produce(context, [Buffer.from(`${hex}0a`, "hex")], "--binary");
     assert.equal(result, { code: 0, errors: "", values: [hex] });

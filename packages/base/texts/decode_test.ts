@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { decodeText, detectEncoding } from "./decode.mjs";
+import { decodeText } from "./decode.ts";
 
 const test = suite("texts/decode");
 
@@ -15,8 +15,6 @@ const FORMS: readonly (readonly [string, Uint8Array])[] = [
   ["UTF-8 with a mark, as Notepad saves it", Buffer.from(`\uFEFF${TEXT}`)],
   ["UTF-16 with a mark, as PowerShell saves it", Buffer.from(`\uFEFF${TEXT}`, "utf16le")],
   ["UTF-16 of the other order, with a mark", bigEndian(`\uFEFF${TEXT}`)],
-  ["UTF-16 without a mark", Buffer.from(TEXT, "utf16le")],
-  ["UTF-16 of the other order, without a mark", bigEndian(TEXT)],
 ];
 
 for (const [form, bytes] of FORMS) {
@@ -36,36 +34,19 @@ test("decodeText takes an empty file, and one of a single character", () => {
   }
 });
 
-test("decodeText refuses what is no Unicode, unless it is told what that is", () => {
-  const latin = Buffer.from("broker.rack=Düsseldorf", "latin1");
-  assert.throws(() => decodeText(latin), /^line 1 is not valid UTF-8; save the file as UTF-8$/);
-  assert.is(decodeText(latin, { otherwise: "windows-1252" }), "broker.rack=Düsseldorf");
-  const odd = Buffer.from("\uFEFFabc", "utf16le").subarray(0, 7);
-  const otherwise = { otherwise: "windows-1252" } as const;
-  assert.throws(() => decodeText(odd, otherwise), /^it is not valid UTF-16LE; save the file as/);
-});
-
-test("decodeText names the first invalid line", () => {
-  const bytes = Buffer.concat([Buffer.from("ü\uFFFD\n\n"), Buffer.from("ü\nü\n", "latin1")]);
-  assert.throws(() => decodeText(bytes), /^line 3 is not valid UTF-8/);
-});
-
-test("decodeText does not fall back to Windows-1252 after a byte-order mark", () => {
-  const bytes = Buffer.concat([Buffer.from("\uFEFFa=1\n"), Buffer.from("b=ü", "latin1")]);
-  assert.throws(() => decodeText(bytes, { otherwise: "windows-1252" }), /^line 2 is not valid/);
-});
-
-test("decodeText rejects UTF-32", () => {
-  for (const hex of ["fffe000061000000", "0000feff00000061"]) {
-    assert.throws(() => decodeText(Buffer.from(hex, "hex")), /^UTF-32 is not supported/);
+test("decodeText rejects other encodings, and names the remedy", () => {
+  const cases = [
+    [Buffer.from("broker.rack=Düsseldorf", "latin1"), "is not valid UTF-8"],
+    [Buffer.from("efbbbf61fc", "hex"), "is not valid UTF-8"],
+    [Buffer.from("\uFEFFabc", "utf16le").subarray(0, 7), "is not valid UTF-16LE"],
+    [Buffer.from("node.id=1", "utf16le"), "contains NUL characters"],
+    [bigEndian("node.id=1"), "contains NUL characters"],
+    [Buffer.from("fffe000061000000", "hex"), "contains NUL characters"],
+    [Buffer.from("0000feff00000061", "hex"), "is not valid UTF-8"],
+  ] as const;
+  for (const [bytes, problem] of cases) {
+    assert.throws(() => decodeText(bytes), new RegExp(`^it ${problem}; save it as UTF-8$`));
   }
-});
-
-test("detectEncoding does not take binary data with one zero byte for UTF-16", () => {
-  const detect = (hex: string) => detectEncoding(Buffer.from(hex, "hex"), { mayBeBinary: true });
-  assert.is(detect("00414243").encoding, "utf-8");
-  assert.is(detect("00000001").encoding, "utf-8");
-  assert.is(detect("00410042").encoding, "utf-16be");
 });
 
 test.run();

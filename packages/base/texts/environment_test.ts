@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { isConfiguration, javaOptionsIn, keyOf, keysIn } from "./environment.mjs";
+import { isConfiguration, javaOptionsIn, keyOf, keysIn } from "./environment.ts";
 
 const test = suite("texts/environment");
 

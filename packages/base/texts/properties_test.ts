@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { parseProperties, storedValue } from "./properties.mjs";
+import { parseProperties, storedValue } from "./properties.ts";
 
 const test = suite("texts/properties");
 

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { javaPattern } from "../patterns/java/java_pattern.ts";
-import { type Places, referenceReader, referencesIn, withoutReferences } from "./references.mjs";
+import { type Places, referenceReader, referencesIn, withoutReferences } from "./references.ts";
 
 const test = suite("texts/references");
 

@@ -3,7 +3,7 @@
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type Resource, resourceProvider } from "./resources.mjs";
+import { type Resource, resourceProvider } from "./resources.ts";
 
 const test = suite("texts/resources");
 

@@ -1,6 +1,6 @@
 // DescribeConfigs on a broker. `resourceDescriber` builds the results.
 
-import { SENT_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { SENT_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
 import { type BrokerPrincipals, PRINCIPALS_KEY } from "@odradek/metadata/access/principals";
 import { superUsersOf } from "@odradek/metadata/access/settings";

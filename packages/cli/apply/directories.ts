@@ -3,7 +3,7 @@
 import { open, readdir, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
-import { detectEncoding } from "@odradek/base/texts/decode.mjs";
+import { decodeLossily } from "@odradek/base/texts/decode";
 import { SECTIONS } from "@odradek/operations/apply/state";
 import { Failure } from "../failure.ts";
 
@@ -69,8 +69,7 @@ async function startsLikeManifest(path: string): Promise<boolean> {
     if (MARKDOWN.test(path) || !(await stat(path)).isFile()) return false;
     await using file = await open(path);
     const { buffer, bytesRead } = await file.read(new Uint8Array(HEAD_BYTES));
-    const head = buffer.subarray(0, bytesRead);
-    const text = new TextDecoder(detectEncoding(head).encoding).decode(head);
+    const text = decodeLossily(buffer.subarray(0, bytesRead));
     return MANIFEST_START.test(text.replace(COMMENT_OR_MARKER, ""));
   } catch {
     // Nothing suggests a manifest, and another user's private key must not block --prune.

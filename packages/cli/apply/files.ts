@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve, sep } from "node:path";
 import { Fault } from "@odradek/base";
-import { MANIFEST_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { MANIFEST_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits";
 import { placeholderIn } from "@odradek/metadata/configs/credentials/placeholder";
 import { parseManifest, type YamlFile } from "@odradek/operations/apply/files/manifest";
 import { spareSkippedFile } from "@odradek/operations/apply/files/skipped";

@@ -7,7 +7,7 @@ import type { CliCommand } from "../command.ts";
 import { checkFixedParts, type FixedParts, gatherHeader } from "../console/fixed_parts.ts";
 import { LineReader, lineReaderOptions } from "../console/line_reader.ts";
 import { LineSender, withoutTrailingBlanks } from "../console/line_sender.ts";
-import { type LineEncoding, type LineLimit, readByteLines } from "../console/lines.ts";
+import { type LineLimit, readByteLines } from "../console/lines.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
@@ -66,7 +66,7 @@ export const produce: CliCommand = {
       .option("--key <text>", "the key of every record")
       .option("--value <text>", "send this single record instead of reading stdin")
       .option("--header <name=value>", "header to add to every record; repeatable", gatherHeader)
-      .option("--binary", "send lines byte for byte, even if the input looks like UTF-16")
+      .option("--binary", "send lines byte for byte, even after a byte-order mark")
       .option("--sync", "send records synchronously, one at a time")
       .option("--compression-codec [codec]", `${CODECS.join(", ")}; gzip without a value`)
       .option("--batch-size <bytes>", "maximum batch size before compression", integer)
@@ -112,7 +112,7 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   await tellOfNewTopic(cluster, flags.topic, terminal);
   await using producer = new Producer(cluster, settings);
   const sender = new LineSender({ producer, reader, encode, terminal, flags });
-  const [limit, encoding] = [lineLimit(settings), lineEncoding(flags, terminal)];
+  const [limit, encoding] = [lineLimit(settings), { isBinary: flags.binary === true }];
   const linesOf: ReadLines = (input) => {
     const lines = readByteLines(input, limit, encoding);
     // With a schema a blank line is an error, unless it stands for null.
@@ -130,14 +130,6 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   }
   await producer.flush();
   if (sender.failures > 0) throw new Failure(sender.partialSummary());
-}
-
-function lineEncoding({ binary }: ProduceFlags, terminal: Terminal): LineEncoding {
-  const onGuess = (encoding: string): void => {
-    const guess = `The input looks like ${encoding} and is converted to UTF-8`;
-    terminal.remark(`${guess}; use --binary to send it unchanged`, "warning");
-  };
-  return { isBinary: binary === true, onGuess };
 }
 
 function lineLimit({ bufferBytesMax = 0 }: ProducerSettings): LineLimit {

@@ -2,7 +2,7 @@
 // one needs no line ending. Time is linear in the input, and memory is limited by one line.
 
 import { isUtf8 } from "node:buffer";
-import { sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { sizeText } from "@odradek/base/texts/size_limits";
 import { Failure } from "../failure.ts";
 import { transcode, withoutMark } from "../input/transcode.ts";
 
@@ -16,8 +16,6 @@ export interface LineLimit {
 export interface LineEncoding {
   /** Nothing is converted, and byte-order marks are kept. */
   readonly isBinary?: boolean;
-  /** Called if input without a byte-order mark is taken for UTF-16. */
-  readonly onGuess?: (encoding: string) => void;
 }
 
 /** For responses to prompts, and for commands of the metadata shell. */
@@ -36,16 +34,16 @@ export async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerat
 }
 
 /**
- * Lines as bytes: UTF-16 is converted to UTF-8, and everything else is kept. Throws Failure as soon
- * as a line exceeds the limit, and for invalid UTF-16.
+ * Lines as bytes: UTF-16 with a byte-order mark becomes UTF-8, and everything else is kept. Throws
+ * Failure as soon as a line exceeds the limit, and for invalid UTF-16.
  */
 export async function* readByteLines(
   input: AsyncIterable<Uint8Array>,
   limit: LineLimit,
-  { isBinary = false, onGuess }: LineEncoding = {},
+  { isBinary = false }: LineEncoding = {},
 ): AsyncGenerator<Buffer> {
   const splitter = new LineSplitter(limit, { dropsMarks: !isBinary });
-  const chunks = isBinary ? input : transcode(input, onGuess);
+  const chunks = isBinary ? input : transcode(input);
   try {
     for await (const { buffer, byteOffset, length } of chunks) {
       if (length > 0) yield* splitter.split(Buffer.from(buffer, byteOffset, length));

@@ -21,11 +21,8 @@ async function linesOf(bytes: Uint8Array, size = 64, as: BufferEncoding = "utf8"
 
 test("readByteLines converts UTF-16 and drops byte-order marks, wherever chunks end", async () => {
   const text = "Müller 🦄\r\n\r\nLee\r\n";
-  const forms = [text, `\uFEFF${text}`].flatMap((one) => [
-    Buffer.from(one),
-    Buffer.from(one, "utf16le"),
-    Buffer.from(one, "utf16le").swap16(),
-  ]);
+  const utf16 = () => Buffer.from(`\uFEFF${text}`, "utf16le");
+  const forms = [Buffer.from(text), Buffer.from(`\uFEFF${text}`), utf16(), utf16().swap16()];
   for (const bytes of forms) {
     for (const size of [1, 2, 3, 64]) {
       assert.equal(await linesOf(bytes, size), ["Müller 🦄", "", "Lee"]);
@@ -76,7 +73,7 @@ test("readByteLines rejects invalid UTF-16, and UTF-32", async () => {
   const problem = (hex: string) => linesOf(Buffer.from(hex, "hex")).then(String, reason);
   assert.match(await problem("fffe610062"), "is not valid UTF-16LE");
   assert.match(await problem("fffe00d86100"), "is not valid UTF-16LE");
-  assert.match(await problem("fffe000061000000"), "UTF-32 is not supported");
+  assert.match(await problem("fffe000061000000"), "contains NUL characters; save it as UTF-8");
 });
 
 test("readLines rejects a line that is not UTF-8", async () => {

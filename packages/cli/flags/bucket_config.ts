@@ -1,7 +1,7 @@
 // Merges the --config file of a backup command with the KAFKA_* variables. Unlike in a node, the
 // file takes precedence: the command often runs in a broker's container, but for another store.
 
-import { keysIn } from "@odradek/base/texts/environment.mjs";
+import { keysIn } from "@odradek/base/texts/environment";
 import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
 import {
   BACKUP_STORE_KEYS,
@@ -15,7 +15,7 @@ import { inOrder, settingsOf } from "@odradek/metadata/configs/sources/node_sour
 import { parseProperties } from "@odradek/metadata/configs/sources/properties";
 import type { Terminal } from "../terminal.ts";
 import { withReferencedFiles } from "./references.ts";
-import { readPropertiesText } from "./text_file.ts";
+import { readText } from "./text_file.ts";
 
 export interface BucketConfig {
   /** The keys of the store that has the backups; undefined if none is configured. */
@@ -33,7 +33,7 @@ export async function readBucketConfig(
   terminal: Pick<Terminal, "environment" | "remark">,
 ): Promise<BucketConfig> {
   const { environment } = terminal;
-  const properties = path === undefined ? "" : await readPropertiesText(path);
+  const properties = path === undefined ? "" : await readText(path);
   const file = textsOf(parseProperties(properties, path));
   const variables = keysIn(environment);
   const { overridden, unrelated } = variablesToIgnore(file, textsOf(variables));

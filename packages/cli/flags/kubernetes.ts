@@ -4,8 +4,8 @@
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import type { Held, ReadResource, Resource } from "@odradek/base/texts/resources.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
+import type { Held, ReadResource, Resource } from "@odradek/base/texts/resources";
 import { readText } from "./text_file.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;

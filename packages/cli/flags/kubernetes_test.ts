@@ -5,7 +5,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { resourceProvider } from "@odradek/base/texts/resources.mjs";
+import { resourceProvider } from "@odradek/base/texts/resources";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -2,12 +2,12 @@
 
 import { existsSync } from "node:fs";
 import { Fault } from "@odradek/base";
-import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
+import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment";
 import { type JaasFile, jaasFilePath, type NodeConfigSources } from "@odradek/metadata/configs/mod";
 import { kerberosConfigPath } from "@odradek/metadata/configs/sources/java_properties";
 import { useKerberosConfig } from "@odradek/native/gss/system";
 import { withReferencedFiles } from "./references.ts";
-import { readPropertiesText, readText } from "./text_file.ts";
+import { readText } from "./text_file.ts";
 
 export async function readSources(
   named: string | undefined,
@@ -18,7 +18,7 @@ export async function readSources(
   const jaasFile = await readJaasFile();
   const given = { environment: process.env, overrides, ...(jaasFile && { jaasFile }) };
   const file =
-    path === undefined ? {} : { properties: await readPropertiesText(path), propertiesName: path };
+    path === undefined ? {} : { properties: await readText(path), propertiesName: path };
   return await withReferencedFiles({ ...given, ...file });
 }
 

@@ -12,8 +12,8 @@ import {
   shownReference,
   VALUE_LENGTH_MAX,
   withoutReferences,
-} from "@odradek/base/texts/references.mjs";
-import type { Resource } from "@odradek/base/texts/resources.mjs";
+} from "@odradek/base/texts/references";
+import type { Resource } from "@odradek/base/texts/resources";
 import {
   brokerDefinition,
   type LookUp,

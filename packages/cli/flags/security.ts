@@ -1,7 +1,7 @@
 // How a command reaches a cluster: as the client properties say, or without TLS and login.
 
 import { type Files, systemClock, systemRandom } from "@odradek/base";
-import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import type { ClusterOptions } from "@odradek/client";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
 import { systemGss, useKerberosConfig } from "@odradek/native/gss/system";
@@ -10,7 +10,7 @@ import type { SaslIdentity } from "@odradek/metadata/configs/security/identity";
 import { kerberosConfigPath } from "@odradek/metadata/configs/sources/java_properties";
 import { tcpTransport } from "@odradek/network/transport";
 import type { Terminal } from "../terminal.ts";
-import { readPropertiesText } from "./text_file.ts";
+import { readText } from "./text_file.ts";
 
 const FILES: Pick<Files, "readWhole"> = {
   readWhole: async (path, bytesMax = CONFIG_FILE_BYTES_MAX) => {
@@ -30,7 +30,7 @@ export async function securityOf(
 ): Promise<Pick<ClusterOptions, "transport" | "sasl" | "login">> {
   const { environment } = terminal;
   const transport = tcpTransport();
-  const readJaasFile = readPropertiesText;
+  const readJaasFile = readText;
   const { tls, sasl } = await readClientSecurity({ properties, environment, readJaasFile });
   const login = sasl && (await loginOf(sasl, terminal));
   if (tls === undefined) return { transport, ...login };

@@ -1,10 +1,9 @@
-// Reads the files that flags name, up to a size limit, and decodes them however an editor, a shell
-// or a spreadsheet has saved them. `-` is standard input.
+// Reads the files that flags name, up to a size limit, and decodes them. `-` is standard input.
 
 import { createReadStream, fstatSync, statSync } from "node:fs";
 import { Fault, reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { CONFIG_FILE_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
+import { CONFIG_FILE_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits";
 import { checkSize, readFileUpTo, readStreamUpTo } from "@odradek/log/disk/size_limit";
 import { parseProperties } from "@odradek/metadata/configs/sources/properties";
 import { noteInput } from "../input/memory.ts";
@@ -16,15 +15,9 @@ export async function readText(path: string, bytesMax = CONFIG_FILE_BYTES_MAX): 
   return await naming(path, () => decodeText(bytes));
 }
 
-/** The text of a properties file. As in Java, one that is not Unicode has one byte a character. */
-export async function readPropertiesText(path: string): Promise<string> {
-  const bytes = await readBytes(path, CONFIG_FILE_BYTES_MAX);
-  return await naming(path, () => decodeText(bytes, { otherwise: "windows-1252" }));
-}
-
 /** By name; of one that comes twice, the last. Fault "configuration" if it cannot be read. */
 export async function readProperties(path: string): Promise<Map<string, string>> {
-  const text = await readPropertiesText(path);
+  const text = await readText(path);
   return new Map(parseProperties(text, `"${path}"`).map((one) => [one.name, one.text]));
 }
 

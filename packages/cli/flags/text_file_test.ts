@@ -14,7 +14,7 @@ import { readPartitionList, readTopicPartition } from "../input/partition_list.t
 import { readSettings } from "../launcher/settings.mjs";
 import { MemoryTerminal } from "../testing/memory_terminal.ts";
 import { connection } from "./connection.ts";
-import { readProperties, readPropertiesText } from "./text_file.ts";
+import { readProperties, readText } from "./text_file.ts";
 
 const test = suite("text_file");
 
@@ -23,7 +23,6 @@ const FORMS: readonly (readonly [string, (text: string) => Uint8Array])[] = [
   ["UTF-8 with a mark", (text) => Buffer.from(`\uFEFF${text}`)],
   ["UTF-16 with a mark", (text) => Buffer.from(`\uFEFF${text}`, "utf16le")],
   ["UTF-16 of the other order", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
-  ["UTF-16 without a mark", (text) => Buffer.from(text, "utf16le")],
   ["line ends of Windows", (text) => Buffer.from(text.replaceAll("\n", "\r\n"))],
   ["line ends of old Macs", (text) => Buffer.from(text.replaceAll("\n", "\r"))],
 ];
@@ -42,7 +41,7 @@ for (const [form, save] of FORMS) {
 
   test(`a configuration in ${form} does not open a node that its first line closes`, () =>
     withFile("authorizer.class.name=x.Authorizer\nnode.id=1\n", async (path) => {
-      const properties = await readPropertiesText(path);
+      const properties = await readText(path);
       const read = () => readNodeConfig({ properties, environment: {}, overrides: [] });
       assert.throws(read, /^Cannot start with authorizer\.class\.name="x\.Authorizer" .* line 1\)/);
     }));
@@ -77,12 +76,26 @@ test("what cannot be read is refused with its name", () =>
     const path = join(folder, "file");
     assert.match(await message(readJson(path)), `Cannot read "${path}": `);
     await writeFile(path, Buffer.from('{ "topic": "ü" }', "latin1"));
-    const why = "line 1 is not valid UTF-8; save the file as UTF-8";
+    const why = "it is not valid UTF-8; save it as UTF-8";
     assert.is(await message(readJson(path)), `Cannot read "${path}": ${why}`);
     await writeFile(path, "{ partitions: [] }");
     const error: unknown = await readJson(path).catch((thrown: unknown) => thrown);
     assert.instance(error, Fault);
     assert.match((error as Fault).message, `Cannot read "${path}" as JSON: `);
+  }));
+
+test("the launcher and the commands reject properties in another encoding, by name", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "file");
+    for (const [bytes, problem] of [
+      [Buffer.from("broker.rack=ü", "latin1"), "is not valid UTF-8"],
+      [Buffer.from("broker.rack=a", "utf16le"), "contains NUL characters"],
+    ] as const) {
+      await writeFile(path, bytes);
+      const expected = `Cannot read "${path}": it ${problem}; save it as UTF-8`;
+      assert.is(await message(readProperties(path)), expected);
+      assert.is(readSettings([path], {}).problem, expected);
+    }
   }));
 
 test("an oversized --command-config is rejected with its size and the limit", () =>
@@ -111,7 +124,7 @@ test("the launcher finds an oversized or invalid file, and leaves a device to th
     const path = join(folder, "file");
     for (const content of [Buffer.alloc(5e6), Buffer.from("fffe61", "hex")]) {
       await writeFile(path, content);
-      assert.is(readSettings([path], {}).problem, await message(readPropertiesText(path)));
+      assert.is(readSettings([path], {}).problem, await message(readText(path)));
     }
     const { isFileUnread, problem } = readSettings(["/dev/zero"], {});
     assert.equal([isFileUnread, problem], [true, undefined]);

@@ -2,7 +2,7 @@
 // the group before them if there are several groups.
 
 import type { TopicPartition } from "@odradek/base";
-import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
 import { csvCell } from "../input/csv.ts";

@@ -2,7 +2,7 @@
 //   Cannot use "plan.json", line 4: partitions[2].partition is "two"; expected an integer
 
 import { Fault } from "@odradek/base";
-import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { nearest } from "@odradek/metadata/configs/nearest";
 import { problemOfTopicName } from "@odradek/metadata/topic_names";
 import { LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";

@@ -1,19 +1,11 @@
-// Converts a stream to UTF-8 if it is UTF-16. Any other stream passes unchanged, so that it may
-// contain bytes that are not text.
+// Converts a stream to UTF-8 if it begins with the byte-order mark of UTF-16. Any other stream
+// passes unchanged, so that it may contain bytes that are not text.
 
-import { type DetectedEncoding, detectEncoding } from "@odradek/base/texts/decode.mjs";
+import { encodingOf, strictDecoder } from "@odradek/base/texts/decode";
 
-/** The bytes that `detectEncoding` needs. */
-const HEAD_BYTES = 4;
-const LINE_FEED = 0x0a;
-
-/**
- * Keeps a byte-order mark, as that of UTF-8. Throws TypeError for UTF-32 and invalid UTF-16.
- * `onGuess` is called if input without a mark is taken for UTF-16.
- */
+/** Keeps a byte-order mark, as that of UTF-8. Throws TypeError for invalid UTF-16. */
 export async function* transcode(
   input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  onGuess?: (encoding: string) => void,
 ): AsyncGenerator<Uint8Array> {
   let head: Uint8Array = new Uint8Array(0);
   let convert: Convert | undefined;
@@ -23,16 +15,12 @@ export async function* transcode(
       continue;
     }
     head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
-    // A short first line must not wait for more input.
-    if (head.length < HEAD_BYTES && !isShortLine(head)) continue;
-    const detected = detectEncoding(head, { mayBeBinary: true });
-    const { encoding, markBytes } = detected;
-    if (encoding !== "utf-8" && markBytes === 0) onGuess?.(encoding.toUpperCase());
-    convert = converter(detected);
+    // Only half a mark waits for more input.
+    if (head.length < 2 && head.every((byte) => byte >= 0xfe)) continue;
+    convert = converter(head);
     yield convert(head, false);
   }
-  if (convert !== undefined) yield convert(new Uint8Array(0), true);
-  else yield converter(detectEncoding(head, { mayBeBinary: true }))(head, true);
+  yield convert === undefined ? head : convert(new Uint8Array(0), true);
 }
 
 /** Removes a UTF-8 byte-order mark from the start. */
@@ -41,24 +29,11 @@ export function withoutMark(bytes: Buffer): Buffer {
   return hasMark ? bytes.subarray(3) : bytes;
 }
 
-function isShortLine(head: Uint8Array): boolean {
-  return head.at(-1) === LINE_FEED && !head.includes(0);
-}
-
 type Convert = (bytes: Uint8Array, isLast: boolean) => Uint8Array;
 
-function converter({ encoding }: DetectedEncoding): Convert {
+function converter(head: Uint8Array): Convert {
+  const encoding = encodingOf(head);
   if (encoding === "utf-8") return (bytes) => bytes;
-  const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
-  return (bytes, isLast) => {
-    try {
-      return Buffer.from(decoder.decode(bytes, { stream: !isLast }));
-    } catch (cause) {
-      if (!(cause instanceof TypeError)) throw cause;
-      const name = encoding.toUpperCase();
-      throw new TypeError(`it starts as ${name} but is not valid ${name}; save it as UTF-8`, {
-        cause,
-      });
-    }
-  };
+  const decode = strictDecoder(encoding);
+  return (bytes, isLast) => Buffer.from(decode(bytes, isLast));
 }

@@ -4,12 +4,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
 import { followProperties, writeProperties } from "./container/confluent.mjs";
 import { checkDataDirs, defaultDataDir, isFormatted } from "./container/data_dirs.mjs";
 import { IMAGES, OWN_DATA_DIR } from "./container/images.mjs";
 import { isMounted } from "./container/mounted.mjs";
 import { enterStartDirectory, logDirs } from "./log_dirs.mjs";
+import { MOUNTED_PROPERTIES } from "./prelude.mjs";
 import { readSettings } from "./settings.mjs";
 
 const SINGLE_NODE = "/etc/kafka/docker/server.properties";

@@ -27,9 +27,7 @@ registerHooks({
         (specifier.endsWith(".js") && from.includes(INSTALLED));
       return isOwn ? found(new URL(specifier, from).href) : next(specifier, context);
     }
-    // What the launcher reads with, too, lies in a package as it is written.
-    const isPlain = specifier.endsWith(".mjs");
-    if (!specifier.startsWith(OWN) || isPlain) return next(specifier, context);
+    if (!specifier.startsWith(OWN)) return next(specifier, context);
     const end = specifier.indexOf("/", OWN.length);
     const name = end < 0 ? specifier : specifier.slice(0, end);
     // This package exports no main module.

@@ -9,20 +9,18 @@ import { checkArguments } from "./arguments.mjs";
 import { cacheFolder } from "./cache_folder.mjs";
 import { existsSync, mkdirSync, readFileSync } from "./fs.mjs";
 import { enterStartDirectory, logDirs } from "./log_dirs.mjs";
-import { NO_NODE_ON_WINDOWS, requireNode } from "./requirements.mjs";
+import { isSource, sourceCache, STORE_ROOT_KEYS } from "./prelude.mjs";
+import { NO_NODE_ON_WINDOWS } from "./requirements.mjs";
 import { CALLER_PID, restartNode, V8_FLAGS } from "./restart.mjs";
 import { readSettings } from "./settings.mjs";
 import { threadLimitWarning } from "./thread_limit.mjs";
 
 const startedMs = Math.round(performance.timeOrigin);
 const here = dirname(fileURLToPath(import.meta.url));
-/** In this project's repository; a package has what was made of the sources. */
-const isSource = existsSync(join(here, "..", "main.ts"));
 const IMPORTS = new URL("imports.mjs", import.meta.url).href;
 /** As in node/hosts.ts. */
 const DEFAULT_REACTORS_MAX = 32;
 const FEW_REACTORS = 8;
-const STORE_ROOTS = ["rsm.config.storage.root", "odradek.backup.storage.root"];
 
 async function main() {
   const args = process.argv.slice(2);
@@ -48,7 +46,7 @@ async function main() {
     if (problem !== undefined) throw new Error(problem);
     // The main thread allocates little, so a larger young generation would only hold garbage.
     flags.push("--max-semi-space-size=2");
-    const stores = STORE_ROOTS.flatMap((key) => values.get(key) || []).map((root) => resolve(root));
+    const stores = STORE_ROOT_KEYS.flatMap((key) => values.get(key) || []).map((to) => resolve(to));
     // The loader of Yarn's Plug'n'Play calls process.binding, which the permission model forbids.
     if (process.versions["pnp"] === undefined) {
       const writable = [...logDirs(ofStart, process.env), ...stores, cache].filter(Boolean);
@@ -136,7 +134,7 @@ function threadPoolSize(configuredReactors) {
 
 /** Where compiled code is kept from one start to the next. Empty disables the cache. */
 function compileCache() {
-  if (isSource) return join(here, "..", "..", "..", "node_modules", ".cache", "v8");
+  if (isSource) return sourceCache();
   const { version } = JSON.parse(readFileSync(join(here, "..", "package.json"), "utf8"));
   const folder = cacheFolder();
   return folder === undefined ? "" : join(folder, version);
@@ -204,7 +202,6 @@ async function answered() {
   return true;
 }
 
-requireNode({ isSource });
 try {
   if (!await answered()) await main();
 } catch (error) {

@@ -2,10 +2,12 @@
 // provider may look.
 
 import { isAbsolute, resolve, sep } from "node:path";
-import { REFERENCED_BYTES_MAX } from "@odradek/base/texts/references.mjs";
 import { closeSync, constants, fstatSync, openSync, readSync, realpathSync } from "./fs.mjs";
 
-/** @type {import("@odradek/base/texts/references.mjs").ReadReferenced} */
+/** The largest file that a reference may name. Kafka has no limit. */
+const REFERENCED_BYTES_MAX = 1024 * 1024;
+
+/** @type {import("@odradek/base/texts/references").ReadReferenced} */
 export function readReferencedFile(path, allowed) {
   try {
     const problem = problemOfPlace(path, allowed);

@@ -1,21 +1,21 @@
 // A node's configuration before there is a node: properties file, then environment, then overrides,
 // the later ones counting. Nothing is judged: the node does that.
 
-import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { existsSync, readFileSync, statSync } from "./fs.mjs";
 import {
+  CONFIG_FILE_BYTES_MAX,
+  decodeText,
+  DIRECTORY_KEYS,
+  excessText,
   isConfiguration,
   keysIn,
   MOUNTED_PROPERTIES,
-} from "@odradek/base/texts/environment.mjs";
-import { parseProperties } from "@odradek/base/texts/properties.mjs";
-import { referenceReader, withoutReferences } from "@odradek/base/texts/references.mjs";
-import {
-  CONFIG_FILE_BYTES_MAX,
-  excessText,
+  parseProperties,
+  referenceReader,
   SENT_BYTES_MAX,
   SENT_KEYS,
-} from "@odradek/base/texts/size_limits.mjs";
-import { existsSync, readFileSync, statSync } from "./fs.mjs";
+  withoutReferences,
+} from "./prelude.mjs";
 import { readReferencedFile } from "./referenced_file.mjs";
 
 /**
@@ -58,10 +58,7 @@ const OF_LAUNCHER = [
   "cluster.id",
   "log.dirs",
   "log.dir",
-  "metadata.log.dir",
-  "odradek.audit.log.dir",
-  "rsm.config.storage.root",
-  "odradek.backup.storage.root",
+  ...DIRECTORY_KEYS,
   "odradek.reactors",
   "odradek.metrics.listener",
 ];
@@ -123,7 +120,7 @@ function readFile(path) {
     if (stats.size > CONFIG_FILE_BYTES_MAX) {
       return { problem: `Cannot read "${path}": ${excessText(stats.size, CONFIG_FILE_BYTES_MAX)}` };
     }
-    const text = decodeText(readFileSync(path), { otherwise: "windows-1252" });
+    const text = decodeText(readFileSync(path));
     return { properties: parseProperties(text) };
   } catch (error) {
     if (/** @type {NodeJS.ErrnoException} */ (error).code !== undefined) return {};

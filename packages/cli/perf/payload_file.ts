@@ -3,7 +3,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { Fault, reason } from "@odradek/base";
-import { detectEncoding } from "@odradek/base/texts/decode.mjs";
+import { encodingOf } from "@odradek/base/texts/decode";
 import { checkSize } from "@odradek/log/disk/size_limit";
 import { exceedsLimit } from "@odradek/operations/input_limits";
 import { Failure } from "../failure.ts";
@@ -87,7 +87,7 @@ function onDisk(
     throw new Failure(`"${path}" was truncated during the test`);
   };
   const head = read(0, Math.min(size, SCAN_BYTES));
-  const { encoding, markBytes } = detectEncoding(head, { mayBeBinary: true });
+  const markBytes = head.length - withoutMark(head).length;
   const subarray = (start: number, end: number): Buffer => read(markBytes + start, end - start);
-  return { encoding, content: { length: size - markBytes, subarray } };
+  return { encoding: encodingOf(head), content: { length: size - markBytes, subarray } };
 }

@@ -4,7 +4,7 @@
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import { reason } from "@odradek/base";
-import { storedValue } from "@odradek/base/texts/properties.mjs";
+import { storedValue } from "@odradek/base/texts/properties";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 

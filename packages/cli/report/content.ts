@@ -2,7 +2,7 @@
 // could not read completely.
 
 import { constants } from "node:buffer";
-import { sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { sizeText } from "@odradek/base/texts/size_limits";
 import type { LineVisitor, ReportContent } from "@odradek/operations/diagnosis/facts/content";
 import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { countValues, noteInput } from "../input/memory.ts";

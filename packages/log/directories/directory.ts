@@ -2,7 +2,7 @@
 // the checkpoint files that all its partitions share.
 
 import { Fault, type FileLock, type Files, isUuid, reason, type Uuid } from "@odradek/base";
-import { parseProperties, storedValue } from "@odradek/base/texts/properties.mjs";
+import { parseProperties, storedValue } from "@odradek/base/texts/properties";
 import {
   CLEANER_FILE,
   formatOffsets,

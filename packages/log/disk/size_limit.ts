@@ -4,7 +4,7 @@
 import type { Stats } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { Fault } from "@odradek/base";
-import { excessText, sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { excessText, sizeText } from "@odradek/base/texts/size_limits";
 
 const CHUNK_BYTES = 64 * 1024;
 

@@ -2,7 +2,7 @@
 // command line. It is pure: the caller reads the file and the environment.
 
 import { type Address, assert, Fault, type NodeId, nodeId } from "@odradek/base";
-import { isConfiguration } from "@odradek/base/texts/environment.mjs";
+import { isConfiguration } from "@odradek/base/texts/environment";
 import { readEnvironment } from "./sources/environment.ts";
 import { checkConsistency } from "./node/consistency.ts";
 import { containerListeners } from "./node/container_listeners.ts";

@@ -74,7 +74,7 @@ A later source overrides an earlier one:
 7. a topic config.
 
 Properties files have Java's syntax, including continuation lines and escapes such as \`\\u00fc\`.
-They may be UTF-8 or UTF-16, with or without a byte-order mark.
+They must be UTF-8, or UTF-16 with a byte-order mark. Kafka reads them as ISO 8859-1.
 
 Without a properties file, and without a variable for \`node.id\`, \`process.roles\` or the quorum,
 a node runs standalone: its id is 1, clients connect to 127.0.0.1:9092, the controller's port is ten

@@ -3,7 +3,7 @@
 
 import { editDistance } from "@odradek/base/texts/edit_distance";
 import { Fault } from "@odradek/base";
-import { excessText, SENT_BYTES_MAX, SENT_KEYS } from "@odradek/base/texts/size_limits.mjs";
+import { excessText, SENT_BYTES_MAX, SENT_KEYS } from "@odradek/base/texts/size_limits";
 import { brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
 import type { ConfigDefinition } from "./definition.ts";
 import { isIgnored, isTieringKey, REFUSED, SUCCESSORS } from "./ignored.ts";

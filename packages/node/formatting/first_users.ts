@@ -1,8 +1,8 @@
 // The users that exist when a cluster begins. Without one, no client could create the others.
 
 import { Fault, type Files, reason, systemRandom } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { placeholderProblem } from "@odradek/metadata/configs/credentials/placeholder";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import {

@@ -55,7 +55,7 @@ test("readFirstUsers takes one user from each line", async () => {
 test("readFirstUsers reads UTF-16, and rejects a password that is not Unicode", async () => {
   const line = "SCRAM-SHA-256=[name=a,password=Müller]";
   assert.is(await namesIn(`\uFEFF${line}`, "utf16le"), "a");
-  assert.match(await namesIn(line, "latin1"), '"/users": line 1 is not valid UTF-8');
+  assert.match(await namesIn(line, "latin1"), '"/users": it is not valid UTF-8');
 });
 
 test.run();

@@ -2,8 +2,8 @@
 // of Kubernetes writes there what its user wants.
 
 import { Fault, type Files, reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { parseProperties } from "@odradek/base/texts/properties.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
+import { parseProperties } from "@odradek/base/texts/properties";
 import { LOG_LEVEL_NAMES, type Logger, type LogLevelName, type LogLevels } from "@odradek/network";
 
 const KEY = "odradek.log.levels.file";

@@ -2,8 +2,8 @@
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { Fault, reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
 import { ALLOW_PLACEHOLDERS } from "@odradek/metadata/configs/credentials/checks";
 import { placeholderProblem } from "@odradek/metadata/configs/credentials/placeholder";
@@ -34,7 +34,8 @@ async function readToken(file: string, allowsPlaceholder: boolean): Promise<stri
   try {
     text = decodeText(await readFileUpTo(file, CONFIG_FILE_BYTES_MAX));
   } catch (error) {
-    throw new Fault("configuration", `Cannot use ${KEY}: ${reason(error)}`, { cause: error });
+    const subject = error instanceof TypeError ? `${KEY}="${file}"` : KEY;
+    throw new Fault("configuration", `Cannot use ${subject}: ${reason(error)}`, { cause: error });
   }
   const [line = ""] = text.trim().split(/[\r\n]/, 1);
   const problem = placeholderProblem(line, `${ALLOW_PLACEHOLDERS}=true`);

@@ -3,7 +3,7 @@
 
 import { homedir } from "node:os";
 import { type Clock, reason } from "@odradek/base";
-import { parseProperties } from "@odradek/base/texts/properties.mjs";
+import { parseProperties } from "@odradek/base/texts/properties";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
 
 export interface AccessKeys {

@@ -4,7 +4,7 @@
 
 import { dirname } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";
-import { keyOf } from "@odradek/base/texts/environment.mjs";
+import { keyOf } from "@odradek/base/texts/environment";
 import {
   readConsoleListener,
   readHttpListener,

@@ -7,12 +7,12 @@ import type { NodeDirectory, NodeFile } from "@odradek/operations/migrate/facts"
 import type { Software } from "@odradek/operations/migrate/nodes";
 import { readKafkaFile } from "@odradek/operations/migrate/rollback/kafka_file";
 import { withReferencedFiles } from "../../flags/references.ts";
-import { readProperties, readPropertiesText } from "../../flags/text_file.ts";
+import { readProperties, readText } from "../../flags/text_file.ts";
 
 /** kafka-server-start.sh takes no settings from the environment, but config providers read it. */
 export async function readNodeFile(path: string, target: Software): Promise<NodeFile> {
   // An unreadable file is a usage error, but an unresolved reference is a finding.
-  const properties = await readPropertiesText(path);
+  const properties = await readText(path);
   const fileOnly = { properties, propertiesName: path, environment: {}, overrides: [] };
   try {
     const sources =

@@ -21,7 +21,7 @@ import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod
 import type { CliCommand } from "../../command.ts";
 import { Failure } from "../../failure.ts";
 import { withReferencedFiles } from "../../flags/references.ts";
-import { readPropertiesText } from "../../flags/text_file.ts";
+import { readText } from "../../flags/text_file.ts";
 import { gather, gatherProperty } from "../../flags/values.ts";
 import type { Terminal } from "../../terminal.ts";
 import { firstQuorum, type QuorumFlags } from "./quorum_flags.ts";
@@ -138,7 +138,7 @@ async function readNode(
   terminal: Terminal,
 ): Promise<NodeConfig> {
   const sources = {
-    properties: await readPropertiesText(config),
+    properties: await readText(config),
     propertiesName: config,
     environment: terminal.environment,
     overrides: [],

@@ -3,7 +3,7 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { keysIn, variableOf } from "@odradek/base/texts/environment.mjs";
+import { keysIn, variableOf } from "../prelude.mjs";
 import { logDirs } from "../log_dirs.mjs";
 import { readReferencedFile } from "../referenced_file.mjs";
 import { propertiesFile, readSettings } from "../settings.mjs";

@@ -2,9 +2,7 @@
 // Commands edit it in between.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { keysIn, namesPasswordFile, variableOf } from "@odradek/base/texts/environment.mjs";
-import { parseProperties, storedValue } from "@odradek/base/texts/properties.mjs";
+import { decodeText, keysIn, namesPasswordFile, parseProperties, storedValue, variableOf } from "../prelude.mjs";
 import { propertiesFile } from "../settings.mjs";
 
 /** @typedef {import("./images.mjs").Environment} Environment */
@@ -49,5 +47,9 @@ function staysVariable({ variable, name }) {
 
 /** @param {string} path */
 function read(path) {
-  return decodeText(readFileSync(path), { otherwise: "windows-1252" });
+  try {
+    return decodeText(readFileSync(path));
+  } catch (error) {
+    throw error instanceof TypeError ? new Error(`Cannot read "${path}": ${error.message}`) : error;
+  }
 }

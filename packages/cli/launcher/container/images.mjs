@@ -19,7 +19,7 @@ import { translateBitnami } from "./bitnami.mjs";
  * @property {string[]} readyLines log texts for which tools wait
  * @property {(start: Start, root: string) => Start} [translate] adds the settings that its scripts
  *   imply, or throws what must be changed. The TLS variables of apache/kafka and cp-kafka also
- *   work outside a container, so base/texts/environment.mjs reads those.
+ *   work outside a container, so base/texts/environment.ts reads those.
  */
 
 export const OWN_DATA_DIR = "/var/lib/kafka/data";

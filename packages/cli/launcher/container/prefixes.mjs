@@ -1,7 +1,7 @@
 // Bitnami reads KAFKA_CFG_*, the other images KAFKA_*, and a node reads both. A leftover variable
 // that the former image ignored must not begin to delete records or to change who has access.
 
-import { keyOf } from "@odradek/base/texts/environment.mjs";
+import { keyOf } from "../prelude.mjs";
 
 /**
  * @typedef {import("./images.mjs").Environment} Environment

@@ -1,7 +1,7 @@
 // Chooses how a file of a report is redacted. Configuration that users wrote is parsed and reduced
 // to the allow-lists. Then all files, logs above all, are searched for the patterns of secrets.
 
-import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
 import { redactConfigFile, redactVariable } from "@odradek/metadata/configs/redaction/settings";
 import { stringify } from "yaml";
 import type { FileContent } from "@odradek/operations/diagnosis/collect/step";
@@ -20,8 +20,7 @@ export async function* redactedFile(
   const redactText = parserOf(file);
   if (redactText === undefined) return yield* redacted(content);
   const text = await wholeText(content);
-  const tooLarge = `# Omitted: the file has more than ${PARSED_BYTES_MAX} bytes\n`;
-  yield* redacted(text === undefined ? tooLarge : redactText(text));
+  yield* redacted(typeof text === "string" ? redactText(text) : `# Omitted: ${text.problem}\n`);
 }
 
 /** Kubernetes resources are redacted before they are written: see `withoutSecrets`. */
@@ -49,14 +48,20 @@ function yaml(value: unknown): string {
   return stringify(value, { lineWidth: 0 });
 }
 
-async function wholeText(content: FileContent): Promise<string | undefined> {
-  if (typeof content === "string") return content.length > PARSED_BYTES_MAX ? undefined : content;
+async function wholeText(content: FileContent): Promise<string | { readonly problem: string }> {
+  const tooLarge = { problem: `the file has more than ${PARSED_BYTES_MAX} bytes` };
+  if (typeof content === "string") return content.length > PARSED_BYTES_MAX ? tooLarge : content;
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   for await (const piece of content instanceof Uint8Array ? [content] : content) {
     bytes += piece.length;
-    if (bytes > PARSED_BYTES_MAX) return undefined;
+    if (bytes > PARSED_BYTES_MAX) return tooLarge;
     pieces.push(piece);
   }
-  return decodeText(Buffer.concat(pieces), { otherwise: "windows-1252" });
+  try {
+    return decodeText(Buffer.concat(pieces));
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    return { problem: `the file cannot be redacted, because ${error.message}` };
+  }
 }

@@ -92,6 +92,14 @@ test("a file that cannot be parsed safely is left out", async () => {
   assert.is(await shown(PROPERTIES, "a.b=\\uxyz"), "<hidden>\n");
 });
 
+test("a file that is not Unicode text is left out", async () => {
+  for (const encoding of ["latin1", "utf16le"] as const) {
+    const bytes = Buffer.from("ssl.key.password=geheimü", encoding);
+    const parts = await Array.fromAsync(redactedFile(bytes, "reports/configs/server.properties"));
+    assert.match(Buffer.concat(parts).toString(), /^# Omitted: [^=]*; save it as UTF-8\n$/);
+  }
+});
+
 test("no secret survives under an unknown name, in any style of YAML", async () => {
   const noise = fc.string({ unit: fc.constantFrom(..."a1 \n\"'\\$:#=,{}-/"), maxLength: 6 });
   const secrets = fc.tuple(noise, noise).map(([before, after]) => `${before}Zq7Xv${after}`);

@@ -1,6 +1,6 @@
 // Which settings a broker, or all brokers together, may be given while they run (KIP-226).
 
-import { referencesIn } from "@odradek/base/texts/references.mjs";
+import { referencesIn } from "@odradek/base/texts/references";
 import { Refusal } from "@odradek/protocol/refusal";
 import { brokerDefinition, withoutListener } from "../catalogue.ts";
 import { isStoreKey } from "../security/altered_tls.ts";

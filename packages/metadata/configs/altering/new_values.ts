@@ -1,7 +1,7 @@
 // Checks that apply only to the broker values that a request sets. A value that Kafka or an earlier
 // release has stored does not block changes of other keys.
 
-import { referencesIn } from "@odradek/base/texts/references.mjs";
+import { referencesIn } from "@odradek/base/texts/references";
 import { Refusal } from "@odradek/protocol/refusal";
 import { problemOfPasswordKey } from "../credentials/checks.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";

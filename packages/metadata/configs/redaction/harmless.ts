@@ -1,7 +1,7 @@
 // The allow-list of reports: the settings whose values may be shown. As in DescribeConfigs, the
 // value of an unknown key counts as a secret.
 
-import { keyOf } from "@odradek/base/texts/environment.mjs";
+import { keyOf } from "@odradek/base/texts/environment";
 import { brokerDefinition, groupDefinition, topicDefinition } from "../catalogue.ts";
 
 /** Properties of clients, Java and Log4j, and keys of the files that Strimzi generates. */

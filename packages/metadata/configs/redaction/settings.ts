@@ -1,7 +1,7 @@
 // Redacts settings, environment lists, properties files and JAAS files by parsing them. The result
 // is written anew from what was parsed, so comments and text that cannot be parsed are left out.
 
-import { parseProperties } from "@odradek/base/texts/properties.mjs";
+import { parseProperties } from "@odradek/base/texts/properties";
 import { describeOption, type JaasEntry, JaasSyntax, parseJaasFile } from "../security/jaas.ts";
 import { HIDDEN } from "../security/redact.ts";
 import { holdsOptions, redactCommandLine } from "./command_line.ts";

@@ -2,7 +2,7 @@
 // ordinary keys, so a reference there would let a principal with AlterConfigs read the node's
 // secrets. No message quotes the value of a password key.
 
-import { referencesIn } from "@odradek/base/texts/references.mjs";
+import { referencesIn } from "@odradek/base/texts/references";
 import { brokerDefinition } from "../catalogue.ts";
 import type { ConfigType } from "../definition.ts";
 

@@ -1,6 +1,6 @@
 // What the environment says to a node: keys, and the levels of loggers. Reads a record it is given.
 
-import { javaOptionsIn, keysIn, namesPasswordFile } from "@odradek/base/texts/environment.mjs";
+import { javaOptionsIn, keysIn, namesPasswordFile } from "@odradek/base/texts/environment";
 import { ignoredOptions } from "./java_properties.ts";
 import type { Setting } from "./setting.ts";
 

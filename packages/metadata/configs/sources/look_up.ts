@@ -1,7 +1,8 @@
 // References in values that are set while a node runs. They are looked up each time that the values
 // are set, so that a renewed certificate is read again by setting the same reference.
 
-import { type Found, referencesIn } from "@odradek/base/texts/references.mjs";
+import { referencesIn } from "@odradek/base/texts/references";
+import type { Found } from "@odradek/base/texts/resources";
 
 /**
  * What texts with references stand for, by the text. The providers are those that the node had at

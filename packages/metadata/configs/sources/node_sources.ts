@@ -1,8 +1,8 @@
 // The places where a node's configuration is written: a properties file, the environment and the
 // command line.
 
-import type { Places } from "@odradek/base/texts/references.mjs";
-import type { Resource } from "@odradek/base/texts/resources.mjs";
+import type { Places } from "@odradek/base/texts/references";
+import type { Resource } from "@odradek/base/texts/resources";
 import type { JaasFile } from "../security/jaas.ts";
 import { merged } from "./merged.ts";
 import { readEnvironment } from "./environment.ts";

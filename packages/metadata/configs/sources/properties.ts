@@ -1,7 +1,7 @@
 // A properties file that somebody wrote, for a node or for a client.
 
 import { Fault } from "@odradek/base";
-import { parseProperties as parse } from "@odradek/base/texts/properties.mjs";
+import { parseProperties as parse } from "@odradek/base/texts/properties";
 
 export interface Property {
   readonly name: string;

@@ -14,8 +14,8 @@ import {
   shownReference,
   withoutReferences,
   VALUE_LENGTH_MAX,
-} from "@odradek/base/texts/references.mjs";
-import type { Resource } from "@odradek/base/texts/resources.mjs";
+} from "@odradek/base/texts/references";
+import type { Resource } from "@odradek/base/texts/resources";
 import { brokerDefinition } from "../catalogue.ts";
 import type { Setting } from "./setting.ts";
 

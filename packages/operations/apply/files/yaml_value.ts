@@ -3,7 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import { onOneLine } from "@odradek/base/texts/one_line";
-import { excessText, SENT_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { excessText, SENT_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { normalized, similarName } from "@odradek/client/options/similar_name";
 
 export type YamlContent = string | null | readonly YamlValue[] | ReadonlyMap<string, YamlValue>;

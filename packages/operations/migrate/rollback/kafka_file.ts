@@ -1,6 +1,6 @@
 // Reads a server.properties for Kafka, which ignores Odradek's keys and can load Java plugins.
 
-import { parseProperties } from "@odradek/base/texts/properties.mjs";
+import { parseProperties } from "@odradek/base/texts/properties";
 import {
   brokerDefinition,
   type NodeConfigSources,

@@ -1,8 +1,8 @@
 // Credentials as configurations describe them: tokens for OAUTHBEARER may come from elsewhere.
 
 import { type Clock, Fault, type Files, type Random, reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import type { AssertionSigning } from "./assertion.ts";
 import type { PasswordCredentials, SaslCredentials } from "./credentials.ts";
 import { type AssertionEndpoint, issuedTokens, type TokenEndpoint } from "./token_endpoint.ts";

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from "node:url";
 import { Fault, type Files, reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { decodeText } from "@odradek/base/texts/decode";
 import { boundedText } from "./bounded_text.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -15,7 +15,11 @@ export async function readUrl(url: string, files: Files): Promise<string> {
   const path = fileURLToPath(url);
   const bytes = await files.readWhole(path, FILE_BYTES_MAX);
   if (bytes === undefined) throw new Fault("configuration", `${path} does not exist`);
-  return decodeText(bytes);
+  try {
+    return decodeText(bytes);
+  } catch (cause) {
+    throw new Fault("configuration", `Cannot read "${path}": ${reason(cause)}`, { cause });
+  }
 }
 
 async function fetchText(url: string): Promise<string> {

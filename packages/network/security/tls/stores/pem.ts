@@ -124,8 +124,9 @@ function nothingUsable(text: string, [block]: readonly PemBlock[]): UnusableStor
   return unknownFormat();
 }
 
-export function unknownFormat(): UnusableStore {
-  return new UnusableStore("file", `it is not in PEM, PKCS12, JKS or JCEKS format; ${REMEDY}`);
+function unknownFormat(): UnusableStore {
+  const remedy = `${REMEDY}, and save PEM as UTF-8`;
+  return new UnusableStore("file", `it is not in PEM, PKCS12, JKS or JCEKS format; ${remedy}`);
 }
 
 export function pkcs7Bundle(): UnusableStore {

@@ -3,11 +3,11 @@
 
 import { X509Certificate } from "node:crypto";
 import { reason } from "@odradek/base";
-import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { decodeLossily } from "@odradek/base/texts/decode";
 import { DER, derChildren, derElements } from "../der.ts";
 import { readBerSequence } from "./ber.ts";
 import { readJks } from "./jks.ts";
-import { pkcs7Bundle, readPem, unknownFormat } from "./pem.ts";
+import { pkcs7Bundle, readPem } from "./pem.ts";
 import { readPkcs12 } from "./pkcs12.ts";
 import { pemOf, type Store, type StoreEntries, UnusableStore } from "./store.ts";
 
@@ -61,16 +61,8 @@ function readEntries(bytes: Uint8Array, password: string | undefined): StoreEntr
   if (magic === JKS || magic === JCEKS) return readJks(bytes, password);
   // The tag of a sequence is also the digit 0, with which a text may begin.
   if (/^30(8[0-4]|..02|..30)/.test(magic)) return readAsn1(bytes, password);
-  return readPem(textOf(bytes));
-}
-
-function textOf(bytes: Uint8Array): string {
-  try {
-    // Comments around the blocks may be in any encoding.
-    return decodeText(bytes, { otherwise: "windows-1252" });
-  } catch {
-    throw unknownFormat();
-  }
+  // Comments around the blocks may be in any encoding.
+  return readPem(decodeLossily(bytes));
 }
 
 function readAsn1(bytes: Uint8Array, password: string | undefined): StoreEntries {

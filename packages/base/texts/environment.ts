@@ -1,7 +1,7 @@
 // Reads configuration keys from environment variables, and decides when they are a configuration of
-// their own. It is JavaScript for Node 20, since the launcher, the container and the node share it.
+// their own. The launcher, the container and the node share it.
 
-import { CREDENTIALS, SECRETS_FOLDER } from "./references.mjs";
+import { CREDENTIALS, SECRETS_FOLDER } from "./references.ts";
 
 /** Options of Java, which have no effect here. */
 const OF_JAVA = new Set([
@@ -56,19 +56,18 @@ const IDENTITY = [
   "zookeeper.connect",
 ];
 
-/**
- * @typedef {Readonly<Record<string, string | undefined>>} Environment
- * @typedef {{ readonly variable: string, readonly name: string, readonly text: string }} Variable
- */
+export type Environment = Readonly<Record<string, string | undefined>>;
 
-/**
- * The keys that are set, sorted by name.
- * @param {Environment} environment
- * @returns {Variable[]}
- */
-export function keysIn(environment) {
-  /** @type {Map<string, Variable>} */
-  const found = new Map();
+export interface Variable {
+  readonly variable: string;
+  /** The configuration key. */
+  readonly name: string;
+  readonly text: string;
+}
+
+/** The keys that are set, sorted by name. */
+export function keysIn(environment: Environment): Variable[] {
+  const found = new Map<string, Variable>();
   const names = Object.keys(environment).filter(isKey);
   const sorted = names.sort((a, b) => precedence(a, environment) - precedence(b, environment));
   for (const variable of [...sorted, ...CLUSTER_IDS]) {
@@ -83,35 +82,26 @@ export function keysIn(environment) {
 
 /**
  * Whether a variable names a file with a password, so that its key has a reference to that file.
- * @param {string} variable
  */
-export function namesPasswordFile(variable) {
+export function namesPasswordFile(variable: string): boolean {
   return CREDENTIAL_KEYS.has(variable);
 }
 
 /**
  * Whether these keys are the whole configuration of a node. Others are added to the default one.
- * @param {readonly { readonly name: string }[]} keys
  */
-export function isConfiguration(keys) {
+export function isConfiguration(keys: readonly { readonly name: string }[]): boolean {
   return keys.some(({ name }) => IDENTITY.includes(name));
 }
 
-/**
- * Strimzi sets these without being asked: a heap that begins small, and no exporter.
- * @param {string} name
- * @param {string} text
- */
-function asksForSomething(name, text) {
+/** Strimzi sets these without being asked: a heap that begins small, and no exporter. */
+function asksForSomething(name: string, text: string): boolean {
   if (name === "KAFKA_HEAP_OPTS") return text !== "" && !/^\s*-Xms\S+\s*$/.test(text);
   return text !== "" && text !== "false";
 }
 
-/**
- * The names of variables that only Java would use.
- * @param {Environment} environment
- */
-export function javaOptionsIn(environment) {
+/** The names of variables that only Java would use. */
+export function javaOptionsIn(environment: Environment): string[] {
   return Object.keys(environment)
     .filter((name) => OF_JAVA.has(name) && asksForSomething(name, environment[name] ?? ""))
     .sort();
@@ -123,25 +113,19 @@ export function javaOptionsIn(environment) {
  * @example
  * keyOf("KAFKA_LISTENER_NAME_SASL___SSL_SSL_CLIENT_AUTH")
  * // "listener.name.sasl-ssl.ssl.client.auth"
- *
- * @param {string} variable
  */
-export function keyOf(variable) {
+export function keyOf(variable: string): string {
   return variable.replace(/^KAFKA_(CFG_)?/, "").toLowerCase()
     .replaceAll("_", ".").replaceAll("...", "-").replaceAll("..", "_");
 }
 
-/**
- * The inverse of `keyOf`.
- * @param {string} key
- */
-export function variableOf(key) {
+/** The inverse of `keyOf`. */
+export function variableOf(key: string): string {
   const name = key.replaceAll("_", "__").replaceAll("-", "___").replaceAll(".", "_");
   return `KAFKA_${name.toUpperCase()}`;
 }
 
-/** @param {string} variable */
-function isKey(variable) {
+function isKey(variable: string): boolean {
   return /^KAFKA_(CFG_)?[^_]/.test(variable) && !OF_JAVA.has(variable) &&
     !OF_OTHERS.has(variable) && !OF_KUBERNETES.test(variable) && !CLUSTER_IDS.includes(variable);
 }
@@ -149,10 +133,8 @@ function isKey(variable) {
 /**
  * The highest applies among the variables of one key. The script of apache/kafka derives keys from
  * file names only for a listener named *SSL, and those of the truststore only with client auth.
- * @param {string} variable
- * @param {Environment} environment
  */
-function precedence(variable, environment) {
+function precedence(variable: string, environment: Environment): number {
   if (variable.startsWith("KAFKA_CFG_")) return 0;
   if (!/^KAFKA_SSL_\w+_(FILENAME|CREDENTIALS)$/.test(variable)) return 2;
   const hasSsl = environment["KAFKA_ADVERTISED_LISTENERS"]?.includes("SSL://");
@@ -163,10 +145,8 @@ function precedence(variable, environment) {
 /**
  * The key and value of a variable. Those for TLS stores, and for the passwords of these, name a
  * file in the folder of secrets.
- * @param {string} variable
- * @param {string} text
  */
-function keyAndText(variable, text) {
+function keyAndText(variable: string, text: string): Omit<Variable, "variable"> {
   if (CLUSTER_IDS.includes(variable)) return { name: "cluster.id", text };
   const password = CREDENTIAL_KEYS.get(variable);
   if (password !== undefined) {

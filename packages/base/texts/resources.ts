@@ -6,11 +6,8 @@
 
 const PACKAGE = "io.strimzi.kafka.";
 
-/**
- * By the class of a provider.
- * @type {ReadonlyMap<string, "secrets" | "configmaps">}
- */
-export const RESOURCE_KINDS = new Map([
+/** By the class of a provider. */
+export const RESOURCE_KINDS: ReadonlyMap<string, Resource["kind"]> = new Map([
   [`${PACKAGE}KubernetesSecretConfigProvider`, "secrets"],
   [`${PACKAGE}KubernetesConfigMapConfigProvider`, "configmaps"],
 ]);
@@ -18,28 +15,30 @@ export const RESOURCE_KINDS = new Map([
 /** A name, perhaps after a namespace. */
 const PATH = /^([a-z0-9][a-z0-9-]*\/)?[a-z0-9][a-z0-9.-]*$/;
 
-/**
- * @typedef {object} Resource
- * @property {"secrets" | "configmaps"} kind
- * @property {string} path `namespace/name`, or a name in the namespace of this process
- *
- * The values of a resource by key; undefined for a value that is not text.
- * @typedef {ReadonlyMap<string, string | undefined>} Values
- *
- * The values of a resource, or why they are not known.
- * @typedef {{ readonly data: Values } | { readonly problem: string }} Held
- *
- * @typedef {(resource: Resource) => Held} ReadResource
- */
+export interface Resource {
+  readonly kind: "secrets" | "configmaps";
+  /** `namespace/name`, or a name in the namespace of this process. */
+  readonly path: string;
+}
+
+/** The values of a resource by key; undefined for a value that is not text. */
+export type Values = ReadonlyMap<string, string | undefined>;
+
+/** The values of a resource, or why they are not known. */
+export type Held = { readonly data: Values } | { readonly problem: string };
+
+export type ReadResource = (resource: Resource) => Held;
+
+/** A text, or the reason why there is none, which is meant to follow the reference. */
+export type Found = { readonly value: string } | { readonly problem: string };
+
+export type Provider = (path: string, key: string) => Found;
 
 /**
  * The provider of a kind. In its keys `*` stands for any text: the values of all keys that fit are
  * joined, in the order of the keys. That is how several authorities are trusted.
- * @param {Resource["kind"]} kind
- * @param {ReadResource | undefined} read
- * @returns {import("./references.mjs").Provider}
  */
-export function resourceProvider(kind, read) {
+export function resourceProvider(kind: Resource["kind"], read: ReadResource | undefined): Provider {
   return (path, key) => {
     if (!PATH.test(path)) {
       return { problem: `it names no resource; write \${provider:namespace/name:key}` };
@@ -62,13 +61,12 @@ export function resourceProvider(kind, read) {
   };
 }
 
-/** @param {string} key */
-function fitting(key) {
+function fitting(key: string): (name: string) => boolean {
   const [first = "", ...rest] = key.split("*");
   const last = rest.at(-1);
-  if (last === undefined) return (/** @type {string} */ name) => name === key;
+  if (last === undefined) return (name) => name === key;
   const between = rest.slice(0, -1);
-  return (/** @type {string} */ name) => {
+  return (name) => {
     if (!name.startsWith(first) || name.length < first.length + last.length) return false;
     let at = first.length;
     for (const part of between) {

@@ -1,5 +1,4 @@
-// Size limits of the files that users provide; docs/reference/size_limits.md lists them. It is
-// JavaScript for Node 20, since the launcher reads the properties file, too.
+// Size limits of the files that users provide; docs/reference/size_limits.md lists them.
 
 const MIB = 1024 * 1024;
 
@@ -28,20 +27,14 @@ export const SENT_BYTES_MAX = 32_767;
  *
  * @example
  * sizeText(4194304) // "4194304 bytes (4 MiB)"
- *
- * @param {number} bytes
  */
-export function sizeText(bytes) {
+export function sizeText(bytes: number): string {
   return bytes >= MIB && bytes % MIB === 0
     ? `${bytes} bytes (${bytes / MIB} MiB)`
     : `${bytes} bytes`;
 }
 
-/**
- * Why something of a known size is rejected.
- * @param {number} bytes
- * @param {number} bytesMax
- */
-export function excessText(bytes, bytesMax) {
+/** Why something of a known size is rejected. */
+export function excessText(bytes: number, bytesMax: number): string {
   return `it has ${bytes} bytes, and the limit is ${sizeText(bytesMax)}`;
 }

@@ -3,15 +3,11 @@
 //   config.providers=file
 //   config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
 //   ssl.key.password=${file:/etc/kafka/secrets.properties:key}
-//
-// It is JavaScript for Node 20: the launcher, too, needs the directories that references name.
 
-import { decodeText } from "./decode.mjs";
-import { parseProperties } from "./properties.mjs";
-import { RESOURCE_KINDS, resourceProvider } from "./resources.mjs";
-
-/** Size of the largest file that a reference may name, in bytes. Kafka has no limit. */
-export const REFERENCED_BYTES_MAX = 1024 * 1024;
+import { decodeText } from "./decode.ts";
+import { parseProperties } from "./properties.ts";
+import type { Found, Provider, ReadResource, Resource } from "./resources.ts";
+import { RESOURCE_KINDS, resourceProvider } from "./resources.ts";
 
 /** Length of the longest value that references may make, in characters. */
 export const VALUE_LENGTH_MAX = 4 * 1024 * 1024;
@@ -34,41 +30,41 @@ const SHELL_DEFAULT = /^\$\{\w+:[-=+?]/;
 const PROVIDERS = "config.providers";
 const CLASSES = "org.apache.kafka.common.config.provider.";
 
+export interface Reference {
+  /** As it is written, with its braces. */
+  readonly text: string;
+  /** The index at which it begins. */
+  readonly at: number;
+  readonly provider: string;
+  /** Empty if the reference has none. */
+  readonly path: string;
+  readonly key: string;
+}
+
+/** Reads a file below one of the `allowed` paths, or anywhere if there are none. Never throws. */
+export type ReadReferenced = (
+  path: string,
+  allowed: readonly string[],
+) => { readonly bytes: Uint8Array } | { readonly problem: string };
+
 /**
- * @typedef {object} Reference
- * @property {string} text as it is written, with its braces
- * @property {number} at where it begins
- * @property {string} provider
- * @property {string} path empty: the reference has none
- * @property {string} key
- *
- * A text, or the reason why there is none, which is meant to follow the reference.
- * @typedef {{ readonly value: string } | { readonly problem: string }} Found
- *
- * Reads a file as a reference may. `allowed`: the paths that it must lie in; none: any path. Never
- * throws.
- * @typedef {(path: string, allowed: readonly string[]) =>
- *   { readonly bytes: Uint8Array } | { readonly problem: string }} ReadReferenced
- *
- * @typedef {(path: string, key: string) => Found} Provider
- *
- * Compiles a regular expression in Java's syntax, or throws the reason. It is a parameter because
- * this file cannot import TypeScript.
- * @typedef {(pattern: string) => { matches(input: string): boolean }} CompilePattern
- *
- * @typedef {object} Places
- * @property {Readonly<Record<string, string | undefined>>} environment
- * @property {ReadReferenced} read
- * @property {import("./resources.mjs").ReadResource} [readResource] absent: there is no Kubernetes
+ * Compiles a regular expression in Java's syntax, or throws the reason. It is a parameter so that
+ * the launcher need not load the compiler.
  */
+export type CompilePattern = (pattern: string) => { matches(input: string): boolean };
+
+export interface Places {
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly read: ReadReferenced;
+  /** Absent outside Kubernetes. */
+  readonly readResource?: ReadResource;
+}
 
 /**
  * The references in a text, in their order. What stands before the first colon is the provider, and
  * what stands between the first two is the path. Text in braces without a colon is no reference.
- * @param {string} text
- * @returns {Reference[]}
  */
-export function referencesIn(text) {
+export function referencesIn(text: string): Reference[] {
   const found = [];
   for (let at = text.indexOf("${"); at >= 0;) {
     const end = text.indexOf("}", at);
@@ -82,12 +78,8 @@ export function referencesIn(text) {
   return found;
 }
 
-/**
- * A text with what its references stand for. That is not searched for references again.
- * @param {string} text
- * @param {(reference: Reference) => string} textOf
- */
-export function withoutReferences(text, textOf) {
+/** A text with what its references stand for. That is not searched for references again. */
+export function withoutReferences(text: string, textOf: (reference: Reference) => string): string {
   const parts = [];
   let from = 0;
   for (const reference of referencesIn(text)) {
@@ -99,15 +91,11 @@ export function withoutReferences(text, textOf) {
 
 /**
  * Looks up references with the providers that a configuration declares.
- * @param {ReadonlyMap<string, string>} texts the texts of all keys
- * @param {Places} places
- * @param {CompilePattern} compile
- * @returns {(reference: Reference) => Found}
+ * @param texts the texts of all keys
  */
-export function referenceReader(texts, places, compile) {
+export function referenceReader(texts: ReadonlyMap<string, string>, places: Places, compile: CompilePattern): (reference: Reference) => Found {
   const names = (texts.get(PROVIDERS) ?? "").split(",").map((name) => name.trim());
-  /** @type {Map<string, Provider>} */
-  const providers = new Map();
+  const providers = new Map<string, Provider>();
   for (const name of names.filter((one) => one !== "")) {
     providers.set(name, providerOf(name, texts, { ...places, compile }));
   }
@@ -126,53 +114,35 @@ export function referenceReader(texts, places, compile) {
   };
 }
 
-/**
- * Looks up the references that stand for variables such as KAFKA_SSL_KEY_CREDENTIALS.
- * @param {Places} places
- * @returns {(reference: Reference) => Found}
- */
-export function credentialsReader({ read }) {
+/** Looks up the references that stand for variables such as KAFKA_SSL_KEY_CREDENTIALS. */
+export function credentialsReader({ read }: Places): (reference: Reference) => Found {
   const provider = directoryProvider([SECRETS_FOLDER], read);
   return ({ path, key }) => provider(path, key);
 }
 
-/**
- * A reference as messages may show it: without the default of `${PASSWORD:-secret}`.
- * @param {Reference} reference
- */
-export function shownReference({ text }) {
+/** A reference as messages may show it: without the default of `${PASSWORD:-secret}`. */
+export function shownReference({ text }: Reference): string {
   const start = SHELL_DEFAULT.exec(text)?.[0];
   return start === undefined ? text : `${start}…}`;
 }
 
 /**
  * The resources of Kubernetes to which a value refers.
- * @param {string} value
- * @param {ReadonlyMap<string, string>} texts the texts of all keys
- * @returns {import("./resources.mjs").Resource[]}
+ * @param texts the texts of all keys
  */
-export function resourcesIn(value, texts) {
+export function resourcesIn(value: string, texts: ReadonlyMap<string, string>): Resource[] {
   return referencesIn(value).flatMap(({ provider, path }) => {
     const kind = RESOURCE_KINDS.get(classOf(provider, texts));
     return kind === undefined ? [] : [{ kind, path }];
   });
 }
 
-/**
- * @param {string} name of a provider
- * @param {ReadonlyMap<string, string>} texts
- */
-function classOf(name, texts) {
+/** @param name of a provider */
+function classOf(name: string, texts: ReadonlyMap<string, string>): string {
   return texts.get(`${PROVIDERS}.${name}.class`)?.trim() ?? "";
 }
 
-/**
- * @param {string} name
- * @param {ReadonlyMap<string, string>} texts
- * @param {Places & { readonly compile: CompilePattern }} places
- * @returns {Provider}
- */
-function providerOf(name, texts, { environment, read, readResource, compile }) {
+function providerOf(name: string, texts: ReadonlyMap<string, string>, { environment, read, readResource, compile }: Places & { readonly compile: CompilePattern }): Provider {
   const own = `${PROVIDERS}.${name}`;
   const javaClass = classOf(name, texts);
   const kind = RESOURCE_KINDS.get(javaClass);
@@ -199,17 +169,10 @@ function providerOf(name, texts, { environment, read, readResource, compile }) {
   }
 }
 
-/**
- * A properties file has the key.
- * @param {readonly string[]} allowed
- * @param {ReadReferenced} read
- * @returns {Provider}
- */
-function fileProvider(allowed, read) {
-  /** @type {Map<string, ReadonlyMap<string, string> | string>} */
-  const files = new Map();
-  /** @param {string} path */
-  const open = (path) => {
+/** A properties file has the key. */
+function fileProvider(allowed: readonly string[], read: ReadReferenced): Provider {
+  const files = new Map<string, ReadonlyMap<string, string> | string>();
+  const open = (path: string) => {
     const found = read(path, allowed);
     if ("problem" in found) return found.problem;
     try {
@@ -233,11 +196,8 @@ function fileProvider(allowed, read) {
 /**
  * The key is the name of a file, which is the value. Line breaks at its end are no part of it:
  * editors and `echo` add one.
- * @param {readonly string[]} allowed
- * @param {ReadReferenced} read
- * @returns {Provider}
  */
-function directoryProvider(allowed, read) {
+function directoryProvider(allowed: readonly string[], read: ReadReferenced): Provider {
   return (path, key) => {
     if (path === "") return { problem: `it names no folder; write \${provider:/of/folder:file}` };
     if (/^(\.{0,2}|.*\/.*)$/.test(key)) return { problem: "its key must be the name of a file" };
@@ -254,15 +214,11 @@ function directoryProvider(allowed, read) {
 
 /**
  * The key is the name of a variable.
- * @param {string | undefined} pattern the names that may be used; undefined: any
- * @param {Places["environment"]} environment
- * @param {CompilePattern} compile
- * @returns {Provider}
+ * @param pattern the names that may be used; undefined: any
  */
-function environmentProvider(pattern, environment, compile) {
+function environmentProvider(pattern: string | undefined, environment: Places["environment"], compile: CompilePattern): Provider {
   const rule = `its allowlist.pattern "${pattern}"`;
-  /** @type {ReturnType<CompilePattern> | undefined} */
-  let names;
+  let names: ReturnType<CompilePattern> | undefined;
   try {
     names = pattern === undefined ? undefined : compile(pattern);
   } catch (error) {

@@ -4,17 +4,18 @@
 //   listeners = PLAINTEXT://:9092,\        a line that ends in a backslash goes on
 //               CONTROLLER://:9093         without the blanks that this one begins with
 // Escapes: \t \n \r \f \uXXXX; before any other character the backslash is dropped.
-//
-// It is JavaScript for Node 20: the launcher uses it before it has found the pinned Node.
 
-/**
- * @typedef {object} Property
- * @property {string} name
- * @property {string} text
- * @property {number} line where it begins, from 1
- *
- * @typedef {{ readonly content: string, readonly line: number }} Line
- */
+export interface Property {
+  readonly name: string;
+  readonly text: string;
+  /** The line on which it begins, from 1. */
+  readonly line: number;
+}
+
+interface Line {
+  readonly content: string;
+  readonly line: number;
+}
 
 /** Kafka has about 400 keys, some of which can be set for each listener. */
 export const PROPERTIES_MAX = 10_000;
@@ -23,10 +24,8 @@ export const NAME_LENGTH_MAX = 1024;
 /**
  * The properties in the order of the file. A name can occur twice; the last one takes precedence.
  * Throws SyntaxError, with the line, for a malformed escape and beyond the limits above.
- * @param {string} text
- * @returns {Property[]}
  */
-export function parseProperties(text) {
+export function parseProperties(text: string): Property[] {
   return logicalLines(text).map(({ content, line }) => {
     const [name, value] = split(content);
     if (name.length > NAME_LENGTH_MAX) {
@@ -37,13 +36,9 @@ export function parseProperties(text) {
   });
 }
 
-/**
- * Drops comments, blank lines and leading blanks, and joins continued lines.
- * @param {string} text
- */
-function logicalLines(text) {
-  /** @type {Line[]} */
-  const lines = [];
+/** Drops comments, blank lines and leading blanks, and joins continued lines. */
+function logicalLines(text: string): Line[] {
+  const lines: Line[] = [];
   let open = "";
   let begin = 0;
   let count = 0;
@@ -69,36 +64,24 @@ function logicalLines(text) {
   throw new SyntaxError(`line ${lines.at(-1)?.line}: the file has ${sizes}`);
 }
 
-/**
- * Whether the last backslash continues the line: it must not be escaped itself.
- * @param {string} line
- */
-function endsInBackslash(line) {
+/** Whether the last backslash continues the line: it must not be escaped itself. */
+function endsInBackslash(line: string): boolean {
   let count = 0;
   while (line[line.length - 1 - count] === "\\") count++;
   return count % 2 === 1;
 }
 
-/**
- * Splits a line at the first "=", ":" or blank that is not escaped.
- * @param {string} content
- * @returns {[name: string, value: string]}
- */
-function split(content) {
+/** Splits a line at the first "=", ":" or blank that is not escaped. */
+function split(content: string): [name: string, value: string] {
   const name = /^(?:\\.|[^\\=: \t\f])*/s.exec(content)?.[0] ?? "";
   const separator = /^[ \t\f]*[=:]?[ \t\f]*/.exec(content.slice(name.length))?.[0] ?? "";
   return [name, content.slice(name.length + separator.length)];
 }
 
-/** @type {Readonly<Record<string, string>>} */
-const ESCAPES = { t: "\t", n: "\n", r: "\r", f: "\f" };
+const ESCAPES: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", f: "\f" };
 
-/**
- * @param {string} text
- * @param {number} line
- */
-function withoutEscapes(text, line) {
-  return text.replaceAll(/\\(u([0-9a-fA-F]{4})|.|$)/gs, (_, sequence, code) => {
+function withoutEscapes(text: string, line: number): string {
+  return text.replaceAll(/\\(u([0-9a-fA-F]{4})|.|$)/gs, (_, sequence: string, code?: string) => {
     if (code !== undefined) return String.fromCharCode(Number.parseInt(code, 16));
     if (sequence === "u") {
       throw new SyntaxError(`line ${line}: \\u must be followed by four hexadecimal digits`);
@@ -112,10 +95,8 @@ function withoutEscapes(text, line) {
  *
  * @example
  * storedValue("ciWo7IWazngRchmPES6q5A==") // "ciWo7IWazngRchmPES6q5A\\=\\="
- *
- * @param {string} text
  */
-export function storedValue(text) {
+export function storedValue(text: string): string {
   const letters = Object.entries(ESCAPES);
   return text.replaceAll(/^ |[^ -~]|[\\=:#!]/g, (character) => {
     const [letter] = letters.find(([, escaped]) => escaped === character) ?? [];
