@@ -239,8 +239,7 @@ test("startInContainer implies nothing for a stray KAFKA_CFG_ variable", () => {
   const env = {
     ...NODE,
     KAFKA_LISTENERS: "SSL://:9092",
-    KAFKA_CFG_LOG_RETENTION_HOURS: "1",
-    ODRADEK_ALLOW_MIXED_VARIABLES: "true",
+    KAFKA_CFG_NUM_PARTITIONS: "3",
   };
   assert.equal(plan(env).env, { ...env, KAFKA_LOG_DIRS: OWN, CLUSTER_ID });
 });

@@ -9,7 +9,6 @@ import { keyOf } from "../prelude.mjs";
  */
 
 const CFG = "KAFKA_CFG_";
-const ALLOW = "ODRADEK_ALLOW_MIXED_VARIABLES";
 const IDENTITY = /^KAFKA_CFG_(NODE_ID|PROCESS_ROLES|LISTENERS|CONTROLLER_LISTENER_NAMES)$/;
 const DELETING = /retention\.(ms|minutes|hours|bytes)$|cleanup\.policy$|^unclean\.|^min\.insync\./;
 const GUARDING = /^(allow\.everyone|super\.users|authorizer\.)|(^|\.)(ssl|sasl|principal)\./;
@@ -36,7 +35,7 @@ export function checkPrefixes(env, dialect) {
   const names = Object.keys(env).filter((name) =>
     /^KAFKA_(?!TLS_|ODRADEK_|CLIENT_SASL_MECHANISM)/.test(name),
   );
-  if (env[ALLOW] === "true" || !names.some((name) => name.startsWith(CFG))) return;
+  if (!names.some((name) => name.startsWith(CFG))) return;
   const lines = names.flatMap((name) => {
     const hasCfg = name.startsWith(CFG);
     const twin = hasCfg ? name.replace(CFG, "KAFKA_") : name.replace("KAFKA_", CFG);
@@ -52,6 +51,6 @@ export function checkPrefixes(env, dialect) {
   if (lines.length === 0) return;
   const title =
     "Cannot start with variables that the former image may have ignored, and that can delete " +
-    `records, change access or override others (${ALLOW}=true applies them):`;
+    "records, change access or override others:";
   throw new Error([title, ...lines].join("\n  "));
 }
