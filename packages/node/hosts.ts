@@ -3,13 +3,14 @@
 // the main thread reads the configuration. A module that calls `Hosts.begin` should import little.
 
 import { once } from "node:events";
-import { availableParallelism, totalmem } from "node:os";
+import { availableParallelism } from "node:os";
 import { type ResourceLimits, type Transferable, Worker } from "node:worker_threads";
 import { Fault } from "@odradek/base/fault";
 import { moduleBeside } from "@odradek/base/jobs";
 import { SHARING_PORTS } from "@odradek/base/transport";
 import { VERSION } from "@odradek/base/version";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
+import { memoryBytes } from "./memory_limit.ts";
 
 /** The packages with a host, which is their module `main`. */
 export type HostPackage = "broker" | "controller";
@@ -169,17 +170,11 @@ const AMPLE_MEMORY_BYTES = 2 * 2 ** 30;
 /** Leaves most of the memory to requests, compaction and the page cache. */
 const MEMORY_PER_REACTOR_BYTES = 320 * 2 ** 20;
 
-/** What this process may use. Node.js applies the cgroup's limits to cores and memory. */
+/** What this process may use. Both numbers respect the limits of cgroups. */
 export interface Machine {
   readonly cores: number;
   readonly memory: number;
   readonly platform: string;
-}
-
-/** The memory of the machine, or the limit of the container. */
-export function memoryBytes(): number {
-  const constrained = process.constrainedMemory();
-  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }
 
 /**

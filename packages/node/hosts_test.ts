@@ -8,9 +8,9 @@ import {
   Hosts,
   initialReactorCount,
   mayGather,
-  memoryBytes,
   reactorCount,
 } from "./hosts.ts";
+import { memoryBytes } from "./memory_limit.ts";
 
 const test = suite("node/hosts");
 

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { Fault, systemRandom } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type RateTerms, type UsageTerms } from "@odradek/network";
-import { memoryBytes } from "./hosts.ts";
+import { memoryBytes } from "./memory_limit.ts";
 
 const GIB = 2 ** 30;
 /** The reserved descriptors if the process's limit is unknown. */

@@ -37,6 +37,8 @@ test("the limit of the cgroup applies to root too", () => {
   });
   assert.match(warning(group("50"), 0), /cgroup is limited to 50.*TasksMax/);
   assert.equal([warning(group("100")), warning(group("max"))], ["none", "none"]);
+  const below = { ...group("50"), "proc/self/cgroup": "0::/a.service/child\n" };
+  assert.match(warning(below), "cgroup is limited to 50");
 });
 
 test.run();

@@ -21,13 +21,17 @@ export function threadLimitWarning(poolSize, { root = "", uid = process.getuid?.
     const remedy = "run `ulimit -u 4096`, or raise LimitNPROC in systemd";
     return `${problem} all processes of its user are limited to ${limit}: ${remedy}`;
   }
-  const group = /^0::(.*)/m.exec(read(`${root}/proc/self/cgroup`))?.[1] ?? "";
-  const pids = (/** @type {string} */ name) =>
-    Number.parseInt(read(`${root}/sys/fs/cgroup${group}/pids.${name}`), 10);
-  const max = pids("max");
-  if (!(max < AMPLE_LIMIT && max - pids("current") < needed)) return undefined;
-  const remedy = "raise --pids-limit in Docker, or TasksMax in systemd";
-  return `${problem} its cgroup is limited to ${max}: ${remedy}`;
+  const parts = (/^0::(.*)/m.exec(read(`${root}/proc/self/cgroup`))?.[1] ?? "").split("/");
+  // The limits of the cgroup's ancestors apply too.
+  for (; parts.length > 0; parts.pop()) {
+    const pids = (/** @type {string} */ name) =>
+      Number.parseInt(read(`${root}/sys/fs/cgroup${parts.join("/")}/pids.${name}`), 10);
+    const max = pids("max");
+    if (!(max < AMPLE_LIMIT && max - pids("current") < needed)) continue;
+    const remedy = "raise --pids-limit in Docker, or TasksMax in systemd";
+    return `${problem} its cgroup is limited to ${max}: ${remedy}`;
+  }
+  return undefined;
 }
 
 /** Excludes this process. @param {string} root @param {number | undefined} uid */

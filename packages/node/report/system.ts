@@ -15,6 +15,7 @@ import {
   uptime,
 } from "node:os";
 import { type Files, reason } from "@odradek/base";
+import { memoryBytes } from "../memory_limit.ts";
 import { descriptorsMax } from "../resources.ts";
 import { jsonFile, type ReportPart, textFile } from "./report_file.ts";
 
@@ -63,7 +64,7 @@ export async function* systemFiles(facts: SystemFacts): AsyncGenerator<ReportPar
     memory: {
       totalBytes: totalmem(),
       freeBytes: freemem(),
-      limitBytes: process.constrainedMemory(),
+      limitBytes: memoryBytes(),
       availableBytes: process.availableMemory(),
     },
     disks: await Promise.all(directories.map((path) => diskOf(facts, path))),

@@ -7,7 +7,7 @@ import { readBackupStore } from "@odradek/metadata/configs/node/object_store";
 import type { Logger } from "@odradek/network";
 import type { StorageMetrics, TieredPartitionStatus } from "@odradek/tiered";
 import { DEFAULT_TUNING } from "@odradek/tiered/tuning";
-import { memoryBytes } from "../hosts.ts";
+import { memoryBytes } from "../memory_limit.ts";
 import type { Family } from "../metrics/family.ts";
 import { briefly } from "../supervision.ts";
 import type { Threads } from "../threads.ts";
