@@ -67,6 +67,9 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
       - name: Let fault injection create namespaces and attach strace
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
       - run: .ci/install

@@ -86,7 +86,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     purpose: "Runs the commands of docs/deploy/strimzi.md and typical resources under Strimzi",
     module: "test/kubernetes/strimzi/main.ts",
     usage: "--operator DIR [--java DIR] [--cluster DIR] [--namespace NAME] [PART …]",
-    details: "Parts: page, tls, open, examples, or the name of an example. Needs Java 21.",
+    details: "Parts: page, tls, open, examples, or the name of an example. Uses the Java on PATH.",
     needs: ["Kubernetes"],
     release: ["--operator {STRIMZI_OPERATOR} --java {STRIMZI_JAVA}"],
   },

@@ -3,10 +3,11 @@
 import { hash } from "node:crypto";
 import { existsSync, globSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rename } from "node:fs/promises";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { CACHE, removeFolder } from "../harness/folders.ts";
 import { compileJava, QUICK_JAVA } from "../harness/java/kafka.ts";
 import { mavenClasses } from "../harness/java/maven.ts";
+import { installVenv, PYTHON_VERSION, pythonIn, runPython } from "../harness/python/venv.ts";
 import { runCommand } from "../harness/run_command.ts";
 
 export const JAVA_OPTIONS = [...QUICK_JAVA, "-Xmx1g"] as const;
@@ -14,39 +15,37 @@ export const JAVA = ["java", ...JAVA_OPTIONS] as const;
 
 const sourceOf = (file: string): string => join(import.meta.dirname, "programs", file);
 
-/** The oldest Java on which an application runs. */
-const JAVA_RELEASE_MIN = "17";
-
-/** Returns the executable. */
-export function oldestJava(): string {
-  const [java] = globSync(`/usr/lib/jvm/*-${JAVA_RELEASE_MIN}-*/bin/java`);
-  if (java !== undefined) return java;
-  throw new Error(`/usr/lib/jvm has no Java ${JAVA_RELEASE_MIN}: install its OpenJDK package`);
+/** The executable of a release that is not the default: on PATH, or where Debian installs it. */
+export async function findJava(release: number): Promise<string> {
+  const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/lib/jvm/*/bin"];
+  for (const java of folders.flatMap((folder) => globSync(join(folder, "java")))) {
+    const printed = await runCommand(java, ["--version"]).catch(() => "");
+    if (Number(/^\w+ (\d+)/.exec(printed)?.[1]) === release) return java;
+  }
+  throw new Error(`Java ${release} is neither on PATH nor in /usr/lib/jvm: install OpenJDK`);
 }
 
 /** Returns the class path. */
-export async function installJava(file: string, artifacts: readonly string[]): Promise<string> {
+export async function installJava(
+  file: string,
+  artifacts: readonly string[],
+  release = 25,
+): Promise<string> {
   const jars = await mavenClasses(artifacts);
-  const args = ["--release", JAVA_RELEASE_MIN, sourceOf(file)];
-  const key = [jars, JAVA_RELEASE_MIN, await readFile(sourceOf(file), "utf8")];
+  const args = ["--release", `${release}`, sourceOf(file)];
+  const key = [jars, `${release}`, await readFile(sourceOf(file), "utf8")];
   return `${jars}:${await cached(key, (folder) => compileJava(args, jars, folder))}`;
 }
 
-/** Returns the command that runs the file. `version`, such as 3.13, selects an older Python. */
+/** Returns the command that runs the file. */
 export async function installPython(
   file: string,
   packages: readonly string[],
-  version?: string,
+  version = PYTHON_VERSION,
 ): Promise<string[]> {
-  // pyenv runs only the commands of its selected version.
-  const env = version === undefined ? {} : { PYENV_VERSION: version };
-  const python = (...args: string[]) => runCommand(`python${version ?? 3}`, args, { env });
-  const home = await cached([await python("-V"), ...packages], async (folder) => {
-    await python("-m", "venv", folder);
-    const pip = ["-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check"];
-    await runCommand(join(folder, "bin/python"), [...pip, ...packages]);
-  });
-  return [join(home, "bin/python"), "-u", sourceOf(file)];
+  const key = ["venv", await runPython(["-V"], version), ...packages];
+  const home = await cached(key, (folder) => installVenv(folder, packages, version));
+  return [pythonIn(home), "-u", sourceOf(file)];
 }
 
 /** Returns the executable. It is not optimized, which shortens the build. */

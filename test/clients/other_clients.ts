@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { compileJava, kafkaClasses, quickJava } from "../harness/java/kafka.ts";
 import type { Client } from "./client.ts";
 import type { ClientGroups } from "./groups/scenarios.ts";
+import { installVenv, pythonIn } from "../harness/python/venv.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
@@ -14,6 +15,8 @@ export const FRANZ_GO = "github.com/twmb/franz-go@v1.22.6";
 const ALL = ["none", "gzip", "snappy", "lz4", "zstd"];
 const CRAMJAM = "cramjam==2.16.0";
 const PYTHON_CODECS = ["python-snappy==0.7.3", CRAMJAM, "lz4==4.4.5", "zstandard==0.26.0"];
+/** The newest for which lz4 is built. */
+const LZ4_PYTHON_VERSION = "3.14";
 const program = (name: string): string =>
   fileURLToPath(new URL(`programs/${name}`, import.meta.url));
 
@@ -34,6 +37,7 @@ function python(
   wanted: readonly string[],
   options: {
     readonly file: string;
+    readonly pythonVersion?: string;
     readonly transactions?: string;
     readonly member?: string;
     readonly codecs?: readonly string[];
@@ -41,19 +45,16 @@ function python(
     readonly logins?: readonly ClientSecurity[];
   },
 ): Client {
-  const executable = (folder: string): string => join(folder, "venv", "bin", "python");
-  const run = (file: string) => (folder: string) => [executable(folder), program(file)];
+  const run = (file: string) => (folder: string) => [pythonIn(folder), program(file)];
   return {
     name: wanted[0] ?? name,
     codecs: options.codecs ?? ALL,
     mayRepeat: options.mayRepeat ?? false,
     logins: options.logins ?? [],
     async install(folder) {
-      await runCommand("python3", ["-m", "venv", join(folder, "venv")]);
-      const flags = ["--quiet", "--disable-pip-version-check"];
-      await runCommand(executable(folder), ["-m", "pip", "install", ...flags, ...wanted]);
+      await installVenv(folder, wanted, options.pythonVersion);
       const ask = `import importlib.metadata as m; print(m.version("${name}"))`;
-      return (await runCommand(executable(folder), ["-c", ask])).trim();
+      return (await runCommand(pythonIn(folder), ["-c", ask])).trim();
     },
     command: run(options.file),
     transactions: options.transactions === undefined
@@ -140,10 +141,12 @@ export const otherClients: readonly Client[] = [
   kcat,
   python("kafka-python", ["kafka-python==2.0.2", "six==1.17.0", ...PYTHON_CODECS], {
     file: "kafka_python.py",
+    pythonVersion: LZ4_PYTHON_VERSION,
     mayRepeat: true,
   }),
   python("kafka-python", ["kafka-python==3.0.13", ...PYTHON_CODECS], {
     file: "kafka_python.py",
+    pythonVersion: LZ4_PYTHON_VERSION,
     mayRepeat: true,
   }),
   python("confluent-kafka", [CONFLUENT_KAFKA], {

@@ -10,6 +10,7 @@ import { runCommand } from "../harness/run_command.ts";
 import { quote, readLastStage, type Stage } from "../compose/dockerfile.ts";
 
 const LAUNCHER = "/opt/odradek/node_modules/@odradek/cli/launcher/odradek.mjs";
+const IMAGE_NODE = "/usr/local/bin/node";
 
 interface Manifest {
   readonly bin?: Readonly<Record<string, string>>;
@@ -66,7 +67,8 @@ async function stageBuilt(to: string): Promise<void> {
 async function stageBase(to: string, { entrypoint, variables }: Stage): Promise<void> {
   const programs = join(to, "usr", "local", "bin");
   await mkdir(programs, { recursive: true });
-  await symlink(process.execPath, join(programs, "node"));
+  // The image lies over this machine's files, so a link would hide the file that it points to.
+  if (process.execPath !== IMAGE_NODE) await symlink(process.execPath, join(to, IMAGE_NODE));
   const run = `#!/bin/sh\n${variables}exec "/opt/kafka/bin/\${0##*/}" "$@"\n`;
   const files = [
     [join(to, "entrypoint"), entrypoint],

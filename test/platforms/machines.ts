@@ -3,7 +3,7 @@
 import { cp, mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { nodePin } from "../../scripts/packaging/node_pins.ts";
-import { runCommand } from "../harness/run_command.ts";
+import { runPython } from "../harness/python/venv.ts";
 import { debianRoot, inChroot } from "./chroot.ts";
 import { unpack } from "./npm.ts";
 
@@ -54,7 +54,7 @@ export async function musl({ app, runtime }: Folders): Promise<Machine> {
   const requirements = join(runtime, "requirements.txt");
   await writeFile(requirements, MUSL_NODE);
   const pip = "-m pip install --no-deps --no-compile --platform musllinux_1_2_x86_64".split(" ");
-  await runCommand("python3", [...pip, "--target", runtime, "-r", requirements]);
+  await runPython([...pip, "--target", runtime, "-r", requirements]);
   const libc = join(await debianRoot(), "usr/lib/x86_64-linux-musl/libc.so");
   await cp(libc, join(runtime, "lib/ld-musl-x86_64.so.1"));
   // The addons need the C++ runtime under its usual names.

@@ -17,7 +17,7 @@ import { OPTIONS_FILE, protobufSchema } from "@odradek/schemas/testing/protobuf_
 import * as assert from "uvu/assert";
 import { runCommand } from "../harness/run_command.ts";
 import { programPath, type SchemaPeer } from "./peer.ts";
-import { installPython, pythonIn } from "./python.ts";
+import { installVenv, pythonIn } from "../harness/python/venv.ts";
 
 export const PROTOC_PACKAGES = ["grpcio-tools==1.86.1", "googleapis-common-protos==1.76.1"];
 
@@ -26,7 +26,7 @@ const parse = (text: string): ProtobufSchema =>
 
 export const protoc: SchemaPeer = {
   name: "protoc",
-  install: (folder) => installPython(folder, PROTOC_PACKAGES),
+  install: (folder) => installVenv(folder, PROTOC_PACKAGES),
   async check({ folder, count, seed }) {
     const texts = Array.from({ length: count }, (_, i) => protobufSchema(seed + i));
     const schemas = texts.map(parse);

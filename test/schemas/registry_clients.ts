@@ -6,7 +6,7 @@ import { runCommand } from "../harness/run_command.ts";
 import { type ExchangeCase, exchangeRecords, FIXTURES } from "./exchange.ts";
 import { programPath, type SchemaPeer } from "./peer.ts";
 import { PROTOC_PACKAGES } from "./protoc.ts";
-import { installPython, pythonIn } from "./python.ts";
+import { installVenv, pythonIn } from "../harness/python/venv.ts";
 
 const PROTO_FILES = ["address.proto", "order.proto", "refund.proto"];
 const ORDER: ExchangeCase = { file: "order.proto", message: "shop.Order" };
@@ -36,7 +36,7 @@ async function installWithGeneratedCode(
     "@bufbuild/protobuf@2.17.0",
     "@bufbuild/protoc-gen-es@2.17.0",
   ]);
-  await installPython(folder, PROTOC_PACKAGES);
+  await installVenv(folder, PROTOC_PACKAGES);
   const plugin = `--plugin=${join(folder, "node_modules", ".bin", "protoc-gen-es")}`;
   await generate(folder, [plugin, `--es_out=${folder}`, "--es_opt=import_extension=js"]);
 }
@@ -60,7 +60,7 @@ export const registryClients: readonly SchemaPeer[] = [
     name: "confluent-python",
     async install(folder) {
       const client = "confluent-kafka[avro,json,protobuf,schemaregistry]==2.17.0";
-      await installPython(folder, [client, ...PROTOC_PACKAGES]);
+      await installVenv(folder, [client, ...PROTOC_PACKAGES]);
       await generate(folder, [`--python_out=${folder}`]);
     },
     check: ({ folder }) =>

@@ -8,7 +8,7 @@ import { freePorts } from "../../harness/ports.ts";
 import { pause } from "../../harness/wait.ts";
 import type { Application, Pipeline } from "../application.ts";
 import { copyGrants } from "../grants.ts";
-import { installJava, JAVA_OPTIONS, oldestJava } from "../install.ts";
+import { findJava, installJava, JAVA_OPTIONS } from "../install.ts";
 import type { Trial } from "../trial.ts";
 
 /** The exit status of the planned crash in FlinkJob.java. */
@@ -30,12 +30,14 @@ export function flink(name: string, version: string, connector: string): Applica
     async install() {
       const parts = ["clients", "streaming-java", "connector-base"];
       // The Kafka client of Flink 1 cannot use SASL on Java 24 or later.
-      const java = version.startsWith("1.") ? oldestJava() : "java";
-      const classes = await installJava("FlinkJob.java", [
+      const release = version.startsWith("1.") ? 17 : undefined;
+      const java = release === undefined ? "java" : await findJava(release);
+      const artifacts = [
         ...parts.map((part) => `org.apache.flink:flink-${part}:${version}`),
         `org.apache.flink:flink-connector-kafka:${connector}`,
         "org.slf4j:slf4j-simple:1.7.36",
-      ]);
+      ];
+      const classes = await installJava("FlinkJob.java", artifacts, release);
       return (trial) => start(trial, java, classes);
     },
   };

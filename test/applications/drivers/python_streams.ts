@@ -18,6 +18,8 @@ const QUIX_PYTHON_VERSION = "3.13";
 const FAUST_VERSION = "0.15.3";
 /** Faust cannot import 0.15.0, and with 0.12.0 it sends versions that Kafka 4 has removed. */
 const AIOKAFKA_VERSION = "0.14.0";
+/** The newest for which that aiokafka is built. */
+const FAUST_PYTHON_VERSION = "3.14";
 const QUIX_INTERNAL = ["Create", "Read", "Write", "DescribeConfigs"] as const;
 
 export const QUIX: Application = {
@@ -65,7 +67,7 @@ export const FAUST: Application = {
   ],
   async install() {
     const packages = [`faust-streaming==${FAUST_VERSION}`, `aiokafka==${AIOKAFKA_VERSION}`];
-    const command = await installPython("faust_count.py", packages);
+    const command = await installPython("faust_count.py", packages, FAUST_PYTHON_VERSION);
     return (trial) => start(trial, [...command, "worker"], FAUST);
   },
 };

@@ -17,6 +17,7 @@ import { textOf } from "../../harness/commands.ts";
 import { anonymousBytes } from "../../harness/costs.ts";
 import { javaLogging, kafkaClasses, quickJava } from "../../harness/java/kafka.ts";
 import { freePort } from "../../harness/ports.ts";
+import { installVenv, pythonIn } from "../../harness/python/venv.ts";
 import { runCommand } from "../../harness/run_command.ts";
 import { ensureTopics } from "../../harness/topics.ts";
 import { Verdicts } from "../../harness/verdicts.ts";
@@ -39,10 +40,8 @@ const CLIENTS: Readonly<Record<string, (folder: string, address: string) => Prom
       ].map((tool) => [...java, ...`org.apache.kafka.tools.${tool} ${common}`.split(" ")]);
     },
     async librdkafka(folder, address) {
-      const python = join(folder, "venv/bin/python");
-      await runCommand("python3", ["-m", "venv", join(folder, "venv")]);
-      await runCommand(python, ["-m", "pip", "install", "--quiet", CONFLUENT_KAFKA]);
-      return [[python, join(import.meta.dirname, "pushing.py"), address]];
+      await installVenv(folder, [CONFLUENT_KAFKA]);
+      return [[pythonIn(folder), join(import.meta.dirname, "pushing.py"), address]];
     },
     async "franz-go"(cwd, address) {
       await copyFile(join(import.meta.dirname, "pushing.go"), join(cwd, "pushing.go"));

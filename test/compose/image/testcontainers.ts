@@ -6,6 +6,7 @@ import * as assert from "uvu/assert";
 import { CACHE } from "../../harness/folders.ts";
 import { QUICK_JAVA } from "../../harness/java/kafka.ts";
 import { mavenClasses } from "../../harness/java/maven.ts";
+import { PYTHON_VERSION } from "../../harness/python/venv.ts";
 import { runCommand } from "../../harness/run_command.ts";
 import { pemFile } from "../../harness/security.ts";
 import { docker } from "../project.ts";
@@ -26,6 +27,7 @@ async function prepare(program: string): Promise<Run> {
     // The engine is local. In a container, the modules would otherwise connect to a gateway.
     TESTCONTAINERS_HOST_OVERRIDE: "localhost",
     TESTCONTAINERS_CONNECTION_MODE: "docker_host",
+    PYENV_VERSION: PYTHON_VERSION,
   };
   return (command, ...args) => runCommand(command, args, { cwd, env });
 }
@@ -53,7 +55,7 @@ export async function checkNode(): Promise<void> {
 
 export async function checkPython(): Promise<void> {
   const run = await prepare("round_trip.py");
-  await run("python3", "-m", "venv", "venv");
+  await run(`python${PYTHON_VERSION}`, "-m", "venv", "venv");
   // The Kafka module imports `packaging` without declaring it.
   const packages = ["testcontainers==4.16.0", "packaging", "confluent-kafka==2.17.0"];
   await run("venv/bin/pip", "install", ...packages);

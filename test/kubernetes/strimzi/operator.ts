@@ -19,7 +19,7 @@ const SHARED = "/dev/shm";
 export interface Built {
   /** With `bin` and `lib` of `/opt/strimzi` in its image, and `install` of the same release. */
   readonly operator: string;
-  /** The folder with `bin/java`. */
+  /** The folder with `bin/java`; empty for an external cluster. */
   readonly java: string;
 }
 
@@ -38,8 +38,8 @@ export async function findBuilt(operator?: string, java?: string): Promise<Built
       throw new Error(`${operator} is no built operator: ${reason(error)}`);
     });
   }
-  const home = java ?? process.env["JAVA_HOME"] ?? "/usr";
-  if (!isLocal) return { operator, java: home };
+  if (!isLocal) return { operator, java: "" };
+  const home = java ?? (await javaHomeOnPath());
   const said = await runCommand(join(home, "bin", "java"), ["--version"]).catch(() => "");
   const version = Number(/^\w+ (\d+)/.exec(said)?.[1] ?? 0);
   if (version < JAVA_VERSION_MIN) {
@@ -49,6 +49,11 @@ export async function findBuilt(operator?: string, java?: string): Promise<Built
     );
   }
   return { operator, java: home };
+}
+
+async function javaHomeOnPath(): Promise<string> {
+  const find = runCommand("sh", ["-c", 'readlink -f "$(command -v java)"']);
+  return join((await find.catch(() => "/usr/bin/java")).trim(), "..", "..");
 }
 
 /** Resolves when the operator is ready for resources in this namespace. */
