@@ -2,7 +2,7 @@
 // for all of them. The parts and the order in which they start and stop are the same whether they
 // run on threads of their own or all on one (`one_thread.ts`).
 
-import type { Found } from "@odradek/base/texts/resources";
+import type { ReferencedValue } from "@odradek/base/texts/resources";
 import { type Broker, forgetAllFound } from "@odradek/broker";
 import { writeCleanShutdown } from "@odradek/log/directories/mod";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
@@ -88,7 +88,7 @@ export function composeNode<Threads extends NodeThreads>(
 function lookUpFor({ node: { config }, ports: { clock }, logger }: NodeParts): LookUp {
   const lines = new RareLines(clock, logger);
   return async (texts) => {
-    const found = (await config.lookUp?.(texts)) ?? new Map<string, Found>();
+    const found = (await config.lookUp?.(texts)) ?? new Map<string, ReferencedValue>();
     for (const one of found.values()) {
       if ("value" in one) continue;
       const text = `Cannot resolve a config provider reference in a dynamic config: ${one.problem}`;

@@ -3,13 +3,7 @@
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  heapBytes,
-  Hosts,
-  initialReactorCount,
-  mayGather,
-  reactorCount,
-} from "./hosts.ts";
+import { heapBytes, Hosts, initialReactorCount, mayGather, reactorCount } from "./hosts.ts";
 import { memoryBytes } from "./memory_limit.ts";
 
 const test = suite("node/hosts");

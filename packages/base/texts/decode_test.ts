@@ -23,7 +23,7 @@ for (const [form, bytes] of FORMS) {
   });
 }
 
-test("decodeText drops the marks of files that somebody has joined", () => {
+test("decodeText drops the marks of concatenated files", () => {
   const joined = Buffer.from("\uFEFFa=1\n\uFEFFb=\uFEFF2\r\uFEFF\uFEFFc=3");
   assert.is(decodeText(joined), "a=1\nb=\uFEFF2\rc=3");
 });

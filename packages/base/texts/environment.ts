@@ -56,9 +56,9 @@ const IDENTITY = [
   "zookeeper.connect",
 ];
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+type Environment = Readonly<Record<string, string | undefined>>;
 
-export interface Variable {
+interface Variable {
   readonly variable: string;
   /** The configuration key. */
   readonly name: string;
@@ -115,8 +115,12 @@ export function javaOptionsIn(environment: Environment): string[] {
  * // "listener.name.sasl-ssl.ssl.client.auth"
  */
 export function keyOf(variable: string): string {
-  return variable.replace(/^KAFKA_(CFG_)?/, "").toLowerCase()
-    .replaceAll("_", ".").replaceAll("...", "-").replaceAll("..", "_");
+  return variable
+    .replace(/^KAFKA_(CFG_)?/, "")
+    .toLowerCase()
+    .replaceAll("_", ".")
+    .replaceAll("...", "-")
+    .replaceAll("..", "_");
 }
 
 /** The inverse of `keyOf`. */
@@ -126,8 +130,13 @@ export function variableOf(key: string): string {
 }
 
 function isKey(variable: string): boolean {
-  return /^KAFKA_(CFG_)?[^_]/.test(variable) && !OF_JAVA.has(variable) &&
-    !OF_OTHERS.has(variable) && !OF_KUBERNETES.test(variable) && !CLUSTER_IDS.includes(variable);
+  return (
+    /^KAFKA_(CFG_)?[^_]/.test(variable) &&
+    !OF_JAVA.has(variable) &&
+    !OF_OTHERS.has(variable) &&
+    !OF_KUBERNETES.test(variable) &&
+    !CLUSTER_IDS.includes(variable)
+  );
 }
 
 /**

@@ -6,7 +6,7 @@
 
 import { decodeText } from "./decode.ts";
 import { parseProperties } from "./properties.ts";
-import type { Found, Provider, ReadResource, Resource } from "./resources.ts";
+import type { ReferencedValue, Provider, ReadResource, ReferencedResource } from "./resources.ts";
 import { RESOURCE_KINDS, resourceProvider } from "./resources.ts";
 
 /** Length of the longest value that references may make, in characters. */
@@ -53,7 +53,7 @@ export type ReadReferenced = (
  */
 export type CompilePattern = (pattern: string) => { matches(input: string): boolean };
 
-export interface Places {
+export interface ReferenceSources {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly read: ReadReferenced;
   /** Absent outside Kubernetes. */
@@ -93,7 +93,11 @@ export function withoutReferences(text: string, textOf: (reference: Reference) =
  * Looks up references with the providers that a configuration declares.
  * @param texts the texts of all keys
  */
-export function referenceReader(texts: ReadonlyMap<string, string>, places: Places, compile: CompilePattern): (reference: Reference) => Found {
+export function referenceReader(
+  texts: ReadonlyMap<string, string>,
+  places: ReferenceSources,
+  compile: CompilePattern,
+): (reference: Reference) => ReferencedValue {
   const names = (texts.get(PROVIDERS) ?? "").split(",").map((name) => name.trim());
   const providers = new Map<string, Provider>();
   for (const name of names.filter((one) => one !== "")) {
@@ -115,7 +119,9 @@ export function referenceReader(texts: ReadonlyMap<string, string>, places: Plac
 }
 
 /** Looks up the references that stand for variables such as KAFKA_SSL_KEY_CREDENTIALS. */
-export function credentialsReader({ read }: Places): (reference: Reference) => Found {
+export function credentialsReader({
+  read,
+}: ReferenceSources): (reference: Reference) => ReferencedValue {
   const provider = directoryProvider([SECRETS_FOLDER], read);
   return ({ path, key }) => provider(path, key);
 }
@@ -130,7 +136,10 @@ export function shownReference({ text }: Reference): string {
  * The resources of Kubernetes to which a value refers.
  * @param texts the texts of all keys
  */
-export function resourcesIn(value: string, texts: ReadonlyMap<string, string>): Resource[] {
+export function resourcesIn(
+  value: string,
+  texts: ReadonlyMap<string, string>,
+): ReferencedResource[] {
   return referencesIn(value).flatMap(({ provider, path }) => {
     const kind = RESOURCE_KINDS.get(classOf(provider, texts));
     return kind === undefined ? [] : [{ kind, path }];
@@ -142,7 +151,16 @@ function classOf(name: string, texts: ReadonlyMap<string, string>): string {
   return texts.get(`${PROVIDERS}.${name}.class`)?.trim() ?? "";
 }
 
-function providerOf(name: string, texts: ReadonlyMap<string, string>, { environment, read, readResource, compile }: Places & { readonly compile: CompilePattern }): Provider {
+function providerOf(
+  name: string,
+  texts: ReadonlyMap<string, string>,
+  {
+    environment,
+    read,
+    readResource,
+    compile,
+  }: ReferenceSources & { readonly compile: CompilePattern },
+): Provider {
   const own = `${PROVIDERS}.${name}`;
   const javaClass = classOf(name, texts);
   const kind = RESOURCE_KINDS.get(javaClass);
@@ -216,7 +234,11 @@ function directoryProvider(allowed: readonly string[], read: ReadReferenced): Pr
  * The key is the name of a variable.
  * @param pattern the names that may be used; undefined: any
  */
-function environmentProvider(pattern: string | undefined, environment: Places["environment"], compile: CompilePattern): Provider {
+function environmentProvider(
+  pattern: string | undefined,
+  environment: ReferenceSources["environment"],
+  compile: CompilePattern,
+): Provider {
   const rule = `its allowlist.pattern "${pattern}"`;
   let names: ReturnType<CompilePattern> | undefined;
   try {

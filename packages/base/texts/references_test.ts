@@ -4,7 +4,12 @@ import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { javaPattern } from "../patterns/java/java_pattern.ts";
-import { type Places, referenceReader, referencesIn, withoutReferences } from "./references.ts";
+import {
+  type ReferenceSources,
+  referenceReader,
+  referencesIn,
+  withoutReferences,
+} from "./references.ts";
 
 const test = suite("texts/references");
 
@@ -82,7 +87,7 @@ function lookUp(text: string, settings: Readonly<Record<string, string>> = {}): 
     "config.providers.env.class": `${CLASSES}.EnvVarConfigProvider`,
     "config.providers.own.class": "com.example.VaultProvider",
   };
-  const places: Places = {
+  const places: ReferenceSources = {
     environment: { NAME: "from a variable" },
     read: (path, allowed) => {
       const content = FILES[path];

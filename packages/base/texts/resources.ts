@@ -7,7 +7,7 @@
 const PACKAGE = "io.strimzi.kafka.";
 
 /** By the class of a provider. */
-export const RESOURCE_KINDS: ReadonlyMap<string, Resource["kind"]> = new Map([
+export const RESOURCE_KINDS: ReadonlyMap<string, ReferencedResource["kind"]> = new Map([
   [`${PACKAGE}KubernetesSecretConfigProvider`, "secrets"],
   [`${PACKAGE}KubernetesConfigMapConfigProvider`, "configmaps"],
 ]);
@@ -15,30 +15,33 @@ export const RESOURCE_KINDS: ReadonlyMap<string, Resource["kind"]> = new Map([
 /** A name, perhaps after a namespace. */
 const PATH = /^([a-z0-9][a-z0-9-]*\/)?[a-z0-9][a-z0-9.-]*$/;
 
-export interface Resource {
+export interface ReferencedResource {
   readonly kind: "secrets" | "configmaps";
   /** `namespace/name`, or a name in the namespace of this process. */
   readonly path: string;
 }
 
 /** The values of a resource by key; undefined for a value that is not text. */
-export type Values = ReadonlyMap<string, string | undefined>;
+type ResourceValues = ReadonlyMap<string, string | undefined>;
 
 /** The values of a resource, or why they are not known. */
-export type Held = { readonly data: Values } | { readonly problem: string };
+export type ResourceContent = { readonly data: ResourceValues } | { readonly problem: string };
 
-export type ReadResource = (resource: Resource) => Held;
+export type ReadResource = (resource: ReferencedResource) => ResourceContent;
 
 /** A text, or the reason why there is none, which is meant to follow the reference. */
-export type Found = { readonly value: string } | { readonly problem: string };
+export type ReferencedValue = { readonly value: string } | { readonly problem: string };
 
-export type Provider = (path: string, key: string) => Found;
+export type Provider = (path: string, key: string) => ReferencedValue;
 
 /**
  * The provider of a kind. In its keys `*` stands for any text: the values of all keys that fit are
  * joined, in the order of the keys. That is how several authorities are trusted.
  */
-export function resourceProvider(kind: Resource["kind"], read: ReadResource | undefined): Provider {
+export function resourceProvider(
+  kind: ReferencedResource["kind"],
+  read: ReadResource | undefined,
+): Provider {
   return (path, key) => {
     if (!PATH.test(path)) {
       return { problem: `it names no resource; write \${provider:namespace/name:key}` };

@@ -3,7 +3,7 @@
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type Resource, resourceProvider } from "./resources.ts";
+import { type ReferencedResource, resourceProvider } from "./resources.ts";
 
 const test = suite("texts/resources");
 
@@ -14,7 +14,7 @@ const DATA = new Map([
 ]);
 
 function lookUp(path: string, key: string, data: ReadonlyMap<string, string> = DATA): string {
-  const asked: Resource[] = [];
+  const asked: ReferencedResource[] = [];
   const provider = resourceProvider("secrets", (resource) => {
     asked.push(resource);
     return path === "none" ? { problem: "there is none" } : { data };

@@ -5,7 +5,11 @@ import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reason } from "@odradek/base";
 import { decodeText } from "@odradek/base/texts/decode";
-import type { Held, ReadResource, Resource } from "@odradek/base/texts/resources";
+import type {
+  ResourceContent,
+  ReadResource,
+  ReferencedResource,
+} from "@odradek/base/texts/resources";
 import { readText } from "./text_file.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -20,7 +24,7 @@ const PAUSE_MS = 500;
 
 /** Asks for each resource once. Never rejects: a reference is refused with the reason. */
 export async function readResources(
-  resources: readonly Resource[],
+  resources: readonly ReferencedResource[],
   environment: Environment,
 ): Promise<ReadResource> {
   const wanted = new Map(resources.map((one) => [`${one.kind} ${one.path}`, one]));
@@ -32,7 +36,10 @@ export async function readResources(
   return ({ kind, path }) => held.get(`${kind} ${path}`) ?? { problem: "it was not loaded" };
 }
 
-async function read({ kind, path }: Resource, environment: Environment): Promise<Held> {
+async function read(
+  { kind, path }: ReferencedResource,
+  environment: Environment,
+): Promise<ResourceContent> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await ask({ kind, path }, environment);
@@ -46,7 +53,10 @@ async function read({ kind, path }: Resource, environment: Environment): Promise
 /** Asking again would not help. */
 class Final extends Error {}
 
-async function ask({ kind, path }: Resource, environment: Environment): Promise<Held> {
+async function ask(
+  { kind, path }: ReferencedResource,
+  environment: Environment,
+): Promise<ResourceContent> {
   const host = environment["KUBERNETES_SERVICE_HOST"];
   const port = environment["KUBERNETES_SERVICE_PORT"];
   if (!host || !port) {
@@ -123,7 +133,10 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
 }
 
 /** Secrets come in Base64. One may have binary keys, such as a keystore, beside its passwords. */
-function dataOf(kind: Resource["kind"], text: string): ReadonlyMap<string, string | undefined> {
+function dataOf(
+  kind: ReferencedResource["kind"],
+  text: string,
+): ReadonlyMap<string, string | undefined> {
   const { data } = JSON.parse(text) as { readonly data?: Readonly<Record<string, string>> };
   const decoded = (value: string) => (kind === "secrets" ? secretText(value) : value);
   return new Map(Object.entries(data ?? {}).map(([key, value]) => [key, decoded(value)]));

@@ -17,8 +17,7 @@ export async function readSources(
   useKerberosConfig(kerberosConfigPath(process.env));
   const jaasFile = await readJaasFile();
   const given = { environment: process.env, overrides, ...(jaasFile && { jaasFile }) };
-  const file =
-    path === undefined ? {} : { properties: await readText(path), propertiesName: path };
+  const file = path === undefined ? {} : { properties: await readText(path), propertiesName: path };
   return await withReferencedFiles({ ...given, ...file });
 }
 

@@ -3,8 +3,7 @@
 import { Fault } from "@odradek/base";
 import { javaPattern } from "@odradek/base/patterns/java/java_pattern";
 import {
-  type Found,
-  type Places,
+  type ReferenceSources,
   type ReadReferenced,
   type Reference,
   referenceReader,
@@ -13,7 +12,7 @@ import {
   VALUE_LENGTH_MAX,
   withoutReferences,
 } from "@odradek/base/texts/references";
-import type { Resource } from "@odradek/base/texts/resources";
+import type { ReferencedValue, ReferencedResource } from "@odradek/base/texts/resources";
 import {
   brokerDefinition,
   type LookUp,
@@ -48,7 +47,7 @@ export function lookUpFor(sources: NodeConfigSources): LookUp {
   };
 }
 
-function textOf(text: string, find: (reference: Reference) => Found): Found {
+function textOf(text: string, find: (reference: Reference) => ReferencedValue): ReferencedValue {
   let problem: string | undefined;
   const value = withoutReferences(text, (reference) => {
     const found = find(reference);
@@ -108,7 +107,10 @@ export async function resolveReferences(
 }
 
 /** Where references lead. `wanted`: without any, Kubernetes is not asked. */
-async function placesOf(wanted: readonly Resource[], environment: Environment): Promise<Places> {
+async function placesOf(
+  wanted: readonly ReferencedResource[],
+  environment: Environment,
+): Promise<ReferenceSources> {
   const read = await fileReader();
   if (wanted.length === 0) return { environment, read };
   const { readResources } = await import("./kubernetes.ts");

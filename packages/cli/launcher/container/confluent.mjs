@@ -2,7 +2,14 @@
 // Commands edit it in between.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { decodeText, keysIn, namesPasswordFile, parseProperties, storedValue, variableOf } from "../prelude.mjs";
+import {
+  decodeText,
+  keysIn,
+  namesPasswordFile,
+  parseProperties,
+  storedValue,
+  variableOf,
+} from "../prelude.mjs";
 import { propertiesFile } from "../settings.mjs";
 
 /** @typedef {import("./images.mjs").Environment} Environment */

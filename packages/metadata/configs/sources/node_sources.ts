@@ -1,8 +1,8 @@
 // The places where a node's configuration is written: a properties file, the environment and the
 // command line.
 
-import type { Places } from "@odradek/base/texts/references";
-import type { Resource } from "@odradek/base/texts/resources";
+import type { ReferenceSources } from "@odradek/base/texts/references";
+import type { ReferencedResource } from "@odradek/base/texts/resources";
 import type { JaasFile } from "../security/jaas.ts";
 import { merged } from "./merged.ts";
 import { readEnvironment } from "./environment.ts";
@@ -36,7 +36,7 @@ export interface NodeConfigSources {
 }
 
 /** The resources of Kubernetes to which the sources refer: read them for `withReferenced`. */
-export function resourcesOf(sources: NodeConfigSources): Resource[] {
+export function resourcesOf(sources: NodeConfigSources): ReferencedResource[] {
   return referencedResources(merged(inOrder(writtenSettings(sources))));
 }
 
@@ -44,7 +44,10 @@ export function resourcesOf(sources: NodeConfigSources): Resource[] {
  * The sources with what their references stand for. Call it once, before the configuration is read.
  * Throws Fault "configuration" for a reference that leads to nothing.
  */
-export function withReferenced(sources: NodeConfigSources, places: Places): NodeConfigSources {
+export function withReferenced(
+  sources: NodeConfigSources,
+  places: ReferenceSources,
+): NodeConfigSources {
   const settings = merged(inOrder(writtenSettings(sources)));
   return { ...sources, referenced: readReferences(settings, places) };
 }

@@ -1,14 +1,7 @@
 // A properties file that somebody wrote, for a node or for a client.
 
 import { Fault } from "@odradek/base";
-import { parseProperties as parse } from "@odradek/base/texts/properties";
-
-export interface Property {
-  readonly name: string;
-  readonly text: string;
-  /** Where it begins, from 1. */
-  readonly line: number;
-}
+import { type Property, parseProperties as parse } from "@odradek/base/texts/properties";
 
 /** What cannot be seen and is no blank, or is one that no keyboard types. */
 const INVISIBLE = /[^\P{C}\t]|[^\P{Z} ]/u;

@@ -6,7 +6,7 @@ import { Fault } from "@odradek/base";
 import { javaPattern } from "@odradek/base/patterns/java/java_pattern";
 import {
   credentialsReader,
-  type Places,
+  type ReferenceSources,
   type Reference,
   referenceReader,
   referencesIn,
@@ -15,7 +15,7 @@ import {
   withoutReferences,
   VALUE_LENGTH_MAX,
 } from "@odradek/base/texts/references";
-import type { Resource } from "@odradek/base/texts/resources";
+import type { ReferencedResource } from "@odradek/base/texts/resources";
 import { brokerDefinition } from "../catalogue.ts";
 import type { Setting } from "./setting.ts";
 
@@ -30,7 +30,7 @@ export function isOfProvider(name: string): boolean {
 }
 
 /** The resources of Kubernetes that must be read before `readReferences`. */
-export function referencedResources(settings: ReadonlyMap<string, Setting>): Resource[] {
+export function referencedResources(settings: ReadonlyMap<string, Setting>): ReferencedResource[] {
   const texts = textsOf(settings);
   return [...settings.values()]
     .filter((setting) => ownReferences(setting).length > 0)
@@ -46,7 +46,10 @@ function textsOf(settings: ReadonlyMap<string, Setting>): ReadonlyMap<string, st
  * the key and the reference, for one that leads to nothing. Kafka would take its text for the
  * value.
  */
-export function readReferences(settings: ReadonlyMap<string, Setting>, places: Places): Referenced {
+export function readReferences(
+  settings: ReadonlyMap<string, Setting>,
+  places: ReferenceSources,
+): Referenced {
   const findDeclared = referenceReader(textsOf(settings), places, javaPattern);
   const referenced = new Map<string, string>();
   for (const setting of settings.values()) {
