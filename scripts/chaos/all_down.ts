@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos all-down`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "all-down"));
+// Short for `node scripts/run.ts faults chaos all-down --long`.
+process.argv.splice(2, 0, "faults", "chaos", "all-down", "--long");
+import("../run.ts");

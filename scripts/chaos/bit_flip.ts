@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos bit-flip`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "bit-flip"));
+// Short for `node scripts/run.ts faults chaos bit-flip --long`.
+process.argv.splice(2, 0, "faults", "chaos", "bit-flip", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos block-reactor`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "block-reactor"));
+// Short for `node scripts/run.ts faults chaos block-reactor --long`.
+process.argv.splice(2, 0, "faults", "chaos", "block-reactor", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos disk-full`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "disk-full"));
+// Short for `node scripts/run.ts faults chaos disk-full --long`.
+process.argv.splice(2, 0, "faults", "chaos", "disk-full", "--long");
+import("../run.ts");

@@ -1,4 +1,3 @@
-// Short for `node scripts/run.ts chaos isolate isolate-one-way split-brain`.
-import("../launch/run.mjs").then(({ run }) =>
-  run("chaos", "isolate", "isolate-one-way", "split-brain"),
-);
+// Short for `node scripts/run.ts faults chaos isolate isolate-one-way split-brain --long`.
+process.argv.splice(2, 0, "faults", "chaos", "isolate", "isolate-one-way", "split-brain", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos kill-controller`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "kill-controller"));
+// Short for `node scripts/run.ts faults chaos kill-controller --long`.
+process.argv.splice(2, 0, "faults", "chaos", "kill-controller", "--long");
+import("../run.ts");

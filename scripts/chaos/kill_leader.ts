@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos kill-leader`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "kill-leader"));
+// Short for `node scripts/run.ts faults chaos kill-leader --long`.
+process.argv.splice(2, 0, "faults", "chaos", "kill-leader", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos pause-leader`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "pause-leader"));
+// Short for `node scripts/run.ts faults chaos pause-leader --long`.
+process.argv.splice(2, 0, "faults", "chaos", "pause-leader", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos rack-down`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "rack-down"));
+// Short for `node scripts/run.ts faults chaos rack-down --long`.
+process.argv.splice(2, 0, "faults", "chaos", "rack-down", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos rolling-restart`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "rolling-restart"));
+// Short for `node scripts/run.ts faults chaos rolling-restart --long`.
+process.argv.splice(2, 0, "faults", "chaos", "rolling-restart", "--long");
+import("../run.ts");

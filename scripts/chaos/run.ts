@@ -1,2 +1,13 @@
-// Short for `node scripts/run.ts chaos-random`.
-import("../launch/run.mjs").then(({ run }) => run("chaos-random"));
+// Short for `node scripts/run.ts faults chaos-random --minutes 15 --faults 50 --no-transactions`.
+process.argv.splice(
+  2,
+  0,
+  "faults",
+  "chaos-random",
+  "--minutes",
+  "15",
+  "--faults",
+  "50",
+  "--no-transactions",
+);
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos`.
-import("../launch/run.mjs").then(({ run }) => run("chaos"));
+// Short for `node scripts/run.ts faults chaos --long`.
+process.argv.splice(2, 0, "faults", "chaos", "--long");
+import("../run.ts");

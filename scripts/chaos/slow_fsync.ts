@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos slow-fsync`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "slow-fsync"));
+// Short for `node scripts/run.ts faults chaos slow-fsync --long`.
+process.argv.splice(2, 0, "faults", "chaos", "slow-fsync", "--long");
+import("../run.ts");

@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos slow-network`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "slow-network"));
+// Short for `node scripts/run.ts faults chaos slow-network --long`.
+process.argv.splice(2, 0, "faults", "chaos", "slow-network", "--long");
+import("../run.ts");

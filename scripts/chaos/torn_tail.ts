@@ -1,2 +1,3 @@
-// Short for `node scripts/run.ts chaos torn-tail`.
-import("../launch/run.mjs").then(({ run }) => run("chaos", "torn-tail"));
+// Short for `node scripts/run.ts faults chaos torn-tail --long`.
+process.argv.splice(2, 0, "faults", "chaos", "torn-tail", "--long");
+import("../run.ts");

@@ -85,67 +85,28 @@ export const FAULT_TASKS: readonly Task[] = [
     purpose: "Runs a scenario of faults on real processes, and checks for lost records",
     module: "test/faults/main.ts",
     usage: "SCENARIO [--short] [--seed N] [--plant-loss] [OPTION …]",
+    needsRootFor: ["kernel-faults"],
     smoke: {
-      runs: ["kill-loop --short"],
-      seconds: 60,
+      // test/faults/runner_test.ts has the short runs of the two loops.
+      runs: [
+        "chaos --short",
+        "chaos-random --short",
+        "kernel-faults --short --separate-metadata",
+        "soak --short",
+      ],
+      seconds: 90,
     },
-    scheduled: ["kill-loop --seed {seed}", "replicated-loop"],
-  },
-  {
-    name: "soak",
-    purpose: "Checks three nodes for data loss, stalls and leaks under load and faults",
-    module: "test/soak/main.ts",
-    usage:
-      "[--minutes N | --seconds N] [--mb-per-second N] [--fault-seconds N] " +
-      "[--reactors N] [--seed N] [--tls] [--all-features]",
-    details:
-      "The default run takes 60 minutes and needs 15 GB in the temporary directory. " +
-      "--all-features adds TLS, ACLs, tiering, backups and a mirror, and needs MinIO.",
-    needs: ["Linux"],
-    smoke: { runs: ["--seconds 42 --mb-per-second 1 --fault-seconds 4 --reactors 1"], seconds: 50 },
-    scheduled: ["--mb-per-second 5 --seed {seed}", "--tls --mb-per-second 5 --seed {seed}"],
-    release: ["--all-features --minutes 120 --seed {seed}"],
-  },
-  {
-    name: "rolling-upgrade",
-    purpose: "Upgrades a cluster and its mirror under load, with tiering and backups",
-    module: "test/soak/rolling_upgrade.ts",
-    usage: "[--from CHECKOUT|COMMIT] [--without-rollback] [--reactors N] [--seed N]",
-    details:
-      "The default is the latest release in RELEASING.md. A commit is installed in the cache, " +
-      "which needs the git history and npm.",
-    needs: ["Linux", "MinIO"],
-    smoke: { coveredBy: "test/soak/soak_test.ts" },
-    scheduled: ["--seed {seed}"],
-  },
-  {
-    name: "chaos",
-    purpose: "Injects each fault of docs/internals/chaos.md into a cluster of three racks",
-    module: "test/chaos/single/main.ts",
-    usage: "[FAULT …] [OPTION …]",
-    needs: ["namespaces"],
-    smoke: { runs: ["kill-leader --quick --seconds 3"], seconds: 30 },
-    scheduled: ["--quick --seed {seed}"],
-  },
-  {
-    name: "chaos-random",
-    purpose: "Injects seeded random faults into a cluster of three racks",
-    module: "test/chaos/main.ts",
-    usage: "[--seed N] [--minutes N] [--faults N] [--reactors N] [--history FILE] [--transactions]",
-    details: "Default: 50 faults in 15 minutes. --transactions adds a bank transfer workload.",
-    needs: ["namespaces"],
-    smoke: { runs: ["--minutes 0.1 --faults 1 --transactions"], seconds: 25 },
-    scheduled: ["--transactions --seed {seed}"],
-  },
-  {
-    name: "kernel-faults",
-    purpose: "Fails, fills, freezes and corrupts the file system of one of three nodes",
-    module: "test/chaos/kernel/main.ts",
-    usage: "[FAULT …] [--seconds N] [--victim controller|other] [--separate-metadata] [--logs DIR]",
-    details: "Faults: failing-device, full-volume, frozen-file-system, flipped-bit.",
-    needs: ["Linux", "root"],
-    smoke: { runs: ["full-volume --seconds 20 --separate-metadata"], seconds: 45 },
-    scheduled: [""],
+    scheduled: [
+      "kill-loop --seed {seed}",
+      "replicated-loop",
+      "chaos --seed {seed}",
+      "chaos-random --minutes 15 --faults 50 --seed {seed}",
+      "kernel-faults",
+      "soak --minutes 60 --mb-per-second 5 --seed {seed}",
+      "soak --minutes 60 --tls --mb-per-second 5 --seed {seed}",
+      "soak-features --minutes 120 --fault-seconds 180 --seed {seed}",
+      "rolling-upgrade --seed {seed}",
+    ],
   },
   {
     name: "full-disk",

@@ -1,7 +1,7 @@
 // The long runs of the task table. The scheduled workflow loads this without any dependency.
 
 import { randomInt } from "node:crypto";
-import type { Requirement, Task } from "./task.ts";
+import { needsOf, type Requirement, type Task } from "./task.ts";
 
 export interface Job {
   /** The task and its arguments, with their placeholders. */
@@ -12,8 +12,11 @@ export interface Job {
 const ASSIGNMENT = /^[A-Z_]+=/;
 
 export function jobsOf(tasks: readonly Task[], kind: "scheduled" | "release"): Job[] {
-  return tasks.flatMap(({ name, needs = [], [kind]: runs = [] }) =>
-    runs.map((args) => ({ name: `${name} ${args}`.trim(), needs })),
+  return tasks.flatMap((task) =>
+    (task[kind] ?? []).map((args) => ({
+      name: `${task.name} ${args}`.trim(),
+      needs: needsOf(task, args),
+    })),
   );
 }
 

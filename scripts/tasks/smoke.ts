@@ -9,7 +9,7 @@ import { cpuMsOf, cpuMsOfExitedChild } from "../tests/cpu_time.ts";
 import { BENCH, BENCH_CASES } from "./measurements.ts";
 import { runSmoke } from "./smoke_run.ts";
 import { TASKS, taskNamed } from "./table.ts";
-import type { Task } from "./task.ts";
+import { needsOf, type Task } from "./task.ts";
 
 /** Most tasks spend half of their time waiting. */
 const JOBS_PER_CORE = 2;
@@ -17,12 +17,18 @@ const JOBS_PER_CORE = 2;
 const TIMEOUT = { factor: 4, marginSeconds: 360 };
 
 /** Prints the reason if the task has no runs. */
-function runsOf({ name, module, smoke, needs = [] }: Task) {
+function runsOf(task: Task) {
+  const { name, module, smoke, needs = [] } = task;
   if (smoke === undefined) console.log(`skip ${name}: needs ${needs.join(", ")}`);
   else if ("coveredBy" in smoke) console.log(`skip ${name}: covered by ${smoke.coveredBy}`);
-  else if (needs.includes("root") && process.getuid?.() !== 0) {
-    console.log(`skip ${name}: needs root`);
-  } else return smoke.runs.map((args) => ({ ...smoke, name, module, args }));
+  else {
+    const isPossible = (args: string): boolean => {
+      const lacksRoot = needsOf(task, args).includes("root") && process.getuid?.() !== 0;
+      if (lacksRoot) console.log(`skip ${name} ${args}: needs root`);
+      return !lacksRoot;
+    };
+    return smoke.runs.filter(isPossible).map((args) => ({ ...smoke, name, module, args }));
+  }
   return [];
 }
 

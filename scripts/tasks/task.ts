@@ -47,6 +47,8 @@ export interface Task {
   /** Further text for --help. */
   readonly details?: string;
   readonly needs?: readonly Requirement[];
+  /** The first arguments with which it also needs root. */
+  readonly needsRootFor?: readonly string[];
   /** Required unless the task needs Docker or Kubernetes. */
   readonly smoke?: Smoke;
   /**
@@ -56,4 +58,9 @@ export interface Task {
   readonly scheduled?: readonly string[];
   /** Further jobs, which only `qualify` runs. `{NAME}` reads a variable; `NAME=VALUE` sets one. */
   readonly release?: readonly string[];
+}
+
+/** What one run of a task needs. `args` are separated by spaces. */
+export function needsOf({ needs = [], needsRootFor }: Task, args: string): readonly Requirement[] {
+  return needsRootFor?.includes(args.split(" ")[0] ?? "") ? [...needs, "root"] : needs;
 }

@@ -3,7 +3,7 @@
 // number once, in order, at the end of the chain.
 
 import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";
-import { untilInSync } from "../chaos/settled.ts";
+import { untilInSync } from "../harness/health.ts";
 import { NODES, type TestCluster } from "../harness/cluster.ts";
 import { kafkaTool } from "../harness/java/kafka.ts";
 import { pause } from "../harness/wait.ts";

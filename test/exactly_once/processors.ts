@@ -3,7 +3,7 @@
 
 import { fileURLToPath } from "node:url";
 import { BrokerRefused, type Cluster, connect, type Topic } from "@odradek/client";
-import { untilInSync } from "../chaos/settled.ts";
+import { untilInSync } from "../harness/health.ts";
 import { NODES, type TestCluster } from "../harness/cluster.ts";
 import { pause } from "../harness/wait.ts";
 import { DEAD_LETTERS, GROUP, INPUT, isPoison, OUTPUTS } from "./processor_topics.ts";

@@ -64,7 +64,7 @@ export function parseFlags(own: Flags, args: readonly string[]): CommandLine {
 
 function parse(args: readonly string[], options: ParseArgsOptionsConfig) {
   try {
-    return parseArgs({ args: [...args], options, allowPositionals: true });
+    return parseArgs({ args: [...args], options, allowPositionals: true, allowNegative: true });
   } catch (error) {
     // The later sentences explain positional arguments that begin with a dash.
     throw unusable(reason(error).split(". ", 1).join());

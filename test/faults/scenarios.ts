@@ -1,10 +1,24 @@
 // The table of scenarios. README.md explains how to add one.
 
 import { unusable } from "../harness/command_line.ts";
+import { CHAOS } from "./rows/chaos/chaos.ts";
+import { CHAOS_RANDOM } from "./rows/chaos_random.ts";
+import { KERNEL_FAULTS } from "./rows/kernel_faults.ts";
 import { KILL_LOOP, REPLICATED_LOOP } from "./rows/loops.ts";
+import { ROLLING_UPGRADE } from "./rows/soak/rolling_upgrade.ts";
+import { SOAK, SOAK_FEATURES } from "./rows/soak/soak.ts";
 import type { Scenario } from "./scenario.ts";
 
-export const SCENARIOS: readonly Scenario[] = [KILL_LOOP, REPLICATED_LOOP];
+export const SCENARIOS: readonly Scenario[] = [
+  KILL_LOOP,
+  REPLICATED_LOOP,
+  CHAOS,
+  CHAOS_RANDOM,
+  KERNEL_FAULTS,
+  SOAK,
+  SOAK_FEATURES,
+  ROLLING_UPGRADE,
+];
 
 export function scenarioNamed(name: string): Scenario {
   const row = SCENARIOS.find((one) => one.name === name);

@@ -28,7 +28,7 @@ export interface Nodes {
   kill(id: number): Promise<void>;
   signal(id: number, signal: "SIGSTOP" | "SIGCONT"): void | Promise<void>;
   pidOf(id: number): number | Promise<number>;
-  /** The node's log directory on this machine. */
+  /** The node's folder on this machine. */
   folderOf(id: number): string | Promise<string>;
   /** What the node has logged, across restarts. */
   logOf(id: number): string | Promise<string>;
@@ -36,6 +36,8 @@ export interface Nodes {
 
 export interface NodeSite<N extends Nodes = Nodes> extends Site {
   readonly nodes: N;
+  /** Default: `nodes.folderOf`. */
+  logDirectoryOf?(id: number): string;
 }
 
 export type ProcessSite = NodeSite<TestCluster>;
@@ -54,4 +56,8 @@ export function plainSite(addresses: string): Site {
     application: { addresses, options: APPLICATION },
     operator: { addresses, options: OPERATOR },
   };
+}
+
+export async function logDirectoryOf(site: NodeSite, id: number): Promise<string> {
+  return site.logDirectoryOf?.(id) ?? (await site.nodes.folderOf(id));
 }

@@ -1,11 +1,11 @@
 // Observes a test cluster: whether it has recovered, and what its nodes have logged.
 
 import { deepStrictEqual } from "node:assert";
-import { connect } from "@odradek/client";
+import { type Admin, connect, unwrap } from "@odradek/client";
 import { healthyVoters } from "@odradek/operations/health/can_stop";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import type { TestCluster } from "./cluster.ts";
-import { eventually } from "./wait.ts";
+import { eventually, untilClear } from "./wait.ts";
 
 /** An error in Kafka's or Odradek's format, with the next line, which can name the exception. */
 const LOGGED_ERROR = /^(?:.* (?:ERROR|FATAL) |\{"level":"(?:error|fatal)").*\n?.*/gm;
@@ -33,4 +33,20 @@ export function loggedErrors(nodes: TestCluster): string[] {
 
 export function errorsInLog(output: string): string[] {
   return (output.match(LOGGED_ERROR) ?? []).filter((error) => !HARMLESS.test(error));
+}
+
+/** Waits until each ISR has `replicas` members. Returns the problem if that takes too long. */
+export function untilInSync(
+  admin: Admin,
+  { topic, replicas, msMax }: { topic: string; replicas: number; msMax: number },
+): Promise<string[]> {
+  const lagging = async (): Promise<string | undefined> => {
+    const { partitions } = unwrap((await admin.describeTopics([topic])).get(topic));
+    const sizes = partitions.map(({ inSyncReplicas }) => inSyncReplicas.length);
+    return sizes.every((size) => size === replicas) ? undefined : `the ISR sizes are ${sizes}`;
+  };
+  return untilClear(`${replicas} replicas of ${topic} in sync`, lagging, msMax).then(
+    () => [],
+    (error: unknown) => [String(error)],
+  );
 }

@@ -156,6 +156,13 @@ const HISTORIES: Row[] = [
     read([[0, "a"], [1, "b"], [2, "c"]]),
     read([[0, "a"], [2, "c"]], { process: "d" }),
   ], ["skipped"]],
+  ["an end that others read is gone", [
+    ...written([0, "a"], [1, "b"]),
+    read([[0, "a"], [1, "b"]]),
+    read([[0, "a"]], { process: "d", to: 2 }),
+  ], ["skipped"]],
+  ["an end is gone", [...written([0, "a"], [1, "b"]), read([[0, "a"]], { to: 2 })], ["lost"]],
+  ["read up to the expected end", [...written([0, "a"]), read([[0, "a"]], { to: 1 })], []],
   ["passed over between two fetches", [
     ...written([0, "a"], [1, "b"], [2, "c"]),
     read([[0, "a"], [1, "b"], [2, "c"]]),

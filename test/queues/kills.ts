@@ -3,7 +3,7 @@
 import { type Cluster, unwrap } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/internal";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
-import { untilInSync } from "../chaos/settled.ts";
+import { untilInSync } from "../harness/health.ts";
 import { NODES, type TestCluster } from "../harness/cluster.ts";
 import { pause, until } from "../harness/wait.ts";
 import { Jobs, PROGRESS_MS_MAX, TEST } from "./jobs.ts";

@@ -2,7 +2,7 @@
 // batch are one transaction.
 
 import { text, topic, TransactionError } from "@odradek/client";
-import { patiently } from "../../chaos/connection.ts";
+import { patiently } from "./connection.ts";
 import { type Client, type ClientOptions, COPIES, GROUPS, LETTERS } from "./workload.ts";
 
 const letters = topic(LETTERS.name, { value: text });

@@ -1,7 +1,7 @@
 // A member of a group that handles records by `run`, several at a time, in the order of their keys.
 
 import { text, topic } from "@odradek/client";
-import { patiently } from "../../chaos/connection.ts";
+import { patiently } from "./connection.ts";
 import { pause } from "../../harness/wait.ts";
 import { type Client, type ClientOptions, GROUPS, LETTERS } from "./workload.ts";
 

@@ -3,7 +3,7 @@
 
 import { once } from "node:events";
 import { getHeapStatistics } from "node:v8";
-import { patiently } from "../../chaos/connection.ts";
+import { patiently } from "./connection.ts";
 import { answer } from "./child.ts";
 
 export interface HastyReport {

@@ -3,7 +3,7 @@
 
 import { runInNewContext } from "node:vm";
 import { connect } from "@odradek/client";
-import { startKeyedLoad } from "../../chaos/connection.ts";
+import { startKeyedLoad } from "./connection.ts";
 import { pause } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { answer } from "./child.ts";

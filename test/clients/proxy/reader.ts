@@ -1,7 +1,7 @@
 // A member of a group that reads by `batches`, and commits each batch when it is done.
 
 import { BrokerRefused, text, topic } from "@odradek/client";
-import { patiently } from "../../chaos/connection.ts";
+import { patiently } from "./connection.ts";
 import type { PlacedOffset } from "../../history/events.ts";
 import { type Client, type ClientOptions, GROUPS, LETTERS } from "./workload.ts";
 

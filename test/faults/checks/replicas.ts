@@ -6,7 +6,7 @@ import { textOf } from "../../harness/commands.ts";
 import { differencesOf } from "../../harness/log_files.ts";
 import { untilClear } from "../../harness/wait.ts";
 import type { Run } from "../run.ts";
-import { connectTo, type NodeSite, type Site } from "../site.ts";
+import { connectTo, logDirectoryOf, type NodeSite, type Site } from "../site.ts";
 
 /** Waits until all replicas are in sync. Returns the problem if that takes more than `msMax`. */
 export async function outOfSync(
@@ -33,7 +33,7 @@ export async function outOfSync(
 /** Compares the segment files. Every broker must have a replica of every partition. */
 export async function identicalReplicas({ deployment, topics, verdicts }: Run<NodeSite>) {
   const { nodes } = deployment;
-  const folders = await Promise.all(nodes.brokers.map((id) => nodes.folderOf(id)));
+  const folders = await Promise.all(nodes.brokers.map((id) => logDirectoryOf(deployment, id)));
   for (const { name: topic, partitions = 1 } of topics) {
     const differences = await differencesOf(folders, { topic, partitions });
     verdicts.none(`the replicas of ${topic} are identical`, differences);

@@ -86,3 +86,17 @@ export async function stillLed(run: Run, { site, ids }: Victims): Promise<string
     ? []
     : problems;
 }
+
+/** Returns a problem for each partition of the main topic that has a victim in its ISR. */
+export async function stillInSync(run: Run, { site, ids }: Victims): Promise<string[]> {
+  return (await partitionsOf(site, mainTopic(run))).flatMap(({ inSyncReplicas }, i) =>
+    inSyncReplicas
+      .filter((id) => ids.includes(id))
+      .map((id) => `node ${id} is still in the ISR of partition ${i}`),
+  );
+}
+
+export function onlyNode({ ids, name }: Victims): number {
+  if (ids.length !== 1) throw new Error(`This fault hits one node, not ${name}`);
+  return ids[0] as number;
+}

@@ -34,14 +34,14 @@ export class Links {
     return this.#host(host).prefix;
   }
 
-  /** What `from` sends to `to` is lost, until it is mended as often as it was cut. */
+  /** What `from` sends to `to` is lost, until it is repaired as often as it was cut. */
   async cut(from: number, to: number): Promise<void> {
     if (this.#count(from, to, 1) > 1) return;
     const rule = ["neigh", "replace", this.#host(to).address, "lladdr", NOBODY];
     await this.#ip(from, [...rule, "nud", "permanent", "dev", this.#host(from).device]);
   }
 
-  async mend(from: number, to: number): Promise<void> {
+  async repair(from: number, to: number): Promise<void> {
     if (this.#count(from, to, -1) > 0) return;
     const { address } = this.#host(to);
     await this.#ip(from, ["neigh", "del", address, "dev", this.#host(from).device]);

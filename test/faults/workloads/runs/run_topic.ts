@@ -151,7 +151,11 @@ export class RunTopic {
   }
 
   checkpoint(): Checkpoint {
-    const [lastOffsets, compare] = [[...this.#lastOffsets], this.#ledger.checkpoint()];
+    const compare = this.#ledger.checkpoint();
+    // Under load, a commit can be acknowledged before its markers make it visible in a backup.
+    const lastOffsets = this.#load.signal.aborted
+      ? this.#lastOffsets
+      : this.#partitions.map((partition) => this.#ledger.endOf(partition) - 1);
     return async (cluster, reader) => {
       for (const [partition, last] of lastOffsets.entries()) {
         if (last >= 0) await this.#reread(cluster, { partition, last, reader });

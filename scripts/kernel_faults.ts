@@ -1,2 +1,0 @@
-// Short for `node scripts/run.ts kernel-faults`.
-import("./launch/run.mjs").then(({ run }) => run("kernel-faults"));

@@ -1,2 +1,0 @@
-// Short for `node scripts/run.ts soak`.
-import("./launch/run.mjs").then(({ run }) => run("soak"));
