@@ -16,7 +16,7 @@ import { s3Config } from "../harness/minio.ts";
 import { freePort } from "../harness/ports.ts";
 import { checkCopiedExample, checkExampleInClone, installExamples } from "./examples.ts";
 import { checkLoading, checkTypes } from "./managers/loading.ts";
-import { CLIENT_PACKAGES, installProject, LIBRARIES } from "./packed.ts";
+import { installProject, LIBRARIES } from "./packed.ts";
 import { consoleUrlOf } from "../console/secured.ts";
 import { checkConsole } from "../console/smoke.ts";
 
@@ -149,7 +149,7 @@ test("the client needs no library, and no native part", async (house) => {
   const folder = await temporaryFolder("client");
   try {
     const project = join(folder, "project");
-    await installProject(project, tarballs(house, CLIENT_PACKAGES), ["--omit=optional"]);
+    await installProject(project, tarballs(house, ["client"]), ["--omit=optional"]);
     const installed = await readdir(join(project, "node_modules"));
     assert.equal(installed.filter((name) => !name.startsWith(".")), ["@odradek"]);
     const program = 'import { connect } from "@odradek/client"; console.log(typeof connect);';

@@ -8,8 +8,6 @@ import { runCommand } from "../harness/run_command.ts";
 
 const QUIET = ["--loglevel=error", "--no-audit", "--no-fund"];
 export const LIBRARIES = ["client", "serdes", "streams", "kafkajs", "testing"];
-/** The four tarballs that the manual of 0.4.0 installs. */
-export const CLIENT_PACKAGES = ["base", "protocol", "network", "client"];
 
 /** Tarballs of packages that were built. Returns their paths. */
 export async function pack(names: readonly string[], folder: string): Promise<string[]> {

@@ -43,10 +43,6 @@ const CASES: Readonly<Record<string, (project: Project) => Promise<void>>> = {
     await runCommand(process.execPath, jest, { cwd });
     for (const module of ["commonjs", "node16", "nodenext"]) await checkTypes(cwd, module, cwd);
   },
-  async "with-internal-packages"(project) {
-    await project.add("base", "protocol", "network", "client", "schemas", "serdes");
-    equal(await evaluate(project, 'typeof require("@odradek/serdes").avro'), "function");
-  },
   async "without-client"({ add }) {
     await add("streams");
   },
@@ -141,7 +137,7 @@ try {
   process.env["npm_config_audit"] = "false";
   // Yarn 1 caches a tarball by its name and version.
   process.env["XDG_CACHE_HOME"] = process.env["XDG_DATA_HOME"] = join(folder, "cache");
-  for (const path of await pack([...LIBRARIES, "base", "protocol", "network", "schemas"], folder)) {
+  for (const path of await pack(LIBRARIES, folder)) {
     tarballs.set(basename(path).split("-")[1] ?? "", path);
   }
   if ("command".includes(values.only)) {
