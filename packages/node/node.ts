@@ -43,7 +43,6 @@ import {
   mayGather,
   reactorCount,
 } from "./hosts.ts";
-import { memoryBytes } from "./memory_limit.ts";
 import type { HttpServices } from "./http/http_services.ts";
 import { configuredServices } from "./http/services.ts";
 import { reserveSharedPorts } from "./shared_ports.ts";
