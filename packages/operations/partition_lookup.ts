@@ -17,8 +17,6 @@ export class PartitionLookup<Value> {
   }
 
   set({ topic, partition }: TopicPartition, value: Value): void {
-    let values = this.#byTopic.get(topic);
-    if (values === undefined) this.#byTopic.set(topic, (values = []));
-    values[partition] = value;
+    this.#byTopic.getOrInsertComputed(topic, () => [])[partition] = value;
   }
 }

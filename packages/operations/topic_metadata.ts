@@ -38,8 +38,7 @@ export function partitionsLedBy(
     index = new Map();
     for (const { name: topic, partitions } of topics) {
       for (const { partition, leader } of partitions) {
-        if (!index.has(leader)) index.set(leader, []);
-        index.get(leader)?.push({ topic, partition });
+        index.getOrInsertComputed(leader, () => []).push({ topic, partition });
       }
     }
     leaderIndexes.set(topics, index);

@@ -178,8 +178,5 @@ function shownId(schemaId: SchemaId): string {
 /** Computes something once for each schema, and forgets it with the schema. */
 export function perSchema<T>(make: (schema: LoadedSchema) => T): (schema: LoadedSchema) => T {
   const results = new WeakMap<LoadedSchema, T>();
-  return (schema) => {
-    if (!results.has(schema)) results.set(schema, make(schema));
-    return results.get(schema) as T;
-  };
+  return (schema) => results.getOrInsertComputed(schema, make);
 }

@@ -208,8 +208,7 @@ export class TestDriver {
   }
 
   #append({ topic, key, value, headers, timestamp = this.#nowMs }: StagedOutput): void {
-    const log = this.#topics.get(topic) ?? { endOffset: 0, unread: [] };
-    this.#topics.set(topic, log);
+    const log = this.#topics.getOrInsert(topic, { endOffset: 0, unread: [] });
     const record: ConsumerRecord = {
       topic,
       partition: 0,

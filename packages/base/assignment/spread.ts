@@ -204,10 +204,8 @@ class Swaps<Member, Item extends SpreadItem<Member>> {
   }
 
   #itemsOf(member: Member, group: number): Set<Item> {
-    const groups = this.#owned.get(member) ?? new Map<number, Set<Item>>();
-    const items = groups.get(group) ?? new Set();
-    this.#owned.set(member, groups.set(group, items));
-    return items;
+    const groups = this.#owned.getOrInsertComputed(member, () => new Map());
+    return groups.getOrInsertComputed(group, () => new Set());
   }
 
   #isDue(units: number): boolean {

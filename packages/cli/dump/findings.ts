@@ -87,10 +87,7 @@ export class Findings {
 }
 
 function add(found: Map<string, Pair[]>, path: string, pair: Pair): void {
-  const absolute = resolve(path);
-  const pairs = found.get(absolute);
-  if (pairs === undefined) found.set(absolute, [pair]);
-  else pairs.push(pair);
+  found.getOrInsert(resolve(path), []).push(pair);
 }
 
 function listed(

@@ -130,7 +130,7 @@ class PointSearch {
         return void warn?.(`Point ${entry.id} is damaged, and was not considered`);
       });
       const topicId = point && this.#topicOf(point)?.topicId;
-      if (topicId !== undefined) byTopicId.set(topicId, [...(byTopicId.get(topicId) ?? []), entry]);
+      if (topicId !== undefined) byTopicId.getOrInsert(topicId, []).push(entry);
     }
     const [deleted, ...others] = [...byTopicId].flatMap(([one, all]) => (one === id ? [] : [all]));
     if (deleted === undefined) return byTopicId.get(id) ?? [];

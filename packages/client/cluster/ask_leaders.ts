@@ -21,9 +21,7 @@ export async function askLeaders<Item extends TopicPartition, Answer>(
       if (errors.has(item.topic)) throw errors.get(item.topic);
       const { leader } = await cluster.partition(item);
       if (leader === undefined) throw new BrokerRefused("LEADER_NOT_AVAILABLE");
-      const some = byLeader.get(leader) ?? [];
-      some.push(item);
-      byLeader.set(leader, some);
+      byLeader.getOrInsert(leader, []).push(item);
     } catch (error) {
       if (!(error instanceof BrokerRefused)) throw error;
       answers.set(item, error);

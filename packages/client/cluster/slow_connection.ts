@@ -26,9 +26,8 @@ export class SlowConnections {
   /** Settles as `opening` does, unless the node leaves first: then it throws Fault "network". */
   async whileListed<T>(node: NodeView, opening: Promise<T>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const watch = this.#watches.get(node.id) ?? { rejects: new Set() };
+    const watch = this.#watches.getOrInsertComputed(node.id, () => ({ rejects: new Set() }));
     if (watch.rejects.size === 0) this.#checkLater(node, watch);
-    this.#watches.set(node.id, watch);
     watch.rejects.add(reject);
     opening.then(resolve, reject);
     try {

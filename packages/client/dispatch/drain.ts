@@ -37,8 +37,7 @@ export class Drain {
 
   /** Until `close`, the cluster calls `abandon` when it can wait no longer. */
   open(abandon: Abandon): void {
-    const all = runs.get(this.#cluster) ?? new Set();
-    runs.set(this.#cluster, all.add(abandon));
+    const all = runs.getOrInsertComputed(this.#cluster, () => new Set()).add(abandon);
     this.#unregister = () => all.delete(abandon);
   }
 

@@ -52,7 +52,7 @@ export function pauseRuleOf(
       throw wrongArgument("partitions", target, "a topic, its name, or { topic, partition }");
     }
     if (typeof named !== "string") checkTargetNames(named as TopicPartition, "pause()");
-    byTopic.set(topic, (byTopic.get(topic) ?? new Set<number | undefined>()).add(partition));
+    byTopic.getOrInsert(topic, new Set()).add(partition);
   }
   return ({ topic, partition }) => {
     const partitions = byTopic.get(topic);

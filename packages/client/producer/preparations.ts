@@ -28,8 +28,7 @@ export class Preparations {
 
   /** Begins it, unless it is under way or it is too early. `failed` sees why it did not work. */
   begin(name: string, action: () => Promise<unknown>, failed: (error: Error) => void): void {
-    const one = this.#known.get(name) ?? { isBusy: false, failures: 0 };
-    this.#known.set(name, one);
+    const one = this.#known.getOrInsert(name, { isBusy: false, failures: 0 });
     const { clock, random, backoff, wake } = this.#options;
     if (one.isBusy) return;
     one.isBusy = true;

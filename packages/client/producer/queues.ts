@@ -18,8 +18,7 @@ export class Queues {
     let queue = this.#all.get(topic)?.get(partition);
     if (queue === undefined) {
       queue = new PartitionQueue({ topic, partition, ...this.#options });
-      const queues = this.#all.get(topic) ?? new Map<number, PartitionQueue>();
-      this.#all.set(topic, queues.set(partition, queue));
+      this.#all.getOrInsertComputed(topic, () => new Map()).set(partition, queue);
     }
     this.#busy.add(queue);
     return queue;

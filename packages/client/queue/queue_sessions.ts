@@ -103,8 +103,7 @@ export class QueueSessions {
     const add = (topic: TopicView | undefined, partition: number, isOwn: boolean): boolean => {
       const leader = topic?.partitions[partition]?.leader;
       if (topic === undefined || leader === undefined) return false;
-      const led = byLeader.get(leader) ?? [];
-      byLeader.set(leader, led);
+      const led = byLeader.getOrInsert(leader, []);
       led.push({ topic: topic.name, topicId: topic.topicId, partition, isOwn });
       return true;
     };

@@ -95,9 +95,7 @@ export class Meter {
 
   /** These events are rare, so they are counted even before the first `read`. */
   consumerEvent(event: ConsumerEvent, topic: string): void {
-    const count = this.#consumerEvents.get(event) ?? new Count();
-    this.#consumerEvents.set(event, count);
-    count.add(topic, 1);
+    this.#consumerEvents.getOrInsertComputed(event, () => new Count()).add(topic, 1);
   }
 
   /** Counts a processor's transaction, even before the first `read`. */

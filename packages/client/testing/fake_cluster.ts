@@ -118,9 +118,7 @@ export class FakeCluster implements SharedState {
   }
 
   group(id: string): FakeGroup {
-    const known = this.groups.get(id) ?? new FakeGroup(this.clock);
-    this.groups.set(id, known);
-    return known;
+    return this.groups.getOrInsertComputed(id, () => new FakeGroup(this.clock));
   }
 
   log(topic: string, partition = 0): FakeLog {

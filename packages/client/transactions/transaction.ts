@@ -206,8 +206,7 @@ export class OpenTransaction {
       throw this.fail(new Error(`${why}. The consumer receives those records again`));
     }
     const given = offsets && this.#checked(offsets);
-    const known = this.offsets.get(reading) ?? new Map<string, GroupOffset>();
-    this.offsets.set(reading, known);
+    const known = this.offsets.getOrInsertComputed(reading, () => new Map());
     for (const offset of given ?? reading.offsets()) {
       known.set(keyOf(offset), reading.withEpoch({ ...offset }));
     }

@@ -19,11 +19,8 @@ export const roundRobin: PartitionAssigner = ({ cluster }) => ({
     for (const topic of topics) {
       for (const { partitionId } of cluster.findTopicPartitionMetadata(topic)) {
         const memberId = memberIds[turn++ % memberIds.length] as string;
-        const share = shares.get(memberId) ?? new Map<string, number[]>();
-        shares.set(memberId, share);
-        const partitions = share.get(topic) ?? [];
-        partitions.push(partitionId);
-        share.set(topic, partitions);
+        const share = shares.getOrInsertComputed(memberId, () => new Map());
+        share.getOrInsert(topic, []).push(partitionId);
       }
     }
     const assignments = [...shares].map(([memberId, share]) => {

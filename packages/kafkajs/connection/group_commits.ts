@@ -40,8 +40,7 @@ export class GroupCommits {
 
 /** Returns what removes it. */
 function add<T>(all: Map<string, Set<T>>, groupId: string, one: T): () => void {
-  const some = all.get(groupId) ?? new Set<T>();
-  all.set(groupId, some.add(one));
+  const some = all.getOrInsertComputed(groupId, () => new Set()).add(one);
   return () => {
     some.delete(one);
     if (some.size === 0 && all.get(groupId) === some) all.delete(groupId);

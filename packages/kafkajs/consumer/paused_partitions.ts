@@ -37,8 +37,7 @@ export class PausedPartitions {
   }
 
   #change(topic: string, partitions: readonly number[] | undefined, isPaused: boolean): void {
-    const state = this.#topics.get(topic) ?? { isWhole: false, others: new Set() };
-    this.#topics.set(topic, state);
+    const state = this.#topics.getOrInsert(topic, { isWhole: false, others: new Set() });
     if (partitions === undefined) {
       state.isWhole = isPaused;
       state.others.clear();

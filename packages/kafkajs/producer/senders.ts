@@ -38,12 +38,7 @@ export class Senders {
   }
 
   of(acks: number): Sender {
-    let sender = this.#all.get(acks);
-    if (sender === undefined) {
-      sender = this.make(acks);
-      this.#all.set(acks, sender);
-    }
-    return sender;
+    return this.#all.getOrInsertComputed(acks, () => this.make(acks));
   }
 
   make(acks: number): Sender {

@@ -158,9 +158,8 @@ export class OwnTransactions {
   }
 
   #groupOf(groupId: string): Coordinator {
-    const known = this.#groups.get(groupId) ?? new Coordinator(this.#options.cluster, groupId);
-    this.#groups.set(groupId, known);
-    return known;
+    const { cluster } = this.#options;
+    return this.#groups.getOrInsertComputed(groupId, () => new Coordinator(cluster, groupId));
   }
 }
 

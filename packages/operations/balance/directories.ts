@@ -162,8 +162,6 @@ class DirectoryExecution {
 
   #fail(task: Task, reason: string): void {
     this.#tasks.get(task.broker)?.delete(task);
-    const names = this.failures.get(reason) ?? [];
-    names.push(`${partitionName(task)} on ${task.broker}`);
-    this.failures.set(reason, names);
+    this.failures.getOrInsert(reason, []).push(`${partitionName(task)} on ${task.broker}`);
   }
 }

@@ -43,9 +43,8 @@ export class ResendBatches {
   add(letter: Letter): void {
     const { partition, offset, key, value } = letter.record;
     const first = this.#behindStaying.get(partition) ?? 0;
-    const known = this.#resent.get(partition) ?? new ResentOffsets();
+    const known = this.#resent.getOrInsertComputed(partition, () => new ResentOffsets());
     known.add({ first, end: offset + 1 });
-    this.#resent.set(partition, known);
     this.#touched.add(partition);
     this.#records.push(originalOf(letter));
     this.#bytes += (key?.length ?? 0) + (value?.length ?? 0);

@@ -38,8 +38,7 @@ export class StepwiseEncoder {
   }
 
   static of(schema: AnySchema, version: number): StepwiseEncoder {
-    let versions = encoders.get(schema);
-    if (versions === undefined) encoders.set(schema, (versions = []));
+    const versions = encoders.getOrInsertComputed(schema, () => []);
     return (versions[version] ??= new StepwiseEncoder(schema.type as unknown as StructType<Shape>, {
       version,
       flexible: schema.isFlexible(version),

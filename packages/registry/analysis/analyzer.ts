@@ -116,8 +116,7 @@ export class Analyzer {
   }
 
   #reportUnparsable(state: RegistryState, entry: SubjectVersion, problem: string): void {
-    const all = this.#unparsable.get(state) ?? [];
-    this.#unparsable.set(state, all);
+    const all = this.#unparsable.getOrInsert(state, []);
     if (all.push(entry) > WARNINGS_MAX) return;
     const { subject, version, id } = entry;
     const what = `version ${version} of subject ${JSON.stringify(subject)} (id ${id})`;
@@ -129,8 +128,7 @@ export class Analyzer {
   }
 
   async #index(state: RegistryState): Promise<void> {
-    const reprinted = this.#reprinted.get(state) ?? new Map<string, string[]>();
-    this.#reprinted.set(state, reprinted);
+    const reprinted = this.#reprinted.getOrInsertComputed(state, () => new Map());
     while (state.foreign.length > 0) {
       const some = state.foreign.splice(-BATCH.countMax).filter((one) => isCurrent(state, one));
       // A schema that stays out of the index only gets a second id if it is registered again.

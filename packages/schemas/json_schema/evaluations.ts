@@ -78,10 +78,8 @@ export function evaluationsOf(
   const evaluations = new Map<string, Map<string, Guarded[]>>();
   const add = (list: string, name: string, evaluation: Guarded): void => {
     budget.spend();
-    const byName = evaluations.get(list) ?? new Map<string, Guarded[]>();
-    const known = byName.get(name) ?? [];
-    known.push(evaluation);
-    evaluations.set(list, byName.set(name, known));
+    const byName = evaluations.getOrInsertComputed(list, () => new Map());
+    byName.getOrInsert(name, []).push(evaluation);
   };
   for (const [index, [part, condition]] of parts.entries()) {
     const rest = restOf(part, keyword);

@@ -218,9 +218,7 @@ class ProtoCompiler {
     }
     if (!this.#keepsUnresolved(file)) return;
     element.options ??= create(schema);
-    const kept = this.#unresolvedOptions.get(element.options) ?? [];
-    kept.push(`${path.join(".")} = ${value}`);
-    this.#unresolvedOptions.set(element.options, kept);
+    this.#unresolvedOptions.getOrInsert(element.options, []).push(`${path.join(".")} = ${value}`);
     this.#hasUnresolved = true;
   }
 }

@@ -146,8 +146,8 @@ class ReaderCompiler {
       branches.find((one) => isPromotable(one, writer));
     if (branch === undefined) return unreadable(`${where} has no branch for ${name}`);
     const read = this.compile(branch, writer, where);
-    if (!this.#wrapped.has(reader)) this.#wrapped.set(reader, isWrapped(reader, this.#form));
-    if (!this.#wrapped.get(reader) || branch.kind === "null") return read;
+    const wraps = this.#wrapped.getOrInsertComputed(reader, () => isWrapped(reader, this.#form));
+    if (!wraps || branch.kind === "null") return read;
     const key = typeName(branch);
     return (input) => {
       input.spend(workOf(key));

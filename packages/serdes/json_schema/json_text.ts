@@ -47,7 +47,7 @@ export function parseDocument(
     document.hasLargeNumbers = true;
     const digits = INTEGER.exec(source)?.[1];
     if (digits === undefined || (!isMarked && digits === String(value))) return value;
-    bigints.set(holder, (bigints.get(holder) ?? new Map()).set(name, BigInt(digits)));
+    bigints.getOrInsertComputed(holder, () => new Map()).set(name, BigInt(digits));
     document.hasBigints = true;
     return value;
   });

@@ -124,9 +124,8 @@ export function dependenciesOf({
 }
 
 export function dependOn({ seen }: CommitHistory, { topic, partition, serial }: CommitId): void {
-  const serials = seen.get(topic) ?? [];
+  const serials = seen.getOrInsert(topic, []);
   serials[partition] = Math.max(serials[partition] ?? 0, serial);
-  seen.set(topic, serials);
 }
 
 export function historyOf(

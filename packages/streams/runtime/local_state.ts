@@ -60,13 +60,11 @@ export class LocalState {
   }
 
   open(task: TaskSpec): readonly LocalStore[] {
-    const stores =
-      this.byTask.get(task) ??
+    return this.byTask.getOrInsertComputed(task, () =>
       this.#changelogsOf(task).map((changelog) => {
         return { ...changelog, store: new StorePartition(this.#database?.open(keyOf(changelog))) };
-      });
-    this.byTask.set(task, stores);
-    return stores;
+      }),
+    );
   }
 
   release(task: TaskSpec): void {

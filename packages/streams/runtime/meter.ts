@@ -27,8 +27,7 @@ export class StreamsMeter {
   readonly #counters = new Map<string, StreamsSample>();
 
   static of(cluster: Cluster): StreamsMeter {
-    const meter = meters.get(cluster) ?? new StreamsMeter();
-    meters.set(cluster, meter);
+    const meter = meters.getOrInsertComputed(cluster, () => new StreamsMeter());
     cluster.meter.extensions.add(meter.#read);
     return meter;
   }

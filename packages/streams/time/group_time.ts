@@ -222,9 +222,7 @@ export class GroupTime {
   }
 
   #frontier(name: string): TimeFrontier {
-    const frontier = this.#frontiers.get(name) ?? new TimeFrontier();
-    this.#frontiers.set(name, frontier);
-    return frontier;
+    return this.#frontiers.getOrInsertComputed(name, () => new TimeFrontier());
   }
 
   #reportOf(spec: TaskSpec, { committed, ends }: GroupPositions): TaskReport {

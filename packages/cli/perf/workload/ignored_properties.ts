@@ -31,8 +31,7 @@ export function ignoredPropertyWarnings(properties: ReadonlyMap<string, string>)
   for (const name of properties.keys()) {
     const cause = causeOf(name, properties);
     if (cause === undefined) continue;
-    if (!namesByCause.has(cause)) namesByCause.set(cause, []);
-    namesByCause.get(cause)?.push(name);
+    namesByCause.getOrInsert(cause, []).push(name);
   }
   return [...namesByCause].map(([cause, names]) => {
     const listed = names.filter((name) => properties.get(name) !== "" && isPrintable(name));

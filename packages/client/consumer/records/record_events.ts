@@ -18,8 +18,7 @@ const windows = new WeakMap<Connections, Map<WarningCode, WarningWindow>>();
 
 /** Warns within the rate limit of the code. A later warning says how many were omitted. */
 export function warnLimited(cluster: Connections, { code, message }: Warning): void {
-  const byCode = windows.get(cluster) ?? new Map<WarningCode, WarningWindow>();
-  windows.set(cluster, byCode);
+  const byCode = windows.getOrInsertComputed(cluster, () => new Map());
   const nowMs = cluster.clock.monotonic();
   const last = byCode.get(code);
   const isOpen = last !== undefined && nowMs < last.endMs;

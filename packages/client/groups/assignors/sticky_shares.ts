@@ -86,11 +86,7 @@ class Shares {
     );
     const readers = new Map<string, string[]>();
     for (const [memberId, topics] of this.#topics) {
-      for (const topic of topics) {
-        const some = readers.get(topic) ?? [];
-        readers.set(topic, some);
-        some.push(memberId);
-      }
+      for (const topic of topics) readers.getOrInsert(topic, []).push(memberId);
     }
     this.#readers = readers;
   }

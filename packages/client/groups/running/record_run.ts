@@ -164,8 +164,7 @@ export class RecordRun implements ConcurrentHandlers {
     const key = keyOf(chunk);
     // Only the work that wrote a dead letter can learn its outcome.
     if (!this.#works.has(key)) held.isInDoubt = false;
-    const work = this.#works.get(key) ?? new PartitionWork(held, order);
-    this.#works.set(key, work);
+    const work = this.#works.getOrInsertComputed(key, () => new PartitionWork(held, order));
     this.#sources.set(key, { work, chunk, records: chunk.records() });
     // The next chunk comes when this one is handed out.
     fetcher.hold(chunk);

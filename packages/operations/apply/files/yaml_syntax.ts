@@ -105,9 +105,8 @@ export class YamlSyntax {
     const documents = this.#composer().compose([
       { type: "document", offset: from, start: [], value },
     ]);
-    const batches = this.#removed.get(list.offset) ?? [];
-    batches.push(this.#pack(documents, (part) => (isSeq(part) ? part.items : [])));
-    this.#removed.set(list.offset, batches);
+    const batch = this.#pack(documents, (part) => (isSeq(part) ? part.items : []));
+    this.#removed.getOrInsert(list.offset, []).push(batch);
     list.items.splice(1, list.items.length - 3);
     const indexOf = (offset: number): number => this.#held.findLastIndex((at) => at < offset) + 1;
     this.#held.splice(indexOf(from), indexOf(to) - indexOf(from));
