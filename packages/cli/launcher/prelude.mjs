@@ -13,11 +13,19 @@ export function sourceCache() {
   return fileURLToPath(new URL("../../../node_modules/.cache/v8", import.meta.url));
 }
 
+/**
+ * The path is not a literal, because the release build requires every literal import to exist.
+ * @param {string} path
+ */
+function load(path) {
+  return import(path);
+}
+
 /** Stripping types costs a start 75 ms of CPU time, unless the compile cache has the result. */
 async function importSources() {
   const { enableCompileCache, flushCompileCache } = process.getBuiltinModule("node:module");
   if (process.env["NODE_COMPILE_CACHE"] === undefined) enableCompileCache(sourceCache());
-  const sources = await import("../../base/texts/launcher.ts");
+  const sources = await load("../../base/texts/launcher.ts");
   // Node.js would write the cache at exit, which execve skips.
   flushCompileCache();
   return sources;
@@ -26,9 +34,7 @@ async function importSources() {
 requireNode({ isSource });
 
 /** @type {typeof import("../../base/texts/launcher.ts")} */
-const texts = isSource
-  ? await importSources()
-  : await import(new URL("../dist/bundle/launcher.js", import.meta.url).href);
+const texts = await (isSource ? importSources() : load("../dist/bundle/launcher.js"));
 
 export const { decodeText, parseProperties, storedValue } = texts;
 export const { isConfiguration, keyOf, keysIn, MOUNTED_PROPERTIES } = texts;
