@@ -33,7 +33,7 @@ jobs:
           mv "$RUNNER_TEMP"/chart/*.tgz "dist/release/odradek-chart-${GITHUB_REF_NAME#v}.tgz"
           cd dist/release
           sha256sum -- *.tgz >>SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: dist/release
@@ -55,7 +55,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: release
           path: dist/release
@@ -106,7 +106,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - run: |
