@@ -84,6 +84,19 @@ async function nameSeen(pems: Readonly<Record<"ca" | "own" | "client", string>>)
   }
 }
 
+test("a certificate can be valid beyond 2049", () =>
+  inTemporaryDirectory(async (dir) => {
+    await made(dir, "ca", "--days", "36500");
+    await made(dir, "node", "--name", "n", "--host", "localhost", "--days", "10950");
+    const ca = new X509Certificate(await readFile(join(dir, "ca.pem")));
+    const node = new X509Certificate(await readFile(join(dir, "n.pem")));
+    const daysLeft = ({ validToDate }: X509Certificate) =>
+      Math.round((validToDate.getTime() - Date.now()) / 86_400_000);
+    assert.equal([daysLeft(ca), daysLeft(node)], [36500, 10950]);
+    assert.ok(node.verify(ca.publicKey));
+    assert.not.match(ca.validTo, ".", "RFC 5280 allows no fraction of a second");
+  }));
+
 test("certificates renew keeps names, and what the authority has signed", () =>
   inTemporaryDirectory(async (dir) => {
     await made(dir, "ca", "--days", "10");

@@ -24,6 +24,7 @@ import {
   GeneralName,
   RelativeDistinguishedNames,
   Time,
+  TimeType,
 } from "pkijs";
 import { Failure } from "../failure.ts";
 
@@ -105,6 +106,13 @@ interface Unsigned {
   readonly pair: webcrypto.CryptoKeyPair;
 }
 
+/** RFC 5280, 4.1.2.5: UTCTime through 2049, then GeneralizedTime, both in whole seconds. */
+function validityTime(ms: number): Time {
+  const value = new Date(ms - (ms % 1000));
+  const type = value.getUTCFullYear() < 2050 ? TimeType.UTCTime : TimeType.GeneralizedTime;
+  return new Time({ type, value });
+}
+
 async function signed(
   { nowMs, untilMs, subject, extensions, pair }: Unsigned,
   issuer: Issued | undefined,
@@ -115,8 +123,8 @@ async function signed(
     serialNumber: new Integer({ valueHex: serialNumber() }),
     subject,
     issuer: by?.subject ?? subject,
-    notBefore: new Time({ value: new Date(nowMs - BEFORE_MS) }),
-    notAfter: new Time({ value: new Date(untilMs) }),
+    notBefore: validityTime(nowMs - BEFORE_MS),
+    notAfter: validityTime(untilMs),
   });
   await certificate.subjectPublicKeyInfo.importKey(pair.publicKey as CryptoKey);
   const own = keyIdentifier(certificate);

@@ -29,6 +29,8 @@ interface CertificatesFlags {
   readonly json?: boolean;
 }
 
+/** A certificate cannot state a year after 9999. */
+const DAYS_MAX = 1_000_000;
 const DAY_MS = 86_400_000;
 const CA_DAYS = 3650;
 const DAYS = 365;
@@ -142,6 +144,7 @@ async function list({ dir, json }: CertificatesFlags, terminal: Terminal): Promi
 /** No certificate outlives the one that has signed it. */
 function timesOf(days: number, issuer: Issued | undefined): { nowMs: number; untilMs: number } {
   if (days < 1) throw new Failure("--days must be at least 1");
+  if (days > DAYS_MAX) throw new Failure(`--days must be at most ${DAYS_MAX}`);
   const nowMs = systemClock.now();
   const endMs =
     issuer === undefined ? Number.POSITIVE_INFINITY : readCertificate(issuer.certificate).untilMs;
