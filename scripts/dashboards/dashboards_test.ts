@@ -1,14 +1,14 @@
 // The dashboards' files: written from their descriptions, without panels over each other, and
 // asking for nothing that no node tells.
 
-import { readFile } from "node:fs/promises";
+import { lstat, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root, sources } from "../checks/sources.ts";
 import { dashboardFile } from "./dashboard.ts";
 import { COMING, MAY_BE_EMPTY } from "./expected.ts";
-import { DASHBOARDS, FOLDER } from "./main.ts";
+import { CHART_COPIES, DASHBOARDS, FOLDER } from "./main.ts";
 import {
   allRuleQueries,
   metricsOf,
@@ -29,6 +29,19 @@ const WRITTEN = Object.entries(DASHBOARDS).map(([name, dashboard]) => {
 test("grafana/dashboards/ is what node scripts/run.ts write-dashboards writes", async () => {
   for (const { name, text } of WRITTEN) {
     assert.is(await readFile(join(root, FOLDER, name), "utf8"), text, name);
+  }
+});
+
+test("the chart has real copies of the dashboards and rules, as write-dashboards makes", async () => {
+  const contentsOf = async (folder: string) => {
+    const names = (await readdir(join(root, folder))).sort();
+    const read = async (name: string) => [name, await readFile(join(root, folder, name), "utf8")];
+    return await Promise.all(names.map(read));
+  };
+  for (const [copy, source] of Object.entries(CHART_COPIES)) {
+    assert.ok((await lstat(join(root, copy))).isDirectory(), `${copy} is not a folder`);
+    const remedy = `${copy} is outdated: run node scripts/run.ts write-dashboards`;
+    assert.equal(await contentsOf(copy), await contentsOf(source), remedy);
   }
 });
 

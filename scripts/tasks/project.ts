@@ -63,7 +63,7 @@ export const PROJECT_TASKS: readonly Task[] = [
   },
   {
     name: "write-dashboards",
-    purpose: "Writes grafana/dashboards/",
+    purpose: "Writes grafana/dashboards/, and copies the dashboards and rules into the chart",
     module: "scripts/dashboards/main.ts",
     smoke: { coveredBy: "scripts/dashboards/dashboards_test.ts" },
   },
