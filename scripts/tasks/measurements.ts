@@ -54,27 +54,6 @@ export const BENCH_CASES: readonly Task[] = [
     },
   },
   {
-    name: "bench serdes",
-    purpose: "Compares the Avro serde with avsc",
-    module: "test/measure/bench/serdes/main.ts",
-    smoke: { runs: [""], seconds: 2 },
-  },
-  {
-    name: "bench streams",
-    purpose: "Compares the CPU time and memory of @odradek/streams with Kafka Streams",
-    module: "test/streams/bench/main.ts",
-    usage: "[--records N] [--keys N] [--only memory,disk,growth,backlog,lookup]",
-    needs: ["Kafka", "Linux"],
-    smoke: { runs: ["--only growth --records 100000"], seconds: 10 },
-  },
-  {
-    name: "bench streams-state-cost",
-    purpose: "Measures writes to large lists and maps of @odradek/streams, and SQLite's size",
-    module: "test/streams/state_cost.ts",
-    smoke: { coveredBy: "packages/streams/state_test.ts" },
-    scheduled: [""],
-  },
-  {
     name: "bench idle-cost",
     purpose: "Measures the memory of idle partitions, connections and groups",
     module: "test/measure/idle_cost.ts",
@@ -82,16 +61,6 @@ export const BENCH_CASES: readonly Task[] = [
       "[--only partitions,connections,groups] [--partitions N] [--connections N] [--groups N] " +
       "[--reactors N]",
     smoke: { runs: ["--only connections,groups --connections 20 --groups 20"], seconds: 15 },
-  },
-  {
-    name: "bench stored-memory",
-    purpose: "Checks that memory does not grow with the bytes in active segments",
-    module: "test/measure/memory/stored_memory.ts",
-    usage: "[--from-gb N] [--to-gb N] [--batch-bytes N] [--growth-mb-max N] [--reactors N]",
-    details: "The default run writes 20 GB.",
-    needs: ["Linux"],
-    smoke: { runs: ["--from-gb 0.005 --to-gb 0.01"], seconds: 10 },
-    release: [""],
   },
   {
     name: "bench oversized-input",
@@ -112,14 +81,6 @@ export const BENCH_CASES: readonly Task[] = [
       "package with these configs.",
     needs: ["Kafka", "Linux"],
     smoke: { runs: ["--no-build --rounds 1 --idle-s 1"], seconds: 15 },
-  },
-  {
-    name: "bench throwaway",
-    purpose: "Compares the time until `odradek throwaway` and Kafka acknowledge a first record",
-    module: "test/throwaway/bench.ts",
-    usage: "[--rounds N] [--no-build] [--without-peers]",
-    needs: ["Kafka"],
-    smoke: { runs: ["--no-build --rounds 1 --without-peers"], seconds: 5 },
   },
   {
     name: "bench restart-time",
@@ -193,34 +154,11 @@ export const BENCH_CASES: readonly Task[] = [
     smoke: { runs: ["--clients ours --before-s 2 --after-s 2"], seconds: 15 },
   },
   {
-    name: "bench rolling-clients",
-    purpose: "Measures the effect of a rolling restart on clients",
-    module: "test/measure/rolling/main.ts",
-    usage:
-      "[--clients ours,kafkajs,kcat,java] [--rounds N] [--pause-s N] [--every-ms N] " +
-      "[--quiet-s N] [--reactors N] [--of kafka]",
-    needs: ["Kafka", "kcat"],
-    smoke: { runs: ["--clients ours --quiet-s 2 --pause-s 0 --every-ms 50"], seconds: 25 },
-    scheduled: [""],
-  },
-  {
     name: "bench catch-up",
     purpose: "Measures how fast a follower catches up",
     module: "test/measure/catch_up.ts",
     usage: "[--mb N] [--records-s N] [--quiet-s N] [--throttle-mb N] [--reactors N]",
     smoke: { runs: ["--mb 8 --records-s 50 --quiet-s 1"], seconds: 10 },
-  },
-  {
-    name: "bench decommission",
-    purpose: "Measures produce latency while one of four nodes is decommissioned",
-    module: "test/measure/decommission.ts",
-    usage:
-      "[--partitions N] [--megabytes N] [--throttle RATE] [--concurrency N] [--rate N] " +
-      "[--seconds N] [--timeline]",
-    smoke: {
-      runs: ["--partitions 12 --megabytes 2 --rate 20 --seconds 1 --concurrency 2"],
-      seconds: 30,
-    },
   },
   {
     name: "bench hostile",
@@ -264,86 +202,11 @@ export const BENCH_CASES: readonly Task[] = [
     smoke: { runs: ["--commits 5000 --kept 1000 --rounds 1"], seconds: 3 },
   },
   {
-    name: "bench group-decisions",
-    purpose: "Measures how long the rebalance of a large group occupies a reactor",
-    module: "test/measure/groups/decisions.ts",
-    usage: "[--rounds N] [--only PATTERN] [--scale N]",
-    smoke: { runs: ["--rounds 1 --scale 0.01 --only ,.10.members"], seconds: 3 },
-  },
-  {
-    name: "bench groups-beside-kafka",
-    purpose: "Compares rebalance time and heartbeat cost with Kafka's",
-    module: "test/measure/groups/beside_kafka.ts",
-    usage: "[--rounds N] [--groups N] [--seconds N] [--warmup HEARTBEATS] [--reactors N]",
-    needs: ["Kafka"],
-    smoke: { runs: ["--rounds 1 --groups 10 --seconds 1 --warmup 0"], seconds: 40 },
-    scheduled: [""],
-  },
-  {
-    name: "bench share-beside-kafka",
-    purpose: "Compares the CPU time and redelivery latency of share groups with Kafka's",
-    module: "test/measure/share/beside_kafka.ts",
-    usage:
-      "[--rounds N] [--seconds N] [--warmup SECONDS] [--reactors N] [--consumers N] [--backlog N]",
-    needs: ["Kafka"],
-    smoke: { runs: ["--rounds 1 --seconds 0.5 --warmup 1 --backlog 200000"], seconds: 12 },
-    scheduled: [""],
-  },
-  {
-    name: "bench registry-scale",
-    purpose: "Measures how fast the schema registry loads, finds and registers schemas",
-    module: "test/measure/registry/scale.ts",
-    usage: "[--schemas N] [--lookups N]",
-    smoke: { runs: ["--schemas 100 --lookups 100"], seconds: 5 },
-  },
-  {
     name: "bench scrapes",
     purpose: "Measures the cost of one metrics scrape per second",
     module: "test/measure/scrapes.ts",
     usage: "[--partitions N] [--megabytes N] [--rounds N]",
     smoke: { runs: ["--partitions 200 --megabytes 2 --rounds 2"], seconds: 10 },
-  },
-  {
-    name: "bench console",
-    purpose: "Measures the web console's page loads, size and cost",
-    module: "test/measure/console/main.ts",
-    usage: "[--only lists,size,tail,start,tabs] [--scale F]",
-    needs: ["Chromium"],
-    smoke: { runs: ["--only size"], seconds: 10 },
-  },
-  {
-    name: "bench console-sessions",
-    purpose: "Signs 1,000 users in to one console, and measures its memory",
-    module: "test/measure/console/sessions.ts",
-    usage: "[--sessions N] [--groups N]",
-    needs: ["Linux"],
-    smoke: { runs: ["--sessions 70"], seconds: 15 },
-  },
-  {
-    name: "bench group-acls",
-    purpose: "Compares the CPU time of `stream` with 200 groups and 100,000 ACLs to one user ACL",
-    module: "test/measure/bench/workloads/group_acls.ts",
-    usage: "[--groups N] [--acls N] [--rounds N] [--seconds S] [--scale F]",
-    needs: ["Linux"],
-    smoke: { runs: ["--acls 1000 --rounds 1 --seconds 1 --scale 0.02"], seconds: 25 },
-  },
-  {
-    name: "bench mirror",
-    purpose: "Measures a mirror beside MirrorMaker 2: CPU time, catch-up, distance and memory",
-    module: "test/mirroring/bench/main.ts",
-    usage: "[--mb N] [--rounds N] [--without-peers]",
-    details: "It needs an idle machine and 18 GB of disk. --without-peers runs only Odradek.",
-    needs: ["Kafka", "Linux"],
-    smoke: { runs: ["--mb 8 --rounds 1 --without-peers"], seconds: 12 },
-  },
-  {
-    name: "bench mirror-source",
-    purpose: "Measures what a link costs its source: CPU time beside MirrorMaker 2, and traffic",
-    module: "test/mirroring/bench/source_cost.ts",
-    usage: "[--only idle|traffic] [--partitions N] [--groups N] [--seconds N] [--without-peers]",
-    details: "--without-peers runs only Odradek.",
-    needs: ["Kafka", "Linux"],
-    smoke: { runs: ["--partitions 10 --groups 2 --seconds 1 --without-peers"], seconds: 20 },
   },
   {
     name: "bench backup",
@@ -353,17 +216,6 @@ export const BENCH_CASES: readonly Task[] = [
     details: "It needs an idle machine, and up to four times --mb (default: 10 GB) of disk.",
     needs: ["MinIO", "rclone", "Linux"],
     smoke: { runs: ["--mb 32 --rounds 1 --phase-ms 200"], seconds: 15 },
-  },
-  {
-    name: "bench backup-points",
-    purpose: "Measures requests, verification and restore after many small incremental backups",
-    module: "test/backup/points_bench.ts",
-    usage: "[--partitions N] [--points N] [--changed-percent N] [--delay-ms N]",
-    details:
-      "By default a quarter of 1,000 partitions changes before each of 100 points. Requests to " +
-      "the in-memory S3 server take 30 ms during verification and restore. It runs for 15 minutes.",
-    needs: ["Linux"],
-    smoke: { runs: ["--partitions 8 --points 5 --delay-ms 1"], seconds: 20 },
   },
   {
     name: "bench tiered",

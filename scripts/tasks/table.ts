@@ -26,39 +26,19 @@ export const SUBJECTS: Readonly<Record<string, readonly Task[]>> = {
 /** The listed tasks, and a task "bench CASE" for each case. */
 export const TASKS: readonly Task[] = [...Object.values(SUBJECTS).flat(), ...BENCH_CASES];
 
-/** A case also has the names CASE, bench-CASE and measure-CASE. Exits with 2 if none matches. */
+/** Exits with 2 if none matches. */
 export function taskNamed(name: string): Task {
-  const task =
-    TASKS.find((one) => one.name === name) ?? caseNamed(name.replace(/^(bench|measure)-/, ""));
+  const task = TASKS.find((one) => one.name === name);
   if (task !== undefined) return task;
   console.error(`Unknown task "${name}": \`node scripts/run.ts\` lists the tasks`);
   process.exit(2);
 }
 
-function caseNamed(name: string): Task | undefined {
-  return BENCH_CASES.find((task) => caseName(task) === name);
-}
-
 /** Returns the task of a command line, and the arguments of its module. */
-export function selectTask(
-  name: string,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv = process.env,
-): [Task, readonly string[]] {
+export function selectTask(name: string, args: readonly string[]): [Task, readonly string[]] {
   if (name !== BENCH.name) return [taskNamed(name), args];
-  const [first, ...rest] = args;
-  if (first === undefined) {
-    const hasKafka = env["KAFKA_HOME"] || env["KAFKA_VERSION"];
-    return [taskNamed(hasKafka ? "bench workloads" : "bench requests"), []];
-  }
-  if (!first.startsWith("-")) {
-    const named = caseNamed(first);
-    return named === undefined ? [BENCH, args] : [named, rest];
-  }
-  // --CASE selects a case too. The earlier row wins, so `--workloads --scale 2` runs workloads.
-  for (const task of BENCH_CASES) {
-    const index = args.indexOf(`--${caseName(task)}`);
-    if (index >= 0) return [task, args.toSpliced(index, 1)];
-  }
-  return [first === "--help" ? BENCH : taskNamed("bench requests"), args];
+  const [first = "-", ...rest] = args;
+  if (first.startsWith("-") && first !== "--help") return [taskNamed("bench requests"), args];
+  const named = BENCH_CASES.find((task) => caseName(task) === first);
+  return named === undefined ? [BENCH, args] : [named, rest];
 }

@@ -26,29 +26,19 @@ test("every task has a unique name and an existing module, and is listed", () =>
   }
 });
 
-test("a case of bench is selected by its name, its flag or its name as a task", () => {
-  const selected = (line: string, env = {}): string => {
-    const [name = "", ...words] = line.split(" ");
-    const [task, args] = selectTask(name, words, env);
-    return [task.name, ...args].join("|");
-  };
+test("a case of bench is selected by its first argument", () => {
   for (const [line, expected] of Object.entries({
     "bench": "bench requests",
     "bench --quick": "bench requests|--quick",
+    "bench --help": "bench|--help",
     "bench near-replica --clients ours": "bench near-replica|--clients|ours",
-    "bench --scale 2 --workloads": "bench workloads|--scale|2",
-    "bench --clients --help": "bench clients|--help",
     "bench tierd": "bench|tierd",
-    "bench --serdes": "bench serdes",
-    "bench-clients": "bench clients",
-    "measure-console": "bench console",
-    "kill-brokers --rounds 1": "bench kill-brokers|--rounds|1",
     "clients kcat": "clients|kcat",
   })) {
-    assert.is(selected(line), expected, line);
+    const [name = "", ...words] = line.split(" ");
+    const [task, args] = selectTask(name, words);
+    assert.is([task.name, ...args].join("|"), expected, line);
   }
-  assert.is(selected("bench", { KAFKA_HOME: "kafka" }), "bench workloads");
-  assert.is(selected("bench --quick", { KAFKA_HOME: "kafka" }), "bench requests|--quick");
 });
 
 test("every task without Docker or Kubernetes has a smoke run", () => {

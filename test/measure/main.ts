@@ -9,7 +9,7 @@ if (first !== "--help") {
 }
 console.log(`Usage: npm run bench -- [CASE] [--help | ARGUMENT …]
 
-The default case is requests. Without any argument, KAFKA_HOME or KAFKA_VERSION selects workloads.
+The default case is requests.
 `);
 const width = Math.max(...BENCH_CASES.map((task) => caseName(task).length));
 for (const task of BENCH_CASES) console.log(`  ${caseName(task).padEnd(width)}  ${task.purpose}`);
