@@ -155,6 +155,14 @@ export const KAFKA_TASKS: readonly Task[] = [
     scheduled: [""],
   },
   {
+    name: "client-states",
+    purpose: "Checks that Java and librdkafka make progress after each state that Kafka lacks",
+    module: "test/clients/states/main.ts",
+    usage: "[STATE …]",
+    needs: ["Kafka", "Python"],
+    smoke: { runs: [""], seconds: 90 },
+  },
+  {
     name: "exactly-once",
     purpose: "Kills nodes under transactional applications, Kafka Streams and Connect",
     module: "test/exactly_once/main.ts",

@@ -207,8 +207,15 @@ function found(groupId: string, topics: readonly TopicAnswer[]): GroupAnswer {
   return { groupId, topics, errorCode: errors.NONE.code };
 }
 
-function refused({ groupId }: GroupOffsetsRequest, error: ErrorName): GroupAnswer {
-  return { groupId, topics: [], errorCode: errors[error].code };
+/**
+ * librdkafka does not retry NOT_COORDINATOR, nor COORDINATOR_LOAD_IN_PROGRESS if its assignment has
+ * changed meanwhile, and then never fetches the partitions. It always retries unstable partitions,
+ * so the response lists them as such. Other clients act on the group's error alone.
+ */
+function refused({ groupId, topics = [] }: GroupOffsetsRequest, error: ErrorName): GroupAnswer {
+  const isRetriable = error === "NOT_COORDINATOR" || error === "COORDINATOR_LOAD_IN_PROGRESS";
+  const unstable = isRetriable ? topics.map((one) => failedTopic(one, "UNSTABLE_OFFSET_COMMIT")) : [];
+  return { groupId, topics: unstable, errorCode: errors[error].code };
 }
 
 function single({ topics, errorCode }: GroupAnswer): OffsetFetchResponse {

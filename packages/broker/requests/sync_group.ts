@@ -1,4 +1,4 @@
-// SyncGroup: a member of a new generation comes for its assignment.
+// SyncGroup: returns the assignment of a member in a new generation.
 
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import {
@@ -36,8 +36,14 @@ async function handleSyncGroup(
     memberId,
     assignment: assignment.slice(),
   }));
-  return await services.groups.ask(groupId, {
-    type: "syncGroup",
-    request: { ...request, assignments },
-  });
+  try {
+    const command = { type: "syncGroup", request: { ...request, assignments } } as const;
+    return await services.groups.ask(groupId, command);
+  } catch (error) {
+    // Java's consumer throws this error from poll() (KAFKA-21468). A loading coordinator has lost
+    // the rebalance in progress, so the member must join again anyway.
+    const isLoading = error instanceof Refusal && error.error === "COORDINATOR_LOAD_IN_PROGRESS";
+    if (isLoading) return syncRefused("REBALANCE_IN_PROGRESS");
+    throw error;
+  }
 }

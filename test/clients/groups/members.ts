@@ -18,7 +18,7 @@ export interface MemberOptions {
   readonly instance?: string;
   /** A topic to which the member writes `PARTITION OFFSET` of each record, in transactions. */
   readonly output?: string;
-  /** Java only: the member uses the classic protocol, with this assignor class. */
+  /** Java and librdkafka only: the member uses the classic protocol, with this assignor. */
   readonly classic?: string;
 }
 

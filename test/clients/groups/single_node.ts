@@ -10,7 +10,7 @@ export interface SingleNodeOptions {
 }
 
 /** Short heartbeat intervals, and sessions that expire only if a group config shortens them. */
-const GROUP_SETTINGS = [
+export const GROUP_SETTINGS: readonly string[] = [
   ...["consumer", "streams"].flatMap((type) => [
     `group.${type}.min.heartbeat.interval.ms=500`,
     `group.${type}.heartbeat.interval.ms=500`,

@@ -72,7 +72,11 @@ consumer = Consumer(
         **common,
         **({"group.instance.id": options["instance"]} if "instance" in options else {}),
         "group.id": options["group"],
-        "group.protocol": "consumer",
+        **(
+            {"partition.assignment.strategy": options["classic"]}
+            if "classic" in options
+            else {"group.protocol": "consumer"}
+        ),
         "auto.offset.reset": "earliest",
         "enable.auto.commit": False,
     }
