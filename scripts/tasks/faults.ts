@@ -20,7 +20,7 @@ interface SeedCounts {
  * CI's seeds take about five CPU minutes, and find only regressions and frequent failures.
  * 100 scheduled seeds find a failure rate of 3 % with a probability of 95 %.
  */
-const SEEDS: Readonly<Record<string, SeedCounts>> = {
+export const SEEDS: Readonly<Record<string, SeedCounts>> = {
   cluster: { scheduled: 100, ci: 1, from: 61021 },
   "cluster --focused": { scheduled: 300, ci: 2 },
   "cluster --tiered": { scheduled: 300, ci: 1, from: 31014, failed: [913475496] },

@@ -1,17 +1,15 @@
-// Tasks that qualify a release, and build and test its archives and Debian packages.
+// Tasks that check a release, and build and test its archives and Debian packages.
 
 import type { Task } from "./task.ts";
 
 export const RELEASE_TASKS: readonly Task[] = [
   {
-    name: "qualify",
-    purpose: "Runs the jobs that a release must pass, and records each result with its commit",
-    module: "scripts/release/qualification/main.ts",
-    usage:
-      "[--status | --retry | --explain CAUSE | --keep REASON | --waive REASON] [--minutes N] " +
-      "[JOB …]",
-    details: "It continues where it stopped. RELEASING.md explains the flags.",
-    smoke: { coveredBy: "scripts/release/qualification/qualification_test.ts" },
+    name: "release-check",
+    purpose: "Runs what a release must pass, at the last commit, and prints what failed",
+    module: "scripts/release/check/main.ts",
+    usage: "[--short] [--list] [--seed N] [STEP …]",
+    details: "It takes at most four hours on two cores. See RELEASING.md.",
+    smoke: { coveredBy: "scripts/release/check/check_test.ts" },
   },
   {
     name: "release",
@@ -41,7 +39,7 @@ export const RELEASE_TASKS: readonly Task[] = [
     usage: "[--from DIR] [--suite bookworm|trixie]",
     details:
       "Needs debootstrap, Debian's keyring and cgroup v2. Without --from, it builds the package.",
-    needs: ["root", "namespaces", "kcat", "MinIO", "MIT Kerberos"],
+    needs: ["root", "namespaces", "debootstrap", "kcat", "MinIO", "MIT Kerberos"],
     smoke: { coveredBy: "scripts/release/release_test.ts" },
     scheduled: ["--suite bookworm", "--suite trixie"],
   },

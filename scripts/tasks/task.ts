@@ -13,6 +13,7 @@ export type Requirement =
   | "PostgreSQL"
   | "rclone"
   | "strace"
+  | "debootstrap"
   | "GNU time"
   | "Prometheus"
   | "promtool"
@@ -53,7 +54,7 @@ export interface Task {
   readonly smoke?: Smoke;
   /**
    * The arguments of each job of the scheduled workflow. `{seed}` is new in every run. `{dir}` is a
-   * folder for results, which `qualify` keeps for each job and commit.
+   * folder for results.
    */
   readonly scheduled?: readonly string[];
   /** Further jobs, which only `qualify` runs. `{NAME}` reads a variable; `NAME=VALUE` sets one. */

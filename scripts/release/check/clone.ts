@@ -1,29 +1,16 @@
-// Runs jobs in a temporary clone, so that each result belongs to exactly one commit.
+// Runs tasks in a temporary clone, so that all results belong to exactly one commit.
 
-import { appendFile, chmod, mkdtemp, rm } from "node:fs/promises";
+import { appendFile, chmod, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { temporaryFolder } from "../../../test/harness/folders.ts";
-import { DEFAULT_VERSION } from "../../../test/harness/java/kafka.ts";
 import { runCommand } from "../../../test/harness/run_command.ts";
-import { assignmentsOf, type Job } from "../../tasks/jobs.ts";
-import { runInGroup } from "../../tasks/process_group.ts";
+import { type GroupOptions, runInGroup } from "../../tasks/process_group.ts";
 
-export interface RunOptions {
-  readonly args: readonly string[];
-  readonly logPath: string;
-  readonly signal: AbortSignal;
-}
+export type RunOptions = Pick<GroupOptions, "logPath" | "timeoutMs" | "signal">;
 
-/** The limit of the scheduled workflow. */
-const TIMEOUT_MS = 300 * 60_000;
-/** The pods of a local Kubernetes cannot see /tmp. */
-const PARENT_FOLDER = "/var/tmp";
-const NO_DOCKER = "unix:///nonexistent/docker.sock";
-const BUILD_IMAGE = ["docker", "build", "--network", "host", "--tag", "odradek", "."] as const;
-/** These variables could make a job test other code, or less. */
+/** These variables could make a task test other code, or less. */
 const UNSET = /^(ODRADEK_|KAFKA_|NODE_OPTIONS$|NODE_COMPILE_CACHE$|DOCKER_CONTEXT$)|_SEEDS$/;
-const KEPT = ["ODRADEK_TEST_IMAGE", "ODRADEK_TEST_KUBERNETES"];
 
 export class Clone implements AsyncDisposable {
   readonly #folder: string;
@@ -36,30 +23,25 @@ export class Clone implements AsyncDisposable {
 
   static async create(repository: string, commit: string, signal: AbortSignal): Promise<Clone> {
     await using cleanup = new AsyncDisposableStack();
-    const folder = await mkdtemp(join(PARENT_FOLDER, "odradek-qualify-"));
+    const folder = await temporaryFolder("release");
     const clone = cleanup.use(new Clone(folder, commit));
-    // Some jobs start a node as another user.
+    // Some tasks start a node as another user.
     await chmod(folder, 0o755);
     await runCommand("git", ["clone", "--quiet", "--no-checkout", repository, folder]);
     await clone.#reset();
-    // Listing the tasks installs the dependencies. If that fails, no job has failed.
+    // Listing the tasks installs the dependencies.
     await runCommand(process.execPath, ["scripts/run.ts"], { cwd: folder, signal });
     cleanup.move();
     return clone;
   }
 
-  /** Returns why the job failed. A failed or interrupted job keeps its temporary files. */
-  async run(job: Job, { args, ...run }: RunOptions): Promise<string | undefined> {
+  /** Returns why the task failed. A failed or interrupted task keeps its temporary files. */
+  async run(args: readonly string[], run: RunOptions): Promise<string | undefined> {
     await this.#reset();
-    const temporary = await temporaryFolder("job");
+    const temporary = await temporaryFolder("step");
     await chmod(temporary, 0o1777);
-    const usesDocker = job.needs.includes("Docker");
-    const env = { ...environmentOf(job), TMPDIR: temporary };
-    const options = { ...run, cwd: this.#folder, env, timeoutMs: TIMEOUT_MS };
-    // Compose would use an image of any earlier commit.
-    const failure =
-      (usesDocker ? await runInGroup(BUILD_IMAGE, options) : undefined) ??
-      (await runInGroup([process.execPath, "scripts/run.ts", ...args], options));
+    const options = { ...run, cwd: this.#folder, env: { ...environment(), TMPDIR: temporary } };
+    const failure = await runInGroup([process.execPath, "scripts/run.ts", ...args], options);
     if (failure === undefined) await remove(temporary);
     else await appendFile(run.logPath, `${failure}; its files are in ${temporary}\n`);
     return failure;
@@ -69,7 +51,7 @@ export class Clone implements AsyncDisposable {
     return remove(this.#folder);
   }
 
-  /** Some jobs rewrite fixtures or build packages, which the next job must not see. */
+  /** Some tasks rewrite fixtures or build packages, which the next one must not see. */
   async #reset(): Promise<void> {
     const cwd = this.#folder;
     await runCommand("git", ["checkout", "--quiet", "--force", "--detach", this.#commit], { cwd });
@@ -79,21 +61,18 @@ export class Clone implements AsyncDisposable {
   }
 }
 
-function environmentOf(job: Job): NodeJS.ProcessEnv {
-  const { env } = process;
-  const unset = Object.keys(env).filter((name) => UNSET.test(name) && !KEPT.includes(name));
+function environment(): NodeJS.ProcessEnv {
+  const unset = Object.keys(process.env).filter((name) => UNSET.test(name));
   return {
     ...Object.fromEntries(unset.map((name) => [name, undefined])),
     // Makes an unexpected skip fail.
     CI: "true",
-    DOCKER_HOST: job.needs.includes("Docker") ? env["ODRADEK_TEST_DOCKER_HOST"] : NO_DOCKER,
-    // Without it, some comparisons measure Odradek alone.
-    KAFKA_VERSION: job.needs.includes("Kafka") ? DEFAULT_VERSION : undefined,
-    ...assignmentsOf(job),
+    // `odradek report` would query the machine's Docker daemon.
+    DOCKER_HOST: "unix:///nonexistent/docker.sock",
   };
 }
 
-/** A folder that remains, for example with a mount in it, must not cost the result of a job. */
+/** A folder that remains, for example with a mount in it, must not cost the result of a task. */
 async function remove(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true, maxRetries: 10 }).catch((error: unknown) => {
     console.error(`Cannot delete ${folder}: ${reason(error)}`);

@@ -1,8 +1,7 @@
-// Finds what a job needs and this machine lacks, so that it is not recorded as a failure.
+// Finds what the steps need and this machine lacks, before the check has spent hours.
 
 import { spawnSync } from "node:child_process";
 import { checkNamespaces } from "../../../test/harness/faults/hosts.ts";
-import { type Job, variablesOf } from "../../tasks/jobs.ts";
 import type { Requirement } from "../../tasks/task.ts";
 
 type Probe = () => boolean | Promise<boolean>;
@@ -12,7 +11,7 @@ const has = (program: string): boolean =>
   spawnSync("sh", ["-c", 'command -v "$1"', "sh", program]).status === 0;
 const hasJdk = (): boolean => has("javac") && has("mvn");
 
-/** A task checks the other requirements itself, since only some of its jobs have them. */
+/** A task checks any other requirement itself. */
 const PROBES: Partial<Record<Requirement, Probe>> = {
   Kafka: hasJdk,
   JDK: hasJdk,
@@ -20,11 +19,9 @@ const PROBES: Partial<Record<Requirement, Probe>> = {
   Python: () => has("python3"),
   Go: () => has("go"),
   "MIT Kerberos": () => has("krb5kdc"),
-  Chromium: () => has(env["CHROMIUM"] ?? "chromium") || has("chromium-headless-shell"),
-  nginx: () => has("nginx"),
   MinIO: () => has(env["MINIO"] ?? "minio"),
-  promtool: () => has("promtool"),
-  "kafkajs sources": () => Boolean(env["KAFKAJS_SRC"]),
+  strace: () => has("strace"),
+  debootstrap: () => has("debootstrap"),
   Linux: () => process.platform === "linux",
   root: () => process.getuid?.() === 0,
   namespaces: () =>
@@ -32,20 +29,10 @@ const PROBES: Partial<Record<Requirement, Probe>> = {
       () => true,
       () => false,
     ),
-  // These jobs replace images, and delete volumes and namespaces, so they never use a default.
-  Docker: () => Boolean(env["ODRADEK_TEST_DOCKER_HOST"]) && has("docker"),
-  Kubernetes: () =>
-    Boolean(env["ODRADEK_TEST_IMAGE"] || env["ODRADEK_TEST_KUBERNETES"]) && has("helm"),
 };
 
-const results = new Map<Requirement, boolean>();
-
-export async function unmetNeeds(job: Job): Promise<string[]> {
-  for (const need of job.needs) {
-    if (!results.has(need)) results.set(need, (await PROBES[need]?.()) ?? true);
-  }
-  return [
-    ...job.needs.filter((need) => !results.get(need)),
-    ...variablesOf(job).filter((name) => !env[name]),
-  ];
+export async function unmetNeeds(needs: readonly Requirement[]): Promise<Requirement[]> {
+  const unmet: Requirement[] = [];
+  for (const need of new Set(needs)) if ((await PROBES[need]?.()) === false) unmet.push(need);
+  return unmet;
 }
