@@ -47,9 +47,7 @@ for (const name of RELEASES.filter(hasExtensions).map((one) => `released/${one}-
     await odradek(source, "acls --remove --force --topic *");
     await odradek(cluster, "mirror resume --link old");
     const usersIn = (value: unknown) =>
-      JSON.stringify(value)
-        .match(/alice|bob/g)
-        ?.sort();
+      [...new Set(JSON.stringify(value).match(/alice|bob/g))].sort();
     await eventually(async () => {
       const found = await readContents(cluster.addresses);
       assert.equal((found["partition mirrored-0"] as Contents)["highWatermark"], 16);
