@@ -32,7 +32,7 @@ test("grafana/dashboards/ is what node scripts/run.ts write-dashboards writes", 
   }
 });
 
-test("the chart has real copies of the dashboards and rules, as write-dashboards makes", async () => {
+test("the chart has current copies of the dashboards and rules, and no links", async () => {
   const contentsOf = async (folder: string) => {
     const names = (await readdir(join(root, folder))).sort();
     const read = async (name: string) => [name, await readFile(join(root, folder, name), "utf8")];

@@ -19,7 +19,12 @@ const test = suite("requests/coordinator_errors");
 function rejecting(error: ErrorName): never {
   const reject = () => Promise.reject(new Refusal(error));
   const groups = { ask: reject, query: reject };
-  return { groups, hooks: allowAll, image: () => EMPTY_IMAGE, clock: new SimulatedClock() } as never;
+  return {
+    groups,
+    hooks: allowAll,
+    image: () => EMPTY_IMAGE,
+    clock: new SimulatedClock(),
+  } as never;
 }
 
 test("SyncGroup makes a member join again while the coordinator loads", async () => {
@@ -46,12 +51,18 @@ test("OffsetFetch lists the partitions as unstable if a retry can succeed", asyn
     const endpoint = offsetFetchEndpoint(rejecting(given));
     const [single, { groups }] = [
       await answerOf(OffsetFetch, endpoint, { version: 7, body: { groupId: "g", topics } }),
-      await answerOf(OffsetFetch, endpoint, { version: 9, body: { groups: [{ groupId: "g", topics }] } }),
+      await answerOf(OffsetFetch, endpoint, {
+        version: 9,
+        body: { groups: [{ groupId: "g", topics }] },
+      }),
     ];
     for (const group of [single, groups[0]]) {
       const partitions = group?.topics.flatMap((one) => one.partitions) ?? [];
       assert.is(errorName(group?.errorCode ?? 0), expected);
-      assert.equal(partitions.map(({ errorCode }) => errorName(errorCode)), ofPartitions);
+      assert.equal(
+        partitions.map(({ errorCode }) => errorName(errorCode)),
+        ofPartitions,
+      );
     }
   }
 });

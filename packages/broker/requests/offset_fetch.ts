@@ -214,7 +214,9 @@ function found(groupId: string, topics: readonly TopicAnswer[]): GroupAnswer {
  */
 function refused({ groupId, topics = [] }: GroupOffsetsRequest, error: ErrorName): GroupAnswer {
   const isRetriable = error === "NOT_COORDINATOR" || error === "COORDINATOR_LOAD_IN_PROGRESS";
-  const unstable = isRetriable ? topics.map((one) => failedTopic(one, "UNSTABLE_OFFSET_COMMIT")) : [];
+  const unstable = isRetriable
+    ? topics.map((one) => failedTopic(one, "UNSTABLE_OFFSET_COMMIT"))
+    : [];
   return { groupId, topics: unstable, errorCode: errors[error].code };
 }
 

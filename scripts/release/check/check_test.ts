@@ -26,7 +26,9 @@ async function check(tasks: string[], options: Partial<CheckOptions> = {}) {
   await writeFile(join(cwd, "scripts/run.ts"), TASKS);
   await writeFile(join(cwd, "state"), "committed");
   const identity = "-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false";
-  await runCommand("sh", ["-c", `git init -q && git add . && git ${identity} commit -qm a`], { cwd });
+  await runCommand("sh", ["-c", `git init -q && git add . && git ${identity} commit -qm a`], {
+    cwd,
+  });
   await writeFile(join(cwd, "state"), "uncommitted");
   const { signal } = new AbortController();
   const clone = cleanup.use(await Clone.create(cwd, "HEAD", signal));
@@ -34,11 +36,19 @@ async function check(tasks: string[], options: Partial<CheckOptions> = {}) {
   const print = (line: string) => void lines.push(line);
   const runs = tasks.map((name) => ({ name, args: [name] }));
   const limits = { timeoutMs: 240_000, stepTimeoutMs: 240_000 };
-  const isPassed = await runCheck(runs, { ...limits, clone, logFolder: cwd, signal, print, ...options });
+  const isPassed = await runCheck(runs, {
+    ...limits,
+    clone,
+    logFolder: cwd,
+    signal,
+    print,
+    ...options,
+  });
   const logs = await Promise.all(
     tasks.map((name) => readFile(join(cwd, `${name}.log`), "utf8").catch(() => "")),
   );
-  for (const [, kept] of logs.join("").matchAll(/its files are in (.+)/g)) await removeFolder(`${kept}`);
+  for (const [, kept] of logs.join("").matchAll(/its files are in (.+)/g))
+    await removeFolder(`${kept}`);
   return { isPassed, output: lines.join("\n"), logs };
 }
 
@@ -46,7 +56,10 @@ test("each step sees only the commit, and a failure is listed after the other st
   const { isPassed, output, logs } = await check(["writes", "fails", "reads"]);
   assert.is(logs[2], "committed false\n");
   assert.not(isPassed);
-  assert.match(output, /ok {3}reads.*\nfailed: fails: Exited with 3\n {2}node scripts\/run.ts fails\n/);
+  assert.match(
+    output,
+    /ok {3}reads.*\nfailed: fails: Exited with 3\n {2}node scripts\/run.ts fails\n/,
+  );
   assert.match(output, /2 passed, 1 failed$/);
 });
 

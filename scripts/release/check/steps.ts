@@ -6,9 +6,9 @@ import type { Requirement } from "../../tasks/task.ts";
 
 export interface Step {
   readonly name: string;
-  /** The arguments of scripts/run.ts. `{seed}` is new in each check; `{dir}` is kept for results. */
+  /** The arguments of scripts/run.ts. `{seed}` is new in each check; `{dir}` keeps results. */
   readonly whole: string;
-  /** The same for the short form, which only shows that the check works. Undefined: it is omitted. */
+  /** Those of the short form, which shows that the check works. Undefined: it omits the step. */
   readonly short: string | undefined;
   readonly needs?: readonly Requirement[];
 }
@@ -24,12 +24,12 @@ const simulations = Object.entries(SEEDS).map(([name, { scheduled }]): Step => {
   return { name: `simulate-${name.replace(" --", "-")}`, whole, short: runOf(1) };
 });
 
-const faults = SCENARIOS.filter(({ needs = [] }) => !needs.some((one) => EXTERNAL.includes(one))).map(
-  ({ name, needs = [] }): Step => {
-    const whole = `faults ${name} --seed {seed}`;
-    return { name: `faults-${name}`, whole, short: `${whole} --short`, needs };
-  },
-);
+const faults = SCENARIOS.filter(
+  ({ needs = [] }) => !needs.some((one) => EXTERNAL.includes(one)),
+).map(({ name, needs = [] }): Step => {
+  const whole = `faults ${name} --seed {seed}`;
+  return { name: `faults-${name}`, whole, short: `${whole} --short`, needs };
+});
 
 /** In the order of the bugs that they have found per minute. */
 export const STEPS: readonly Step[] = [
