@@ -39,6 +39,7 @@ const LATE = [
   /gc_duration/,
   /append_records_rate \d/,
   /log_size/,
+  /partition_current_offset/,
 ];
 
 /** The node has its metrics and its registry on the two ports after `port`. */
