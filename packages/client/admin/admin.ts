@@ -6,6 +6,7 @@ import type { NodeVersions } from "@odradek/network/outgoing/node_versions";
 import type { Connections } from "../cluster/connections.ts";
 import type { TopicView } from "../cluster/view.ts";
 import type { FoundOffset, OffsetOptions, OffsetQuery } from "../consumer/offsets.ts";
+import { rejectExtraArguments } from "../options/extra_arguments.ts";
 import { owning } from "../options/owning.ts";
 import { type Acl, type AclFilter, createAcls, deleteAcls, describeAcls } from "./security/acls.ts";
 import {
@@ -114,6 +115,10 @@ import {
  * were passed in; read its values with `unwrap`.
  */
 export class Admin extends GroupAdmin {
+  static {
+    rejectExtraArguments(Admin);
+  }
+
   readonly #cluster: Connections;
 
   constructor(cluster: Connections) {

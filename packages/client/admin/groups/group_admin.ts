@@ -3,6 +3,7 @@
 import type { TopicPartition } from "@odradek/base";
 import type { Connections } from "../../cluster/connections.ts";
 import type { CommittedOffset, GroupOffset } from "../../groups/offsets.ts";
+import { rejectExtraArguments } from "../../options/extra_arguments.ts";
 import { owning } from "../../options/owning.ts";
 import {
   alterGroupOffsets,
@@ -28,6 +29,10 @@ import {
 import { type StreamsGroupDescription, describeStreamsGroups } from "./streams_groups.ts";
 
 export class GroupAdmin {
+  static {
+    rejectExtraArguments(GroupAdmin);
+  }
+
   readonly #cluster: Connections;
 
   constructor(cluster: Connections) {

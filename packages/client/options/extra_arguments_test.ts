@@ -1,0 +1,19 @@
+// An admin method without options does not ignore them.
+
+import assert from "node:assert/strict";
+import { suite } from "uvu";
+import { Admin } from "../admin/admin.ts";
+
+const test = suite("extra arguments");
+
+test("options for a method that has none are rejected before any request", async () => {
+  const unused = new Proxy({}, { get: () => assert.fail("The method used the cluster") });
+  const admin = new Admin(unused as never);
+  for (const name of ["deleteTopics", "deleteRecords", "deleteGroups", "deleteAcls"] as const) {
+    const call = Reflect.apply(admin[name], admin, [["a"], { validateOnly: true }]);
+    const message = `${name}() has no argument 2: remove it`;
+    await assert.rejects(call, { kind: "configuration", message });
+  }
+});
+
+test.run();
