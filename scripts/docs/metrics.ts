@@ -74,7 +74,7 @@ export async function metricTables(port: number): Promise<string[]> {
       return expected.every((name) => name.test(text)) && text;
     });
   const families = (await scrape("metrics", LATE)).split("# HELP ").slice(1);
-  const small = await scrape("public_metrics", LATE.slice(1, -1));
+  const small = await scrape("public_metrics", [...LATE.slice(1, -2), /kafka_brokers/]);
   const rows = families.map((text) => {
     const [, name = "", help = "", type = ""] = /^(\w+) (.*)\n# TYPE \w+ (\w+)/.exec(text) ?? [];
     const labels = new Set(text.match(/(?<=[{,])(?!le=)\w+(?==")/g));
