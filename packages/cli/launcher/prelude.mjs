@@ -16,6 +16,7 @@ export function sourceCache() {
 /**
  * The path is not a literal, because the release build requires every literal import to exist.
  * @param {string} path
+ * @returns {Promise<typeof import("@odradek/base/texts/launcher")>}
  */
 function load(path) {
   return import(path);
@@ -33,7 +34,6 @@ async function importSources() {
 
 requireNode({ isSource });
 
-/** @type {typeof import("../../base/texts/launcher.ts")} */
 const texts = await (isSource ? importSources() : load("../dist/bundle/launcher.js"));
 
 export const { decodeText, parseProperties, storedValue } = texts;
