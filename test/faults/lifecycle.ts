@@ -3,7 +3,6 @@
 //   deploy → start the workloads → faults → stop the workloads → (plant a loss) → read everything
 //   back → the scenario's checks → judge the history → tear down
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import { reason } from "@odradek/base";
 import { removeFolder } from "../harness/folders.ts";
@@ -15,8 +14,8 @@ import type { RunResult } from "./presenter.ts";
 import type { Run } from "./run.ts";
 import type { Plan } from "./scenario.ts";
 import { connectTo } from "./site.ts";
+import { withinLimit } from "./time_limit.ts";
 
-const STEP_MS_MAX = 600_000;
 const EXAMPLES_MAX = 5;
 const ERRORS_SHOWN = 8;
 
@@ -39,9 +38,9 @@ export async function runPlan(run: Run, plan: Plan): Promise<RunResult> {
 
 /** A step that fails does not prevent the later ones, whose findings can explain it. */
 async function verify(run: Run, plan: Plan): Promise<void> {
-  const { checks = [], stepMsMax = STEP_MS_MAX } = plan;
+  const { checks = [], stepMsMax } = plan;
   const step = (what: string, action: () => Promise<unknown>): Promise<boolean> =>
-    attempt(run, what, () => Promise.race([action(), timeout(stepMsMax)]));
+    attempt(run, what, () => withinLimit(what, action(), stepMsMax));
   await step("stopping the workloads", () => run.stopWorkloads());
   if (run.options["plant-loss"]) await step("planting a loss", () => plantLoss(run));
   await step("the final read", async () => {
@@ -74,11 +73,6 @@ async function attempt(run: Run, what: string, action: () => Promise<unknown>): 
     run.verdicts.add(`${what} failed`, false, reason(error));
     return false;
   }
-}
-
-async function timeout(ms: number): Promise<never> {
-  await sleep(ms, undefined, { ref: false });
-  throw new Error(`It did not finish within ${ms / 1000} s`);
 }
 
 /** Faults cause errors, so these fail no check. */

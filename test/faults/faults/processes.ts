@@ -2,6 +2,7 @@
 
 import type { Run } from "../run.ts";
 import type { NodeSite } from "../site.ts";
+import { withinLimit } from "../time_limit.ts";
 import type { Fault } from "./fault.ts";
 import type { Selector, Victims } from "./victims.ts";
 
@@ -52,6 +53,6 @@ export const suspend = onEachVictim({
 
 /** Fails the run unless the node exits with 0. */
 export async function stopCleanly(run: Run, { nodes }: NodeSite, id: number): Promise<void> {
-  const { code = 0 } = (await nodes.stop(id)) ?? {};
+  const { code = 0 } = (await withinLimit(`the shutdown of node ${id}`, nodes.stop(id))) ?? {};
   if (code !== 0) run.fail(`node ${id} exited with status ${code} on SIGTERM`);
 }

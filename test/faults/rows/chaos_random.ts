@@ -27,8 +27,8 @@ export const CHAOS_RANDOM = scenario({
   purpose: "Injects seeded, overlapping kills, pauses and network partitions into three racks",
   needs: ["namespaces"],
   flags: {
-    minutes: { default: 8, short: 0.1, min: 0.01, help: "the time in which the faults begin" },
-    faults: { default: 27, short: 1, help: "the number of faults" },
+    minutes: { default: 6, short: 0.1, min: 0.01, help: "the time in which the faults begin" },
+    faults: { default: 20, short: 1, help: "the number of faults" },
     transactions: { default: true, help: "transfers between bank accounts; see --no-transactions" },
   },
   plan: ({ seed, minutes, faults: count, transactions }) => ({

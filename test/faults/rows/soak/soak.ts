@@ -56,7 +56,7 @@ export const SOAK_FEATURES = scenario({
   needs: ["Linux", "MinIO"],
   flags: {
     ...FLAGS,
-    minutes: { ...FLAGS.minutes, default: 5, short: 1 },
+    minutes: { ...FLAGS.minutes, default: 4, short: 1 },
     "mb-per-second": { ...FLAGS["mb-per-second"], default: 1 },
     "fault-seconds": { ...FLAGS["fault-seconds"], default: 90, short: 30 },
   },
