@@ -67,14 +67,6 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     release: [""],
   },
   {
-    name: "kubernetes-rolls",
-    purpose: "Restarts, reconfigures, damages and scales a Helm release under load",
-    module: "test/kubernetes/rolls/main.ts",
-    usage: "[--cluster DIR] [--namespace NAME] [--image NAME]",
-    needs: ["Kubernetes"],
-    release: [""],
-  },
-  {
     name: "kubernetes-image",
     purpose: "Builds the image as a folder, for a cluster whose pods are local processes",
     module: "test/kubernetes/make_image.ts",
@@ -89,18 +81,5 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     details: "Parts: page, tls, open, examples, or the name of an example. Uses the Java on PATH.",
     needs: ["Kubernetes"],
     release: ["--operator {STRIMZI_OPERATOR} --java {STRIMZI_JAVA}"],
-  },
-  {
-    name: "strimzi-migration",
-    purpose: "Migrates a Strimzi cluster from Kafka to Odradek and back under load",
-    module: "test/kubernetes/strimzi/migration/main.ts",
-    usage:
-      "--operator DIR --kafka-image DIR [--java DIR] [--cluster DIR] [--namespace NAME] " +
-      "[CASE …]",
-    details: "Cases: roll, rejected. test/README.md describes both directories.",
-    needs: ["Kubernetes"],
-    release: [
-      "--operator {STRIMZI_OPERATOR} --java {STRIMZI_JAVA} --kafka-image {STRIMZI_KAFKA_IMAGE}",
-    ],
   },
 ];

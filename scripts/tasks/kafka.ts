@@ -62,21 +62,6 @@ export const KAFKA_TASKS: readonly Task[] = [
     scheduled: [""],
   },
   {
-    name: "migrate-cluster",
-    purpose: "Migrates three Kafka nodes to Odradek and back under load",
-    module: "test/migration/main.ts",
-    usage:
-      "[--from CHECKOUT|COMMIT] [--voters static|dynamic] [--signal TERM|KILL] " +
-      "[--kill-minutes N] [--one-node] [--seed N] [--reactors N] [--set KEY=VALUE …]",
-    details:
-      "--from starts with an older checkout of Odradek instead of Kafka. --kill-minutes adds " +
-      "random kills while the cluster is mixed. --one-node stops after the first node.",
-    needs: ["Kafka"],
-    smoke: { runs: ["--one-node"], seconds: 70, isLoadTest: true },
-    scheduled: ["--kill-minutes 10 --seed {seed}", "--voters static --signal KILL"],
-    release: ["3.9.1", "4.0.0", "4.1.1"].map((version) => `KAFKA_VERSION=${version}`),
-  },
-  {
     name: "migrate-rollback",
     purpose: "Uses each feature, follows the rollback check, and compares the records on Kafka",
     module: "test/migration/rollback/main.ts",

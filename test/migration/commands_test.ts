@@ -1,5 +1,5 @@
 // `odradek migrate` on a dedicated controller and a broker, both of which run Odradek.
-// scripts/run.ts migrate-blockers and scripts/migrate_cluster.ts run it against Kafka.
+// The task migrate-blockers and the scenario migrate-cluster run it against Kafka.
 // Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
