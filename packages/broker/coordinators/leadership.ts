@@ -27,7 +27,15 @@ const OVERDUE_INTERVALS = 1.5;
 /** Connecting to an unreachable follower takes far longer, and the client's heartbeats wait too. */
 const CONFIRMATION_MS_MAX = 2000;
 
-/** Rejects with NOT_COORDINATOR if another broker may have committed records for `key`. */
+/** A follower's response to the epoch after this broker's, if it has seen no later one. */
+const FOLLOWING = errors.UNKNOWN_LEADER_EPOCH.code;
+/** Its responses if it leads that epoch, or has seen a still later one. */
+const REPLACED: readonly unknown[] = [errors.NONE.code, errors.FENCED_LEADER_EPOCH.code];
+
+/**
+ * Rejects if another broker may have committed records for `key`. The error is NOT_COORDINATOR only
+ * if a successor is known, since librdkafka does not retry that error of OffsetFetch.
+ */
 export async function confirmCoordinator(
   services: ConfirmationServices,
   topic: string,
@@ -43,20 +51,21 @@ export async function confirmCoordinator(
   if (replicas.length === 1) return;
   const partitions = [{ partition, currentLeaderEpoch: leaderEpoch + 1, leaderEpoch }];
   const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
-  const isFollowing = async (id: NodeId): Promise<boolean> => {
+  const probe = async (id: NodeId): Promise<number | undefined> => {
     try {
       const request = { version: 4, body, timeoutMs: 0 };
       const { topics } = await links.ask(id, OffsetForLeaderEpoch, request);
-      // Only a broker that still has the replica, and has seen no later epoch, returns this.
-      return topics[0]?.partitions[0]?.errorCode === errors.UNKNOWN_LEADER_EPOCH.code;
+      return topics[0]?.partitions[0]?.errorCode;
     } catch (error) {
-      if (error instanceof Fault) return false;
+      if (error instanceof Fault) return undefined;
       throw error;
     }
   };
   const followers = isr.filter((id) => id !== nodeId);
-  const confirming = Promise.all(followers.map(isFollowing));
-  const results = await withTimeout(confirming, { clock, timeoutMs: CONFIRMATION_MS_MAX });
-  const isConfirmed = followers.length === 0 ? hasSession(services) : results?.every(Boolean);
-  if (!isConfirmed) throw new Refusal("NOT_COORDINATOR");
+  const probing = Promise.all(followers.map(probe));
+  const codes = await withTimeout(probing, { clock, timeoutMs: CONFIRMATION_MS_MAX });
+  if (codes?.some((code) => REPLACED.includes(code))) throw new Refusal("NOT_COORDINATOR");
+  const isConfirmed =
+    followers.length === 0 ? hasSession(services) : codes?.every((code) => code === FOLLOWING);
+  if (!isConfirmed) throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS");
 }

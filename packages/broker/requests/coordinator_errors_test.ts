@@ -1,7 +1,6 @@
 // The responses of a coordinator that cannot serve, which real clients must be able to retry.
 // The task `client-states` runs the clients themselves.
 
-import { EMPTY_IMAGE } from "@odradek/metadata";
 import { allowAll } from "@odradek/network";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
@@ -10,21 +9,21 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { clusterImage, testTopic } from "../testing/images.ts";
 import { answerOf } from "../testing/requests.ts";
 import { offsetFetchEndpoint } from "./offset_fetch.ts";
 import { syncGroupEndpoint } from "./sync_group.ts";
 
 const test = suite("requests/coordinator_errors");
 
-function rejecting(error: ErrorName): never {
+/** Broker 1, whose coordinator rejects every call. `leader` leads `__consumer_offsets`. */
+function rejecting(error: ErrorName, leader = 1): never {
   const reject = () => Promise.reject(new Refusal(error));
   const groups = { ask: reject, query: reject };
-  return {
-    groups,
-    hooks: allowAll,
-    image: () => EMPTY_IMAGE,
-    clock: new SimulatedClock(),
-  } as never;
+  const offsets = { ...testTopic({ replicas: [leader] }), name: "__consumer_offsets" };
+  const image = clusterImage({ topics: [offsets] });
+  const clock = new SimulatedClock();
+  return { groups, hooks: allowAll, image: () => image, clock, nodeId: 1 } as never;
 }
 
 test("SyncGroup makes a member join again while the coordinator loads", async () => {
@@ -39,32 +38,35 @@ test("SyncGroup makes a member join again while the coordinator loads", async ()
   }
 });
 
-test("OffsetFetch lists the partitions as unstable if a retry can succeed", async () => {
-  const topics = [{ name: "t", partitionIndexes: [0, 1] }];
-  const unstable = ["UNSTABLE_OFFSET_COMMIT", "UNSTABLE_OFFSET_COMMIT"];
-  for (const [given, expected, ofPartitions] of [
-    ["NOT_COORDINATOR", "NOT_COORDINATOR", unstable],
-    ["COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR", unstable],
-    ["COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_LOAD_IN_PROGRESS", unstable],
-    ["UNKNOWN_MEMBER_ID", "UNKNOWN_MEMBER_ID", []],
+const LOADING = "COORDINATOR_LOAD_IN_PROGRESS";
+const body = { groupId: "g", topics: [{ name: "t", partitionIndexes: [0] }] };
+
+test("OffsetFetch returns NOT_COORDINATOR only if the coordinator is elsewhere", async () => {
+  for (const [given, leader, expected] of [
+    ["NOT_COORDINATOR", 1, LOADING],
+    ["COORDINATOR_NOT_AVAILABLE", 1, LOADING],
+    ["NOT_COORDINATOR", 2, "NOT_COORDINATOR"],
+    ["COORDINATOR_NOT_AVAILABLE", 2, "NOT_COORDINATOR"],
+    ["UNKNOWN_MEMBER_ID", 1, "UNKNOWN_MEMBER_ID"],
   ] as const) {
-    const endpoint = offsetFetchEndpoint(rejecting(given));
-    const [single, { groups }] = [
-      await answerOf(OffsetFetch, endpoint, { version: 7, body: { groupId: "g", topics } }),
-      await answerOf(OffsetFetch, endpoint, {
-        version: 9,
-        body: { groups: [{ groupId: "g", topics }] },
-      }),
-    ];
-    for (const group of [single, groups[0]]) {
-      const partitions = group?.topics.flatMap((one) => one.partitions) ?? [];
-      assert.is(errorName(group?.errorCode ?? 0), expected);
-      assert.equal(
-        partitions.map(({ errorCode }) => errorName(errorCode)),
-        ofPartitions,
-      );
-    }
+    const endpoint = offsetFetchEndpoint(rejecting(given, leader));
+    const { errorCode, topics } = await answerOf(OffsetFetch, endpoint, { version: 7, body });
+    assert.is(errorName(errorCode), expected);
+    assert.equal(topics, []);
   }
+});
+
+test("a fetch of stable offsets lists the partitions, for librdkafka to query again", async () => {
+  const stable = { version: 7, body: { ...body, requireStable: true } };
+  const { topics } = await answerOf(OffsetFetch, offsetFetchEndpoint(rejecting(LOADING)), stable);
+  assert.is(errorName(topics[0]?.partitions[0]?.errorCode ?? 0), "STALE_MEMBER_EPOCH");
+});
+
+test("aiokafka's version of OffsetFetch has the error of loading for each partition", async () => {
+  const endpoint = offsetFetchEndpoint(rejecting(LOADING));
+  const { errorCode, topics } = await answerOf(OffsetFetch, endpoint, { version: 3, body });
+  const codes = [errorCode, topics[0]?.partitions[0]?.errorCode ?? 0];
+  assert.equal(codes.map(errorName), [LOADING, LOADING]);
 });
 
 test.run();

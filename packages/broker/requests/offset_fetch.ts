@@ -12,6 +12,7 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
 import { type ConfirmationServices, confirmCoordinator } from "../coordinators/leadership.ts";
+import { placeOf } from "../coordinators/route.ts";
 import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import { describeInSlices, RepeatLimit } from "../calls/long_lists.ts";
@@ -24,6 +25,8 @@ type TopicAnswer = GroupAnswer["topics"][number];
 const SEVERAL_SINCE = 8;
 /** Before, what concerned the group was told for each partition. */
 const GROUP_ERROR_SINCE = 2;
+/** aiokafka ignores the group's error, and resets the offset of a partition that is not listed. */
+const AIOKAFKA_VERSION = 3;
 /** From here on a request names topics by id (KIP-516). */
 const BY_ID_SINCE = 10;
 
@@ -86,7 +89,10 @@ function responseOf(
 ): OffsetFetchResponse {
   if (version >= SEVERAL_SINCE) return { groups };
   const [only = refused(NOBODY, "UNKNOWN_SERVER_ERROR")] = groups;
-  return version >= GROUP_ERROR_SINCE ? single(only) : spread(only, asked[0] ?? NOBODY);
+  const isLoading = only.errorCode === errors.COORDINATOR_LOAD_IN_PROGRESS.code;
+  const hasPartitionErrors =
+    version < GROUP_ERROR_SINCE || (isLoading && version <= AIOKAFKA_VERSION);
+  return hasPartitionErrors ? spread(only, asked[0] ?? NOBODY) : single(only);
 }
 
 const NOBODY: GroupOffsetsRequest = { groupId: "", topics: undefined, requireStable: false };
@@ -127,9 +133,10 @@ async function fetchGroup(
       member,
     } as const;
     const { groups } = services;
-    const fetched = requireStable
-      ? await groups.ask(groupId, command)
-      : await groups.query(groupId, command);
+    const fetching = requireStable ? groups.ask(groupId, command) : groups.query(groupId, command);
+    const fetched = await fetching.catch((error: unknown) => {
+      throw retriable(services, groupId, error);
+    });
     if (requireStable) await confirmCoordinator(services, OFFSETS_TOPIC.name, groupId);
     if (parts === undefined) return found(groupId, everything(services, context, fetched));
     // As in Kafka, the topics with an error come last.
@@ -138,14 +145,26 @@ async function fetchGroup(
     );
     return found(groupId, [...fetched.topics.map(topicAnswer), ...failures]);
   } catch (error) {
-    if (error instanceof Refusal) return refused(asked, toldAs(error.error));
+    if (error instanceof Refusal) return refused(asked, error.error);
     throw error;
   }
 }
 
-/** Consumers before 3.9 do not know the other error here (KAFKA-17507). */
-function toldAs(error: ErrorName): ErrorName {
-  return error === "COORDINATOR_NOT_AVAILABLE" ? "NOT_COORDINATOR" : error;
+/**
+ * librdkafka does not retry NOT_COORDINATOR, and then never fetches its partitions. It is therefore
+ * returned only if the coordinator is on another broker, not while it moves between reactors.
+ * Java consumers before 3.9 do not know COORDINATOR_NOT_AVAILABLE here (KAFKA-17507).
+ */
+function retriable(
+  { image, nodeId }: OffsetFetchServices,
+  groupId: string,
+  error: unknown,
+): unknown {
+  if (!(error instanceof Refusal)) return error;
+  if (error.error !== "NOT_COORDINATOR" && error.error !== "COORDINATOR_NOT_AVAILABLE")
+    return error;
+  const isHere = placeOf(image(), OFFSETS_TOPIC.name, groupId)?.partition.leader === nodeId;
+  return new Refusal(isHere ? "COORDINATOR_LOAD_IN_PROGRESS" : "NOT_COORDINATOR");
 }
 
 /** The topic as the group coordinator knows it, or the error for its partitions. */
@@ -208,16 +227,16 @@ function found(groupId: string, topics: readonly TopicAnswer[]): GroupAnswer {
 }
 
 /**
- * librdkafka does not retry NOT_COORDINATOR, nor COORDINATOR_LOAD_IN_PROGRESS if its assignment has
- * changed meanwhile, and then never fetches the partitions. It always retries unstable partitions,
- * so the response lists them as such. Other clients act on the group's error alone.
+ * librdkafka retries the group's error only while its assignment is unchanged, and otherwise never
+ * fetches the partitions. STALE_MEMBER_EPOCH is the only error that makes it query them again; with
+ * UNSTABLE_OFFSET_COMMIT it would reset their offsets. The other clients that request stable
+ * offsets act on the group's error.
  */
-function refused({ groupId, topics = [] }: GroupOffsetsRequest, error: ErrorName): GroupAnswer {
-  const isRetriable = error === "NOT_COORDINATOR" || error === "COORDINATOR_LOAD_IN_PROGRESS";
-  const unstable = isRetriable
-    ? topics.map((one) => failedTopic(one, "UNSTABLE_OFFSET_COMMIT"))
-    : [];
-  return { groupId, topics: unstable, errorCode: errors[error].code };
+function refused(request: GroupOffsetsRequest, error: ErrorName): GroupAnswer {
+  const { groupId, topics = [], requireStable } = request;
+  const listed = requireStable && error === "COORDINATOR_LOAD_IN_PROGRESS" ? topics : [];
+  const stale = listed.map((topic) => failedTopic(topic, "STALE_MEMBER_EPOCH"));
+  return { groupId, topics: stale, errorCode: errors[error].code };
 }
 
 function single({ topics, errorCode }: GroupAnswer): OffsetFetchResponse {
@@ -225,7 +244,7 @@ function single({ topics, errorCode }: GroupAnswer): OffsetFetchResponse {
   return { topics: named, errorCode: errorCode ?? errors.NONE.code };
 }
 
-/** As the first versions have it: with an error, each partition that was asked for tells it. */
+/** Repeats the group's error for each requested partition. */
 function spread(group: GroupAnswer, { topics = [] }: GroupOffsetsRequest): OffsetFetchResponse {
   const answer = single(group);
   if (answer.errorCode === errors.NONE.code) return answer;
@@ -235,5 +254,5 @@ function spread(group: GroupAnswer, { topics = [] }: GroupOffsetsRequest): Offse
       name,
       partitions: partitions.map((one) => ({ ...one, errorCode: answer.errorCode ?? 0 })),
     }));
-  return { topics: failed };
+  return { ...answer, topics: failed };
 }

@@ -20,6 +20,8 @@ export interface MemberOptions {
   readonly output?: string;
   /** Java and librdkafka only: the member uses the classic protocol, with this assignor. */
   readonly classic?: string;
+  /** Java and librdkafka only: `auto.offset.reset`. Default: `earliest`. */
+  readonly reset?: string;
 }
 
 export interface Member {

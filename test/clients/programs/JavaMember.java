@@ -89,7 +89,7 @@ public class JavaMember implements ConsumerRebalanceListener {
     properties.put("bootstrap.servers", options.get("bootstrap"));
     properties.put("group.id", options.get("group"));
     properties.put("client.id", options.get("name"));
-    properties.put("auto.offset.reset", "earliest");
+    properties.put("auto.offset.reset", options.getOrDefault("reset", "earliest"));
     properties.put("enable.auto.commit", "false");
     // Members of different groups share client ids, which JMX does not allow.
     properties.put("metric.reporters", "");

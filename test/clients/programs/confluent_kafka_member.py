@@ -77,7 +77,7 @@ consumer = Consumer(
             if "classic" in options
             else {"group.protocol": "consumer"}
         ),
-        "auto.offset.reset": "earliest",
+        "auto.offset.reset": options.get("reset", "earliest"),
         "enable.auto.commit": False,
     }
 )

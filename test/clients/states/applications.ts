@@ -1,7 +1,8 @@
 // One application for each client and group protocol. Each copies a topic in transactions, so it
 // uses a consumer, a producer and both coordinators.
 
-import { type Cluster, connect } from "@odradek/client";
+import { type Cluster, connect, unwrap } from "@odradek/client";
+import { eventually } from "../../harness/wait.ts";
 import { createTopic } from "../groups/feed.ts";
 import type { Journal } from "../groups/journal.ts";
 import type { StartMember } from "../groups/members.ts";
@@ -39,7 +40,7 @@ export class Applications implements AsyncDisposable {
     this.#bootstrap = bootstrap;
   }
 
-  /** Creates the topics, with a record in each partition of the input, and a committed offset. */
+  /** Creates the topics, with records and a committed offset in each partition of the input. */
   async prepare(groupIdOf: (name: string) => string = (name) => name): Promise<void> {
     const { cluster } = this;
     await createTopic(cluster.admin, OUTPUT, 1);
@@ -50,17 +51,26 @@ export class Applications implements AsyncDisposable {
       const group = new ObservedGroup(groupIdOf(name), { ...context, journal });
       this.#groups.set(variant, group);
       await group.feed.addTopic(name, PARTITIONS);
-      await cluster.admin.alterGroupOffsets(group.id, [{ topic: name, partition: 0, offset: 0 }]);
+      const offsets = Array.from({ length: PARTITIONS }, (_, partition) => ({
+        topic: name,
+        partition,
+        offset: 0,
+      }));
+      // The coordinator may not know the topic yet.
+      await eventually(async () => {
+        (await cluster.admin.alterGroupOffsets(group.id, offsets)).forEach(unwrap);
+      });
       group.feed.resume();
       await group.until(() => ([...group.feed.ends.values()].includes(0) ? "no input" : undefined));
       await group.feed.pause();
     }
   }
 
-  start({ isReadOnly } = { isReadOnly: false }): void {
+  /** Starts a member of each group. One that discards its committed offset skips records. */
+  start({ isReadOnly = false, suffix = "" } = {}): void {
     for (const [{ name, classic }, group] of this.#groups) {
-      const output = isReadOnly ? {} : { output: OUTPUT };
-      group.start(name, { topic: name, ...output, ...(classic && { classic }) });
+      const options = { ...(!isReadOnly && { output: OUTPUT }), ...(classic && { classic }) };
+      group.start(`${name}${suffix}`, { topic: name, reset: "latest", ...options });
     }
   }
 

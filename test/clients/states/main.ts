@@ -8,7 +8,7 @@ import { unusable } from "../../harness/command_line.ts";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { CLASSIC_ASSIGNORS, startJavaMembers } from "../groups/java_members.ts";
 import { Journal } from "../groups/journal.ts";
-import { memberProcesses, type StartMember } from "../groups/members.ts";
+import { memberProcesses } from "../groups/members.ts";
 import { CONFLUENT_KAFKA, otherClients } from "../other_clients.ts";
 import type { Variant } from "./applications.ts";
 import { STATES } from "./states.ts";
@@ -21,16 +21,18 @@ async function main(): Promise<number> {
   const names = positionals.length > 0 ? positionals : known;
   await using cleanup = new AsyncDisposableStack();
   const folder = cleanup.adopt(await temporaryFolder("states"), removeFolder);
-  const journal = cleanup.use(new Journal(join(folder, "journal")));
-  const librdkafka = await installLibrdkafka(folder, journal);
+  const command = await installLibrdkafka(folder);
   let failed = 0;
   for (const name of names) {
     await mkdir(join(folder, name));
+    using journal = new Journal(join(folder, name, "journal"));
+    const librdkafka = memberProcesses(command, journal);
     await using jvm = await startJavaMembers(join(folder, name), journal);
     const variants: Variant[] = [
       { name: "java-classic", startMember: jvm.start, classic: CLASSIC_ASSIGNORS.eager },
       { name: "java-consumer", startMember: jvm.start },
       { name: "librdkafka-classic", startMember: librdkafka, classic: "range" },
+      { name: "librdkafka-cooperative", startMember: librdkafka, classic: "cooperative-sticky" },
       { name: "librdkafka-consumer", startMember: librdkafka },
     ];
     try {
@@ -45,11 +47,12 @@ async function main(): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
-async function installLibrdkafka(folder: string, journal: Journal): Promise<StartMember> {
+/** Returns the command of its member program. */
+async function installLibrdkafka(folder: string): Promise<readonly string[]> {
   const client = otherClients.find(({ name }) => name === CONFLUENT_KAFKA);
   if (client?.groups === undefined) throw new Error(`${CONFLUENT_KAFKA} has no member program`);
   await client.install(folder);
-  return memberProcesses(client.groups.command(folder), journal);
+  return client.groups.command(folder);
 }
 
 process.exit(await main());

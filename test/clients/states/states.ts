@@ -43,11 +43,14 @@ async function unconfirmedCoordinator(clients: Clients): Promise<void> {
   await until("the coordinator rejects fetches of stable offsets", async () => {
     const request = { groups: [{ groupId: "any", topics: null }], requireStable: true };
     const { groups } = await applications.cluster.ask({ node: 1 }, OffsetFetch, request);
-    return groups[0]?.errorCode === errors.NOT_COORDINATOR.code;
+    return groups[0]?.errorCode === errors.COORDINATOR_LOAD_IN_PROGRESS.code;
   });
   // A new producer would wait for the controller.
   applications.start({ isReadOnly: true });
   await applications.assigned();
+  await pause(OUTAGE_MS);
+  // The first members' assignments change while they wait for their offsets.
+  applications.start({ isReadOnly: true, suffix: "-2" });
   await pause(OUTAGE_MS);
   nodes.signal(3, "SIGCONT");
   await nodes.start(2);

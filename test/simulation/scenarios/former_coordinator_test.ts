@@ -44,16 +44,19 @@ async function committedGroup(replicas = [1, 2, 3]) {
   return { nodes, cluster, cutOff, commit, fetchFromFirst };
 }
 
-for (const [from, ids] of Object.entries({
-  "all nodes": [2, 3, CONTROLLER],
-  "the controller": [CONTROLLER],
-  "its successor's side": [2, CONTROLLER],
-})) {
+/** Clients retry it at the same broker. NOT_COORDINATOR makes them look for the successor. */
+const UNCONFIRMED = "COORDINATOR_LOAD_IN_PROGRESS";
+
+for (const [from, ids, error] of [
+  ["all nodes", [2, 3, CONTROLLER], UNCONFIRMED],
+  ["the controller", [CONTROLLER], "NOT_COORDINATOR"],
+  ["its successor's side", [2, CONTROLLER], UNCONFIRMED],
+] as const) {
   test(`one that is cut off from ${from} rejects fetches of stable offsets`, async () => {
     const { commit, fetchFromFirst, cutOff } = await committedGroup();
-    cutOff(ids);
+    cutOff([...ids]);
     await commit(2, 2n);
-    assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+    assert.is(await fetchFromFirst(true), error);
     assert.is(await fetchFromFirst(false), 1n, "tools can still read its offsets");
   });
 }
@@ -103,7 +106,7 @@ test("followers that do not respond delay the error by at most 2 s", async () =>
   cutOff([2, 3, CONTROLLER]);
   await commit(2, 2n);
   const startMs = nodes.world.clock.monotonic();
-  assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+  assert.is(await fetchFromFirst(true), UNCONFIRMED);
   assert.ok(nodes.world.clock.monotonic() - startMs < 2500);
 });
 
