@@ -1,6 +1,8 @@
 // How the state of tiered partitions affects health checks, plans and migrations.
 
 import type { DescribedTiering } from "@odradek/client";
+import { addressOf } from "@odradek/metadata/extensions/keys";
+import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { planDecommission } from "../decommission/plan.ts";
@@ -40,7 +42,8 @@ test("a plan counts only the bytes that a new replica copies", () => {
 test("a topic that Odradek has tiered blocks a rollback to Kafka, but not the check", () => {
   const brokers = [1, 2, 3].map((id) => brokerWith(id, { logDirs: tieredLogDirs() }));
   const topicConfigs = new Map([["orders", new Map([["remote.storage.enable", "true"]])]]);
-  const facts = factsWith({ snapshot: snapshotWith({ brokers }), topicConfigs });
+  const extensionState = [addressOf(EXTENSION_STATE.tieringId, "orders")];
+  const facts = factsWith({ snapshot: snapshotWith({ brokers }), topicConfigs, extensionState });
   assert.equal(checkMigration(facts).blockers, []);
   assert.is(rollbackFindings(facts)[0]?.code, "tiered-topic");
 });
