@@ -10,27 +10,57 @@ import { npmCommand } from "./npm.mjs";
 
 export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
+const LOCK_WAIT_MS = 3_600_000;
+
 /**
- * Returns whether it ran npm. Exits if npm fails, or if this Node.js cannot run a clone.
+ * Returns whether anything was missing. Exits if npm fails, or if this Node.js cannot run a clone.
  * @param {{ withDev: boolean, root?: string }} options `withDev`: also what tests and tasks need
  */
 export function install({ withDev, root = ROOT }) {
   requireNode({ isSource: true });
+  if (npmArguments(root, withDev) === undefined) return false;
+  console.error("Installing dependencies from package-lock.json …");
+  // Two commands must not install at once. SQLite has the only file lock in Node.js, and the kernel
+  // releases it when its process dies.
+  const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
+  const lock = new DatabaseSync(join(root, ".installing"), { timeout: LOCK_WAIT_MS });
+  try {
+    lock.exec("BEGIN EXCLUSIVE");
+    const args = npmArguments(root, withDev);
+    if (args !== undefined) runNpm(root, [...args, "--ignore-scripts"]);
+    return true;
+  } finally {
+    lock.close();
+  }
+}
+
+/**
+ * @param {string} root
+ * @param {boolean} withDev
+ * @returns {string[] | undefined} undefined if nothing is missing or outdated
+ */
+function npmArguments(root, withDev) {
   const locked = packagesOf(join(root, "package-lock.json"));
   // npm writes this file last, so an interrupted `npm ci` leaves none.
   const present = packagesOf(join(root, "node_modules", ".package-lock.json"));
   const isStale = [...present].some(([path, one]) => one.version !== locked.get(path)?.version);
   const missing = [...locked].filter(([path, one]) => path && !one.optional && !present.has(path));
-  const canRun = !isStale && missing.every(([, one]) => one.dev);
-  if (canRun && (!withDev || missing.length === 0)) return false;
-  console.error("Installing dependencies from package-lock.json …");
-  // `npm ci` would delete the packages of a node that `npm start` is running.
-  const command = canRun ? ["install", "--no-save"] : ["ci"];
-  const args = [...command, withDev ? "--include=dev" : "--omit=dev", "--ignore-scripts"];
+  if (!isStale && missing.every(([, one]) => one.dev && !withDev)) return undefined;
+  const includesDev = withDev || [...present.values()].some((one) => one.dev);
+  // `npm ci` would delete the packages of a node that is running from this clone.
+  const command = present.size === 0 ? ["ci"] : ["install", "--no-save"];
+  return [...command, includesDev ? "--include=dev" : "--omit=dev"];
+}
+
+/**
+ * @param {string} root
+ * @param {string[]} args
+ */
+function runNpm(root, args) {
   const { error, status } = spawnSync(...npmCommand(args), { cwd: root, stdio: ["ignore", 2, 2] });
-  if (status === 0) return true;
+  if (status === 0) return;
   const remedy = error ? `install npm (${error.message})` : "check that the registry is reachable";
-  console.error(`odradek: npm ${command[0]} failed: ${remedy}`);
+  console.error(`odradek: npm ${args[0]} failed: ${remedy}`);
   process.exit(1);
 }
 
