@@ -51,8 +51,9 @@ test("a package that the lock file adds, updates or removes is installed in plac
 });
 
 test("npm runs under a lock, which a second command waits for", () => {
-  const script = 'new (require("node:sqlite").DatabaseSync)(".installing").exec("BEGIN EXCLUSIVE")';
-  const npm = `"${process.execPath}" --eval 'try { ${script} } catch (e) { console.log(e.message) }'`;
+  const lock = 'new (require("node:sqlite").DatabaseSync)(".installing").exec("BEGIN EXCLUSIVE")';
+  const script = `try { ${lock} } catch ({ message }) { console.log(message) }`;
+  const npm = `"${process.execPath}" --eval '${script}'`;
   assert.equal(install(undefined, false, npm), [0, "database is locked"]);
 });
 
