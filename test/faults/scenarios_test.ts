@@ -11,8 +11,9 @@ const test = suite("fault scenarios");
 function optionsOf(line: string) {
   const [name = "", ...args] = line.split(" ");
   const { flags = {}, cases = [name], plan } = scenarioNamed(name);
-  const { options } = parseFlags(flags, args);
-  for (const one of cases) plan(options, one);
+  const { options, positionals } = parseFlags(flags, args);
+  for (const one of positionals) assert.ok(cases.includes(one), `${name} has no case ${one}`);
+  for (const one of positionals.length > 0 ? positionals : cases) plan(options, one);
   return options;
 }
 
