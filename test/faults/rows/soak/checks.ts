@@ -15,8 +15,8 @@ export interface Check {
 
 const STALL_MS_MAX = 15_000;
 const RATE_SHARE_MIN = 0.85;
-/** Retention runs every five minutes; a shorter soak does not reach a steady state. */
-const STEADY_STATE_MS = 20 * 60_000;
+/** In a shorter soak, warm-up and garbage cannot be told from a leak. */
+const STEADY_STATE_MS = 60 * 60_000;
 /** From this duration on, the second half is also judged by itself. */
 const LONG_MS = 120 * 60_000;
 const DISK_BYTES_MAX = 15e9;

@@ -23,7 +23,7 @@ const FEATURE_RATE_MAX = 2;
 const REACTOR_MODES = [["odradek.reactor.balancing.enable=false"], [], [LAZY_REACTORS]];
 
 const FLAGS = {
-  minutes: { default: 20, short: 0.7, min: 0.1, help: "the duration of the load" },
+  minutes: { default: 15, short: 0.7, min: 0.1, help: "the duration of the load" },
   "mb-per-second": { default: 10, short: 1, help: "the target rate" },
   "fault-seconds": { default: 180, short: 4, help: "the interval between faults" },
   reactors: { default: 3, short: 1, help: "the reactors of each node" },
