@@ -12,6 +12,7 @@ import { TEST_FLAGS } from "./node_flags.ts";
 import { count, type Outcome, SUITE_MS_MAX, skipSummary, unexpectedSkips } from "./outcome.ts";
 import { isLoadTest, parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
+import { SuiteQueue } from "./suite_queue.ts";
 
 const CHECKS = ["types", "layers", "style", "lint", "configs", "prose/main"]
   .map((name) => `scripts/checks/${name}.ts`);
@@ -41,7 +42,8 @@ async function main(selection: Selection): Promise<void> {
   const removeBundle = mayStartNodes ? await bundleNodes() : undefined;
   const loadTests = new Set(found.flat().filter(isLoadTest).map(({ path }) => path));
   const pooled = suites.filter((path) => !loadTests.has(path));
-  const queue = [...(patterns.length === 0 && !isSlow ? CHECKS : []), ...pooled];
+  const isFastRun = patterns.length === 0 && !isSlow;
+  const queue = new SuiteQueue([...(isFastRun ? CHECKS : []), ...pooled], !isFastRun);
   const outcomes: Outcome[] = [];
   const take = (outcome: Outcome | undefined): void => {
     if (outcome === undefined) return;
@@ -49,9 +51,9 @@ async function main(selection: Selection): Promise<void> {
     outcomes.push(judged);
     show(judged);
   };
-  const worker = async (): Promise<void> => {
+  const worker = async (_: unknown, id: number): Promise<void> => {
     let shared: SharedProcess | undefined;
-    for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
+    for (let path = queue.take(id); path !== undefined; path = queue.take(id)) {
       if (alone.has(path)) {
         take(await runAlone(path));
         continue;

@@ -13,6 +13,7 @@ import {
   type RequestContext,
   writeAnswer,
 } from "@odradek/network";
+import { ThreadCounters } from "@odradek/network/counters/thread_counters";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import { Reader } from "@odradek/protocol/wire/reader";
@@ -77,11 +78,15 @@ export function denying(...denied: readonly string[]): Hooks {
   return { ...allowAll, authorize, allows: authorize };
 }
 
+/** No test reads them, and allocating them costs more than a request. */
+const COUNTERS = new ThreadCounters();
+
 function dispatchOf(endpoint: Endpoint, thrown: unknown[]): Dispatch {
   const error = ({ err }: { readonly err: unknown }) => void thrown.push(err);
   const logger = { error, debug: () => undefined } as unknown as DispatchOptions["logger"];
   const fatal = (bug: Error) => void thrown.push(bug);
-  return new Dispatch({ endpoints: [endpoint], hooks: allowAll, logger, fatal });
+  const options = { endpoints: [endpoint], hooks: allowAll, logger, fatal };
+  return new Dispatch({ ...options, counters: COUNTERS });
 }
 
 function frameOf<A extends AnyApi>(

@@ -84,7 +84,7 @@ test("whatever is written arrives in order, in both directions", async () => {
       const receiver = counting(total);
       to.receive(receiver);
       let next = 0;
-      const part = (size: number) => Uint8Array.from({ length: size }, () => next++ & 0xff);
+      const part = (size: number) => new Uint8Array(size).map(() => next++ & 0xff);
       for (const size of sizes) from.write([part(size)]);
       from.write(sizes.map(part));
       for (const size of sizes) from.write([part(size)]);
