@@ -11,6 +11,7 @@ import { findIn } from "../cluster/answered.ts";
 import type { Connections } from "../cluster/connections.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
+import { wrongArgument } from "../settings.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
 /** A partition reassignment in progress. */
@@ -68,12 +69,16 @@ const ALTER_REASSIGNMENTS_NAMES: OptionNames<ReassignOptions> = {
 const COUNT_SINCE = 1;
 
 /** Starts or cancels moves. `listReassignments` has those that are not complete. */
-export function alterReassignments<R extends NewReassignment>(
+export async function alterReassignments<R extends NewReassignment>(
   cluster: Connections,
   reassignments: readonly R[],
   options: ReassignOptions = {},
 ): Promise<Map<R, Outcome<true>>> {
   const { mayChangeCount = true } = checkOptions(options, ALTER_REASSIGNMENTS_NAMES);
+  // A request without replicas would cancel the reassignment.
+  if (reassignments.some(({ replicas }) => replicas === undefined)) {
+    throw wrongArgument("replicas", undefined, "an array of broker ids, or null to cancel");
+  }
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly R[]): Promise<Map<R, Outcome<true>>> => {
     const topics = [...Map.groupBy(items, ({ topic }) => topic)].map(([name, some]) => ({

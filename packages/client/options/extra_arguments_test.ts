@@ -1,4 +1,4 @@
-// An admin method without options does not ignore them.
+// An admin method does not ignore arguments, or act on incomplete ones.
 
 import assert from "node:assert/strict";
 import { suite } from "uvu";
@@ -14,6 +14,12 @@ test("options for a method that has none are rejected before any request", async
     const message = `${name}() has no argument 2: remove it`;
     await assert.rejects(call, { kind: "configuration", message });
   }
+});
+
+test("a reassignment whose replicas are misspelled cancels nothing", async () => {
+  const misspelled = [{ topic: "t", partition: 0, replica: [2] }] as never;
+  const call = new Admin({} as never).alterReassignments(misspelled);
+  await assert.rejects(call, { kind: "configuration", message: /^Invalid replicas .* null to/ });
 });
 
 test.run();
