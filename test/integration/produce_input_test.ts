@@ -51,7 +51,8 @@ test("produce keeps the bytes of Windows-1252, and warns once", async (context) 
 
 test("produce keeps small binary integers, which resemble UTF-16", async (context) => {
   const result = await produce(context, [Buffer.from("010002000a030004000a", "hex")]);
-  assert.equal(result, { code: 0, errors: "", values: ["01000200", "03000400"] });
+  assert.equal([result.code, result.values], [0, ["01000200", "03000400"]]);
+  assert.match(result.errors, /^Line 1 has NUL bytes, as UTF-16 does: .* convert the input first$/);
 });
 
 test("produce converts nothing without a byte-order mark, or with --binary", async (context) => {

@@ -111,10 +111,12 @@ export class LineSender {
   }
 
   #checkEncoding(line: Buffer): void {
-    if (this.#hasWarnedOfEncoding || isUtf8(line)) return;
+    // UTF-16 without a byte-order mark can be valid UTF-8, but has NUL bytes.
+    if (this.#hasWarnedOfEncoding || (isUtf8(line) && !line.includes(0))) return;
     this.#hasWarnedOfEncoding = true;
+    const problem = isUtf8(line) ? "has NUL bytes, as UTF-16 does" : "is not valid UTF-8";
     this.#options.terminal.remark(
-      `Line ${this.#lines + 1} is not valid UTF-8: such lines are sent byte for byte; ` +
+      `Line ${this.#lines + 1} ${problem}: such lines are sent byte for byte; ` +
         "if consumers expect UTF-8, convert the input first",
       "warning",
     );
