@@ -8,7 +8,8 @@ const root = new URL("..", import.meta.url);
 const built = new URL("dist/package/node_modules/@odradek/cli/launcher/odradek.mjs", root);
 
 if (existsSync(new URL("packages/cli/main.ts", root))) {
-  (await import("../scripts/launch/install.mjs")).install({ withDev: false });
+  const { install } = await import("../scripts/launch/install.mjs");
+  await install({ withDev: false });
   await import("../packages/cli/launcher/odradek.mjs");
 } else if (existsSync(built)) {
   await import(built.href);

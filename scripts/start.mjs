@@ -3,6 +3,6 @@
 import { install } from "./launch/install.mjs";
 
 // The start time that the node reports excludes the installation.
-if (install({ withDev: false })) process.env["ODRADEK_STARTED_MS"] = String(Date.now());
+if (await install({ withDev: false })) process.env["ODRADEK_STARTED_MS"] = String(Date.now());
 process.argv.splice(2, 0, "start");
 await import("../packages/cli/launcher/odradek.mjs");

@@ -1,7 +1,8 @@
 // Installs the packages of package-lock.json unless they are present, so that a fresh clone needs
 // no step before `npm start`, `npm test` or a task.
 
-import { spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,12 +12,13 @@ import { npmCommand } from "./npm.mjs";
 export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 const LOCK_WAIT_MS = 3_600_000;
+const SIGNALS = /** @type {const} */ (["SIGINT", "SIGTERM"]);
 
 /**
  * Returns whether anything was missing. Exits if npm fails, or if this Node.js cannot run a clone.
  * @param {{ withDev: boolean, root?: string }} options `withDev`: also what tests and tasks need
  */
-export function install({ withDev, root = ROOT }) {
+export async function install({ withDev, root = ROOT }) {
   requireNode({ isSource: true });
   if (npmArguments(root, withDev) === undefined) return false;
   console.error("Installing dependencies from package-lock.json …");
@@ -27,7 +29,7 @@ export function install({ withDev, root = ROOT }) {
   try {
     lock.exec("BEGIN EXCLUSIVE");
     const args = npmArguments(root, withDev);
-    if (args !== undefined) runNpm(root, [...args, "--ignore-scripts"]);
+    if (args !== undefined) await runNpm(root, [...args, "--ignore-scripts"]);
     return true;
   } finally {
     lock.close();
@@ -56,11 +58,16 @@ function npmArguments(root, withDev) {
  * @param {string} root
  * @param {string[]} args
  */
-function runNpm(root, args) {
-  const { error, status } = spawnSync(...npmCommand(args), { cwd: root, stdio: ["ignore", 2, 2] });
-  if (status === 0) return;
+async function runNpm(root, args) {
+  const npm = spawn(...npmCommand(args), { cwd: root, stdio: ["ignore", 2, 2] });
+  // An interrupted npm deletes packages for a while, so this process keeps the lock until it exits.
+  const forward = (/** @type {NodeJS.Signals} */ signal) => npm.kill(signal);
+  for (const signal of SIGNALS) process.on(signal, forward);
+  const [status, , error] = await once(npm, "exit").catch((cause) => [1, null, cause]);
+  for (const signal of SIGNALS) process.off(signal, forward);
+  if (status === 0 && !npm.killed) return;
   const remedy = error ? `install npm (${error.message})` : "check that the registry is reachable";
-  console.error(`odradek: npm ${args[0]} failed: ${remedy}`);
+  console.error(`odradek: npm ${args[0]} ${npm.killed ? "was interrupted" : `failed: ${remedy}`}`);
   process.exit(1);
 }
 

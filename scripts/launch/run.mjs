@@ -8,8 +8,8 @@ import { install, ROOT } from "./install.mjs";
  * Runs the command line of scripts/run.ts.
  * @param {string[]} leading Arguments that precede this process's own, such as a task's name.
  */
-export function run(...leading) {
-  install({ withDev: true });
+export async function run(...leading) {
+  await install({ withDev: true });
   const main = join(ROOT, "scripts", "tasks", "main.ts");
   const cache = join(ROOT, "node_modules", ".cache", "v8");
   restartNode(["--conditions=odradek", ...V8_FLAGS, main, ...leading, ...process.argv.slice(2)], {

@@ -57,13 +57,18 @@ test("npm runs under a lock, which a second command waits for", () => {
   assert.equal(install(undefined, false, npm), [0, "database is locked"]);
 });
 
+test("an interrupted command exits only after npm has", () => {
+  const npm = "trap 'exit 0' TERM; kill $PPID; while :; do :; done";
+  assert.equal(install(undefined, false, npm), [1, "odradek: npm ci was interrupted"]);
+});
+
 test("a failed or missing npm is reported with the remedy", () => {
   const failed = "odradek: npm ci failed:";
   assert.equal(install(undefined, false, "exit 7"), [
     1,
     `${failed} check that the registry is reachable`,
   ]);
-  assert.equal(install(undefined, false, ""), [1, `${failed} install npm (spawnSync npm ENOENT)`]);
+  assert.equal(install(undefined, false, ""), [1, `${failed} install npm (spawn npm ENOENT)`]);
 });
 
 test.run();
