@@ -76,7 +76,6 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
     usage: "[--first-only]",
     needs: ["Kafka"],
     smoke: { runs: ["--first-only"], seconds: 6 },
-    release: [""],
   },
   {
     name: "check-data-dir",

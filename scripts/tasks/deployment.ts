@@ -10,7 +10,6 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     usage: "[single] [cluster] [combined] [secured]",
     details: "Needs Chromium, and the ports 9090, 9092 to 9094 and 9480 to 9482.",
     needs: ["Docker"],
-    release: [""],
   },
   {
     name: "compose-check",
@@ -18,7 +17,6 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     module: "test/compose/main.ts",
     usage: "[cluster] [small] [apache] [registry] [tiered] [mirror]",
     needs: ["Docker"],
-    release: [""],
   },
   {
     name: "image-swap",
@@ -27,14 +25,12 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     usage: "[volumes] [empty] [commands] [security] [java] [node] [python] [go]",
     details: "First run `docker build -t odradek .`.",
     needs: ["Docker", "Kafka", "Python", "Go"],
-    release: [""],
   },
   {
     name: "compose-queries",
     purpose: "Checks every panel and alert on the Compose cluster, with a broker killed",
     module: "test/compose/queries.ts",
     needs: ["Docker"],
-    release: [""],
   },
   {
     name: "compose-secured",
@@ -64,7 +60,6 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     module: "test/kubernetes/chart/main.ts",
     usage: "[--cluster DIR] [CHAPTER …]",
     needs: ["Kubernetes"],
-    release: [""],
   },
   {
     name: "kubernetes-image",
@@ -80,6 +75,5 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     usage: "--operator DIR [--java DIR] [--cluster DIR] [--namespace NAME] [PART …]",
     details: "Parts: page, tls, open, examples, or the name of an example. Uses the Java on PATH.",
     needs: ["Kubernetes"],
-    release: ["--operator {STRIMZI_OPERATOR} --java {STRIMZI_JAVA}"],
   },
 ];

@@ -2,9 +2,6 @@
 
 import type { Task } from "./task.ts";
 
-/** The commit of 0.4.0. `npm install` loads this table, so it does not read RELEASING.md. */
-const PREVIOUS_RELEASE = "579d9949";
-
 interface SeedCounts {
   /** New seeds per scheduled job. */
   readonly scheduled: number;
@@ -132,7 +129,6 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[--megabytes N] [--kill]",
     needs: ["namespaces"],
     smoke: { runs: [""], seconds: 60 },
-    release: ["--kill"],
   },
   {
     name: "secure-cluster",
@@ -165,7 +161,6 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[--from CHECKOUT|COMMIT]",
     smoke: { coveredBy: "test/released/streams_test.ts" },
     scheduled: [""],
-    release: [`--from ${PREVIOUS_RELEASE}`],
   },
   {
     name: "streams-oracle",

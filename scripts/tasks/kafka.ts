@@ -82,7 +82,6 @@ export const KAFKA_TASKS: readonly Task[] = [
     needs: ["Kafka"],
     smoke: { runs: ["--small"], seconds: 50 },
     scheduled: [""],
-    release: ["KAFKA_VERSION=3.9.1"],
   },
   {
     name: "migrate-blockers",
@@ -93,7 +92,6 @@ export const KAFKA_TASKS: readonly Task[] = [
     needs: ["Kafka"],
     smoke: { runs: ["feature"], seconds: 8 },
     scheduled: [""],
-    release: ["zookeeper KAFKA_VERSION=3.9.1"],
   },
   {
     name: "clients",
@@ -109,7 +107,6 @@ export const KAFKA_TASKS: readonly Task[] = [
     needs: ["Kafka", "kcat", "Python", "Go"],
     smoke: { runs: ["--only records --records 200 kcat"], seconds: 20 },
     scheduled: ["", "--secure"],
-    release: ["--embedded"],
   },
   {
     name: "client-metrics",

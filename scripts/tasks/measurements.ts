@@ -69,7 +69,6 @@ export const BENCH_CASES: readonly Task[] = [
     usage: "[--only TEXT]",
     needs: ["GNU time"],
     smoke: { runs: ["--only JSON"], seconds: 10 },
-    release: [""],
   },
   {
     name: "bench installed-start",
@@ -115,7 +114,6 @@ export const BENCH_CASES: readonly Task[] = [
       runs: ["--partitions 200 --brokers 6 --config broker.session.timeout.ms=5000"],
       seconds: 20,
     },
-    release: [""],
   },
   {
     name: "bench kill-brokers",
@@ -136,7 +134,6 @@ export const BENCH_CASES: readonly Task[] = [
       "fencing, and if a step takes three minutes. Polling adds up to a tenth to each time. " +
       "--folder keeps the data and logs in a new directory. It needs an idle machine.",
     smoke: { runs: ["--partitions 12 --records-s 50"], seconds: 30 },
-    release: [""],
   },
   {
     name: "bench kill-controllers",
@@ -168,7 +165,6 @@ export const BENCH_CASES: readonly Task[] = [
       "[--only frames,halves,known,readers,churn,pipeline,handshakes] [--secure] [--quick] " +
       "[--seed N] [--reactors N]",
     smoke: { runs: ["--quick --only frames,readers"], seconds: 10 },
-    release: [""],
   },
   {
     name: "bench slow-syncs",

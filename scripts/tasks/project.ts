@@ -11,7 +11,6 @@ export const PROJECT_TASKS: readonly Task[] = [
     details: "--slow runs the slow suites instead. A pattern selects suites by path.",
     smoke: { coveredBy: ".ci/run" },
     scheduled: ["--slow"],
-    release: [""],
   },
   {
     name: "check",
@@ -74,7 +73,6 @@ export const PROJECT_TASKS: readonly Task[] = [
     usage: "[VERSION …]",
     details: "Installs @grafana/schema, by default 11.0.0 and 13.2.3.",
     smoke: { runs: ["11.0.0"], seconds: 5 },
-    release: [""],
   },
   {
     name: "check-queries",

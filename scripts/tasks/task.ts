@@ -57,8 +57,6 @@ export interface Task {
    * folder for results.
    */
   readonly scheduled?: readonly string[];
-  /** Further jobs, which only `qualify` runs. `{NAME}` reads a variable; `NAME=VALUE` sets one. */
-  readonly release?: readonly string[];
 }
 
 /** What one run of a task needs. `args` are separated by spaces. */
