@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
 import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
-import { TEST_FLAGS } from "./node_flags.ts";
+import { SHORT_SUITE_FLAGS, TEST_FLAGS } from "./node_flags.ts";
 import { count, type Outcome, SUITE_MS_MAX, skipSummary, unexpectedSkips } from "./outcome.ts";
 import { isLoadTest, parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
@@ -62,7 +62,7 @@ async function main(selection: Selection): Promise<void> {
         take(await shared.end());
         shared = undefined;
       }
-      shared ??= new SharedProcess();
+      shared ??= new SharedProcess(isFastRun ? SHORT_SUITE_FLAGS : []);
       take(await shared.run(path));
     }
     take(await shared?.end());

@@ -25,8 +25,9 @@ export class SharedProcess {
   /** Then that suite has failed, and no other. */
   #hasDiedInSuite = false;
 
-  constructor() {
-    const args = [...TEST_FLAGS, join(root, "scripts/tests/shared_suites.ts")];
+  /** `flags`: further flags for Node.js. */
+  constructor(flags: readonly string[] = []) {
+    const args = [...TEST_FLAGS, ...flags, join(root, "scripts/tests/shared_suites.ts")];
     this.#child = spawn(process.execPath, args, {
       cwd: root,
       stdio: ["pipe", "pipe", "pipe", "ipc"],

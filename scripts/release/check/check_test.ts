@@ -1,4 +1,5 @@
 // The release check, on a repository whose tasks are stubs.
+// Runs in test:full.
 
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
