@@ -14,7 +14,8 @@ import { isLoadTest, parseSelection, type Selection, selectSuites } from "./sele
 import { SharedProcess } from "./shared_process.ts";
 import { SuiteQueue } from "./suite_queue.ts";
 
-const CHECKS = ["types", "layers", "style", "lint", "configs", "prose/main"]
+/** The linter and the formatter have no cache, so only `npm run check` and CI run them. */
+const CHECKS = ["types", "layers", "style", "configs", "prose/main"]
   .map((name) => `scripts/checks/${name}.ts`);
 /** Concurrent suites beyond the number of cores. Slow suites wait more, for timeouts of nodes. */
 const EXTRA_WORKERS = { fast: 1, slow: 2 };
