@@ -74,10 +74,11 @@ export async function assessMirrors(
   ];
 }
 
-/** By topic. */
+/** By topic. If the source is unreachable, each mirror has a preview without configs. */
 function previewsOf({ before, check }: RunningChange): Map<string, MirrorPreview> {
   const mirrored = new Set(before.partitions.map(({ topic }) => topic));
-  const all = check.mirrors ?? [];
+  const all: readonly MirrorPreview[] =
+    check.mirrors ?? [...mirrored].map((name) => ({ name, configs: [], startOffsets: [] }));
   return new Map(all.filter(({ name }) => mirrored.has(name)).map((one) => [one.name, one]));
 }
 
