@@ -39,7 +39,9 @@ for (const name of RELEASES.filter(hasExtensions).map((one) => `released/${one}-
     for (let i = 0; i < 3; i++) await client.producer().send(record);
     await waitUntilTiered(cluster);
     const countOf = (all: Contents) => (all["partition tiered-0"] as Contents)["recordCount"];
-    assert.equal(countOf(await readRestorable(cluster)), Number(countOf(expected)) + 3);
+    // A fetch without a wait is empty if its remote read is slow.
+    const found = await eventually(() => readRestorable(cluster));
+    assert.equal(countOf(found), Number(countOf(expected)) + 3);
     await odradek(cluster, "tiered verify --records");
     await odradek(cluster, "backup create");
     await odradek(cluster, "backup verify --records --point 3");

@@ -16,6 +16,8 @@ const test = suite("released/mirror");
 /** The defaults of settings that 0.4.0 lacks. */
 const LATER_SETTINGS = { excludedGroupPattern: "", startTimeMs: -1 };
 
+const PROMOTED = ["promoted", "failed-over"];
+
 /** The nodes' clocks continue from the recording, and their topics reject later timestamps. */
 function writerAt(timestamp: number) {
   return async (cluster: TestCluster, topic: string): Promise<number> => {
@@ -50,6 +52,9 @@ for (const name of RELEASES.filter(hasExtensions).map((one) => `released/${one}-
       [...new Set(JSON.stringify(value).match(/alice|bob/g))].sort();
     await eventually(async () => {
       const found = await readContents(cluster.addresses);
+      // The copied ACLs of promoted topics stay.
+      const acls = found["acls"] as { resourceName: string }[];
+      found["acls"] = acls.filter(({ resourceName }) => !PROMOTED.includes(resourceName));
       assert.equal((found["partition mirrored-0"] as Contents)["highWatermark"], 16);
       // The link deletes only what it has created.
       for (const kind of ["acls", "quotas"]) {

@@ -13,8 +13,8 @@ import { runApplication, STATE_DIRECTORY } from "./streams.ts";
 
 const test = suite("released/streams");
 
-/** A checkpoint precedes the last commit marker in each of the nine changelogs with records. */
-const COMMIT_MARKERS = 9;
+/** A checkpoint precedes the last commit marker in each of the ten changelogs. */
+const COMMIT_MARKERS = 10;
 /** The results of round 2, which include the orders of round 1. The store "recent" has expired. */
 const STATE = { "price tea": 300, "total tea": 2100, "total jäm": 5 };
 const EVENTS = [
