@@ -6,9 +6,9 @@ import { root } from "./sources.ts";
 
 /** With the previous results, only what a change affects is checked again. */
 const CACHE = join(root, "node_modules", ".cache", "types", "all.json");
-/** Both save CPU time: each checker resolves the shared types again, and little is garbage. */
-const FLAGS = ["--checkers", "1", "--incremental"];
-const env = { GOGC: "400", GOMEMLIMIT: "3GiB", ...process.env };
+/** These save CPU time: each thread resolves the shared types again, and little is garbage. */
+const FLAGS = ["--singleThreaded", "--incremental"];
+const env = { GOMEMLIMIT: "3GiB", ...process.env, GOMAXPROCS: "1", GOGC: "off" };
 
 if (import.meta.main) {
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");

@@ -28,6 +28,8 @@ async function main(selection: Selection): Promise<void> {
   const { patterns, isSlow } = selection;
   // Suites compare their paths with those that the kernel reports, which contain no links.
   process.env["TMPDIR"] = realpathSync(tmpdir());
+  // esbuild and helm are short-lived Go programs, whose garbage collection frees little.
+  process.env["GOGC"] ??= "400";
   const found = await Promise.all(
     ["packages", "scripts", "test"].map((folder) => sources(folder, ["_test.ts"])),
   );
