@@ -59,10 +59,10 @@ function npmArguments(root, withDev) {
  * @param {string[]} args
  */
 async function runNpm(root, args) {
-  const npm = spawn(...npmCommand(args), { cwd: root, stdio: ["ignore", 2, 2] });
   // An interrupted npm deletes packages for a while, so this process keeps the lock until it exits.
   const forward = (/** @type {NodeJS.Signals} */ signal) => npm.kill(signal);
   for (const signal of SIGNALS) process.on(signal, forward);
+  const npm = spawn(...npmCommand(args), { cwd: root, stdio: ["ignore", 2, 2] });
   const [status, , error] = await once(npm, "exit").catch((cause) => [1, null, cause]);
   for (const signal of SIGNALS) process.off(signal, forward);
   if (status === 0 && !npm.killed) return;

@@ -58,7 +58,7 @@ test("npm runs under a lock, which a second command waits for", () => {
 });
 
 test("an interrupted command exits only after npm has", () => {
-  const npm = "trap 'exit 0' TERM; kill $PPID; while :; do :; done";
+  const npm = "trap 'exit 0' TERM; kill $PPID; while kill -0 $PPID; do :; done";
   assert.equal(install(undefined, false, npm), [1, "odradek: npm ci was interrupted"]);
 });
 
