@@ -156,6 +156,7 @@ export class ClusterLayout {
     const dynamic = ["controller.quorum.auto.join.enable", "odradek.format.quorum.enable"];
     return [
       `cluster.id=${CLUSTER_ID}`,
+      "odradek.format.enable=true",
       ...(this.isDynamic ? dynamic.map((key) => `${key}=true`) : []),
       ...(this.options.isSecure ? [`odradek.format.scram.file=${this.scramFile}`] : []),
     ];

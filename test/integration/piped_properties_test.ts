@@ -19,6 +19,7 @@ async function startPiped(settings: readonly string[], flags: string) {
   const properties = [
     "node.id=7",
     "process.roles=broker,controller",
+    "odradek.format.enable=true",
     `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://${controller}`,
     "controller.listener.names=CONTROLLER",
     `controller.quorum.voters=7@${controller}`,

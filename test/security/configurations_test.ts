@@ -139,7 +139,8 @@ for (const [name, { scram, client }] of Object.entries(STARTING)) {
       if (scram !== undefined && properties !== undefined) {
         await format(properties, scram, environment);
       }
-      const args = properties === undefined ? [] : [properties];
+      const formats = ["--override", "odradek.format.enable=true"];
+      const args = properties === undefined ? [] : [properties, ...formats];
       node = await startConfigured({ args, environment, port });
       const { Kafka, logLevel } = kafkajs;
       // The default timeout of 1 s is too short for a TLS handshake on a busy machine.

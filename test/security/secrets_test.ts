@@ -36,6 +36,7 @@ const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 function propertiesOf(folder: string, port: number): string {
   return [
     "process.roles=broker,controller",
+    "odradek.format.enable=true",
     "node.id=1",
     `listeners=SASL_SSL://127.0.0.1:${port},CONTROLLER://127.0.0.1:${port + 1},` +
       `BETWEEN://127.0.0.1:${port + 3}`,

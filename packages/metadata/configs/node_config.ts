@@ -57,6 +57,8 @@ export interface NodeConfig {
   readonly metadataLogDir: string;
   /** The text of `cluster.id`; undefined: it is not set. */
   readonly clusterId: string | undefined;
+  /** Which empty directories a start formats. "first start": only if all of them are empty. */
+  readonly formats: "always" | "first start" | "never";
   /** The number of threads that own partitions; undefined: by the number of processors. */
   readonly reactors: number | undefined;
   readonly metricsListener: MetricsListener | undefined;
@@ -134,6 +136,7 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     logDirs,
     metadataLogDir: config.value("metadata.log.dir") || first(logDirs),
     clusterId: config.value("cluster.id") ?? undefined,
+    formats: readFormats(config, sources),
     reactors: config.value("odradek.reactors") ?? undefined,
     metricsListener: metrics && bindAddress(metrics, stack),
     stateAddresses: state.map((one) => bindAddress(one, { ...stack, listeners: state })),
@@ -151,6 +154,14 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     ...ignoredDynamicWarnings(config),
   ];
   return { node, warnings: [...all, ...more], notes };
+}
+
+/** Kafka's properties files have no `cluster.id`, whose only purpose is to format directories. */
+function readFormats(config: ResolvedConfig, sources: NodeConfigSources): NodeConfig["formats"] {
+  const isEnabled = config.value("odradek.format.enable");
+  if (isEnabled !== null) return isEnabled ? "always" : "never";
+  if (sources.properties === undefined) return "always";
+  return config.value("cluster.id") === null ? "never" : "first start";
 }
 
 function loginSourcesOf({ jaasFile, environment }: NodeConfigSources): LoginSources {

@@ -94,6 +94,7 @@ test("readNodeConfig of nothing is one node on this machine", () => {
     logging: { format: null, rootLevel: undefined, loggers: new Map(), levelsFile: undefined },
     loginSources: { jaasFile: undefined, allowedUrls: [] },
     isConfigured: false,
+    formats: "always",
     prefersIpv4: false,
   });
   assert.equal(warnings({}), []);

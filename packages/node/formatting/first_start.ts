@@ -1,6 +1,6 @@
-// Decides how a node starts with empty directories. A node that is its own cluster formats them by
-// itself. In a new cluster of several nodes, the operator must provide the values on which all have
-// to agree, since the nodes cannot ask each other yet.
+// Decides how a node starts with empty directories. If it may format them, a node that is its own
+// cluster needs nothing else. In a new cluster of several nodes, the operator must provide the
+// values on which all have to agree, since the nodes cannot reach each other yet.
 
 import { Fault, type Uuid } from "@odradek/base";
 import { freshFeatures } from "@odradek/controller/decide/bootstrap";
@@ -13,17 +13,19 @@ const FORMAT = "odradek storage format";
 const VOTERS_FLAGS = "--standalone, --initial-controllers or --no-initial-controllers";
 
 /**
- * Throws Fault "configuration" if a directory is empty and `odradek.format.enable` is false. The
- * directory of a disk that is not mounted would otherwise be formatted without a word.
+ * Throws Fault "configuration" if a directory is empty and the node must not format it: it may be
+ * the mount point of a missing volume.
  */
 export function checkFormatted(node: NodeConfig, found: ReadonlyMap<string, unknown>): void {
-  if (node.config.value("odradek.format.enable")) return;
+  if (node.formats === "always" || (node.formats === "first start" && found.size === 0)) return;
   const empty = directoriesOf(node).find((path) => !found.has(path));
   if (empty === undefined) return;
+  const flags = found.size === 0 ? "" : " --ignore-formatted";
   throw new Fault(
     "configuration",
-    `Log directory "${empty}" is empty, and odradek.format.enable is false: mount its disk, ` +
-      `or, if it is new, use ${FORMAT}`,
+    `Log directory "${empty}" is not formatted: mount its disk. If it is new, run \`${FORMAT}` +
+      `${flags} --cluster-id ID --config FILE\`, or start once with --override ` +
+      "odradek.format.enable=true",
   );
 }
 

@@ -147,18 +147,30 @@ test("a directory counts as empty beside hidden files and lost+found", async () 
   );
 });
 
-test("checkFormatted refuses an empty directory where only formatted ones may be", async () => {
-  const log = await diskWith({ "meta.properties": metaOf("a") });
-  const two = ["log.dirs=/data,/new", "odradek.format.enable=false"];
-  const [node, strict] = [nodeOf("a", two.slice(0, 1)), nodeOf("a", two)];
-  const found = await log.settle(readIdentities(strict, log.files));
-  assert.equal([...found.keys()], [DATA]);
-  checkFormatted(node, found);
-  assert.throws(
-    () => checkFormatted(strict, found),
-    /^Log directory "\/new" is empty, .* mount its disk, or, if it is new, use odradek storage/,
-  );
-  checkFormatted(strict, new Map([...found, ["/new", undefined]]));
+test("a node with a properties file formats an empty directory only on request", () => {
+  const file = [
+    "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093",
+    "listeners=PLAINTEXT://:9092,CONTROLLER://:9093\ncontroller.listener.names=CONTROLLER",
+  ].join("\n");
+  const table: [string | undefined, string[], formatsAll: boolean, formatsOne: boolean][] = [
+    [undefined, [], true, true],
+    [undefined, ["odradek.format.enable=false"], false, false],
+    [file, [], false, false],
+    [file, ["cluster.id=a"], true, false],
+    [file, ["cluster.id=a", "odradek.format.enable=false"], false, false],
+    [file, ["odradek.format.enable=true"], true, true],
+  ];
+  for (const [properties, more, formatsAll, formatsOne] of table) {
+    const overrides = ["log.dirs=/data,/new", ...more];
+    const { node } = readNodeConfig({ properties, environment: {}, overrides });
+    const check = (...paths: string[]) => () =>
+      checkFormatted(node, new Map(paths.map((path) => [path, undefined])));
+    if (formatsAll) check()();
+    else assert.throws(check(), /^Log directory "\/data" is not formatted: mount its disk/);
+    if (formatsOne) check("/data")();
+    else assert.throws(check("/data"), /"\/new" is not .* storage format --ignore-formatted/);
+    check("/data", "/new")();
+  }
 });
 
 test("idInQuorum calls a cluster as the nodes do that Odradek 0.1 has formatted", async () => {

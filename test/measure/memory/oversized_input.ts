@@ -82,6 +82,7 @@ async function startCases(): Promise<Case[]> {
   const overrides = [
     "node.id=1",
     "process.roles=broker,controller",
+    "odradek.format.enable=true",
     `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${port + 10}`,
     "controller.listener.names=CONTROLLER",
     `controller.quorum.voters=1@127.0.0.1:${port + 10}`,

@@ -39,6 +39,7 @@ function serverProperties(folder: string, port: number): string {
   const names = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "CONTROLLER"];
   return [
     "process.roles=broker,controller",
+    "odradek.format.enable=true",
     "node.id=1",
     `listeners=${names.map((name, i) => `${name}://127.0.0.1:${port + i}`).join(",")}`,
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT," +

@@ -82,7 +82,8 @@ const ALWAYS: GatheringTerms = { batchesMin: 0, batchesBetween: 0 };
 
 export async function startNode(process: Process, options: NodeOptions): Promise<SimulatedNode> {
   const { logger, fatal, first, follower, isWithoutPartitions = false } = options;
-  const { properties, interpose } = options;
+  const { interpose } = options;
+  const properties = `odradek.format.enable=true\n${options.properties}`;
   const { node } = readNodeConfig({ properties, environment: {}, overrides: [] });
   const { files, clock, random, transport } = process;
   const ports = { files, clock, random, transport };

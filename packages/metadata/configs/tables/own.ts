@@ -12,10 +12,11 @@ export const OWN = table({
     "Name of the cluster, such as `production`. The console shows it on every page, also before " +
       "the sign-in. If it is unset, the console shows the cluster id."),
 
-  "odradek.format.enable": boolean(true, {},
-    "Whether empty log directories are formatted at startup. If false, an empty directory " +
-      "prevents startup, which guards against an unmounted disk; format new disks with `odradek " +
-      "storage format`."),
+  "odradek.format.enable": boolean(null, {},
+    "Whether empty log directories are formatted at startup. Otherwise an empty directory " +
+      "prevents startup, because its disk may not be mounted. If it is unset, a node without a " +
+      "properties file formats them. A node with a file does so only if `cluster.id` is set and " +
+      "all its directories are empty."),
   "odradek.format.quorum.enable": boolean(false, {},
     "Whether new controllers bootstrap a quorum automatically, together with " +
       "`controller.quorum.auto.join.enable`. The first controller in " +
