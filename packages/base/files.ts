@@ -136,16 +136,6 @@ export interface DiskSpace {
   readonly usableBytes: number;
 }
 
-/** Identifies a mount, by which a process sees a volume. */
-export interface Mount {
-  /** The volume's device number. */
-  readonly device: string;
-  /** The mount namespace; each container has its own. */
-  readonly namespace: string;
-  /** Changes with each mount; empty if the OS does not provide it. */
-  readonly id: string;
-}
-
 /** A lock that is held until it is released or the process ends. */
 export interface FileLock {
   release(): Promise<void>;
@@ -198,19 +188,8 @@ export interface Files {
   remove(path: string): Promise<void>;
   /** Resolves when creations, renames and removals in a directory survive a machine crash. */
   syncDirectory(path: string): Promise<void>;
-  /**
-   * Syncs the volume that contains a directory. Rejects with Fault "disk" if any write to it has
-   * failed since the last such sync by any process. Absent where the OS cannot do that.
-   */
-  readonly syncVolume?: ((path: string) => Promise<void>) | undefined;
-  /**
-   * Identifies the boot of the machine. While it stays the same and a volume stays mounted, all
-   * writes are preserved, synced or not, however processes have ended. Undefined: the OS does not
-   * provide it.
-   */
-  bootId(): Promise<string | undefined>;
-  /** The mount that contains a path; undefined if the OS does not provide it. */
-  mountOf(path: string): Promise<Mount | undefined>;
+  /** The device number, `major:minor`, of a path's volume; undefined if it is unknown. */
+  deviceOf(path: string): Promise<string | undefined>;
   /**
    * Identifies a file as `inode:birth time`, with 0 for no time. Writes, renames and reboots
    * preserve it; a copy has another one. Contains no whitespace.

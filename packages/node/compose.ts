@@ -47,7 +47,6 @@ export function composeNode<Threads extends NodeThreads>(
     // `broker` is set by then: partitions are opened after it has registered.
     forget: async (entry) => await broker?.forget(entry),
     startSpares: async (config) => (await spares?.start(config)) ?? false,
-    diskFailed: () => broker?.diskFailed(),
     lookUp: lookUpFor(options),
   });
   if (node.roles.broker) {

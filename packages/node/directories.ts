@@ -5,11 +5,8 @@ import { Fault, type FileLock, type Files } from "@odradek/base";
 import type { FoundCopy, FoundDirectory } from "@odradek/broker/identity/found_directory";
 import { directoryState } from "@odradek/broker/directories/log_directories";
 import {
-  type CleanShutdown,
   type LastIncarnation,
   lockDirectory,
-  markedIncarnation,
-  markIncarnation,
   readCheckpoints,
   readClosedLogs,
   readCopyMark,
@@ -26,7 +23,7 @@ export interface OpenedDirectories {
   readonly logs: readonly FoundDirectory[];
   /** The directory of the metadata log. */
   readonly metadata: { readonly directory: FormattedDirectory; readonly wasClean: boolean };
-  /** Broker epoch of the last registration, if all later writes are preserved; otherwise -1. */
+  /** Broker epoch of the last registration, if its shutdown was clean; otherwise -1. */
   readonly previousBrokerEpoch: number;
 }
 
@@ -146,7 +143,7 @@ export async function openDirectories(
     const copy = isCopy ? { brokerEpoch } : undefined;
     const copyFoundMs =
       copyTimeMs === undefined ? undefined : await trackCopyTime(files, path, copy && copyTimeMs);
-    const lastRun = { wasClean, copy, copyFoundMs, hasAllWrites: wasClean || brokerEpoch >= 0 };
+    const lastRun = { wasClean, copy, copyFoundMs };
     const found = { checkpoints, closedLogs, strays, incoming: incoming?.get(path) };
     logs.push({ path, id, ...lastRun, ...found, ...directoryState(replicas) });
   }
@@ -178,6 +175,9 @@ async function withDuplicates(
   return { ...log, duplicates };
 }
 
+/** With it, 0.5.0 trusts a killed broker. It proves nothing, and must not survive a rollback. */
+const OBSOLETE_MARK = ".odradek_incarnation";
+
 interface LastRun extends LastIncarnation {
   readonly isCopy: boolean;
 }
@@ -189,25 +189,14 @@ interface LastRun extends LastIncarnation {
 async function takeLastRun(files: Files, path: string): Promise<LastRun> {
   const copy = await readCopyMark(files, path);
   const clean = await takeCleanShutdown(files, path);
-  const brokerEpoch = await lastIncarnation(files, path, clean);
+  const brokerEpoch = clean?.brokerEpoch ?? -1;
+  await files.remove(`${path}/${OBSOLETE_MARK}`);
   const isCopy = copy !== undefined;
   // Kafka leaves the mark as it is, so a later clean shutdown after a marked one was Kafka's.
   const isStoppedByKafka =
-    isCopy && copy.stoppedEpoch >= 0 && (clean?.brokerEpoch ?? -1) > copy.stoppedEpoch;
+    isCopy && copy.stoppedEpoch >= 0 && brokerEpoch > copy.stoppedEpoch;
   if (isCopy && copy.stoppedEpoch !== brokerEpoch && !isStoppedByKafka) {
     return { brokerEpoch: -1, wasClean: false, isCopy };
   }
   return { brokerEpoch, wasClean: clean !== undefined, isCopy };
-}
-
-/** Broker epoch of the last incarnation whose writes are all in the directory; -1: none. */
-async function lastIncarnation(
-  files: Files,
-  path: string,
-  clean: CleanShutdown | undefined,
-): Promise<number> {
-  if (clean === undefined) return await markedIncarnation(files, path);
-  // Otherwise, a start that ends before the broker has registered would count as an unclean stop.
-  if (clean.brokerEpoch >= 0) await markIncarnation(files, path, clean.brokerEpoch);
-  return clean.brokerEpoch;
 }

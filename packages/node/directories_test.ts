@@ -1,7 +1,7 @@
 // What log directories say at a start of the incarnation before: the controller believes it.
 
 import type { Uuid } from "@odradek/base";
-import { markIncarnation, renewCopyMark, writeCleanShutdown } from "@odradek/log";
+import { renewCopyMark, writeCleanShutdown } from "@odradek/log";
 import { SimulatedLog } from "@odradek/log/testing/simulated_log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -16,8 +16,6 @@ const METADATA = "/metadata";
 type Epochs = Readonly<Record<string, number>>;
 
 interface Before {
-  /** Of the last registration. */
-  readonly marked?: Epochs;
   /** Of a stop in order. */
   readonly clean?: Epochs;
   readonly losesPower?: boolean;
@@ -25,15 +23,12 @@ interface Before {
   readonly copied?: Epochs;
 }
 
-async function machine({ marked = {}, clean = {}, copied = {}, losesPower = false }: Before) {
+async function machine({ clean = {}, copied = {}, losesPower = false }: Before) {
   const log = new SimulatedLog();
   const { settle } = log;
   const settled = settle.bind(log);
   for (const path of [...LOG_DIRS, METADATA]) await settled(log.files.makeDirectory(path));
   await settled(log.files.syncDirectory("/"));
-  for (const [path, epoch] of Object.entries(marked)) {
-    await settled(markIncarnation(log.files, path, epoch));
-  }
   for (const [path, brokerEpoch] of Object.entries(clean)) {
     await settled(writeCleanShutdown(log.files, path, { brokerEpoch }));
   }
@@ -60,19 +55,15 @@ const both = (epoch: number): Epochs => ({ "/a": epoch, "/b": epoch });
 
 const TABLE: readonly (readonly [what: string, before: Before, epoch: number])[] = [
   ["a first start", {}, -1],
-  ["a stop in order", { marked: both(7), clean: both(7) }, 7],
-  ["a stop in order, and power off", { marked: both(7), clean: both(7), losesPower: true }, 7],
-  ["a kill", { marked: both(7) }, 7],
-  ["a loss of power", { marked: both(7), losesPower: true }, -1],
-  ["a kill, where a directory is new", { marked: { "/a": 7 } }, -1],
+  ["a stop in order", { clean: both(7) }, 7],
+  ["a stop in order, and power off", { clean: both(7), losesPower: true }, 7],
+  ["a stop in order, where a directory was away", { clean: { "/a": 9, "/b": 7 } }, -1],
   ["a stop in order, where a directory is new", { clean: { "/b": 7 } }, -1],
-  ["a kill, where a directory was away", { marked: { "/a": 9, "/b": 7 } }, -1],
   ["a stop in order of a node that told no epoch", { clean: both(-1) }, -1],
-  ["a restore of a live copy", { marked: both(7), copied: both(-1) }, -1],
-  ["a live copy over a stopped node", { marked: both(7), clean: both(7), copied: both(-1) }, -1],
-  ["a move of a stopped node", { marked: both(7), clean: both(7), copied: both(7) }, 7],
-  ["Kafka moved and stopped the node", { marked: both(7), clean: both(9), copied: both(7) }, 9],
-  ["a move of a stopped node, and a killed start", { marked: both(7), copied: both(7) }, 7],
+  ["a restore of a live copy", { copied: both(-1) }, -1],
+  ["a live copy over a stopped node", { clean: both(7), copied: both(-1) }, -1],
+  ["a move of a stopped node", { clean: both(7), copied: both(7) }, 7],
+  ["Kafka moved and stopped the node", { clean: both(9), copied: both(7) }, 9],
 ];
 
 for (const [what, before, epoch] of TABLE) {
@@ -81,14 +72,13 @@ for (const [what, before, epoch] of TABLE) {
   });
 }
 
-test("openDirectories tells the same if the start before was killed", async () => {
-  const log = await machine({ clean: both(7), losesPower: true });
-  for (let starts = 0; starts < 3; starts++) {
-    assert.is(await previousEpoch(log), 7);
-    log.crash();
-  }
-  log.crash({ losesPower: true });
+test("openDirectories reports no epoch after a kill, and removes the mark of 0.5.0", async () => {
+  const log = await machine({ clean: both(7) });
+  assert.is(await previousEpoch(log), 7);
+  await log.settle(log.files.writeWhole("/a/.odradek_incarnation", new Uint8Array(0)));
+  log.crash();
   assert.is(await previousEpoch(log), -1);
+  assert.not.ok(log.disk.tree.find("/a/.odradek_incarnation"));
 });
 
 test.run();

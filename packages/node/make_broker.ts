@@ -14,7 +14,6 @@ import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { compactionFeatures } from "@odradek/metadata/extensions/former_compaction";
 import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
-import { deferringSignals } from "./deferred_signals.ts";
 import type { NodeParts, NodeThreads } from "./parts.ts";
 
 /** The security protocols; the index is their number in registrations. */
@@ -66,7 +65,6 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
     deleteDelayMs: config.value("log.segment.delete.delay.ms"),
     controlledShutdown: config.value("controlled.shutdown.enable"),
     checksAccess: hasAuthorizer(config),
-    uninterrupted: deferringSignals,
   });
 }
 

@@ -315,10 +315,6 @@ async function startParts(
 }
 
 /** Whether a disk has failed. Errors from other threads are no Faults any more, but have a kind. */
-function isOfDisk(cause: unknown): boolean {
-  return cause instanceof Error && "kind" in cause && cause.kind === "disk";
-}
-
 /** Logs lines of text to a terminal, and JSON elsewhere, unless the format is configured. */
 function loggingOf(
   node: NodeConfig,
@@ -399,7 +395,6 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     died: (thread, cause) => {
       keepLastWords(logging, { thread, cause });
       starting.writers.flushSync();
-      if (isOfDisk(cause)) main.diskFailed();
       starting.died(thread, cause);
     },
     main,

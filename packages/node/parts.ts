@@ -40,8 +40,6 @@ export interface MainCalls {
   forget(entry: CheckpointEntry): Promise<void>;
   /** Called by reactor 0 when it needs the others: see `SpareReactors.start`. */
   readonly startSpares: (config: InheritedConfig) => Promise<boolean>;
-  /** Called when a disk has failed. */
-  diskFailed(): void;
   /** Reads what references stand for that were set while the node runs. */
   readonly lookUp: LookUp;
 }

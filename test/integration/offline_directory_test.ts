@@ -2,8 +2,8 @@
 // Runs in test:full, for about 40 s.
 
 import {
+  existsSync,
   mkdirSync,
-  readFileSync,
   readdirSync,
   renameSync,
   rmSync,
@@ -76,7 +76,7 @@ test("a node whose last log directory fails ends with a line and exit status 1",
     const line = `^odradek: All log directories have failed: "${dir}"; check their disks$`;
     assert.match(node.output(), new RegExp(line, "m"));
     // The next start must not say that nothing is lost.
-    assert.match(readFileSync(join(dir, ".odradek_incarnation"), "utf8"), /^revoked\n/);
+    assert.not.ok(existsSync(join(dir, ".kafka_cleanshutdown")));
   } finally {
     cluster.close();
     await node.kill();

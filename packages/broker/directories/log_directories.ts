@@ -18,8 +18,6 @@ export interface LogDirectory {
   readonly id: Uuid;
   /** Whether the last shutdown closed all logs in the directory. */
   readonly wasClean: boolean;
-  /** Whether no write of the last run can have been lost, as after a clean stop or a kill. */
-  readonly hasAllWrites?: boolean;
   /**
    * Present if the directory is a copy. It is complete up to the clean shutdown of `brokerEpoch`,
    * or, with -1, it was copied at some other time.

@@ -93,9 +93,9 @@ function mayLeadUnverified(image: PartitionImage, nodeId: NodeId): boolean {
 /** All directories count: a replica that was moved by hand left its checkpoints behind. */
 function checkpointed(key: string, directories: readonly FoundDirectory[]) {
   let [highWatermark, durableOffset] = [0, 0];
-  for (const { checkpoints, hasAllWrites } of directories) {
+  for (const { checkpoints, wasClean } of directories) {
     const committed = checkpoints.highWatermarks.get(key) ?? 0;
-    const synced = hasAllWrites ? committed : (checkpoints.recoveryPoints.get(key) ?? 0);
+    const synced = wasClean ? committed : (checkpoints.recoveryPoints.get(key) ?? 0);
     highWatermark = Math.max(highWatermark, committed);
     durableOffset = Math.max(durableOffset, Math.min(committed, synced));
   }

@@ -47,7 +47,7 @@ async function killedAfterLowering(
 
 test("a shortened replica is withheld although a start was killed before its audit", async () => {
   const world = await writtenWorld();
-  const found = (offset: number) => ({ ...checkpointed(offset), hasAllWrites: true });
+  const found = (offset: number) => ({ ...checkpointed(offset), wasClean: true });
   const endOffset = await killedAfterLowering(world, found(9), LAST_LEADER);
   const { apply, assigned } = started(world, found(endOffset));
   await apply(LAST_LEADER);
@@ -56,7 +56,7 @@ test("a shortened replica is withheld although a start was killed before its aud
 
 test("a loss in a power failure is recorded before the checkpoint is lowered", async () => {
   const world = await writtenWorld();
-  await killedAfterLowering(world, { ...checkpointed(9), hasAllWrites: false }, {});
+  await killedAfterLowering(world, { ...checkpointed(9), wasClean: false }, {});
   const entries = await world.settle(world.context.files.list("/data"));
   assert.ok(entries?.some(({ name }) => name.startsWith(LOSS_MARK_PREFIX)));
 });
@@ -66,7 +66,7 @@ function checkpointAt(offset: number) {
   let lowest = offset;
   return {
     offset: () => lowest,
-    found: () => ({ ...checkpointed(lowest), hasAllWrites: true }),
+    found: () => ({ ...checkpointed(lowest), wasClean: true }),
     forget: ({ above = lowest }: { above?: number | undefined }): Promise<void> => {
       lowest = Math.min(lowest, above);
       return Promise.resolve();
@@ -100,7 +100,7 @@ for (const [where, failing] of [
     await world.settle(world.context.files.makeDirectory("/full"));
     const checkpoint = checkpointAt(9);
     const directories = () => [
-      { ...logDirectory("/full", { id: testUuid(905) }), hasAllWrites: true },
+      { ...logDirectory("/full", { id: testUuid(905) }), wasClean: true },
       { ...logDirectory("/data"), ...checkpoint.found() },
     ];
     const options = { directories: directories(), forget: checkpoint.forget };
@@ -125,8 +125,8 @@ test("a shortened replica is marked early if its checkpoint is in another direct
   await world.settle(world.context.files.makeDirectory("/old"));
   const checkpoints = { highWatermarks: new Map([["t 0", 9]]) };
   const directories = [
-    { ...logDirectory("/data", { replicas: ["t-0"] }), hasAllWrites: true },
-    { ...logDirectory("/old", { id: testUuid(905), checkpoints }), hasAllWrites: true },
+    { ...logDirectory("/data", { replicas: ["t-0"] }), wasClean: true },
+    { ...logDirectory("/old", { id: testUuid(905), checkpoints }), wasClean: true },
   ];
   const { guard, owned } = started(world, {}, { directories });
   const topics = [testTopic(LAST_LEADER)];
@@ -196,8 +196,8 @@ test("a failing directory without marks does not bring back a deleted loss mark"
       path === "/second" ? Promise.reject(new Fault("disk", "EIO")) : files.syncDirectory(path),
   }));
   const directories = [
-    { ...logDirectory("/data"), ...checkpointed(9), hasAllWrites: true },
-    { ...logDirectory("/second", { id: testUuid(905) }), hasAllWrites: true },
+    { ...logDirectory("/data"), ...checkpointed(9), wasClean: true },
+    { ...logDirectory("/second", { id: testUuid(905) }), wasClean: true },
   ];
   const { apply } = started(faulty, {}, { directories });
   await apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
@@ -208,7 +208,7 @@ test("a failing directory without marks does not bring back a deleted loss mark"
   assert.not.ok(world.disk.tree.find(mark));
 });
 
-test("a loss at a reopen is recognized although the incarnation mark was revoked", async () => {
+test("a loss at a reopen is recognized by the next start", async () => {
   const world = await emptyWorld();
   const { apply, owned, guard } = started(world);
   await apply({ ...PAIR, leader: 1, isr: [1] });
@@ -220,7 +220,7 @@ test("a loss at a reopen is recognized although the incarnation mark was revoked
   await wait(world, 3000);
   assert.match(owned.warnings.join(), "recovery kept only");
   await world.settle(guard.stop());
-  const next = started(world, { ...checkpointed(1), hasAllWrites: false });
+  const next = started(world, { ...checkpointed(1), wasClean: false });
   await next.apply(LAST_LEADER);
   await next.apply({ ...PAIR, leader: 1, isr: [1], leaderEpoch: 1 });
   await world.settle(next.guard.stop());

@@ -1,8 +1,6 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
 import type { Uuid } from "@odradek/base";
-import { surveyDirectory } from "@odradek/log";
-import { SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -28,10 +26,10 @@ import type { FoundDirectory } from "./found_directory.ts";
 const test = suite("ReplicaGuard");
 
 const CASES: readonly (readonly [string, () => Partial<FoundDirectory>, RegExp, Uuid[]])[] = [
-  ["an intact replica", () => ({ ...checkpointed(1), hasAllWrites: true }), /^$/, []],
+  ["an intact replica", () => ({ ...checkpointed(1), wasClean: true }), /^$/, []],
   [
     "a restored partition directory",
-    () => ({ ...checkpointed(9), hasAllWrites: true }),
+    () => ({ ...checkpointed(9), wasClean: true }),
     /t-0 starts shortened: its log ends at offset 1, below high watermark 9/,
     [LOST],
   ],
@@ -48,94 +46,6 @@ for (const [what, found, logged, expected] of CASES) {
     assert.equal(assigned, expected);
   });
 }
-
-const SEGMENT = `/data/t-0/${"0".repeat(20)}.log`;
-
-/** Appends bytes, which are derived from the one valid batch, to the replica's segment. */
-async function worldWithTail(tailOf: (batch: Uint8Array) => Uint8Array): Promise<World> {
-  const world = await writtenWorld();
-  const { files } = world.context;
-  const batch = (await world.settle(files.readWhole(SEGMENT))) as Uint8Array;
-  await world.settle(files.writeWhole(SEGMENT, Uint8Array.of(...batch, ...tailOf(batch))));
-  return world;
-}
-
-const zeros = (batch: Uint8Array): Uint8Array => new Uint8Array(batch.length);
-const nextOf = (batch: Uint8Array): Uint8Array => batch.with(7, 1);
-
-test("after a kill, a log is withheld unless only its last batch is incomplete", async () => {
-  const table: [string, (batch: Uint8Array) => Uint8Array, hasAllWrites: boolean, Uuid[]][] = [
-    ["zeros", zeros, true, [LOST]],
-    ["zeros within a batch", (batch) => nextOf(batch).fill(0, 40), true, [LOST]],
-    ["an incomplete header", (batch) => nextOf(batch).slice(0, 10), true, []],
-    ["an incomplete batch", (batch) => nextOf(batch).slice(0, -1), true, []],
-    ["zeros after a power loss", zeros, false, []],
-  ];
-  for (const [what, tailOf, hasAllWrites, expected] of table) {
-    // Without a checkpoint, with one that the log reaches, and with one above the damage.
-    for (const highWatermark of expected.length > 0 ? [0, 1, 2] : [0, 1]) {
-      const found = { ...checkpointed(highWatermark), hasAllWrites };
-      const { apply, guard, assigned } = started(await worldWithTail(tailOf), found);
-      await apply({ ...LAST_LEADER, eligibleLeaderReplicas: [1] });
-      const { replicasStartedIncomplete } = guard.totals();
-      assert.equal([assigned, replicasStartedIncomplete], [expected, expected.length], what);
-    }
-  }
-});
-
-test("after a kill, a short segment before the last one is damage", async () => {
-  const table: [string, tailBytes: number, hasLaterBatch: boolean, mark: string, Uuid[]][] = [
-    ["an incomplete batch", 30, false, "", [LOST]],
-    ["a missing batch before later records", 0, true, "", [LOST]],
-    ["a segment below its roll mark", 0, false, ".odradek_rolled_0_999", [LOST]],
-    ["an unused segment after a gap", 0, false, "", []],
-  ];
-  for (const [what, tailBytes, hasLaterBatch, mark, expected] of table) {
-    const world = await worldWithTail((batch) => nextOf(batch).slice(0, tailBytes));
-    const { files } = world.context;
-    const first = (await world.settle(files.readWhole(SEGMENT))) as Uint8Array;
-    const later = hasLaterBatch ? first.with(7, 2) : Uint8Array.of();
-    await world.settle(files.writeWhole(SEGMENT.replace("0.", "2."), later));
-    if (mark !== "") await world.settle(files.writeWhole(`/data/t-0/${mark}`, Uint8Array.of()));
-    const { apply, assigned } = started(world, { ...checkpointed(1), hasAllWrites: true });
-    await apply(LAST_LEADER);
-    assert.equal(assigned, expected, what);
-  }
-});
-
-test("damage is still found if the attempt that removed it could not record it", async () => {
-  for (const wasClean of [false, true]) {
-    const world = await worldWithTail(zeros);
-    const request = { directory: "/data/t-0", config: SMALL_LOG, logStartOffset: 0 };
-    const lastRun = { wasClean, hasAllWrites: true };
-    const survey = surveyDirectory({ ...request, ...lastRun, recoveryPoint: 0 }, world.context);
-    await world.settle(survey);
-    const { apply, assigned } = started(world, { ...checkpointed(1), ...lastRun });
-    await apply(LAST_LEADER);
-    const entries = (await world.settle(world.context.files.list("/data/t-0"))) ?? [];
-    const isMarked = entries.some(({ name }) => name === ".odradek_damaged");
-    assert.equal([assigned, isMarked], [[LOST], false]);
-  }
-});
-
-test("a damaged log stays withheld at the next start, and an only replica is a loss", async () => {
-  const found = () => ({ ...checkpointed(1), hasAllWrites: true });
-  const world = await worldWithTail(zeros);
-  const first = started(world, found());
-  await first.apply(LAST_LEADER);
-  assert.match(first.lines.join(), "t-0 starts shortened: its log is damaged from offset 1 on");
-  await world.settle(first.owned.partitions.close());
-  const second = started(world, found());
-  await second.apply(LAST_LEADER);
-  assert.equal(second.assigned, [LOST]);
-
-  const single = await worldWithTail(zeros);
-  const only = started(single, found());
-  await only.apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
-  const entries = (await single.settle(single.context.files.list("/data"))) ?? [];
-  const marks = entries.map(({ name }) => name).filter((name) => name.startsWith(".odradek_"));
-  assert.equal([only.assigned, marks], [[], [`.odradek_lost.${TOPIC}.0`]]);
-});
 
 test("a replica last used in a missing directory is withheld if it could lead", async () => {
   const table: [PartitionSketch, Uuid[]][] = [
@@ -195,7 +105,7 @@ test("a start reports no loss for a new replica, or for a re-created topic", asy
   const old = await writtenWorld();
   const metadata = new TextEncoder().encode(`version: 0\ntopic_id: ${testUuid(2)}`);
   await old.settle(old.context.files.writeWhole("/data/t-0/partition.metadata", metadata));
-  const afterOtherTopic = started(old, { ...checkpointed(9), hasAllWrites: true });
+  const afterOtherTopic = started(old, { ...checkpointed(9), wasClean: true });
   await afterOtherTopic.apply(LAST_LEADER);
   assert.equal([fresh.lines, afterDeletion.lines, afterOtherTopic.lines], [[], [], []]);
 });
@@ -401,7 +311,7 @@ const LOSS_MARK = `/data/.odradek_lost.${TOPIC}.0`;
 for (const damage of ["shortened", "without a topic id"]) {
   const damaged = async (): Promise<[World, Partial<FoundDirectory>]> => {
     const world = await writtenWorld();
-    if (damage === "shortened") return [world, { ...checkpointed(9), hasAllWrites: true }];
+    if (damage === "shortened") return [world, { ...checkpointed(9), wasClean: true }];
     await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
     return [world, checkpointed(0)];
   };
@@ -450,7 +360,7 @@ for (const damage of ["shortened", "without a topic id"]) {
 for (const end of ["a timeout", "a shutdown"]) {
   test(`a shortened log is reported after ${end} if its directory cannot be listed`, async () => {
     const world = await writtenWorld();
-    const found = { ...checkpointed(9), hasAllWrites: true };
+    const found = { ...checkpointed(9), wasClean: true };
     const only = { ...ELECTED, replicas: [1], directories: [HERE] };
     const { guard, owned } = await retried([world, found], only, (path) => path === "/data");
     if (end === "a shutdown") await world.settle(guard.stop());
@@ -477,7 +387,7 @@ test("a mark that a failed log directory could not store is written to another o
 
 test("a withheld replica does not lead before it has applied its withdrawal", async () => {
   const world = await writtenWorld();
-  const found = { ...checkpointed(9), hasAllWrites: true };
+  const found = { ...checkpointed(9), wasClean: true };
   const { guard, owned } = await retried([world, found], ELECTED);
   const topics = [testTopic({ ...LAST_LEADER, directories: [LOST, THERE], leaderEpoch: 2 })];
   const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });

@@ -50,8 +50,6 @@ export class StartAudit {
   #strays: ReadonlySet<string> = new Set();
   /** The replicas whose first opening failed, by `idKeyOf`. Each is audited after its retry. */
   readonly #unopened = new Map<string, Audited>();
-  /** The replicas whose damage was reported, by `idKeyOf`. */
-  readonly #damaged = new Set<string>();
   /** The number of replicas that started empty or shortened. */
   losses = 0;
 
@@ -134,25 +132,12 @@ export class StartAudit {
   async beforeLowering(replica: SurveyedReplica, endOffset: number): Promise<void> {
     const atStart = this.#present.get(idKeyOf(replica));
     const expected = atStart ?? this.#unopened.get(idKeyOf(replica));
-    if (expected === undefined || endOffset >= expected.highWatermark) {
-      if (!replica.isDamaged) return;
-      // A failed opening is retried, and finds the same damage.
-      if (!this.#damaged.has(idKeyOf(replica))) this.#startsDamaged(replica, endOffset);
-    } else if (endOffset < expected.durableOffset) {
+    if (expected === undefined || endOffset >= expected.highWatermark) return;
+    if (endOffset < expected.durableOffset) {
       const mode = atStart === undefined ? "attempt" : "start";
       this.#withhold(expected, shortenedText({ ...expected, endOffset }), mode);
     }
     await this.#incomplete.markEarly(replica);
-  }
-
-  /** The lost records are newer than the checkpoint, but may have been committed. */
-  #startsDamaged(replica: NamedReplica, endOffset: number): void {
-    const cause = `its log is damaged from offset ${endOffset} on, which suggests a failing disk`;
-    this.#damaged.add(idKeyOf(replica));
-    this.losses++;
-    const name = partitionDirectoryName(replica);
-    this.#options.logger.warn(`Replica ${name} starts shortened: ${cause}`);
-    this.#withhold(replica, cause, this.isUnopened(replica) ? "attempt" : "start");
   }
 
   isUnopened(replica: PartitionRef): boolean {
@@ -197,7 +182,7 @@ export class StartAudit {
     mode: AuditMode,
   ): Promise<void> {
     const { logger, directories } = this.#options;
-    if (shortened.length === 0 && directories.every((one) => one.hasAllWrites)) return;
+    if (shortened.length === 0 && directories.every((one) => one.wasClean)) return;
     const moved = await this.#auditNewStrays(opened, mode);
     for (const replica of shortened) {
       if (moved.has(doomedName(replica, "stray"))) continue;

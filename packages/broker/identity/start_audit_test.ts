@@ -23,7 +23,7 @@ async function startFollower(
   highWatermark: number,
   { change, leaderEnd = 0 }: Start,
 ) {
-  const found = { ...checkpointed(highWatermark), hasAllWrites: highWatermark > 0 };
+  const found = { ...checkpointed(highWatermark), wasClean: highWatermark > 0 };
   const { guard, owned, lines } = started(world, found);
   const topics = [testTopic({ ...PAIR, leader: 2, isr: [2], eligibleLeaderReplicas: [1] })];
   const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });

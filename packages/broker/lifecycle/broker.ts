@@ -33,8 +33,6 @@ import { rejectDuplicates } from "../identity/duplicates.ts";
 import { ignoredConfigWarnings } from "../identity/ignored_configs.ts";
 import { StraySweep } from "../identity/strays.ts";
 import { rejectTieredReplicas, tieredReplicas } from "../identity/tiered_topics.ts";
-import { IncarnationMarks } from "../directories/incarnation_marks.ts";
-import { WritebackCheck } from "./writeback_check.ts";
 import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
 import { MetadataFeed } from "../cluster/metadata_feed.ts";
 import { newsIn } from "./news.ts";
@@ -42,11 +40,9 @@ import { leftoversIn, removeLeftovers } from "../partitions/closing/leftovers.ts
 import { isInOrder, isOffline, type LogDirectory } from "../directories/log_directories.ts";
 import type { ListenerPlace } from "../reactors/listeners.ts";
 
-type Own = "signal" | "cordonedDirectoryIds" | "offlineDirectoryIds" | "registered";
+type Own = "signal" | "cordonedDirectoryIds" | "offlineDirectoryIds";
 
 export interface BrokerOptions extends Omit<LifecycleOptions, Own> {
-  /** Called with the broker epoch of each registration. */
-  readonly registered: (brokerEpoch: number) => void;
   /** The log directories that accept no new replicas, according to metadata and configuration. */
   readonly cordoned: (image: ClusterImage) => readonly Uuid[];
   /** Grows when spare reactors start. */
@@ -63,8 +59,6 @@ export interface BrokerOptions extends Omit<LifecycleOptions, Own> {
   readonly controlledShutdown: boolean;
   /** Whether an authorizer is configured, so that ACLs are enforced. */
   readonly checksAccess: boolean;
-  /** As `WritebackCheckOptions.uninterrupted`. Default: signals are not deferred. */
-  readonly uninterrupted?: (work: () => Promise<void>) => Promise<void>;
 }
 
 /** How long a stop waits for the controller. */
@@ -79,8 +73,6 @@ export class Broker {
   readonly #feed: MetadataFeed;
   readonly #stopping = new AbortController();
   readonly #checkpoints: CheckpointFiles;
-  readonly #marks: IncarnationMarks;
-  readonly #writeback: WritebackCheck;
   readonly #strays: StraySweep;
   readonly #attention: Attention;
   #background: Promise<unknown> = Promise.resolve();
@@ -98,8 +90,6 @@ export class Broker {
   #fencedAs: BrokerImage | undefined;
   /** Checkpoints were written since the copy marks were renewed. */
   #hasChangedFiles = false;
-  /** Logs that may have lost writes are not open yet. A start after a kill must distrust them. */
-  #isRecovering: boolean;
 
   constructor(options: BrokerOptions) {
     this.#options = options;
@@ -110,18 +100,10 @@ export class Broker {
       gather: () => this.#gatherCheckpoints(),
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
-    this.#marks = new IncarnationMarks(options);
-    const { uninterrupted = (work) => work() } = options;
-    this.#writeback = new WritebackCheck({ ...options, uninterrupted, marks: this.#marks });
-    this.#isRecovering = directories.some((one) => !one.hasAllWrites && one.replicas.size > 0);
     this.#strays = new StraySweep(options);
     const failed = new FailedDirectories(options);
     this.#lifecycle = new Lifecycle({
       ...options,
-      registered: async (brokerEpoch) => {
-        options.registered(brokerEpoch);
-        if (!this.#isRecovering) await this.#marks.write(brokerEpoch);
-      },
       appliedEndOffset: () => this.#checkedEndOffset(),
       offlineDirectoryIds: () => failed.ids(),
       cordonedDirectoryIds: () => {
@@ -227,9 +209,8 @@ export class Broker {
     if (!entry.isClaimOnly) await this.#checkpoints.forget(entry);
   }
 
-  /** Reports that a log directory or the metadata disk failed: this broker may have lost data. */
+  /** Reports that a log directory has failed. */
   diskFailed(): void {
-    this.#marks.revoke();
     this.#lifecycle.beatSoon();
     void this.#lifecycle.directoryFailed();
   }
@@ -238,8 +219,6 @@ export class Broker {
   async start(): Promise<void> {
     await this.#lifecycle.join();
     const applied = await this.#caughtUp();
-    if (this.#isRecovering) await this.#marks.write(this.brokerEpoch);
-    this.#isRecovering = false;
     const { reactors, places, directories, files, checksAccess, logger } = this.#options;
     if (!checksAccess) warnOfIdleAcls(this.image, logger);
     for (const line of ignoredConfigWarnings(this.image)) logger.warn(line);
@@ -273,7 +252,6 @@ export class Broker {
     const { reactors, directories, files, controlledShutdown, logger } = this.#options;
     this.#stopping.abort(new Fault("in use", "The broker is stopping"));
     await this.#background;
-    if (this.#writeback.completion !== undefined) await this.#writeback.completion;
     if (controlledShutdown && this.brokerEpoch >= 0) await this.#lifecycle.leave(LEAVE_MS_MAX);
     if (reactors.length > 1) await reactors[0]?.suspendMoves();
     await Promise.all(reactors.map((reactor) => reactor.stopListening()));
@@ -282,7 +260,7 @@ export class Broker {
     const closed = await Promise.all(reactors.map((reactor) => reactor.closedLogs()));
     const { brokerEpoch } = this;
     for (const [i, directory] of directories.entries()) {
-      if (!isInOrder(directory) || this.#writeback.isUnverified(directory)) continue;
+      if (!isInOrder(directory)) continue;
       await renewCopyMarks([directory], { files, logger, stoppedEpoch: brokerEpoch });
       await writeCleanShutdown(files, directory.path, { brokerEpoch });
       const lines = closed.map((one) => one[i]).join("");
@@ -306,9 +284,8 @@ export class Broker {
       rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
       rejectDuplicates(directories, image, nodeId);
       this.#hasCheckedReplicas = true;
-      this.#writeback.begin(image);
     }
-    return this.#writeback.hasPassed() ? appliedEndOffset() : 0;
+    return appliedEndOffset();
   }
 
   /**

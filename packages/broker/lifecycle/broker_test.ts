@@ -1,13 +1,7 @@
 // A broker's start against a scripted controller.
 
-import { Fault, nodeId, seededRandom } from "@odradek/base";
-import { markedIncarnation, readCheckpoints } from "@odradek/log/directories/mod";
-import {
-  brokerRecord,
-  type PartitionDraft,
-  topicRecords,
-  uuidOf,
-} from "@odradek/metadata/testing/image_of";
+import { nodeId, seededRandom } from "@odradek/base";
+import { brokerRecord, uuidOf } from "@odradek/metadata/testing/image_of";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import {
   encodeMetadataRecord,
@@ -15,7 +9,6 @@ import {
 } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { directoryState } from "../directories/log_directories.ts";
 import { simulatedWorld } from "../testing/world.ts";
 import { Broker, type BrokerOptions } from "./broker.ts";
 
@@ -27,7 +20,8 @@ const FENCE = { type: "FenceBrokerRecord", id: 1, epoch: EPOCH } as const;
 const UNFENCE = { type: "UnfenceBrokerRecord", id: 1, epoch: EPOCH } as const;
 
 /** The controller accepts every heartbeat. The test decides when the metadata arrives. */
-function bench(overrides = {}, { clock, context } = simulatedWorld()) {
+function bench() {
+  const { clock, context } = simulatedWorld();
   const state = { endOffset: 0, appliedMax: Infinity, requests: 0, warnings: [] as string[] };
   const heartbeat = { offset: -1n };
   const ask = (_api: unknown, _version: number, { currentMetadataOffset = -1n }) => {
@@ -57,7 +51,6 @@ function bench(overrides = {}, { clock, context } = simulatedWorld()) {
       info: () => undefined,
       debug: () => undefined,
     },
-    ...overrides,
   };
   const broker = new Broker(options as unknown as BrokerOptions);
   function commit(...records: MetadataRecordDraft[]): void {
@@ -110,106 +103,6 @@ test("a broker that needs more than a session to apply its unfencing starts", as
   state.appliedMax = state.endOffset;
   await wait(10);
   assert.ok(broker.isServing);
-});
-
-interface LastRun {
-  readonly wasClean?: boolean;
-  readonly previousBrokerEpoch?: number;
-}
-
-/** Starts a killed broker with one partition. The test ends the sync of its volume. */
-async function startAfterKill(partition: PartitionDraft, lastRun: LastRun = {}) {
-  const world = simulatedWorld();
-  const { files } = world.context;
-  const settle = <T>(promise: Promise<T>) => world.clock.runFor(promise);
-  await settle(files.makeDirectory("/data"));
-  const checkpoints = await settle(readCheckpoints(files, "/data"));
-  const { wasClean = false, previousBrokerEpoch = 7 } = lastRun;
-  const found = { path: "/data", id: uuidOf(1001), wasClean, hasAllWrites: true, checkpoints };
-  const sync = Promise.withResolvers<void>();
-  const synced: string[] = [];
-  const syncVolume = (path: string) => {
-    synced.push(path);
-    return sync.promise;
-  };
-  Object.assign(files, { syncVolume });
-  const directories = [{ ...found, ...directoryState(new Set()) }];
-  const started = bench({ directories, previousBrokerEpoch }, world);
-  started.commit(...topicRecords("t", 1, [partition]));
-  const outcome = started.broker.start().catch((error) => error);
-  await started.wait(70_000);
-  const markedEpoch = () => settle(markedIncarnation(files, "/data"));
-  /** Stops the broker, and returns what the next start finds. */
-  async function stop() {
-    await settle(started.broker.stop());
-    const names = ((await settle(files.list("/data"))) ?? []).map(({ name }) => name);
-    return { isClean: names.includes(".kafka_cleanshutdown"), epoch: await markedEpoch() };
-  }
-  return { ...started, files, sync, synced, outcome, stop, markedEpoch };
-}
-
-const ELIGIBLE = { replicas: [1, 2], isr: [], eligibleLeaderReplicas: [1] };
-
-test("a killed broker that may be elected stays fenced until its volume is synced", async () => {
-  for (const partition of [ELIGIBLE, { replicas: [1, 2], isr: [1], leader: -1 }]) {
-    const { heartbeat, sync, synced, wait, stop } = await startAfterKill(partition);
-    assert.equal([synced, heartbeat.offset], [["/data"], -1n]);
-    sync.resolve();
-    await wait(100);
-    assert.is(heartbeat.offset, 2n);
-    assert.is((await stop()).isClean, true);
-  }
-});
-
-test("a broker syncs no volume unless an election relies on a killed replica", async () => {
-  const cases: [PartitionDraft, LastRun?][] = [
-    [{ replicas: [1, 2], isr: [2] }],
-    [{ replicas: [1], isr: [], eligibleLeaderReplicas: [1] }],
-    [ELIGIBLE, { wasClean: true }],
-    [ELIGIBLE, { previousBrokerEpoch: -1 }],
-    [ELIGIBLE, { previousBrokerEpoch: 0 }],
-  ];
-  for (const [partition, lastRun] of cases) {
-    const { heartbeat, synced } = await startAfterKill(partition, lastRun);
-    assert.equal([synced, heartbeat.offset], [[], 2n]);
-  }
-});
-
-test("a failed write fails the start, and makes the next registration unclean", async () => {
-  const { heartbeat, sync, outcome, wait, stop } = await startAfterKill(ELIGIBLE);
-  sync.reject(new Fault("disk", "EIO"));
-  await wait(100);
-  assert.match((await outcome).message, /Cannot verify log directory "\/data" \(EIO\)/);
-  // With -1, the next start would not withhold logs that end below their high watermark.
-  assert.equal([heartbeat.offset, await stop()], [-1n, { isClean: false, epoch: 0 }]);
-});
-
-test("a kill during the sync of the volume leaves the broker eligible", async () => {
-  const { markedEpoch } = await startAfterKill(ELIGIBLE);
-  assert.is(await markedEpoch(), Number(EPOCH));
-});
-
-test("a failed sync does not restore the marks that a disk failure revoked", async () => {
-  const { broker, sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
-  broker.diskFailed();
-  sync.reject(new Fault("disk", "EIO"));
-  await wait(100);
-  assert.is(await markedEpoch(), -1);
-});
-
-test("a failed sync revokes the marks that it cannot open again", async () => {
-  const { files, sync, wait, markedEpoch } = await startAfterKill(ELIGIBLE);
-  files.open = () => Promise.reject(new Fault("disk", "EIO"));
-  sync.reject(new Fault("disk", "EIO"));
-  await wait(100);
-  assert.is(await markedEpoch(), -1);
-});
-
-test("a long sync of a volume is logged until it ends", async () => {
-  const { state, sync, wait } = await startAfterKill(ELIGIBLE);
-  sync.resolve();
-  await wait(60_000);
-  assert.is(state.warnings.filter((line) => line.startsWith("Still syncing")).length, 2);
 });
 
 test.run();

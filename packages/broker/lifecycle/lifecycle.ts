@@ -30,7 +30,7 @@ export interface LifecycleOptions {
   readonly directoryIds: readonly Uuid[];
   /** The failed log directories. Resolves when no thread of this node uses them any more. */
   readonly offlineDirectoryIds: () => Promise<readonly Uuid[]>;
-  /** The previous incarnation's epoch if none of its data was lost; -1 if that is uncertain. */
+  /** The previous incarnation's epoch if it has shut down cleanly; otherwise -1. */
   readonly previousBrokerEpoch: number;
   /** How long the broker keeps running if it cannot report a failed directory to the controller. */
   readonly directoryFailureMs: number;
@@ -48,7 +48,7 @@ export interface LifecycleOptions {
   /** Describes a stalled thread that blocks this node; undefined if there is none. */
   readonly standstill: () => string | undefined;
   /** Called with the epoch of each registration, before the broker requests to be unfenced. */
-  readonly registered: (brokerEpoch: number) => Promise<void>;
+  readonly registered: (brokerEpoch: number) => void;
   /** Called after each heartbeat with the wall time until which the broker stays unfenced. */
   readonly sessionRenewed?: (endMs: number) => void;
   readonly clock: Clock;
@@ -283,7 +283,7 @@ export class Lifecycle {
       const brokerEpoch = Number(answer.brokerEpoch);
       if (brokerEpoch === this.#brokerEpoch) return undefined;
       this.#brokerEpoch = brokerEpoch;
-      await options.registered(brokerEpoch);
+      options.registered(brokerEpoch);
       return undefined;
     }
     const error = errorName(answer.errorCode);

@@ -4,10 +4,8 @@
 //   {"version":1,"brokerEpoch":17,"crc":2061718324}
 //   orders-0 {"survey":{…},"modifiedMs":[…]}
 //
-// A line holds as long as nobody has changed the log's files, which `closed_log.ts` finds out: also
-// after a kill, which then costs an idle partition nothing. But not after a loss of power, for then
-// the times of files prove little; nor if Kafka has stopped in order there since. The file is
-// removed with the first start for which it does not count, so that no later one believes it.
+// A line is valid until the log's files change, which `closed_log.ts` detects. The whole file is
+// valid only directly after the clean shutdown that wrote it, and any other start removes it.
 
 import { Fault, type Files } from "@odradek/base";
 import { crc32c } from "@odradek/protocol/wire/crc32c";
@@ -39,9 +37,8 @@ export async function writeClosedLogs(
 
 /** The broker incarnation that last used the directory. */
 export interface LastIncarnation {
-  /** -1 if no incarnation is known whose writes all survived. */
+  /** The epoch in the clean shutdown file; -1 if there is none. */
   readonly brokerEpoch: number;
-  /** True after a clean shutdown, false after a kill. */
   readonly wasClean: boolean;
 }
 
@@ -65,13 +62,8 @@ export async function readClosedLogs(
   }));
 }
 
-/** Those that were killed since have left the file as it was. */
 function counts(header: string, lines: string, last: LastIncarnation): boolean {
-  const brokerEpoch = Number(/"brokerEpoch":(\d+),/.exec(header)?.[1] ?? Number.NaN);
-  const isOfLast = last.wasClean
-    ? brokerEpoch === last.brokerEpoch
-    : brokerEpoch <= last.brokerEpoch;
-  return isOfLast && header === headerOf(brokerEpoch, lines);
+  return last.wasClean && header === headerOf(last.brokerEpoch, lines);
 }
 
 function headerOf(brokerEpoch: number, lines: string): string {

@@ -20,10 +20,8 @@ function world() {
 
 const TABLE: readonly (readonly [what: string, last: LastIncarnation, counts: boolean])[] = [
   ["of the last stop", { brokerEpoch: 17, wasClean: true }, true],
-  ["that a kill has left as it was", { brokerEpoch: 19, wasClean: false }, true],
   ["that a stop of somebody else came after", { brokerEpoch: 18, wasClean: true }, false],
-  ["of an incarnation that is newer than the last", { brokerEpoch: 16, wasClean: false }, false],
-  ["before a loss of power", { brokerEpoch: -1, wasClean: false }, false],
+  ["before a crash", { brokerEpoch: -1, wasClean: false }, false],
 ];
 
 for (const [what, last, counts] of TABLE) {

@@ -5,6 +5,5 @@ export * from "./checkpoints.ts";
 export * from "./closed_logs.ts";
 export * from "./copy_mark.ts";
 export * from "./directory.ts";
-export * from "./incarnation_mark.ts";
 export * from "./moves.ts";
 export * from "./partition_directory.ts";

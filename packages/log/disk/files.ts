@@ -15,9 +15,9 @@ import { atMost } from "@odradek/base/async/at_most";
 import { isUnsupported } from "@odradek/native/files/failures";
 import { type Kernel, kernel } from "@odradek/native/files/kernel";
 import { tryLock } from "@odradek/native/files/lock";
-import { birthTimeOf, mountOf } from "@odradek/native/files/mount";
+import { birthTimeOf, deviceOf } from "@odradek/native/files/statx";
 import { volumeSpace } from "@odradek/native/files/space";
-import { hasSyncfs, syncVolume, syncWhole } from "@odradek/native/files/sync";
+import { syncWhole } from "@odradek/native/files/sync";
 import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
@@ -61,7 +61,6 @@ const PINS_MAX = 256;
 /** The default for `bulkMax`. */
 const BULK_MAX = 8;
 /** Of Linux; a container has that of the machine on which it runs, as it has its page cache. */
-const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 /** Small files and directories that are synced at a time: each takes a descriptor. */
 const NAMES_MAX = 32;
 
@@ -102,15 +101,8 @@ export function diskFiles(options: DiskOptions): Files {
         () => rm(path, { recursive: true, force: true }),
       ),
     syncDirectory: (path) =>
-      onDiskAsync("sync", path, () => names(() => syncDirectory(path, syncWhole))),
-    syncVolume: hasSyncfs()
-      ? (path) => onDiskAsync("sync", path, () => syncDirectory(path, syncVolume))
-      : undefined,
-    bootId: async () => {
-      const text = await absent("read", BOOT_ID_FILE, () => readFile(BOOT_ID_FILE, "utf8"));
-      return text?.trim() || undefined;
-    },
-    mountOf: async (path) => mountOf(path),
+      onDiskAsync("sync", path, () => names(() => syncDirectory(path))),
+    deviceOf: async (path) => deviceOf(path),
     fileId: (path) => onDiskAsync("find", path, () => fileId(path)),
     lock: async (path) => lockFile(path),
   };
@@ -239,10 +231,10 @@ async function list(path: string): Promise<DirectoryEntry[]> {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-async function syncDirectory(path: string, sync: (fd: number) => Promise<void>): Promise<void> {
+async function syncDirectory(path: string): Promise<void> {
   const handle = await open(path, "r");
   try {
-    await sync(handle.fd);
+    await syncWhole(handle.fd);
   } finally {
     await handle.close();
   }

@@ -191,21 +191,12 @@ test("diskFiles runs at most so many syncs at a time, all of them in the end", (
 
 const linuxTest = requiring(test, process.platform === "linux", "Linux");
 
-linuxTest("Files.bootId is the same for all processes", async () => {
-  const id = await diskFiles({ clock: systemClock }).bootId();
-  assert.match(id ?? "", /^[\da-f-]{36}$/);
-  const { stdout } = spawnSync("cat", ["/proc/sys/kernel/random/boot_id"], { encoding: "utf8" });
-  assert.is(`${id}\n`, stdout);
-});
-
-linuxTest("Files.mountOf names the device, and the same mount each time", () =>
+linuxTest("Files.deviceOf distinguishes volumes", () =>
   withFiles(diskFiles, async (files, directory) => {
-    const mount = await files.mountOf(directory);
-    assert.match(mount?.device ?? "", /^\d+:\d+$/);
-    assert.equal(await files.mountOf(directory), mount);
-    const proc = await files.mountOf("/proc");
-    assert.is.not(proc?.device, mount?.device);
-    assert.is(await files.mountOf(join(directory, "none")), undefined);
+    const device = await files.deviceOf(directory);
+    assert.match(device ?? "", /^\d+:\d+$/);
+    assert.is.not(await files.deviceOf("/proc"), device);
+    assert.is(await files.deviceOf(join(directory, "none")), undefined);
   }));
 
 test("the used fraction of a volume is the one that df reports", () =>

@@ -1,14 +1,7 @@
 // Files in the memory of this process, as the port `Files`: for nodes that keep nothing, such as a
 // broker in a test. They are gone when they are no longer referenced.
 
-import {
-  type Clock,
-  type DataFile,
-  Fault,
-  type FileLock,
-  type Files,
-  type Mount,
-} from "@odradek/base";
+import { type Clock, type DataFile, Fault, type FileLock, type Files } from "@odradek/base";
 import { checkSize } from "../disk/size_limit.ts";
 import { type MemoryContent, FileTree, type FolderOf } from "./file_tree.ts";
 import { MemoryFile } from "./memory_file.ts";
@@ -17,7 +10,6 @@ interface Folder extends FolderOf<MemoryContent | Folder> {}
 
 /** The reported volume size, which nodes compare with what they need to write. */
 const VOLUME_BYTES = 2 ** 40;
-const MOUNT: Mount = { device: "memory", namespace: "process", id: "1" };
 
 export function memoryFiles(clock: Pick<Clock, "now">): Files {
   const now = (): number => clock.now();
@@ -51,9 +43,7 @@ export function memoryFiles(clock: Pick<Clock, "now">): Files {
     setModified: async (path, ms) => void (tree.file(path, "date").modifiedMs = ms),
     remove: async (path) => tree.remove(path),
     syncDirectory: async () => undefined,
-    // What is written stays until the process ends.
-    bootId: async () => "memory",
-    mountOf: async () => MOUNT,
+    deviceOf: async () => "memory",
     // Nothing can copy these files.
     fileId: async () => "memory",
     lock: async (path): Promise<FileLock> => {

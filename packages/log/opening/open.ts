@@ -33,8 +33,6 @@ export interface OpenRequest {
   readonly highWatermark?: number | undefined;
   /** Called before the next append whenever the log has become shorter. */
   readonly lowerCheckpoints?: LowerCheckpoints;
-  /** As `RecoveryRequest.hasAllWrites`. */
-  readonly hasAllWrites?: boolean;
   /** The expected topic id. If the directory has a different one, a survey reports only that. */
   readonly topicId?: Uuid;
   /** Whether the survey that the caller passes comes from `closedLog`. */
@@ -68,7 +66,6 @@ export async function surveyDirectory(
     indexIntervalBytes: config.indexIntervalBytes,
     mayHaveGaps: config.compaction !== undefined || request.compactedTo !== undefined,
     wasCompacted: (request.compactedTo ?? 0) > 0,
-    hasAllWrites: request.hasAllWrites,
     topicId: request.topicId,
     isTiered: config.tiering !== undefined,
   };

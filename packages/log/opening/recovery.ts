@@ -11,10 +11,9 @@ import { loadEpochs } from "../epoch_file.ts";
 import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
-import { writeDamageMark } from "./damage_mark.ts";
 import { gaplessMarksAmong } from "./gapless_mark.ts";
 import { hasTruncationTime, rollMarksAmong } from "./roll_marks.ts";
-import { endsWithinBatch, scan } from "../segments/scan.ts";
+import { scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
 import {
   doomSegments,
@@ -35,8 +34,6 @@ export interface RecoveryRequest {
   readonly mayHaveGaps: boolean;
   /** Whether a checkpoint shows a finished compaction. A gapless mark is then outdated. */
   readonly wasCompacted: boolean;
-  /** Whether no write should be missing, as after a kill without a reboot. */
-  readonly hasAllWrites?: boolean | undefined;
   /** What lies in the directory. */
   readonly entries: readonly DirectoryEntry[];
 }
@@ -118,11 +115,7 @@ class Recovery {
         isFirst = false;
         continue;
       }
-      const dropped = offsets.slice(isLost ? i : i + 1);
-      // A follower creates an empty segment after a gap before it appends to it.
-      const isUnexplained = isLost ? this.#hasRecords(dropped) : dropped.length > 0;
-      if (this.#request.hasAllWrites && isUnexplained) await this.#markDamaged();
-      await this.#dropSegments(dropped);
+      await this.#dropSegments(offsets.slice(isLost ? i : i + 1));
       break;
     }
     await this.#finish();
@@ -165,11 +158,6 @@ class Recovery {
         await file.sync();
         return validBytes >= mark;
       }
-      if (this.#request.hasAllWrites) {
-        // A kill can only interrupt the last append to the last segment.
-        const isLast = !Number.isFinite(nextOffset);
-        if (!isLast || !(await endsWithinBatch(file, validBytes))) await this.#markDamaged();
-      }
       this.#bytesTruncated += file.size - validBytes;
       await file.truncate(validBytes);
       await file.sync();
@@ -177,15 +165,6 @@ class Recovery {
     } finally {
       await file.close();
     }
-  }
-
-  #hasRecords(baseOffsets: readonly number[]): boolean {
-    const names = new Set(baseOffsets.map((baseOffset) => segmentFileName(baseOffset, "log")));
-    return this.#request.entries.some(({ name, size }) => size > 0 && names.has(name));
-  }
-
-  #markDamaged(): Promise<void> {
-    return writeDamageMark(this.#files, this.#request.directory);
   }
 
   async #writeIndexes(baseOffset: number, index: IndexBuilder): Promise<void> {

@@ -13,7 +13,6 @@ import { removeSnapshots, snapshotOffsetsAmong } from "../producers/snapshot_fil
 import { repairTransactions } from "../producers/transaction_repair.ts";
 import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts";
 import { completeEmptying } from "./emptying_mark.ts";
-import { hasDamageMark } from "./damage_mark.ts";
 import { removeGaplessMarks } from "./gapless_mark.ts";
 import { removeRollMarks, rollMarksAmong } from "./roll_marks.ts";
 import { repairIndexes } from "../segments/index_repair.ts";
@@ -45,11 +44,6 @@ export interface Survey {
   readonly producers: readonly ProducerState[];
   /** Undefined if the log needed no recovery. */
   readonly recovered: Pick<Recovered, "fromOffset" | "bytesTruncated"> | undefined;
-  /**
-   * A recovery with `hasAllWrites` has removed what a kill cannot explain, so the disk has lost a
-   * write. Each survey reports that until `removeDamageMark`.
-   */
-  readonly isDamaged?: true;
 }
 
 export const surveyLog: Job<SurveyRequest, Survey | undefined> = {
@@ -215,7 +209,6 @@ async function complete(
     epochs: epochs.entries,
     producers,
     recovered: recovered && { fromOffset, bytesTruncated: recovered.bytesTruncated },
-    ...(hasDamageMark(entries) && { isDamaged: true }),
   };
 }
 

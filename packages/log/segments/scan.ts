@@ -41,12 +41,3 @@ export async function* scan(
     position += sizeBytes;
   }
 }
-
-/** Whether the file ends inside the batch at `position`, as after an interrupted append. */
-export async function endsWithinBatch(
-  file: Pick<DataFile, "size" | "read">,
-  position: number,
-): Promise<boolean> {
-  const restBytes = file.size - position;
-  return restBytes < HEAD_BYTES || batchBytes(await file.read(position, HEAD_BYTES)) > restBytes;
-}

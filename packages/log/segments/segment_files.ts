@@ -191,13 +191,15 @@ export async function removeLeftovers(
     }
     await files.syncDirectory(directory);
   }
-  await remove(orphans);
+  await remove([...orphans, ...names.filter((name) => name === OBSOLETE_MARK)]);
   return hasChanged ? await files.list(directory) ?? [] : entries;
 }
 
 /** Of the files of a finished compaction. */
 export const SWAP = ".swap";
 const DELETED = ".deleted";
+/** A killed start of 0.5.0 can leave it. Elections compare logs instead of reading it. */
+const OBSOLETE_MARK = ".odradek_damaged";
 /** Belongs to one segment, or to the offset where one begins. */
 const OWN_FILE = /^\d{20}\.(log|index|timeindex|txnindex|snapshot)$/;
 

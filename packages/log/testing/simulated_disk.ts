@@ -10,7 +10,6 @@ import {
   Fault,
   type FileLock,
   type Files,
-  type Mount,
   type Random,
   sleep,
 } from "@odradek/base";
@@ -30,7 +29,6 @@ export class SimulatedDisk {
   readonly faults: SimulatedFaults;
   readonly #locks = new Map<string, MountedFiles>();
   #mounted: MountedFiles | undefined;
-  #powerLosses = 0;
   readonly #fileIds = new WeakMap<FileNode, string>();
   #fileIdCount = 0;
   /** Makes writes fail by which a file would grow. */
@@ -71,20 +69,12 @@ export class SimulatedDisk {
   /** Ends the machine: only a part of what was not synced is there afterwards. */
   losePower(): void {
     this.#unmount();
-    this.#powerLosses++;
     this.tree.losePower();
   }
-
-  /** The mount by which processes see the disk. A test may have it mounted anew. */
-  mountedBy: Mount = { device: "8:1", namespace: "host", id: "1" };
 
   /** Looks at the disk from outside, as no process does. */
   find(path: string): ReturnType<SimulatedTree["find"]> {
     return this.tree.find(path);
-  }
-
-  get bootId(): string {
-    return `boot-${this.#powerLosses}`;
   }
 
   /** Bytes of a file that no loss of power takes away; 0 if there is no file. */
@@ -253,14 +243,9 @@ class MountedFiles implements Files {
     node.synced = entries;
   }
 
-  async bootId(): Promise<string> {
+  async deviceOf(): Promise<string> {
     await this.disk.delay(this);
-    return this.disk.bootId;
-  }
-
-  async mountOf(): Promise<Mount> {
-    await this.disk.delay(this);
-    return this.disk.mountedBy;
+    return "8:1";
   }
 
   async fileId(path: string): Promise<string> {

@@ -71,7 +71,6 @@ export class DiskWatch {
       this.#run(path.includes(METADATA_LOG) ? "foreground" : this.#changes, path, work);
     const read = <T>(path: string, work: () => Promise<T>): Promise<T> =>
       this.#run("read", path, work);
-    const { syncVolume } = files;
     return {
       open: async (path, options) => {
         const run = options?.create === true ? change : read;
@@ -94,10 +93,7 @@ export class DiskWatch {
       setModified: (path, modifiedMs) => change(path, () => files.setModified(path, modifiedMs)),
       remove: (path) => this.#run("background", path, () => files.remove(path)),
       syncDirectory: (path) => change(path, () => files.syncDirectory(path)),
-      // It has no deadline, because its duration depends on the writes of all processes.
-      syncVolume: syncVolume && ((path) => this.#abortable(path, () => syncVolume(path))),
-      bootId: () => files.bootId(),
-      mountOf: (path) => read(path, () => files.mountOf(path)),
+      deviceOf: (path) => read(path, () => files.deviceOf(path)),
       fileId: (path) => read(path, () => files.fileId(path)),
       lock: (path) => change(path, () => files.lock(path)),
     };

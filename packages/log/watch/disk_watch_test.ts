@@ -22,7 +22,7 @@ async function bench() {
     started.push(path);
     return path.startsWith("/a") ? never() : Promise.resolve();
   };
-  const files = disks.files({ ...memory, remove, syncVolume: never });
+  const files = disks.files({ ...memory, remove });
   await files.makeDirectory("/a");
   return { disks, files, started, operations: new DirectoryOperations(a) };
 }
@@ -39,7 +39,6 @@ test("DiskWatch fails pending, queued and later work in a hung directory only", 
   const file = await files.open("/a/log", { create: true });
   const job = disks.jobs({ run: never }).run({} as Job<object, void>, { directory: "/a/t-0" });
   const pending = [job, ...Array.from({ length: 10 }, () => files.remove("/a/x"))].map(kindOf);
-  pending.push(kindOf(files.syncVolume?.("/a") ?? Promise.resolve()));
   operations.markHung();
   disks.abortHung();
   assert.equal(new Set(await Promise.all(pending)), new Set(["disk"]));

@@ -55,18 +55,6 @@ export function syncWhole(fd: number): Promise<void> {
   return syncBy(whole, fd);
 }
 
-const syncfs: Sync | undefined =
-  process.platform === "linux" ? libc.func("int syncfs(int fd)") : undefined;
-
-export function hasSyncfs(): boolean {
-  return syncfs !== undefined && rejectsBadDescriptor(() => syncfs(-1));
-}
-
-/** Syncs a file's volume; needs `hasSyncfs`. Since Linux 5.8 it reports earlier failed writes. */
-export function syncVolume(fd: number): Promise<void> {
-  return syncBy([syncfs as Sync], fd);
-}
-
 /** As `syncContent`, while this thread waits. */
 export function syncContentNow(fd: number): void {
   if (!content.some((sync) => sync(fd) === 0)) throw new SyncFailure(errnoName());

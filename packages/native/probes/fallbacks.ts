@@ -6,11 +6,11 @@ import { canDuplicate } from "../sockets/duplicate.ts";
 import { kernel } from "../files/kernel.ts";
 import { hasOpenFileLocks } from "../files/lock.ts";
 import { canMapAgain, canMapFiles } from "../files/mapping.ts";
-import { hasStatx } from "../files/mount.ts";
+import { hasStatx } from "../files/statx.ts";
 import { HAS_SENDFILE } from "../files/page_cache.ts";
 import { hasPriorities, hasSchedSetattr } from "../process/background.ts";
 import { HAS_LSEEK } from "../files/size.ts";
-import { hasFdatasync, hasSyncfs } from "../files/sync.ts";
+import { hasFdatasync } from "../files/sync.ts";
 import { CAN_TRIM } from "../process/trim.ts";
 import { canLimitUnsent } from "../sockets/unsent.ts";
 
@@ -25,11 +25,10 @@ const OPTIONAL_CALLS: readonly OptionalCall[] = [
   ["cachestat", () => kernel.isFileInMemory !== undefined, "mincore is used if available"],
   ["mincore", () => kernel.isMappingInMemory !== undefined, "more reads may use the thread pool"],
   ["fdatasync", hasFdatasync, "fsync is used"],
-  ["syncfs", hasSyncfs, "a write that fails while a killed broker is down may go undetected"],
   ["lseek", () => HAS_LSEEK, "fstat is used"],
   ["F_OFD_SETLK", hasOpenFileLocks, "directories are locked with F_SETLK"],
   ["F_DUPFD_CLOEXEC", canDuplicate, "connections are not moved, nor closed by the watchdog"],
-  ["statx", hasStatx, "mount ids and birth times of directories are unknown"],
+  ["statx", hasStatx, "device numbers and birth times of directories are unknown"],
   ["TCP_NOTSENT_LOWAT", canLimitUnsent, "slow clients use more kernel memory"],
   ["sched_setattr", hasSchedSetattr, "the console's thread is scheduled like the others"],
   ["setpriority", hasPriorities, "background threads keep the normal priority"],

@@ -43,7 +43,7 @@ const OWN_FILES: ReadonlyMap<string, string> = new Map([
 ]);
 
 export interface SystemFacts {
-  readonly files: Pick<Files, "space" | "mountOf">;
+  readonly files: Pick<Files, "space" | "deviceOf">;
   readonly directories: readonly string[];
   /** Whether this process is the node. */
   readonly isNode: boolean;
@@ -80,7 +80,7 @@ export async function* systemFiles(facts: SystemFacts): AsyncGenerator<ReportPar
 
 async function diskOf({ files }: SystemFacts, path: string): Promise<object> {
   const space = await files.space(path).catch((error: unknown) => ({ error: reason(error) }));
-  return { path, ...space, mount: await files.mountOf(path).catch(() => undefined) };
+  return { path, ...space, device: await files.deviceOf(path).catch(() => undefined) };
 }
 
 /** How much the process uses of what the system allows it; undefined where that is not told. */

@@ -17,7 +17,6 @@ export function watchDisks(
   const { logs } = prepared.opened;
   for (const log of logs) void untilOffline([log]).then(() => broker.diskFailed());
   void untilOffline(logs).then(() => {
-    broker.diskFailed();
     const paths = node.logDirs.map((path) => `"${path}"`).join(", ");
     halted(new Fault("disk", `All log directories have failed: ${paths}; check their disks`));
   });

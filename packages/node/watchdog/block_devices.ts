@@ -2,7 +2,7 @@
 // synchronous: sysfs never waits for the device, and the thread pool may be occupied.
 
 import { readFileSync } from "node:fs";
-import { mountOf } from "@odradek/native/files/mount";
+import { deviceOf } from "@odradek/native/files/statx";
 import type { DeviceActivity } from "./directory_progress.ts";
 
 /** Fields of /sys/dev/block/MAJOR:MINOR/stat. */
@@ -13,7 +13,7 @@ const [READ_IOS, WRITE_IOS, DISCARD_IOS, FLUSH_IOS] = [0, 4, 11, 15];
  * systems, btrfs, ZFS, overlays and other operating systems. Call this while the disk responds.
  */
 export function deviceActivityOf(path: string): () => DeviceActivity | undefined {
-  const device = mountOf(path)?.device;
+  const device = deviceOf(path);
   if (device === undefined) return () => undefined;
   return () => {
     try {

@@ -34,8 +34,7 @@ async function produce(addresses: string, logs: string) {
   }
 }
 
-/** Restarts the brokers after the lost write. Returns the error or log of the victim's start. */
-async function loseWriteback({ isErrorConsumed }: { isErrorConsumed: boolean }): Promise<string> {
+rootTest("a replica whose writeback failed after a kill does not truncate the others", async () => {
   await using cleanup = new AsyncDisposableStack();
   const root = cleanup.adopt(await temporaryFolder("writeback"), removeFolder);
   // The image is sparse, so its device rejects new blocks while this pool is full.
@@ -48,6 +47,7 @@ async function loseWriteback({ isErrorConsumed }: { isErrorConsumed: boolean }):
       nodes: [{ role: "controller" }, { role: "broker" }, { role: "broker" }],
       // The records are newer than the last checkpoint, as those of the last seconds always are.
       config: [
+        "odradek.fsync=kafka",
         "replica.high.watermark.checkpoint.interval.ms=3600000",
         "log.flush.offset.checkpoint.interval.ms=3600000",
         "log.flush.start.offset.checkpoint.interval.ms=3600000",
@@ -66,10 +66,8 @@ async function loseWriteback({ isErrorConsumed }: { isErrorConsumed: boolean }):
   assert.is.not(spawnSync("sync", ["--data", segment]).status, 0, "writeback has failed");
   await pool.free();
   spawnSync("dd", [`if=${segment}`, "iflag=nocache", "count=0"]);
-  if (isErrorConsumed) assert.is.not(spawnSync("sync", ["--file-system", logs]).status, 0);
 
-  const failure = await nodes.start(VICTIM).then(() => "", String);
-  if (failure !== "") await nodes.start(VICTIM);
+  await nodes.start(VICTIM);
   await nodes.start(HEALTHY);
   const folders = [logs, nodes.folderOf(HEALTHY)];
   const target = { topic: "t", partitions: 1 };
@@ -77,17 +75,6 @@ async function loseWriteback({ isErrorConsumed }: { isErrorConsumed: boolean }):
   for (const folder of folders) {
     assert.is(await recordsIn(join(folder, "t-0")), RECORDS, nodes.logOf(HEALTHY));
   }
-  return failure || nodes.logOf(VICTIM);
-}
-
-rootTest("a replica whose writeback failed after a kill does not truncate the others", async () => {
-  const output = await loseWriteback({ isErrorConsumed: false });
-  assert.match(output, /Cannot verify log directory .* start the broker again/);
-});
-
-rootTest("the same holds if another process has received the volume's error", async () => {
-  const output = await loseWriteback({ isErrorConsumed: true });
-  assert.match(output, /t-0 is withheld from leader elections: its log is damaged/);
 });
 
 test.run();

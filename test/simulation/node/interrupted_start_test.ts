@@ -22,7 +22,7 @@ async function afterPowerLoss() {
   cluster.close();
   house.kill();
   const files: Files = house.disk.mount();
-  const removed = ["t-0/partition.metadata", "t-1/partition.metadata", ".odradek_incarnation"];
+  const removed = ["t-0/partition.metadata", "t-1/partition.metadata"];
   await house.within(5000, Promise.all(removed.map((name) => files.remove(`/data/${name}`))));
   return house;
 }

@@ -236,15 +236,6 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
-    // When all are killed and one has lost power, those that have everything must lead.
-    name: "kill_taken_for_power_loss",
-    file: "packages/log/directories/incarnation_mark.ts",
-    text: "isStillMounted(mounted, await files.mountOf(path)) ? Number(brokerEpoch) : -1;\n",
-    instead: "isStillMounted(mounted, await files.mountOf(path)) ? -1 : -1;\n",
-    // Where the last leader is a restored copy, it is withheld, and the partition has no leader.
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
-  },
-  {
     // A snapshot stands for a log that has no record left, also for its epoch.
     name: "emptied_metadata_log_without_epoch",
     seed: 33,

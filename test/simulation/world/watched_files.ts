@@ -29,8 +29,7 @@ export function watchedFiles(files: Files, watch: Watcher): Files {
     modifiedMs: (path) => files.modifiedMs(path),
     setModified: (path, ms) => files.setModified(path, ms),
     syncDirectory: (path) => watched("syncDirectory", path, () => files.syncDirectory(path)),
-    bootId: () => files.bootId(),
-    mountOf: (path) => files.mountOf(path),
+    deviceOf: (path) => files.deviceOf(path),
     fileId: (path) => files.fileId(path),
     lock: (path) => watched("lock", path, () => files.lock(path)),
   };

@@ -63,6 +63,8 @@ export class TieredReplica implements ReplicaTiering {
     if (leaderEpoch === 0) return false;
     const committed = directory.checkpoints.highWatermarks.get(offsetsKey(topic, partition)) ?? 0;
     if (log.endOffset === 0 || log.endOffset < committed) return true;
+    // A crash can remove uploaded records that were not synced.
+    if (!directory.wasClean) return true;
     return directory.copy !== undefined || this.#context.isIncomplete(this.partition);
   }
 

@@ -24,7 +24,7 @@ import type { PartitionsOptions } from "../partitions_options.ts";
 import type { TopicConfigs } from "../topic_configs.ts";
 import { isAskedFor } from "../../replica/writing/flush_policy.ts";
 import type { PartitionHandover } from "./handover.ts";
-import { closeForReopening, hasLostRecords } from "./reopening.ts";
+import { closeForReopening } from "./reopening.ts";
 import { checkpointLowering, openReplicaLog, type ReplicaDisk } from "./replica_log.ts";
 
 export interface OpenerParts {
@@ -151,11 +151,10 @@ export class PartitionOpener {
   ): Promise<PartitionLog> {
     const { nodeId, context, lostRecords } = this.#options;
     const found = await closeForReopening(previous, context.files);
-    let isDamaged = false;
     const isLoss = (endOffset: number): boolean => {
       const { image } = this.#newest(replica);
-      if (!isElectable(image, nodeId)) return false;
-      return isDamaged || hasLostRecords(previous, endOffset, image.leader === nodeId);
+      // A follower's high watermark lags, so any record that it has confirmed may be committed.
+      return isElectable(image, nodeId) && endOffset < previous.log.endOffset;
     };
     const fail = async (endOffset: number): Promise<never> => {
       await lostRecords?.(previous);
@@ -164,10 +163,8 @@ export class PartitionOpener {
       throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
     };
     // The loss is recorded before the checkpoint is lowered.
-    const surveyed: ReplicaDisk["surveyed"] = (survey, endOffset) => {
-      isDamaged = survey.isDamaged;
-      return isLoss(endOffset) ? fail(endOffset) : Promise.resolve();
-    };
+    const surveyed: ReplicaDisk["surveyed"] = (_, endOffset) =>
+      isLoss(endOffset) ? fail(endOffset) : Promise.resolve();
     const disk = { ...this.#parts.disk, surveyed };
     const log = await this.#openLog(replica, { directory: found, config }, disk);
     if (isLoss(log.endOffset)) {
@@ -204,9 +201,8 @@ export class PartitionOpener {
       const key = offsetsKey(topic.name, partition);
       await disk.forget({ directory: directory.id, key, isClaimOnly: true });
     }
-    const isReplaceable = !isElectable(image, this.#options.nodeId);
     const log = await openReplicaLog(
-      { topic, partition, directory, config: configs.logOf(config), isOneOfMany, isReplaceable },
+      { topic, partition, directory, config: configs.logOf(config), isOneOfMany },
       disk,
     );
     // A node that was killed may have written records that are not synced yet. From here on the end

@@ -47,7 +47,7 @@ test("Partitions.apply opens what lies there, from the checkpoints", async () =>
   assert.equal(await valuesIn(world, log), ["b", "c"]);
 });
 
-test("Partitions.apply recovers after a kill what was written to since the last stop", async () => {
+test("Partitions.apply uses the saved state of logs only after a clean shutdown", async () => {
   const topics = [testTopic({}, {})];
   const replicas = ["t-0", "t-1"];
   const first = ownedPartitions();
@@ -78,10 +78,14 @@ test("Partitions.apply recovers after a kill what was written to since the last 
   await settle(appendTo(second.find(FIRST, 1), batchOf(["b"]), 1));
   assert.equal(notes, []);
   const third = await start(false);
-  assert.equal(notes, ['Recovered "/data/t-1" from offset 0 to 2']);
-  const [untouched, written] = [0, 1].map((partition) => third.find(FIRST, partition).log);
-  assert.equal([untouched?.endOffset, untouched?.recoveryPoint], [1, 1]);
-  assert.equal([written?.endOffset, written?.recoveryPoint], [2, 0]);
+  assert.equal(notes.sort(), [
+    'Recovered "/data/t-0" from offset 0 to 1',
+    'Recovered "/data/t-1" from offset 0 to 2',
+  ]);
+  assert.equal(
+    [0, 1].map((partition) => third.find(FIRST, partition).log.endOffset),
+    [1, 2],
+  );
 });
 
 test("Partitions.apply puts aside what lies there of another topic of that name", async () => {
@@ -120,24 +124,17 @@ test("Partitions.apply puts aside unsynced records behind a torn topic id", asyn
 const WITHOUT_TOPIC_ID = [
   { when: "others have the partition", isr: [2], recoveryPoint: 0, endOffset: 0 },
   { when: "it is the recreated topic's last replica", isr: [1], recoveryPoint: 0, endOffset: 0 },
-  {
-    when: "the last replica was only killed",
-    isr: [1],
-    recoveryPoint: 0,
-    endOffset: 3,
-    hasAllWrites: true,
-  },
   { when: "it was synced", isr: [2], recoveryPoint: 3, endOffset: 3 },
 ];
 
-for (const { when, isr, recoveryPoint, endOffset, hasAllWrites = false } of WITHOUT_TOPIC_ID) {
+for (const { when, isr, recoveryPoint, endOffset } of WITHOUT_TOPIC_ID) {
   const outcome = endOffset === 0 ? "is set aside" : "is adopted";
   test(`after a crash, a log without a topic id ${outcome} if ${when}`, async () => {
     const world = await stopped();
     await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
     const checkpoints = { recoveryPoints: new Map([["t 0", recoveryPoint]]) };
     const directory = logDirectory("/data", { replicas: ["t-0"], checkpoints });
-    const owned = ownedPartitions({ world, directories: [{ ...directory, hasAllWrites }] });
+    const owned = ownedPartitions({ world, directories: [directory] });
     const partitions = [{ replicas: [2, 1], isr, leader: -1 }];
     await owned.apply({ topics: [{ name: "t", id: SECOND, partitions }] });
     assert.is(owned.find(SECOND).log.endOffset, endOffset);

@@ -30,7 +30,6 @@ export async function closeForReopening(previous: Replica, files: Files): Promis
   return {
     ...directory,
     wasClean: false,
-    hasAllWrites: true,
     checkpoints: {
       recoveryPoints: entry(log.recoveryPoint),
       logStarts,
@@ -40,12 +39,4 @@ export async function closeForReopening(previous: Replica, files: Files): Promis
     closedLogs: new Map(),
     replicas: new Set([partitionDirectoryName(previous)]),
   };
-}
-
-/**
- * Whether recovery has dropped records that the replica is trusted to have. A leader must also keep
- * its uncommitted records, because followers may have them in the same leader epoch.
- */
-export function hasLostRecords(previous: Replica, endOffset: number, isLeader: boolean): boolean {
-  return endOffset < (isLeader ? previous.log.endOffset : previous.highWatermark);
 }

@@ -17,7 +17,6 @@ import {
   tieredStartKey,
   writeTopicId,
 } from "@odradek/log";
-import { removeDamageMark } from "@odradek/log/opening/damage_mark";
 import type { ClusterImage } from "@odradek/metadata";
 import type { CheckpointEntry } from "../../directories/checkpoint_files.ts";
 import type { LogDirectory } from "../../directories/log_directories.ts";
@@ -31,14 +30,10 @@ export interface PlacedReplica {
   readonly config: LogConfig;
   /** Many replicas are opened now, so other threads help. */
   readonly isOneOfMany: boolean;
-  /** Whether no election depends on this replica, so that it can be fetched again. */
-  readonly isReplaceable: boolean;
 }
 
 export interface SurveyedReplica extends PartitionRef {
   readonly topic: string;
-  /** As `Survey.isDamaged`. */
-  readonly isDamaged: boolean;
 }
 
 /** What opening and deleting replicas needs. */
@@ -75,8 +70,6 @@ export async function openReplicaLog(
   const tierKey = config.tiering && tieredStartKey(topic.name, partition, config.tiering.tieringId);
   const kept = {
     ...request,
-    // A restored stray may have been set aside after an earlier power loss.
-    hasAllWrites: place.hasAllWrites === true && !place.restored.has(name),
     recoveryPoint: checkpoints.recoveryPoints.get(key) ?? 0,
     logStartOffset: checkpoints.logStarts.get(key) ?? 0,
     tieredStartOffset: tierKey === undefined ? undefined : checkpoints.logStarts.get(tierKey),
@@ -87,10 +80,8 @@ export async function openReplicaLog(
   // They may be those of a deleted topic, with leader epochs that a follower takes for this one's.
   const mayBeForeign = ({ segments, endOffset }: Survey): boolean =>
     !wasClean && kept.recoveryPoint === 0 && segments.length === 1 && endOffset > 0;
-  // A kill removes no id, and elections then rely on unsynced records too.
-  const isTrusted = place.hasAllWrites === true && !replica.isReplaceable;
   const isOwn = (one: Survey): boolean =>
-    one.topicId === undefined ? isTrusted || !mayBeForeign(one) : one.topicId === topic.id;
+    one.topicId === undefined ? !mayBeForeign(one) : one.topicId === topic.id;
   const closed = replicas.has(name) ? closedLog(context.files, directory, closedLogs) : undefined;
   let survey = replicas.has(name) ? closed ?? await surveyDirectory(kept, context) : undefined;
   if (survey === undefined || !isOwn(survey)) {
@@ -109,10 +100,7 @@ export async function openReplicaLog(
     }
   }
   if (survey) {
-    const isDamaged = survey.isDamaged === true;
-    const surveyed = { topic: topic.name, topicId: topic.id, partition, isDamaged };
-    await disk.surveyed?.(surveyed, survey.endOffset);
-    if (isDamaged) await removeDamageMark(context.files, directory);
+    await disk.surveyed?.({ topic: topic.name, topicId: topic.id, partition }, survey.endOffset);
   }
   const isAsClosed = survey !== undefined && survey === closed;
   const log = await openLog({ ...kept, isAsClosed }, context, survey);

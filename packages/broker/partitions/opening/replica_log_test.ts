@@ -1,7 +1,7 @@
 // A replica's log lowers its checkpoints whenever it becomes shorter.
 
 import { seededRandom } from "@odradek/base";
-import type { Checkpoints, PartitionLog } from "@odradek/log";
+import { type Checkpoints, type PartitionLog, writeTopicId } from "@odradek/log";
 import { SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -25,6 +25,7 @@ async function opened(checkpoints: Partial<Checkpoints>, failure?: Error) {
   const world = simulatedWorld();
   const before = await openTestLog(world);
   for (let i = 0; i < 3; i++) append(before);
+  await world.settle(writeTopicId(world.context.files, "/data/t-0", testUuid(1)));
   const lowered: (number | undefined)[] = [];
   const forget = async ({ above }: CheckpointEntry): Promise<void> => {
     if (failure !== undefined) throw failure;
@@ -33,10 +34,9 @@ async function opened(checkpoints: Partial<Checkpoints>, failure?: Error) {
   const replica = {
     topic: { name: "t", id: testUuid(1) },
     partition: 0,
-    directory: { ...logDirectory("/data", { replicas: ["t-0"], checkpoints }), hasAllWrites: true },
+    directory: logDirectory("/data", { replicas: ["t-0"], checkpoints }),
     config: SMALL_LOG,
     isOneOfMany: false,
-    isReplaceable: false,
   };
   const { context, settle } = world;
   const untilDropped = () => Promise.resolve();

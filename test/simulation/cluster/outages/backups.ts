@@ -35,10 +35,9 @@ export function restore(disk: SimulatedDisk, directory: string, backup: Backup):
   replace(disk, directory, asNewFiles);
 }
 
-/** Restores a block-level snapshot, which preserves inodes but has to be mounted again. */
+/** Restores a block-level snapshot, which preserves inodes. */
 export function rollBack(disk: SimulatedDisk, directory: string, backup: Backup): void {
   replace(disk, directory, backup);
-  disk.mountedBy = { ...disk.mountedBy, id: String(Number(disk.mountedBy.id) + 1) };
 }
 
 function replace({ tree }: SimulatedDisk, directory: string, backup: Backup): void {

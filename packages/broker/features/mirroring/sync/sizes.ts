@@ -86,7 +86,7 @@ export async function readFreeBytes({ reactor }: MirrorContext): Promise<number>
   for (const directory of reactor.broker.directories.filter((one) => !isOffline(one))) {
     const { path } = directory;
     const freeBytes = (await files.space(path)).usableBytes - reserveBytesOf(directory);
-    volumes.set((await files.mountOf(path))?.device ?? path, Math.max(0, freeBytes));
+    volumes.set((await files.deviceOf(path)) ?? path, Math.max(0, freeBytes));
   }
   return volumes.values().reduce((sum, bytes) => sum + bytes, 0);
 }
