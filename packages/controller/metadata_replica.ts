@@ -254,6 +254,7 @@ export class MetadataReplica {
       changes: new PartitionChanges(controller, quotas),
       lookup: this.#options.lookup,
       sessions,
+      comparisons: this.#parts.comparisons,
       balancer: this.#parts.balancer,
       nodeId: own,
       quorum: {

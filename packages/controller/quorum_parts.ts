@@ -22,6 +22,7 @@ import {
   snapshotLimits,
 } from "./configured_parts.ts";
 import type { Controller } from "./controller.ts";
+import { LogComparisons } from "./elections/log_comparisons.ts";
 import type { IdleRecords } from "./idle_records.ts";
 import { openMetadataLog } from "./metadata_log.ts";
 import { PeriodicDecisions } from "./periodic_decisions.ts";
@@ -49,6 +50,7 @@ import { Snapshots } from "./snapshots/snapshots.ts";
 export interface Parts {
   readonly controller: Controller;
   readonly fencing: Fencing;
+  readonly comparisons: LogComparisons;
   readonly periodic: PeriodicDecisions;
   readonly balancer: ClusterBalancer;
   readonly idleRecords: IdleRecords;
@@ -104,7 +106,9 @@ export async function openParts(
   const protocols = [node.controllerProtocol, ...places.map((place) => place.securityProtocol)];
   const isSecured = protocols.some((protocol) => protocol !== "PLAINTEXT");
   const configs = isSecured ? await storedConfigs(found) : undefined;
-  return { ...tie(options, identity, { ...found, configs }), ...identity, users };
+  const tied = tie(options, identity, { ...found, configs });
+  const comparisons = new LogComparisons({ controller: tied.controller, clock, logger });
+  return { ...tied, ...identity, users, comparisons };
 }
 
 /** Only a combined node has both a vote and data volumes. */
@@ -162,7 +166,7 @@ function tie(
   options: MetadataReplicaOptions,
   identity: ControllerIdentity,
   { loaded, log, mark, voters, persisted, bootstrap, orphan, configs }: StoredMetadata,
-): Omit<Parts, keyof ControllerIdentity | "users"> {
+): Omit<Parts, keyof ControllerIdentity | "users" | "comparisons"> {
   const { files, clock, logger } = options;
   const { config } = options.node;
   const activity = (isActive: boolean): void => {

@@ -13,10 +13,7 @@ const KAFKA_LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAg";
  */
 export const LOST_DIRECTORY = "odradek-offline-dir-AA" as Uuid;
 
-/**
- * `<prefix><topic id>.<partition>` is an empty file in a log directory. It records that the
- * partition went on from an incomplete replica. Health checks report it until it is deleted.
- */
+/** Begins the name of a file that records lost records: see `elections/loss_marks.ts`. */
 export const LOSS_MARK_PREFIX = ".odradek_lost.";
 
 /** Whether the metadata does not say yet which directory has a replica. */

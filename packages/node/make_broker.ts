@@ -12,6 +12,7 @@ import {
 import type { ClusterImage } from "@odradek/metadata";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
+import { flushingFeatures } from "@odradek/metadata/elections/flushing";
 import { compactionFeatures } from "@odradek/metadata/extensions/former_compaction";
 import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
 import type { NodeParts, NodeThreads } from "./parts.ts";
@@ -29,7 +30,11 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
     clusterId,
     incarnationId,
     rack: node.rack,
-    configFeatures: [...storeFeatures(config), ...compactionFeatures(config)],
+    configFeatures: [
+      ...storeFeatures(config),
+      ...compactionFeatures(config),
+      ...flushingFeatures(config),
+    ],
     listeners: places.advertised.map(({ name, host, port, protocol }) => ({
       name,
       host,

@@ -46,7 +46,7 @@ test("who left below the minimum may lead, and who did not stop in order may not
   await nodes.kill(1);
   const gone = "Topic: single Leader: none Isr:  Elr: 1 LastKnownElr: 1";
   await comes(nodes, ["Topic: pair Leader: 2 Isr: 2 Elr: 1 LastKnownElr: ", gone]);
-  // It comes back and may have lost what it had; of the topic that only it has, it led last.
+  // After an unclean shutdown, it leads only the partition that has no other replica.
   await nodes.start(1);
   await comes(nodes, [both.replace("Leader: 1 Isr: 1,2", "Leader: 2 Isr: 1,2"), alone]);
   await producer.send({ topic: "single", value: "after" });

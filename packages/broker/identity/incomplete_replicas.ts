@@ -98,6 +98,11 @@ export class IncompleteReplicas {
     return this.#all.size > 0 && this.#all.has(idKeyOf(replica));
   }
 
+  /** Whether its records are in a missing log directory. */
+  mayReturn(replica: PartitionRef): boolean {
+    return this.#all.get(idKeyOf(replica))?.missingDirectory !== undefined;
+  }
+
   /** Unlike `has`, it stays true once the replica may be elected. */
   wasAdded(replica: PartitionRef): boolean {
     return this.#added.has(idKeyOf(replica));

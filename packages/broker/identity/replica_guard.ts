@@ -29,6 +29,8 @@ import { type RestorationOptions, restoreStrays } from "./stray_restoration.ts";
 export interface ReplicaGuardOptions extends StartAuditOptions, RestorationOptions {
   /** Resolves when the controller has accepted all assignments so far. */
   readonly assigned: () => Promise<void>;
+  /** As `FollowerWatch.truncated`. */
+  readonly truncated?: FollowerWatch["truncated"];
   /** The reactor starts after the node, so the findings in `directories` are out of date. */
   readonly isSpare: boolean;
 }
@@ -102,6 +104,13 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     return this.#incomplete.wasAdded(replica);
   }
 
+  /** As `LogReportsOptions.completenessOf`. */
+  completenessOf(replica: Replica): { isIncomplete: boolean; mayReturn: boolean } | undefined {
+    if (this.#late.holds(replica)) return undefined;
+    const incomplete = this.#incomplete;
+    return { isIncomplete: incomplete.has(replica), mayReturn: incomplete.mayReturn(replica) };
+  }
+
   /** Tells the controller the log directory of a replica, unless it has to stay LOST. */
   placed(replica: PartitionRef, directoryId: Uuid): void {
     if (this.#incomplete.isWithheld(replica) || this.#isClosed(replica)) return;
@@ -147,7 +156,9 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     this.#incomplete.leaderEndsAt(replica, endOffset);
   }
 
-  truncated({ topic, partition, log, leaderId }: Replica, highWatermark: number): void {
+  truncated(replica: Replica, highWatermark: number): void {
+    const { topic, partition, log, leaderId } = replica;
+    this.#options.truncated?.(replica, highWatermark);
     this.#truncations++;
     this.#options.logger.error(
       `Replica ${topic}-${partition} was truncated to offset ${log.endOffset}, below its high ` +

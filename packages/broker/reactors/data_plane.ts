@@ -8,6 +8,8 @@ import { NodeBounds, type NodeRoute, PER_RESOURCE, RareLines } from "@odradek/ne
 import type { TieredStorage } from "@odradek/tiered/contract";
 import type { BrokerLinks } from "../cluster/broker_links.ts";
 import type { ControllerLink } from "../cluster/controller_link.ts";
+import { ElectionLosses } from "../features/elections/election_losses.ts";
+import { LogReports } from "../features/elections/log_reports.ts";
 import { appendCopyLazily } from "../features/restore/load.ts";
 import { loadTiering } from "../features/tiering/load.ts";
 import type { PartitionTotals } from "../metrics/reactor_figures.ts";
@@ -69,6 +71,8 @@ export class DataPlane {
   readonly #scrubber: Scrubber;
   #image: ClusterImage = EMPTY_IMAGE;
   readonly #guard: ReplicaGuard;
+  readonly #logReports: LogReports;
+  readonly #losses: ElectionLosses;
 
   constructor(options: DataPlaneOptions) {
     this.#options = options;
@@ -82,6 +86,12 @@ export class DataPlane {
     const warn: Warn = (message, error) => diagnostics.logger.error({ err: error }, message);
     const { nodeId } = broker.node;
     this.#guard = this.#makeGuard();
+    this.#logReports = this.#makeLogReports();
+    this.#losses = new ElectionLosses({
+      lostUpTo: (replica) => this.#logReports.lostUpTo(replica),
+      files: ports.files,
+      logger: diagnostics.logger,
+    });
     this.#replication = this.#replicate(warn);
     this.#assignments = new DirectoryAssignments({ nodeId, brokerEpoch, controller, clock });
     this.partitions = this.#makePartitions(warn);
@@ -114,6 +124,9 @@ export class DataPlane {
     features.attach("upkeep", this.#upkeep);
     features.attach("scrubbing", this.#scrubber);
     features.attach("identity", this.#guard);
+    // It reads the lost offsets that the log reports forget when a replica leads.
+    features.attach("election losses", this.#losses);
+    features.attach("log reports", this.#logReports);
     features.attach("share", this.shares);
     const { logger } = this.#options.reactor.diagnostics;
     features.attach("fences", new FenceTruncations(this.partitions, logger));
@@ -148,7 +161,20 @@ export class DataPlane {
       logger: reactor.diagnostics.logger,
       partition: ({ topicId, partition }) => this.partitions.get(topicId, partition),
       assign: (replica, directoryId) => this.#assignments.add(replica, directoryId),
+      truncated: (replica, highWatermark) => this.#losses.truncated(replica, highWatermark),
       assigned: () => this.#assignments.settled(),
+    });
+  }
+
+  #makeLogReports(): LogReports {
+    const { reactor, controller } = this.#options;
+    return new LogReports({
+      nodeId: reactor.broker.node.nodeId,
+      brokerEpoch: reactor.shared.brokerEpoch,
+      completenessOf: (replica) => this.#guard.completenessOf(replica),
+      controller,
+      clock: reactor.ports.clock,
+      logger: reactor.diagnostics.logger,
     });
   }
 

@@ -21,7 +21,7 @@ const TITLES = ["PARTITION", "REPLICA", "STATE", "LAST-EPOCH", "LOG-END-OFFSET",
 /** What a replica whose log could not be read may have. */
 const UNREAD: Readonly<Record<Survivor["standing"], string>> = {
   "in-sync": "had all committed records",
-  "last-leader": "was the last leader; may have all records",
+  "last-leader": "was in sync until it crashed; may have all records",
   "out-of-sync": "was out of sync; may have more than the others",
 };
 

@@ -57,6 +57,7 @@ function request(draft: Draft): AlterPartitionRequest {
     ...draft.partition,
   };
   return {
+    replicaLogs: [],
     brokerId,
     brokerEpoch: BigInt(draft.brokerEpoch ?? 100 + brokerId),
     topics: [{ topicId: draft.topicId ?? T, partitions: [partition] }],

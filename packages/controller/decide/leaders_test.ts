@@ -127,9 +127,10 @@ test("recordsWithoutBroker keeps who leaves below the minimum as eligible", () =
 test("recordsWithoutContent leaves nothing to who may have lost it", () => {
   const table: [given: PartitionDraft, expect: object | undefined][] = [
     [{ replicas: [1, 2, 3] }, { leader: 2, isr: [2, 3] }],
-    [{ replicas: [1, 2, 3], isr: [1, 2] }, { leader: 2, isr: [2] }],
+    [{ replicas: [1, 2, 3], isr: [1, 2] }, { leader: 2, isr: [2], lastKnownElr: [1] }],
     [{ replicas: [4, 1], isr: [], leader: -1, eligibleLeaderReplicas: [1, 4] }, {
       eligibleLeaderReplicas: [4],
+      lastKnownElr: [1],
     }],
     [{ replicas: [1] }, { leader: -1, isr: [], lastKnownElr: [1] }],
     [{ replicas: [1], isr: [], leader: -1, eligibleLeaderReplicas: [1], lastKnownElr: [1] }, {
@@ -158,13 +159,8 @@ test("recordsWithBroker leads from the eligible replicas if none that is in sync
       eligibleLeaderReplicas: [5],
     }],
     [{ replicas: [4, 5], ...none, eligibleLeaderReplicas: [5] }, undefined],
-    // Nobody is sure to have everything: the last who led is the one to wait for.
-    [{ replicas: [5, 4], ...none, lastKnownElr: [4] }, {
-      leader: 4,
-      isr: [4],
-      lastKnownElr: [],
-      leaderRecoveryState: 1,
-    }],
+    // Only a comparison of logs elects a replica that may have lost records.
+    [{ replicas: [5, 4], ...none, lastKnownElr: [4] }, undefined],
     [{ replicas: [5, 4], ...none, lastKnownElr: [5] }, undefined],
     [{ replicas: [5, 4], ...none }, undefined],
   ];

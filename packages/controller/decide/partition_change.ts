@@ -1,10 +1,9 @@
-// The record of a change of a partition: who leads it then, who is in sync, and who is eligible to
-// lead although it is not (KIP-966). Whatever changes a partition comes by here.
+// Computes the record for any change of a partition: its leader, ISR and eligible leader replicas
+// (ELR, KIP-966).
 //
-// Below the topic's minimum of in-sync replicas nothing more is committed. So whoever leaves them
-// then has everything that is, and stays eligible until the minimum is reached again, or until it
-// comes back from a stop in which it may have lost something. When nobody is left who is sure to
-// have everything, the last leader is the one to wait for.
+// Nothing is committed while the ISR is below min.insync.replicas. A replica that leaves it then
+// has all committed records, and is in the ELR until the ISR has recovered. An unclean shutdown
+// moves it to the last known ELR, from which only a comparison elects it: `elections/choice.ts`.
 
 import { NO_NODE, type NodeId, type Uuid } from "@odradek/base";
 import { type PartitionImage, RECOVERED, RECOVERING } from "@odradek/metadata";
@@ -36,6 +35,8 @@ export interface PartitionTarget {
   readonly isRecovering?: boolean;
   /** Has come back, and may lack what it had. */
   readonly unclean?: NodeId;
+  /** The leader that a comparison of logs has chosen for a partition with an empty ISR. */
+  readonly compared?: Elected;
   /** Of the replicas as they were, in their order. */
   readonly directories?: readonly Uuid[];
 }
@@ -76,7 +77,7 @@ export function partitionChange(
   { target, rules }: { readonly target: PartitionTarget; readonly rules: ElectionRules },
 ): PartitionChangeDraft | undefined {
   const wanted = wantedOf(before, target, rules);
-  const elected = elect(before, wanted, rules);
+  const elected = target.compared ?? elect(before, wanted, rules);
   const fields = Object.assign(
     leadership(before, { wanted, elected, rules }),
     assignment(before, { wanted, current: target.directories ?? before.directories }, rules),
@@ -122,7 +123,7 @@ function eligibleOf(
 }
 
 function elect(
-  { leader, lastKnownElr: [last, ...more] }: PartitionImage,
+  { leader, lastKnownElr, replicas: assigned }: PartitionImage,
   { isr, replicas, eligible }: Wanted,
   { election, isAcceptable, keepsEligible, inMaintenance = [] }: ElectionRules,
 ): Elected {
@@ -136,15 +137,17 @@ function elect(
   const mustYield = election === "preferred" && inMaintenance.includes(leader);
   const clean = isClean(leader) && !mustYield ? leader : candidates.find(isClean);
   if (clean !== undefined) return { leader: clean, isUnclean: false };
-  const isLast = keepsEligible && isr.length + eligible.length + more.length === 0;
-  if (isLast && last !== undefined && isAcceptable(last)) return { leader: last, isUnclean: true };
-  const living = election === "unclean" ? candidates.find(isAcceptable) : undefined;
+  // An only replica needs no comparison. Its broker reports what a crash has cost it.
+  const only = keepsEligible && assigned.length === 1 ? assigned.find(isAcceptable) : undefined;
+  if (only !== undefined) return { leader: only, isUnclean: false };
+  const available = election === "unclean" ? candidates.filter(isAcceptable) : [];
+  const living = available.find((id) => lastKnownElr.includes(id)) ?? available[0];
   return { leader: living ?? NO_NODE, isUnclean: living !== undefined };
 }
 
 function leadership(
   before: PartitionImage,
-  { wanted, elected: { leader, isUnclean }, rules: { keepsEligible } }: {
+  { wanted, elected: { leader, isUnclean }, rules: { keepsEligible, inSyncMin } }: {
     readonly wanted: Wanted;
     readonly elected: Elected;
     readonly rules: ElectionRules;
@@ -154,9 +157,10 @@ function leadership(
   // Who is gone must not be followed in that epoch: the same leader begins another one.
   const isAgain = before.replicas.some((id) => !wanted.replicas.includes(id));
   const isFromEligible = isNew && wanted.eligible.includes(leader);
-  const isAlone = isNew && (isUnclean || isFromEligible);
+  const isAlone = isNew && leader !== NO_NODE && !wanted.isr.includes(leader);
   const isr = isAlone ? [leader] : wanted.isr;
-  const eligible = isNew && isUnclean
+  const isCleared = (isNew && isUnclean) || isr.length >= inSyncMin;
+  const eligible = isCleared
     ? []
     : wanted.eligible.filter((id) => keepsEligible && !(isFromEligible && id === leader));
   // Without eligible leaders the last one stays in sync, for it has everything.
@@ -165,17 +169,29 @@ function leadership(
   if (isNew || isAgain) fields.leader = leader;
   if (mayBeEmpty && !isSameSet(isr, before.isr)) fields.isr = isr.slice();
   if (!isSameSet(eligible, before.eligibleLeaderReplicas)) fields.eligibleLeaderReplicas = eligible;
-  return keepsEligible ? Object.assign(fields, lastKnown(before, fields.leader)) : fields;
+  if (!keepsEligible) return fields;
+  const after = { leader, isr, eligible, replicas: wanted.replicas };
+  const lastKnown = isCleared ? [] : lastKnownOf(before, after, inSyncMin);
+  if (!isSameSet(lastKnown, before.lastKnownElr)) fields.lastKnownElr = lastKnown;
+  return fields;
 }
 
-/** Who led when nobody was left to; nothing while somebody leads. `leader`: the one that is set. */
-function lastKnown(before: PartitionImage, leader: NodeId | undefined): Fields {
-  const { lastKnownElr, leader: last } = before;
-  if (leader === undefined) return {};
-  if (leader === NO_NODE) {
-    return lastKnownElr.length === 0 && last !== NO_NODE ? { lastKnownElr: [last] } : {};
-  }
-  return lastKnownElr.length > 0 ? { lastKnownElr: [] } : {};
+/**
+ * The replicas that had all committed records, but are no longer eligible. While there is no
+ * leader, the list also has the last one, which is the only entry that Kafka writes and elects.
+ */
+function lastKnownOf(
+  before: PartitionImage,
+  after: Pick<Wanted, "isr" | "eligible" | "replicas"> & { readonly leader: NodeId },
+  inSyncMin: number,
+): NodeId[] {
+  // A controller of Kafka or 0.5.0 does not clear the list when the ISR recovers.
+  const earlier = before.isr.length < inSyncMin ? before.lastKnownElr : [];
+  const kept = after.leader === NO_NODE ? [before.leader, ...earlier] : [];
+  const ineligible = [...earlier, ...before.eligibleLeaderReplicas, ...before.isr].filter(
+    (id) => !after.isr.includes(id) && !after.eligible.includes(id),
+  );
+  return [...new Set([...kept, ...ineligible])].filter((id) => after.replicas.includes(id));
 }
 
 /** `current` has the directories of `before.replicas`, with any new assignment. */

@@ -14,6 +14,7 @@ import {
   METADATA_VERSION,
 } from "@odradek/metadata";
 import { isUnsupportedRelease, UPGRADE_RULE } from "@odradek/metadata/compatibility";
+import { withFlushHistory } from "../elections/flush_history.ts";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
 import type { Circumstances, SlicedDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
@@ -65,7 +66,7 @@ export function* decideRegisterBroker(
     incarnationId: request.incarnationId,
     brokerEpoch: BigInt(brokerEpoch),
     endPoints: request.listeners,
-    features: request.features,
+    features: yield* withFlushHistory(next, request),
     rack: request.rack,
     fenced: true,
     inControlledShutdown: false,

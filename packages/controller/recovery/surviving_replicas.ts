@@ -1,6 +1,6 @@
 // Decides which replica each partition continues from when some brokers have lost their data. Pure.
 //
-// A lost broker must not stay in sync, eligible or the last known leader: the partition would wait
+// A lost broker must not stay in the ISR, the ELR or the last known ELR: the partition would wait
 // for it, and then follow its empty log.
 
 import { NO_NODE, type NodeId, type Uuid } from "@odradek/base";
@@ -79,7 +79,9 @@ export class SurvivingReplicas {
     const needsLastKnown = leader === NO_NODE && lastKnownElr.some(isLost);
     return {
       eligibleLeaderReplicas: eligibleLeaderReplicas.filter((id) => !isLost(id)),
-      ...(needsLastKnown ? { lastKnownElr: fate.replicas.slice(0, 1) } : {}),
+      lastKnownElr: needsLastKnown
+        ? fate.replicas.slice(0, 1)
+        : lastKnownElr.filter((id) => !isLost(id)),
     };
   }
 

@@ -30,6 +30,7 @@ import { auditedOnController } from "../audit/endpoints.ts";
 import type { ClusterBalancer } from "../balancer/balancer.ts";
 import type { Fencing } from "../sessions/fencing.ts";
 import type { Controller } from "../controller.ts";
+import type { LogComparisons } from "../elections/log_comparisons.ts";
 import type { PartitionChanges } from "../partition_changes.ts";
 import type { ReplicaLinks } from "../quorum/replicas.ts";
 import { aclEndpoints } from "./acls.ts";
@@ -82,6 +83,7 @@ export interface ControllerServices {
   /** Absent: hosts can only be named by their address. */
   readonly lookup: Lookup | undefined;
   readonly sessions: Fencing;
+  readonly comparisons: LogComparisons;
   readonly balancer: Pick<ClusterBalancer, "reported">;
   readonly nodeId: NodeId;
   readonly quorum: ClusterFacts & QuorumFacts & QuorumMember & UpdatedQuorum;
@@ -217,7 +219,7 @@ function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
     updateMirrorEndpoint(controller, hooks),
     syncMirrorEndpoint(controller, hooks),
     completeSweepsEndpoint(controller, hooks),
-    alterPartitionEndpoint(controller, hooks),
+    alterPartitionEndpoint(controller, services.comparisons, hooks),
     assignReplicasToDirsEndpoint(controller, hooks),
     allocateProducerIdsEndpoint(controller, hooks),
     controllerRegistrationEndpoint(controller, hooks),

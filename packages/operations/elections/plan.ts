@@ -15,7 +15,7 @@ import { partitionName } from "../snapshot/snapshot.ts";
 import { NO_QUORUM, type Unknown, type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
 import { counted, nodeNames } from "../texts.ts";
 import { readSurvivors } from "./read_survivors.ts";
-import { mostComplete, type OfflinePartition, type Survivor } from "./survivors.ts";
+import { bestSurvivor, type OfflinePartition, type Survivor } from "./survivors.ts";
 
 export interface ElectionOptions extends UnknownOptions, PreviewOptions {
   /** Elects a live replica even if a withheld one has more. */
@@ -64,7 +64,7 @@ export function planRecovery(
   hidden: readonly Unknown[] = [],
 ): ElectionPlan {
   const partitions = offline.map((one): PlannedElection => {
-    const best = mostComplete(one.replicas.filter(({ state }) => state === "live"));
+    const best = bestSurvivor(one.replicas.filter(({ state }) => state === "live"));
     return { ...one, candidate: best?.broker ?? null };
   });
   const electable = partitions.filter(({ candidate }) => candidate !== null);
@@ -118,7 +118,7 @@ function withheldLosses(electable: readonly PlannedElection[]): Consequence[] {
     const ordered = ["live", "withheld"].flatMap((state) =>
       replicas.filter((one) => one.state === state).map((one) => ({ ...one, isLeaving: false })),
     );
-    return mostComplete(ordered)?.state === "withheld";
+    return bestSurvivor(ordered)?.state === "withheld";
   });
   return about(
     surpassed,

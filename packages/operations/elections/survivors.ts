@@ -1,7 +1,7 @@
-// The replicas of an offline partition, and which of them is the most complete. As in Kafka's
-// unclean recovery (KIP-966), the highest last leader epoch wins, and then the longest log.
+// The replicas of an offline partition, and which of them is the most complete.
 
 import type { TopicPartition, Uuid } from "@odradek/base";
+import { mostComplete } from "@odradek/metadata/elections/most_complete";
 
 export type SurvivorState =
   /** It has reported its log, and can be elected. */
@@ -18,7 +18,7 @@ export type SurvivorState =
 export interface Survivor {
   readonly broker: number;
   readonly state: SurvivorState;
-  /** What the metadata says of it. `in-sync` includes eligible leader replicas. */
+  /** In the metadata. `in-sync` includes the ELR, and `last-leader` is the last known ELR. */
   readonly standing: "in-sync" | "last-leader" | "out-of-sync";
   /** The leader epoch of its last record; null if it is unknown or the log is empty. */
   readonly lastEpoch: number | null;
@@ -39,15 +39,6 @@ export interface OfflinePartition extends TopicPartition {
 }
 
 /** Among equal logs, it prefers a replica that is not leaving, and then the first. */
-export function mostComplete(replicas: readonly Survivor[]): Survivor | undefined {
-  const ranked = replicas.filter(({ endOffset }) => endOffset !== null).sort(byLength);
-  const [newest] = ranked
-    .filter(({ lastEpoch }) => lastEpoch !== null)
-    .sort((a, b) => (b.lastEpoch ?? 0) - (a.lastEpoch ?? 0));
-  // A log that retention has emptied, or one in an old format, has only its offset to compare.
-  return ranked.find((one) => one === newest || one.lastEpoch === null);
-}
-
-function byLength(a: Survivor, b: Survivor): number {
-  return (b.endOffset ?? 0) - (a.endOffset ?? 0) || Number(a.isLeaving) - Number(b.isLeaving);
+export function bestSurvivor(replicas: readonly Survivor[]): Survivor | undefined {
+  return mostComplete(replicas.toSorted((a, b) => Number(a.isLeaving) - Number(b.isLeaving)));
 }

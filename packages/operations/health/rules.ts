@@ -157,7 +157,7 @@ export const HEALTH_RULES: readonly HealthRule[] = [
   {
     code: "lost-records",
     scope: "state",
-    summary: "A partition continued from an incomplete replica. Kafka's brokers do not report it",
+    summary: "An election or a start has lost committed records. Kafka's brokers do not report it",
     check: lostRecords,
   },
   {

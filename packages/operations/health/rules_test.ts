@@ -1,5 +1,6 @@
 // Each rule finds what it is there for, and nothing in a healthy cluster.
 
+import { uuidOf } from "@odradek/metadata/testing/image_of";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { NodeVisit } from "../doctor/way.ts";
@@ -214,20 +215,23 @@ const CASES: readonly RuleCase[] = [
   [
     "lost-records",
     {
-      partitions: HEALTHY.partitions.map((one) => ({ ...one, topicId: "id" })),
+      partitions: HEALTHY.partitions.map((one) => ({ ...one, topicId: uuidOf(1) })),
       nodes: new Map([
         [
           "2",
           node(2, {
-            lossMarks: ["id", "deleted"].map((id) => ({
+            lossMarks: [
+              `${uuidOf(2)}.0`,
+              ...["0.30-", "0", "0.10-20"].map((end) => `${uuidOf(1)}.${end}`),
+            ].map((end) => ({
               path: "/data",
-              name: `.odradek_lost.${id}.0`,
+              name: `.odradek_lost.${end}`,
             })),
           }),
         ],
       ]),
     },
-    /^node 2: 1 partition \(t-0\) continued from .* delete \/data\/\.odradek_lost\.\* on/,
+    /^node 2: 1 partition \(t-0 at offsets 10 to 19 and from 30\) .* \/data\/\.odradek_lost\.\* on/,
   ],
   [
     "incomplete-replica",

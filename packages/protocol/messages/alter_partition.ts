@@ -11,6 +11,7 @@ import {
   type ResponseDraft,
   uuid,
 } from "../schema/mod.ts";
+import { RECOVERY_TAG, replicaLogs } from "./odradek/unclean_recovery.ts";
 
 const alteredPartition = {
   partitionIndex: int32,
@@ -53,6 +54,7 @@ export const AlterPartition = api({
     /** From its registration. */
     brokerEpoch: int64.default(-1n),
     topics: array({ topicId: uuid.ignorable(), partitions: array(alteredPartition) }),
+    replicaLogs: replicaLogs.tag(RECOVERY_TAG).ignorable(),
   },
   response: {
     throttleTimeMs: int32.default(0),

@@ -1,6 +1,7 @@
 // Rules about replicas that have lost committed records, as their brokers have recorded it.
 
 import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
+import { parseLossMark, type RecordLoss } from "@odradek/metadata/elections/loss_marks";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import { STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "../../diagnosis/facts/logged.ts";
 import type { FindingFields } from "../finding.ts";
@@ -11,11 +12,15 @@ import { counted, placeName } from "../../texts.ts";
 export const lostRecords: Rule = ({ nodes, partitions, markedPartitions = [] }) =>
   [...nodes.values()].flatMap(({ id, lossMarks }): FindingFields[] => {
     if (lossMarks.length === 0) return [];
-    const marked = new Set(lossMarks.map(({ name }) => name.slice(LOSS_MARK_PREFIX.length)));
-    // Each mark matches once.
-    const lost = [...partitions, ...markedPartitions].filter((one) =>
-      marked.delete(`${one.topicId}.${one.partition}`),
-    );
+    const losses = lossMarks.flatMap(({ name }) => parseLossMark(name) ?? []);
+    const marked = Map.groupBy(losses, ({ topicId, partition }) => `${topicId}.${partition}`);
+    const lost = [...partitions, ...markedPartitions].flatMap((one) => {
+      const key = `${one.topicId}.${one.partition}`;
+      const own = marked.get(key);
+      // Both lists can have the partition.
+      marked.delete(key);
+      return own === undefined ? [] : [`${placeName(one)}${offsetsText(own)}`];
+    });
     if (lost.length === 0) return [];
     const patterns = new Set(lossMarks.map(({ path }) => `${path}/${LOSS_MARK_PREFIX}*`));
     return [
@@ -23,8 +28,8 @@ export const lostRecords: Rule = ({ nodes, partitions, markedPartitions = [] }) 
         severity: "error",
         subject: `node ${id}`,
         message:
-          `${counted("partition", lost.map(placeName))} continued from an empty, truncated or ` +
-          "outdated replica, so records may be lost",
+          `${counted("partition", lost)} continued from an empty, truncated or outdated replica, ` +
+          "so records may be lost",
         sinceMs: null,
         remedy:
           "bring back the original volume, restore a backup, or resend the records " +
@@ -33,6 +38,17 @@ export const lostRecords: Rule = ({ nodes, partitions, markedPartitions = [] }) 
       },
     ];
   });
+
+/** Empty if no mark of the partition has offsets. */
+function offsetsText(losses: readonly RecordLoss[]): string {
+  const ranges = losses
+    .toSorted((a, b) => (a.fromOffset ?? 0) - (b.fromOffset ?? 0))
+    .flatMap(({ fromOffset, toOffset }) => {
+      if (fromOffset === undefined) return [];
+      return toOffset === undefined ? `from ${fromOffset}` : `${fromOffset} to ${toOffset - 1}`;
+    });
+  return ranges.length === 0 ? "" : ` at offsets ${ranges.join(" and ")}`;
+}
 
 export const truncatedReplicas: Rule = (facts) =>
   findings(facts, TRUNCATED, (replicas) => ({

@@ -52,11 +52,10 @@ function changedPlace({ topicId, partition }: ToldPartition): string {
   return `${topicId} ${partition}`;
 }
 
-/** Who has all that was committed. */
+/** The replicas that have all committed records; otherwise all, since their logs are compared. */
 function candidatesOf(one: ToldPartition): readonly number[] {
-  const { inSyncReplicas, eligibleLeaderReplicas = [], lastKnownEligible = [], replicas } = one;
-  const known = [inSyncReplicas, eligibleLeaderReplicas, lastKnownEligible];
-  return known.find((some) => some.length > 0) ?? replicas;
+  const { inSyncReplicas, eligibleLeaderReplicas = [], replicas } = one;
+  return [inSyncReplicas, eligibleLeaderReplicas].find((some) => some.length > 0) ?? replicas;
 }
 
 export const underMinIsr: Rule = (facts) => {

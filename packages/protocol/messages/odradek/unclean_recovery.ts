@@ -1,7 +1,7 @@
-// The tagged fields with which a tool compares the replicas of an offline partition, and then
-// elects one of them. Kafka and older releases ignore these tags (KIP-482).
+// The tagged fields with which the controller or a tool compares the replicas of an offline
+// partition, and elects one of them. Kafka and older releases ignore these tags (KIP-482).
 
-import { array, int32, int64, struct, uuid } from "../../schema/mod.ts";
+import { array, boolean, int32, int64, struct, uuid } from "../../schema/mod.ts";
 
 /** Far above Kafka's tags, which count up from 0. */
 export const RECOVERY_TAG = 30_110;
@@ -19,6 +19,24 @@ export const logEnd = struct({
   /** The leader epoch of the last record; -1 if the log is empty or has no epochs. */
   lastEpoch: int32,
   endOffset: int64,
+});
+
+/** In an AlterPartition request: the broker's logs of partitions without a leader and an ISR. */
+export const replicaLogs = array({
+  topicId: uuid,
+  partition: int32,
+  /** The partition's leader epoch in this broker's metadata. */
+  leaderEpoch: int32,
+  directoryId: uuid,
+  endOffset: int64,
+  /** The highest high watermark that it knows. It is beyond a log that has lost records. */
+  committedOffset: int64,
+  /** The leader epochs of its records, from that of the last committed one on. */
+  epochs: array({ epoch: int32, startOffset: int64 }),
+  /** The replica was emptied, shortened or restored from a copy, and has not caught up. */
+  isIncomplete: boolean,
+  /** Its records are in a missing log directory, which an operator may bring back. */
+  mayReturn: boolean,
 });
 
 /** In a topic of an ElectLeaders request. */
