@@ -15,6 +15,7 @@ import {
   readTopicId,
   replicaNames,
   takeCleanShutdown,
+  unfinishedMoves,
 } from "@odradek/log/directories/mod";
 import type { FormattedDirectory } from "./formatting/format.ts";
 import { makeSpaceForStart } from "./volumes/ballast_file.ts";
@@ -144,7 +145,8 @@ export async function openDirectories(
     const copyFoundMs =
       copyTimeMs === undefined ? undefined : await trackCopyTime(files, path, copy && copyTimeMs);
     const lastRun = { wasClean, copy, copyFoundMs };
-    const found = { checkpoints, closedLogs, strays, incoming: incoming?.get(path) };
+    const moves = { incoming: incoming?.get(path), unfinishedMoves: unfinishedMoves(entries) };
+    const found = { checkpoints, closedLogs, strays, ...moves };
     logs.push({ path, id, ...lastRun, ...found, ...directoryState(replicas) });
   }
   if (metadata === undefined) throw new Fault("configuration", "There is no metadata.log.dir");

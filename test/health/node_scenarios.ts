@@ -210,8 +210,13 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
       await nodes.start(2);
       await nodes.stop(2);
       await nodes.start(2);
+      const election = "leader-election --election-type unclean --topic solo --partition 0";
+      await eventually(async () => {
+        assert.match((await site.command("health --cluster")).output, election);
+      }, 60_000);
+      await site.succeed(election);
     },
-    expected: { "lost-records": /node 2: 1 partition \(solo-0\) continued from an empty/ },
+    expected: { "lost-records": /node 2: 1 partition \(solo-0 at offsets from 0\) continued/ },
     async verify(site) {
       assert.is((await site.command("health --cluster")).status, 1);
       for await (const mark of glob(`${site.nodes.folderOf(2)}/.odradek_lost.*`)) await rm(mark);

@@ -4,7 +4,7 @@
 
 import { Fault, type Files, isUuid, type PartitionRef, type Uuid } from "@odradek/base";
 import { readText, replaceFile } from "@odradek/log";
-import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
+import { lossMarkName, type RecordLoss } from "@odradek/metadata/elections/loss_marks";
 
 const PREFIX = ".odradek_incomplete";
 /** A file system commits concurrent syncs together. */
@@ -29,8 +29,8 @@ export async function readMark(files: Files, path: string): Promise<Uuid | undef
 
 export interface MarkChange extends PartitionRef {
   readonly isMarked: boolean;
-  /** The mark is that of a loss, which withholds nothing: see `LOSS_MARK_PREFIX`. */
-  readonly isLoss?: boolean;
+  /** Present in the mark of a loss, which withholds nothing. */
+  readonly loss?: Pick<RecordLoss, "fromOffset" | "toOffset">;
   readonly missingDirectory?: Uuid | undefined;
 }
 
@@ -96,6 +96,6 @@ export async function removeMarks(
   }
 }
 
-function fileNameOf({ topicId, partition, isLoss }: MarkChange): string {
-  return isLoss ? `${LOSS_MARK_PREFIX}${topicId}.${partition}` : markName({ topicId, partition });
+function fileNameOf(change: MarkChange): string {
+  return change.loss === undefined ? markName(change) : lossMarkName({ ...change, ...change.loss });
 }

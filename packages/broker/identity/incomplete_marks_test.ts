@@ -13,6 +13,7 @@ import {
   failingWorld,
   HERE,
   LAST_LEADER,
+  lostOffsets,
   type MoreOptions,
   PAIR,
   started,
@@ -201,7 +202,7 @@ test("a failing directory without marks does not bring back a deleted loss mark"
   ];
   const { apply } = started(faulty, {}, { directories });
   await apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
-  const mark = `/data/${LOSS_MARK_PREFIX}${TOPIC}.0`;
+  const mark = `/data/${LOSS_MARK_PREFIX}${TOPIC}.0.1-9`;
   assert.ok(world.disk.tree.find(mark));
   await world.settle(world.context.files.remove(mark));
   await wait(world, 2000);
@@ -224,8 +225,7 @@ test("a loss at a reopen is recognized by the next start", async () => {
   await next.apply(LAST_LEADER);
   await next.apply({ ...PAIR, leader: 1, isr: [1], leaderEpoch: 1 });
   await world.settle(next.guard.stop());
-  const hasLossMark = world.disk.tree.find(`/data/${LOSS_MARK_PREFIX}${TOPIC}.0`) !== undefined;
-  assert.equal([next.assigned[0], hasLossMark], [LOST, true]);
+  assert.equal([next.assigned[0], lostOffsets(world)], [LOST, ["0-1"]]);
 });
 
 test("a kill while a mark is written does not lose its missing directory", async () => {
@@ -302,6 +302,16 @@ for (const [history, directory, hasMark] of [
     }
   });
 }
+
+test("the mark of an only replica becomes a loss mark, which is written once", async () => {
+  const world = await writtenWorld();
+  const mark = { topicId: TOPIC, partition: 0, isMarked: true };
+  await world.settle(writeMarks(world.context.files, ["/data"], [mark]));
+  const { apply, assigned } = started(world, checkpointed(1));
+  await apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
+  const left = world.disk.find(`/data/${markName(mark)}`);
+  assert.equal([assigned, lostOffsets(world), left], [[], ["1-"], undefined]);
+});
 
 test("a mark still names its missing directory after a power loss", async () => {
   for (let seed = 1; seed <= 10; seed++) {

@@ -22,8 +22,8 @@ import {
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import { isOffline, type LogDirectory } from "../directories/log_directories.ts";
+import type { NamedReplica } from "../partitions/opening/replica_log.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { NamedReplica } from "./expected_replicas.ts";
 import {
   latestChanges,
   type MarkChange,
@@ -46,12 +46,27 @@ export interface IncompleteReplicasOptions {
   readonly assign: (replica: PartitionRef, directoryId: Uuid) => void;
 }
 
-interface Incomplete extends NamedReplica {
+interface ShortReplica extends NamedReplica {
+  /** Its checkpointed high watermark at the start. */
+  readonly committedOffset: number;
+  /** The offset at which its log ended then; Infinity if the log is unread. */
+  readonly keepOffset: number;
+}
+
+export interface WithheldReplica extends ShortReplica {
   readonly cause: string;
+  /**
+   * The log directory with its records, if an operator may bring that back, as by mounting a
+   * volume. `LOST_DIRECTORY` if its id is unknown.
+   */
+  readonly missingDirectory: Uuid | undefined;
+  /** Whether its mark is on disk; undefined if that is outdated. */
+  isMarked: boolean | undefined;
+}
+
+interface Incomplete extends WithheldReplica {
   /** Undefined before the first decision. */
   verdict: Withholding | undefined;
-  /** Undefined if it has a mark that is outdated. */
-  isMarked: boolean | undefined;
   /** Monotonic ms since when `areOthersLost` is true. */
   othersLostSinceMs?: number | undefined;
   /** It was found while the broker was unfenced, and the controller may still trust it. */
@@ -64,13 +79,9 @@ const CHECK_MS = 250;
 export class IncompleteReplicas {
   readonly #options: IncompleteReplicasOptions;
   readonly #all = new Map<string, Incomplete>();
-  readonly #added = new Set<string>();
   /** The lowest end offset that a leader has reported. */
   readonly #leaderEnds = new WeakMap<Replica, number>();
-  #addedCount = 0;
-  /** Replicas that a power loss has shortened, until the next `follow`. */
-  readonly #shortened: PartitionRef[] = [];
-  /** The changes from outside `follow` that wait, so that one sync covers many. */
+  /** The changes that wait for `persist` or `follow`, so that one sync covers many. */
   readonly #early: MarkChange[] = [];
   /** Withheld replicas that are reported to the controller after their marks. */
   readonly #unassigned: PartitionRef[] = [];
@@ -89,11 +100,6 @@ export class IncompleteReplicas {
     return [...this.#all.values()].filter(({ verdict }) => verdict === "withheld").length;
   }
 
-  /** As `FollowerWatch.incompleteCount`. */
-  get addedCount(): number {
-    return this.#addedCount;
-  }
-
   has(replica: PartitionRef): boolean {
     return this.#all.size > 0 && this.#all.has(idKeyOf(replica));
   }
@@ -103,55 +109,38 @@ export class IncompleteReplicas {
     return this.#all.get(idKeyOf(replica))?.missingDirectory !== undefined;
   }
 
-  /** Unlike `has`, it stays true once the replica may be elected. */
-  wasAdded(replica: PartitionRef): boolean {
-    return this.#added.has(idKeyOf(replica));
-  }
-
   isWithheld(replica: PartitionRef): boolean {
     return this.#all.size > 0 && this.#all.get(idKeyOf(replica))?.verdict === "withheld";
   }
 
-  /** Takes effect with the next `follow`. `isMarked`: an earlier run has left a mark. */
-  add(named: NamedReplica, cause: string, isMarked = false): void {
-    const { topic, topicId, partition, missingDirectory } = named;
-    const replica = { topic, topicId, partition, missingDirectory };
-    const known = this.#all.get(idKeyOf(replica));
-    if (known !== undefined) {
-      if (missingDirectory === undefined || known.missingDirectory !== undefined) return;
-      // The mark must not name the directory, whose return would cancel the earlier loss.
-      const merged = { ...known, missingDirectory: LOST_DIRECTORY, isMarked: undefined };
-      if (known.verdict === undefined) this.#all.set(idKeyOf(replica), merged);
-      return;
-    }
-    this.#added.add(idKeyOf(replica));
-    this.#addedCount++;
-    this.#all.set(idKeyOf(replica), { ...replica, cause, verdict: undefined, isMarked });
-  }
-
-  /** As `add`, but the replica is also withheld if it is the leader or in the ISR. */
-  addLate(named: NamedReplica, cause: string): void {
-    this.add(named, cause);
-    (this.#all.get(idKeyOf(named)) as Incomplete).isLate = hasDirectories(this.#image);
+  /**
+   * Takes effect with the next `follow`. A late replica is decided at once, and is also withheld if
+   * it is the leader or in the ISR.
+   */
+  add(replica: WithheldReplica, isLate: boolean): void {
+    const known = this.#all.getOrInsert(idKeyOf(replica), { ...replica, verdict: undefined });
+    if (!isLate) return;
+    known.isLate = hasDirectories(this.#image);
+    void this.follow(this.#image);
   }
 
   isLate(replica: PartitionRef): boolean {
     return this.#all.get(idKeyOf(replica))?.isLate === true;
   }
 
-  /** Such a replica is never withheld, but its records are lost if it is the only one. */
-  addShortened(replica: PartitionRef): void {
-    this.#shortened.push(replica);
+  /** For a replica that is not withheld. `isMarked`: an earlier run has left a mark to remove. */
+  addLoss(replica: ShortReplica, isMarked: boolean): void {
+    this.#early.push(...this.#lossMarks(replica, replica.keepOffset));
+    if (isMarked) this.#early.push({ ...replica, isMarked: false });
   }
 
   /**
-   * Marks an added replica before its verdict, which may remove the mark again. Any other replica
-   * counts as shortened by a power loss. Fault "disk" if no log directory accepts the mark.
+   * Writes the marks of an added replica, even before a decision that may remove them again. Fault
+   * "disk" if no log directory accepts them.
    */
-  async markEarly(replica: PartitionRef): Promise<void> {
+  async persist(replica: PartitionRef): Promise<void> {
     const known = this.#all.get(idKeyOf(replica));
-    if (known === undefined) this.#early.push(...this.#lossMarks(replica));
-    else if (!known.isMarked) {
+    if (known !== undefined && !known.isMarked) {
       known.isMarked = true;
       this.#early.push({ ...known, isMarked: true });
     }
@@ -197,11 +186,14 @@ export class IncompleteReplicas {
   follow(image: ClusterImage): Promise<void> {
     this.#image = image;
     const all = [...this.#all.values()];
-    const behind = [...this.#shortened.splice(0), ...all.filter((one) => !this.#hasCaughtUp(one))];
-    const changes = [
-      ...behind.flatMap((one) => this.#lossMarks(one)),
-      ...all.flatMap((one) => this.#decide(one)),
-    ];
+    const behind = all.filter((one) => !this.#hasCaughtUp(one));
+    const changes = all.flatMap((one) => this.#decide(one));
+    for (const replica of behind.filter(({ verdict }) => verdict !== "withheld")) {
+      const open = this.#options.partition(replica);
+      const endOffset = open?.leadership?.startOffset ?? open?.log.endOffset ?? replica.keepOffset;
+      changes.push(...this.#lossMarks(replica, endOffset));
+    }
+    if (this.#early.length > 0) void this.#writeEarly();
     if (changes.length + this.#unwritten.length + this.#unassigned.length > 0) {
       const unassigned = this.#unassigned.splice(0);
       this.#marking = this.#marking.then(async () => {
@@ -247,12 +239,14 @@ export class IncompleteReplicas {
   }
 
   /** A leader, or the only replica, cannot fetch the records that it lacks. */
-  #lossMarks({ topicId, partition }: PartitionRef): MarkChange[] {
+  #lossMarks(replica: ShortReplica, endOffset: number): MarkChange[] {
+    const { topicId, partition, committedOffset } = replica;
     const { nodeId } = this.#options;
     const image = this.#image.topics.get(topicId)?.partitions[partition];
-    const isLeader = image?.leader === nodeId && !this.isLate({ topicId, partition });
-    const isLoss = isLeader || image?.replicas.every((id) => id === nodeId);
-    return isLoss ? [{ topicId, partition, isMarked: true, isLoss }] : [];
+    if (image?.leader !== nodeId && !image?.replicas.every((id) => id === nodeId)) return [];
+    const fromOffset = Number.isFinite(endOffset) ? endOffset : undefined;
+    const toOffset = committedOffset > endOffset ? committedOffset : undefined;
+    return [{ topicId, partition, isMarked: true, loss: { fromOffset, toOffset } }];
   }
 
   #decide(replica: Incomplete): MarkChange[] {
@@ -263,7 +257,8 @@ export class IncompleteReplicas {
     replica.isLate &&= verdict === "withheld";
     if (verdict === "complete") this.#all.delete(idKeyOf(replica));
     if (verdict === "withheld" && !wasWithheld) {
-      logger.warn(withheldText(replica));
+      const image = this.#image.topics.get(replica.topicId)?.partitions[replica.partition];
+      logger.warn(image?.replicas.length === 1 ? offlineText(replica) : withheldText(replica));
       // LOST overwrites the id of a missing directory in the metadata, so its mark comes first.
       const needsMark = replica.missingDirectory !== undefined && !replica.isMarked;
       if (needsMark) this.#unassigned.push(replica);
@@ -336,5 +331,16 @@ function withheldText(replica: Incomplete): string {
     `--election-type most-complete --topic ${topic} --partition ${partition}\`, check its plan, ` +
     "and repeat it with --execute. If all replicas have lost their log directories, set " +
     "unclean.leader.election.enable=true on the topic"
+  );
+}
+
+function offlineText(replica: Incomplete): string {
+  const { topic, partition, cause, missingDirectory } = replica;
+  const mark = missingDirectory === LOST_DIRECTORY ? `, delete ${markName(replica)}` : "";
+  return (
+    `Replica ${topic}-${partition} is withheld from leader elections: ${cause}. It is the only ` +
+    "one, so the partition is offline. Stop this broker, bring back its volume or " +
+    `directory${mark}, and start it. Or continue without its records: run ` +
+    `\`odradek leader-election --election-type unclean --topic ${topic} --partition ${partition}\``
   );
 }

@@ -15,14 +15,13 @@ import {
 } from "@odradek/metadata";
 import { resourceOfKey } from "@odradek/metadata/extensions/stored";
 import { TurnBudget } from "../calls/turn_budget.ts";
-import type { SurveyedReplica } from "../partitions/opening/replica_log.ts";
+import type { FoundLog, Judgement } from "../directories/recovery_table.ts";
 import type { ReplicaFeature } from "../replica/feature.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { FollowerWatch } from "../replication/partition_answers.ts";
 import { retireOutdated } from "./duplicate_retirement.ts";
 import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
 import { IncompleteReplicas } from "./incomplete_replicas.ts";
-import { LateAudits } from "./late_audits.ts";
 import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
 import { type RestorationOptions, restoreStrays } from "./stray_restoration.ts";
 
@@ -45,7 +44,8 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   readonly #options: ReplicaGuardOptions;
   readonly #incomplete: IncompleteReplicas;
   readonly #audit: StartAudit;
-  readonly #late: LateAudits;
+  /** The late replicas that must not lead until they have applied their withdrawal. */
+  readonly #held = new Map<string, PartitionRef>();
   /** Replicas that stay closed until the next start, by `idKeyOf`. */
   readonly #closed = new Map<string, PartitionRef>();
   #image = EMPTY_IMAGE;
@@ -60,14 +60,6 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     this.#incomplete = new IncompleteReplicas(options);
     const owns = (topicId: Uuid, partition: number): boolean => this.serves(topicId, partition);
     this.#audit = new StartAudit({ ...options, owns }, this.#incomplete);
-    this.#late = new LateAudits({
-      clock: options.clock,
-      logger: options.logger,
-      audit: this.#audit,
-      incomplete: this.#incomplete,
-      image: () => this.#image,
-      placed: (replica, directoryId) => this.placed(replica, directoryId),
-    });
   }
 
   /** Whether this reactor owns a partition and may open it. */
@@ -77,13 +69,15 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
 
   /** A replica stays on this reactor while the guard has state for it. */
   isMovable(replica: PartitionRef): boolean {
-    if (this.#audit.isUnopened(replica) || this.#late.holds(replica)) return false;
+    if (this.#audit.isUnopened(replica) || this.#held.has(idKeyOf(replica))) return false;
     return !this.#incomplete.has(replica) && !this.#isClosed(replica);
   }
 
-  /** Resolves when the evidence of a shortened log no longer depends on its checkpoint. */
-  surveyed(replica: SurveyedReplica, endOffset: number): Promise<void> {
-    return this.#audit.beforeLowering(replica, endOffset);
+  /** As `ReplicaDisk.judge`. */
+  judge(replica: PartitionRef, log: FoundLog): Promise<Judgement> {
+    const judging = this.#audit.judge(replica, log);
+    if (this.#incomplete.isLate(replica)) this.#held.set(idKeyOf(replica), replica);
+    return judging;
   }
 
   /** As `PartitionsOptions.lostRecords`. */
@@ -92,21 +86,22 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   }
 
   opened(replica: Replica): void {
-    this.#late.opened(replica);
+    this.#audit.forget(replica);
   }
 
   mayLead(replica: Replica): boolean {
-    return !this.#late.holds(replica);
+    if (this.#held.size === 0 || !this.#held.has(idKeyOf(replica))) return true;
+    const newest = this.#image.topics.get(replica.topicId)?.partitions[replica.partition];
+    return !this.#incomplete.isLate(replica) && replica.leaderEpoch === newest?.leaderEpoch;
   }
 
   /** Whether the start has found that a replica may lack records, even if it is the only one. */
   foundIncomplete(replica: PartitionRef): boolean {
-    return this.#incomplete.wasAdded(replica);
+    return this.#audit.foundIncomplete(replica);
   }
 
   /** As `LogReportsOptions.completenessOf`. */
-  completenessOf(replica: Replica): { isIncomplete: boolean; mayReturn: boolean } | undefined {
-    if (this.#late.holds(replica)) return undefined;
+  completenessOf(replica: Replica): { isIncomplete: boolean; mayReturn: boolean } {
     const incomplete = this.#incomplete;
     return { isIncomplete: incomplete.has(replica), mayReturn: incomplete.mayReturn(replica) };
   }
@@ -114,7 +109,7 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
   /** Tells the controller the log directory of a replica, unless it has to stay LOST. */
   placed(replica: PartitionRef, directoryId: Uuid): void {
     if (this.#incomplete.isWithheld(replica) || this.#isClosed(replica)) return;
-    if (!this.#late.holds(replica)) this.#options.assign(replica, directoryId);
+    this.#options.assign(replica, directoryId);
   }
 
   /**
@@ -135,17 +130,12 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     }
     this.#audit.follow(image);
     await applyToPartitions();
-    if (isFirst && !this.#options.isSpare) await this.#audit.afterOpening(image);
+    if (isFirst && !this.#options.isSpare) this.#audit.afterOpening();
     const marked = this.#incomplete.follow(image);
-    this.#late.release();
-    if (isFirst && this.#audit.losses > 0) await marked;
-    if (!isFirst || this.#incomplete.withheldCount === 0) return;
+    this.#release();
+    if (!isFirst) return;
     await marked;
-    await this.#options.assigned();
-  }
-
-  get incompleteCount(): number {
-    return this.#incomplete.addedCount;
+    if (this.#incomplete.withheldCount > 0) await this.#options.assigned();
   }
 
   needsLeaderEnd(replica: Replica): boolean {
@@ -174,9 +164,17 @@ export class ReplicaGuard implements FollowerWatch, ReplicaFeature {
     };
   }
 
-  async stop(): Promise<void> {
-    await this.#late.stop();
-    await this.#incomplete.stop();
+  stop(): Promise<void> {
+    return this.#incomplete.stop();
+  }
+
+  #release(): void {
+    for (const [key, held] of this.#held) {
+      const open = this.#options.partition(held);
+      if (open === undefined ? this.#incomplete.isLate(held) : !this.mayLead(open)) continue;
+      this.#held.delete(key);
+      open?.tryToLead();
+    }
   }
 
   #isClosed(replica: PartitionRef): boolean {

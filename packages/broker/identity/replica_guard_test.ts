@@ -1,7 +1,8 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
-import type { Uuid } from "@odradek/base";
-import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
+import { seededRandom, type Uuid } from "@odradek/base";
+import { recoverMoves, unfinishedMoves } from "@odradek/log/directories/moves";
+import { LOST_DIRECTORY as LOST, UNASSIGNED_DIRECTORY as UNASSIGNED } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { takeOffline } from "../directories/log_directories.ts";
@@ -13,6 +14,7 @@ import {
   failingWorld,
   HERE,
   LAST_LEADER,
+  lostOffsets,
   PAIR,
   started,
   THERE,
@@ -34,6 +36,7 @@ const CASES: readonly (readonly [string, () => Partial<FoundDirectory>, RegExp, 
     [LOST],
   ],
   ["a log that a power loss has shortened", () => checkpointed(9), /t-0 starts shortened/, []],
+  ["a damaged journal", () => ({ ...checkpointed(1), isJournalDamaged: true }), /journal/, [LOST]],
   ["a live copy", () => ({ ...checkpointed(1), copy: { brokerEpoch: -1 } }), /a copy/, [LOST]],
   ["an outdated copy", () => ({ ...checkpointed(1), copy: { brokerEpoch: 7 } }), /a copy/, [LOST]],
 ];
@@ -116,33 +119,87 @@ test("a start reports no loss for a replica that Kafka's controller left unassig
   assert.equal(lines, []);
 });
 
-test("the only replica starts empty on a new disk, which is logged and counted", async () => {
-  const { apply, guard, lines, assigned } = started(await emptyWorld());
-  await apply({ ...LAST_LEADER, replicas: [1], directories: [THERE] });
-  assert.match(lines.join("\n"), /^Replica t-0 starts empty: its log directory \S+ was replaced/);
-  assert.equal([guard.totals().replicasStartedIncomplete, assigned], [1, []]);
+const ONLY = { ...LAST_LEADER, replicas: [1], directories: [HERE] };
+
+for (const [what, found, directory] of [
+  ["its log directory \\S+ was replaced", () => ({}), THERE],
+  ["its directory was removed", () => checkpointed(9, []), HERE],
+] as const) {
+  test(`an only replica stays offline across restarts until it is elected: ${what}`, async () => {
+    const world = await emptyWorld();
+    const first = started(world, found());
+    await first.apply({ ...ONLY, directories: [directory] });
+    assert.match(first.lines.join("\n"), new RegExp(`^Replica t-0 starts empty: ${what}`));
+    assert.match(first.lines.join(), "--election-type unclean --topic t --partition 0");
+    assert.equal([first.guard.totals().replicasStartedIncomplete, first.assigned], [1, [LOST]]);
+    await world.settle(Promise.all([first.guard.stop(), first.owned.partitions.close()]));
+    const { apply, guard, assigned } = started(world, checkpointed(0));
+    await apply({ ...ONLY, directories: [LOST] });
+    await world.clock.runUntil(world.clock.monotonic() + 6000);
+    assert.equal([assigned, lostOffsets(world)], [[LOST], []]);
+    await apply({ ...ONLY, leader: 1, isr: [1], leaderEpoch: 1, directories: [UNASSIGNED] });
+    await world.settle(guard.stop());
+    assert.equal([assigned, lostOffsets(world)], [[LOST, HERE], ["0-"]]);
+  });
+}
+
+test("an empty only replica is released if its topic allows unclean elections", async () => {
+  const world = await emptyWorld();
+  const { apply, guard, assigned } = started(world, checkpointed(9, []));
+  await apply(ONLY, { "unclean.leader.election.enable": "true" });
+  await world.settle(guard.stop());
+  assert.equal([assigned, lostOffsets(world)], [[], ["0-9"]]);
 });
 
 test("a loss is recorded on disk only if no other replica can supply the records", async () => {
-  const only = { ...LAST_LEADER, replicas: [1], directories: [HERE] };
-  const table: [() => Promise<World>, Partial<FoundDirectory>, PartitionSketch[], boolean][] = [
-    [emptyWorld, {}, [{ ...only, directories: [THERE] }], true],
-    [emptyWorld, {}, [only], false],
-    [writtenWorld, checkpointed(9), [only], true],
-    [writtenWorld, checkpointed(1), [only], false],
-    [writtenWorld, { ...checkpointed(1), copy: { brokerEpoch: 7 } }, [only], true],
-    [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...PAIR, leader: 1, isr: [1] }], true],
-    [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...PAIR, leader: 2, isr: [2] }], false],
+  const [elected, following] = [1, 2].map((leader) => ({ ...PAIR, leader, isr: [leader] }));
+  const damaged = () => ({ ...checkpointed(1), isJournalDamaged: true });
+  const table: [() => Promise<World>, Partial<FoundDirectory>, PartitionSketch[], string[]][] = [
+    [emptyWorld, {}, [ONLY], []],
+    [writtenWorld, checkpointed(9), [ONLY], ["1-9"]],
+    [writtenWorld, checkpointed(1), [ONLY], []],
+    [writtenWorld, { ...checkpointed(1), copy: { brokerEpoch: 7 } }, [ONLY], ["1-"]],
+    [writtenWorld, damaged(), [ONLY], ["1-"]],
+    [writtenWorld, damaged(), [LAST_LEADER, { ...following }], []],
+    [writtenWorld, damaged(), [LAST_LEADER, { ...elected }], ["1-"]],
+    [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...elected }], ["0-9"]],
+    [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...following }], []],
   ];
-  for (const [i, [create, found, changes, isLoss]] of table.entries()) {
+  for (const [i, [create, found, changes, offsets]] of table.entries()) {
     const world = await create();
     const { apply, guard } = started(world, found);
     for (const [leaderEpoch, change] of changes.entries()) await apply({ ...change, leaderEpoch });
     await world.settle(guard.stop());
-    const names = (await world.settle(world.context.files.list("/data")))?.map(({ name }) => name);
-    assert.is(names?.includes(`.odradek_lost.${TOPIC}.0`), isLoss, `row ${i}`);
+    assert.equal(lostOffsets(world), offsets, `row ${i}`);
   }
 });
+
+test("the loss of a copied only replica is recorded even if it cannot be opened", async () => {
+  const world = await writtenWorld();
+  const failing = failingWorld(world, (path) => path.startsWith("/data/t-0"));
+  await started(failing, { ...checkpointed(1), copy: { brokerEpoch: -1 } }).apply(ONLY);
+  assert.equal(lostOffsets(world), [""]);
+});
+
+// Release 0.5.0 writes `unconfirmed`.
+for (const mark of [".odradek_moving.t-0", ".odradek_unconfirmed.t-0"]) {
+  test(`${mark} withholds a replica whose source is gone, and is then removed`, async () => {
+    for (const [directory, expected] of [
+      [HERE, []],
+      [testUuid(902), [LOST]],
+    ] as const) {
+      const world = await writtenWorld();
+      const { files } = world.context;
+      await world.settle(files.writeWhole(`/data/${mark}`, new TextEncoder().encode("1:2")));
+      const ports = { files, random: seededRandom(1), warn: () => undefined, isPartial: false };
+      await world.settle(recoverMoves({ ...ports, logDirectories: ["/data"] }));
+      const moves = unfinishedMoves((await world.settle(files.list("/data"))) ?? []);
+      const { apply, assigned } = started(world, { ...checkpointed(1), unfinishedMoves: moves });
+      await apply({ ...LAST_LEADER, eligibleLeaderReplicas: [1], directories: [directory, THERE] });
+      assert.equal([assigned, world.disk.find(`/data/${mark}`)], [expected, undefined]);
+    }
+  });
+}
 
 test("an empty eligible replica is withheld across restarts until it has caught up", async () => {
   const world = await emptyWorld();
@@ -256,7 +313,7 @@ for (const fate of ["removed", "torn"]) {
     await apply({ ...LAST_LEADER, replicas: [1], directories: [HERE] });
     await world.settle(guard.stop());
     assert.match(lines.join(), /t-0 starts empty: .* lost its topic id/);
-    assert.ok(world.disk.tree.find(`/data/.odradek_lost.${TOPIC}.0`));
+    assert.equal(lostOffsets(world), ["0-"]);
   });
 }
 
@@ -268,22 +325,15 @@ test("a last leader whose log was set aside without a topic id is withheld", asy
   assert.equal(assigned, [LOST]);
 });
 
-test("a stray without a topic id is audited until its replica has a checkpoint", async () => {
+test("a log without a topic id is not set aside before its replica is marked", async () => {
   const world = await writtenWorld();
   await world.settle(world.context.files.remove("/data/t-0/partition.metadata"));
-  const assignments = [];
-  for (const found of [
-    checkpointed(0),
-    logDirectory("/data", { replicas: ["t-0"] }),
-    checkpointed(0),
-  ]) {
-    const { apply, assigned, guard, owned } = started(world, found);
-    await apply(LAST_LEADER);
-    await world.settle(Promise.all([guard.stop(), owned.partitions.close()]));
-    await world.settle(world.context.files.remove(`/data/.odradek_incomplete.${TOPIC}.0`));
-    assignments.push(assigned);
-  }
-  assert.equal(assignments, [[LOST], [LOST], []]);
+  const failing = failingWorld(world, (path) => path.includes(".odradek_incomplete"));
+  const { apply, owned } = started(failing, checkpointed(0));
+  await apply(LAST_LEADER);
+  assert.match(owned.warnings.join(), "no log directory can record");
+  const names = world.disk.tree.list("/data")?.map(({ name }) => name);
+  assert.equal(names, ["t-0"]);
 });
 
 /** Starts with a log that cannot be opened, applies `meanwhile`, and lets the retry succeed. */
@@ -306,9 +356,11 @@ async function retried(
 }
 
 const ELECTED = { ...PAIR, leader: 1, isr: [1] };
-const LOSS_MARK = `/data/.odradek_lost.${TOPIC}.0`;
 
-for (const damage of ["shortened", "without a topic id"]) {
+for (const [damage, offsets] of [
+  ["shortened", "1-9"],
+  ["without a topic id", "0-"],
+]) {
   const damaged = async (): Promise<[World, Partial<FoundDirectory>]> => {
     const world = await writtenWorld();
     if (damage === "shortened") return [world, { ...checkpointed(9), wasClean: true }];
@@ -333,40 +385,20 @@ for (const damage of ["shortened", "without a topic id"]) {
     const [world, found] = await damaged();
     const only = { ...ELECTED, replicas: [1], directories: [HERE] };
     const { owned } = await retried([world, found], only);
-    assert.ok(world.disk.tree.find(LOSS_MARK));
+    assert.equal(lostOffsets(world), [offsets]);
     assert.is(owned.find(TOPIC).role, "leader");
   });
 
-  for (const failing of ["/data", LOSS_MARK]) {
-    test(`the loss of a log ${damage} is recorded after "${failing}" has failed`, async () => {
-      const [world, found] = await damaged();
-      const only = { ...ELECTED, replicas: [1], directories: [HERE] };
-      let isFailing = true;
-      const { owned, lines } = await retried(
-        [world, found],
-        only,
-        (at) => isFailing && at === failing,
-      );
-      assert.not.ok(world.disk.tree.find(LOSS_MARK));
-      assert.is(lines.filter((line) => line.includes("too many open files")).length, 1);
-      isFailing = false;
-      await world.clock.runUntil(world.clock.monotonic() + 2000);
-      assert.ok(world.disk.tree.find(LOSS_MARK));
-      assert.is(owned.find(TOPIC).role, "leader");
-    });
-  }
-}
-
-for (const end of ["a timeout", "a shutdown"]) {
-  test(`a shortened log is reported after ${end} if its directory cannot be listed`, async () => {
-    const world = await writtenWorld();
-    const found = { ...checkpointed(9), wasClean: true };
-    const only = { ...ELECTED, replicas: [1], directories: [HERE] };
-    const { guard, owned } = await retried([world, found], only, (path) => path === "/data");
-    if (end === "a shutdown") await world.settle(guard.stop());
-    else await world.clock.runUntil(world.clock.monotonic() + 5000);
-    assert.ok(world.disk.tree.find(LOSS_MARK));
-    assert.is(owned.find(TOPIC).role, "leader");
+  test(`a log ${damage} is not opened until its loss can be recorded`, async () => {
+    let isFailing = true;
+    const [world, found] = await damaged();
+    const fails = (path: string): boolean => isFailing && path.includes(".odradek_lost");
+    const { owned, guard } = await retried([world, found], { ...ONLY, leader: 1, isr: [1] }, fails);
+    assert.equal([lostOffsets(world), owned.partitions.get(TOPIC, 0)], [[], undefined]);
+    isFailing = false;
+    await world.clock.runUntil(world.clock.monotonic() + 10_000);
+    assert.equal([lostOffsets(world), owned.find(TOPIC).role], [[offsets], "leader"]);
+    assert.is(guard.totals().replicasStartedIncomplete, 1);
   });
 }
 

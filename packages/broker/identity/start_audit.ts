@@ -1,55 +1,36 @@
-// Compares the replicas that a reactor opens at a start with what the broker had before, and logs
-// each one that has lost records. `expected_replicas.ts` has the evidence.
+// Judges each replica that a reactor has at a start with `directories/recovery_table.ts`, and
+// records the verdict. A replica is judged before any log is opened, and again after the recovery of
+// its log. If that takes retries, the broker is unfenced meanwhile, and the replica is *late*.
 
-import { Fault, idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
+import { idKeyOf, type PartitionRef } from "@odradek/base";
+import { partitionDirectoryName } from "@odradek/log/directories/mod";
+import { type ClusterImage, LOST_DIRECTORY } from "@odradek/metadata";
 import {
-  doomedDirectoryName,
-  markPath,
-  offsetsKey,
-  partitionDirectoryName,
-  readTopicId,
-} from "@odradek/log/directories/mod";
-import type { ClusterImage } from "@odradek/metadata";
-import { isOffline } from "../directories/log_directories.ts";
-import type { SurveyedReplica } from "../partitions/opening/replica_log.ts";
-import { type ExpectedReplica, expectedReplica, type NamedReplica } from "./expected_replicas.ts";
-import type { FoundDirectory } from "./found_directory.ts";
-import { parseMarkName, readMark } from "./incomplete_marks.ts";
+  type FoundLog,
+  type Judgement,
+  judgeReplica,
+  NO_HISTORY,
+} from "../directories/recovery_table.ts";
+import { collectEvidence, type EvidenceOptions, type FoundReplica } from "./evidence.ts";
 import type { IncompleteReplicas, IncompleteReplicasOptions } from "./incomplete_replicas.ts";
 
 export interface StartAuditOptions extends IncompleteReplicasOptions {
-  readonly directories: readonly FoundDirectory[];
-  readonly owns: (topicId: Uuid, partition: number) => boolean;
+  readonly directories: EvidenceOptions["directories"];
+  readonly owns: EvidenceOptions["owns"];
 }
 
-interface Entry {
-  /** The path of the log directory. */
-  readonly path: string;
-  readonly name: string;
+interface Unopened extends FoundReplica {
+  /** The row of its last recorded verdict. */
+  row?: string;
 }
-
-type Audited = NamedReplica & Pick<ExpectedReplica, "highWatermark" | "durableOffset">;
-
-/** A replica with the end offset that its log had when it was opened. */
-export type AuditedLog = Audited & { readonly endOffset: number };
-
-/** An "attempt" fails if a file cannot be read. The other modes use what they can read. */
-type AuditMode = "start" | "attempt" | "last attempt";
 
 export class StartAudit {
   readonly #options: StartAuditOptions;
   readonly #incomplete: IncompleteReplicas;
   /** The replicas whose directories were found, by `idKeyOf`, until they are opened. */
-  readonly #present = new Map<string, ExpectedReplica>();
-  /**
-   * The end offset at which each of those logs was opened. A follower does not wait for the other
-   * logs: before the audit it may fetch, or empty its log to rebuild it from tiered storage.
-   */
-  readonly #openedEnds = new Map<string, number>();
-  /** The names of the stray directories that an earlier start has audited. */
-  #strays: ReadonlySet<string> = new Set();
-  /** The replicas whose first opening failed, by `idKeyOf`. Each is audited after its retry. */
-  readonly #unopened = new Map<string, Audited>();
+  readonly #unopened = new Map<string, Unopened>();
+  readonly #found = new Set<string>();
+  #isLate = false;
   /** The number of replicas that started empty or shortened. */
   losses = 0;
 
@@ -58,106 +39,50 @@ export class StartAudit {
     this.#incomplete = incomplete;
   }
 
-  /** Finds missing replicas and copies. Opening the logs destroys the evidence. */
+  /** The verdicts take effect with the next `IncompleteReplicas.follow`. */
   async beforeOpening(cluster: ClusterImage): Promise<void> {
-    const { nodeId, owns } = this.#options;
-    const entries = await this.#list();
-    const settled = await this.#resume(entries, cluster);
-    const strays = entries.map(({ name }) => name).filter((name) => name.endsWith("-stray"));
-    // A start that was killed before its audit has written no checkpoint for the new log either.
-    const unaudited = new Set<string>();
-    const paths = new Set(entries.map(({ path, name }) => `${path}/${withoutHex(name)}`));
-    const found = { ...this.#options, paths };
-    for (const topic of cluster.topics.values()) {
-      for (const image of topic.partitions) {
-        if (!image.replicas.includes(nodeId) || !owns(topic.id, image.partition)) continue;
-        const replica = { topic: topic.name, topicId: topic.id, partition: image.partition };
-        if (strays.length > 0 && !this.#hasCheckpoint(replica)) {
-          unaudited.add(doomedName(replica, "stray"));
-        }
-        const expected = expectedReplica(topic, image, found);
-        if (expected?.doubt === undefined) {
-          settled.push(...this.#unconfirmedMarks(partitionDirectoryName(replica), paths));
-        }
-        if (expected === undefined) continue;
-        const { absence, doubt } = expected;
-        if (doubt !== undefined) this.#incomplete.add(expected, doubt);
-        // An abandoned move leaves such a name too, but in its destination.
-        const isDeletedFrom = (path: string): boolean =>
-          paths.has(`${path}/${doomedName(expected, "delete")}`);
-        if (absence === undefined) this.#present.set(idKeyOf(expected), expected);
-        else if (!expected.mayBeDeletedFrom.some(isDeletedFrom))
-          this.#startsEmpty(expected, absence);
-      }
+    const { replicas, obsoleteMarks } = await collectEvidence(cluster, this.#options);
+    for (const replica of replicas) {
+      const { log } = replica.evidence;
+      const judgement = judgeReplica(replica.evidence);
+      if (log === "unread") this.#unopened.set(idKeyOf(replica), replica);
+      // The record of a loss waits for the end offset of the log.
+      if (judgement.verdict === "withheld" || log === "absent") this.#record(replica, judgement);
     }
-    this.#strays = new Set(strays.filter((name) => !unaudited.has(withoutHex(name))));
     // A mark that cannot be removed is evaluated again at the next start.
-    await Promise.allSettled(settled.map((path) => this.#options.files.remove(path)));
+    await Promise.allSettled(obsoleteMarks.map((path) => this.#options.files.remove(path)));
   }
 
-  #hasCheckpoint({ topic, partition }: NamedReplica): boolean {
-    const key = offsetsKey(topic, partition);
-    return this.#options.directories.some(({ checkpoints }) => checkpoints.highWatermarks.has(key));
+  /** As `ReplicaDisk.judge`. */
+  async judge(ref: PartitionRef, log: FoundLog): Promise<Judgement> {
+    const replica = this.#unopened.get(idKeyOf(ref));
+    const judgement = judgeReplica({ ...(replica?.evidence ?? NO_HISTORY), log });
+    if (replica === undefined) return judgement;
+    if (this.#record(replica, judgement)) await this.#incomplete.persist(replica);
+    // The new log that replaces the directory has no history.
+    if (judgement.keepOffset === undefined) this.forget(replica);
+    return judgement;
   }
 
-  #unconfirmedMarks(name: string, paths: ReadonlySet<string>): string[] {
-    return this.#options.directories
-      .map(({ path }) => markPath({ logDirectory: path, name }, "unconfirmed"))
-      .filter((path) => paths.has(path));
-  }
-
-  /** Finds logs that end below their checkpointed high watermark, or were set aside. */
-  async afterOpening(cluster: ClusterImage): Promise<void> {
-    const { partition } = this.#options;
-    const shortened: AuditedLog[] = [];
-    const opened: NamedReplica[] = [];
-    for (const replica of this.#ownReplicas(cluster)) {
-      if (partition(replica) !== undefined) opened.push(replica);
-      else if (this.#mayBeRetried(replica)) {
-        this.#unopened.set(idKeyOf(replica), { ...replica, highWatermark: 0, durableOffset: 0 });
-      }
+  /** The start then destroys some evidence, such as that of a copy, also for unopened replicas. */
+  afterOpening(): void {
+    for (const replica of this.#unopened.values()) {
+      if (replica.row === undefined) this.#record(replica, judgeReplica(replica.evidence));
     }
-    for (const [key, expected] of this.#present) {
-      const openedEnd = partition(expected) === undefined ? undefined : this.#openedEnds.get(key);
-      const endOffset = openedEnd ?? expected.highWatermark;
-      if (endOffset < expected.highWatermark) shortened.push({ ...expected, endOffset });
-      if (this.isUnopened(expected)) this.#unopened.set(key, expected);
-    }
-    this.#present.clear();
-    this.#openedEnds.clear();
-    await this.#audit(opened, shortened, "start");
-  }
-
-  /** Marks a shortened replica, in case the process dies between its opening and its audit. */
-  async beforeLowering(replica: SurveyedReplica, endOffset: number): Promise<void> {
-    const atStart = this.#present.get(idKeyOf(replica));
-    const expected = atStart ?? this.#unopened.get(idKeyOf(replica));
-    if (expected === undefined || endOffset >= expected.highWatermark) return;
-    if (endOffset < expected.durableOffset) {
-      const mode = atStart === undefined ? "attempt" : "start";
-      this.#withhold(expected, shortenedText({ ...expected, endOffset }), mode);
-    }
-    await this.#incomplete.markEarly(replica);
+    this.#isLate = true;
   }
 
   isUnopened(replica: PartitionRef): boolean {
     return this.#unopened.size > 0 && this.#unopened.has(idKeyOf(replica));
   }
 
-  /** Returns the argument for `afterRetry`; undefined if the replica needs no later audit. */
-  opened(replica: PartitionRef, endOffset: number): AuditedLog | undefined {
-    const key = idKeyOf(replica);
-    if (this.#present.has(key) && !this.#openedEnds.has(key)) this.#openedEnds.set(key, endOffset);
-    if (!this.isUnopened(replica)) return undefined;
-    const audited = this.#unopened.get(idKeyOf(replica)) as Audited;
-    this.#unopened.delete(idKeyOf(replica));
-    return { ...audited, endOffset };
+  /** Whether a replica was not complete, even if it may be elected by now. */
+  foundIncomplete(replica: PartitionRef): boolean {
+    return this.#found.has(idKeyOf(replica));
   }
 
-  /** As `afterOpening`, for retried replicas. After a Fault nothing is recorded: call it again. */
-  afterRetry(replicas: readonly AuditedLog[], isLastAttempt: boolean): Promise<void> {
-    const shortened = replicas.filter(({ endOffset, highWatermark }) => endOffset < highWatermark);
-    return this.#audit(replicas, shortened, isLastAttempt ? "last attempt" : "attempt");
+  forget(replica: PartitionRef): void {
+    if (this.#unopened.size > 0) this.#unopened.delete(idKeyOf(replica));
   }
 
   /** Forgets the unopened replicas that were deleted or reassigned. */
@@ -168,134 +93,40 @@ export class StartAudit {
     }
   }
 
-  /** A replica that may be in an offline log directory stays closed until the next start. */
-  #mayBeRetried(replica: NamedReplica): boolean {
-    const { directories } = this.#options;
-    const name = partitionDirectoryName(replica);
-    const isFound = directories.some((one) => !isOffline(one) && one.replicas.has(name));
-    return isFound || !directories.some(isOffline);
-  }
-
-  async #audit(
-    opened: readonly NamedReplica[],
-    shortened: readonly AuditedLog[],
-    mode: AuditMode,
-  ): Promise<void> {
-    const { logger, directories } = this.#options;
-    if (shortened.length === 0 && directories.every((one) => one.wasClean)) return;
-    const moved = await this.#auditNewStrays(opened, mode);
-    for (const replica of shortened) {
-      if (moved.has(doomedName(replica, "stray"))) continue;
-      const { endOffset, durableOffset } = replica;
-      const cause = shortenedText(replica);
+  /** Returns whether the verdict must be on disk before the evidence changes. */
+  #record(replica: Unopened, { row, verdict, keepOffset = 0, cause, starts }: Judgement): boolean {
+    if (verdict === "complete" || verdict === "stray") return false;
+    const { topic, topicId, partition, evidence } = replica;
+    const { committedOffset } = evidence;
+    if (replica.row === row) return verdict === "lost" || keepOffset < committedOffset;
+    replica.row = row;
+    this.#found.add(idKeyOf(replica));
+    if (starts !== undefined) {
       this.losses++;
-      logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
-      // After a power loss the registration is unclean, and the other replicas may have lost more.
-      if (endOffset < durableOffset) this.#withhold(replica, cause, mode);
-      else this.#incomplete.addShortened(replica);
+      const isKnown = starts === "empty" && committedOffset > 0;
+      const had = isKnown ? `; its high watermark was ${committedOffset}` : "";
+      const name = partitionDirectoryName(replica);
+      this.#options.logger.warn(`Replica ${name} starts ${starts}: ${cause}${had}`);
     }
-  }
-
-  /** Checks the directories that the opening has set aside. Returns their names without hex. */
-  async #auditNewStrays(opened: readonly NamedReplica[], mode: AuditMode): Promise<Set<string>> {
-    const ids = new Map<string, Uuid | "none" | undefined>();
-    const mustSucceed = mode === "attempt";
-    for (const { path, name } of await this.#list({ mustSucceed })) {
-      if (!name.endsWith("-stray") || this.#strays.has(name)) continue;
-      const reading = readTopicId(this.#options.files, `${path}/${name}`);
-      ids.set(withoutHex(name), await (mustSucceed ? reading : reading.catch(() => undefined)));
+    const named = { topic, topicId, partition, committedOffset, keepOffset };
+    if (verdict === "lost") this.#incomplete.addLoss(named, evidence.mark !== undefined);
+    else {
+      const missingDirectory = awaitedDirectory(replica);
+      const isCurrent = missingDirectory === replica.awaited;
+      const isMarked = evidence.mark === undefined ? false : isCurrent || undefined;
+      this.#incomplete.add({ ...named, cause, missingDirectory, isMarked }, this.#isLate);
     }
-    for (const replica of ids.size === 0 ? [] : opened) {
-      const name = doomedName(replica, "stray");
-      const id = ids.get(name);
-      // With a valid id, the directory and its checkpoints belonged to a deleted topic.
-      if (!ids.has(name) || (id !== undefined && id !== "none")) continue;
-      const cause = "its records were set aside, because their directory has lost its topic id";
-      this.losses++;
-      this.#options.logger.warn(
-        `Replica ${partitionDirectoryName(replica)} starts empty: ${cause}`,
-      );
-      // A torn file is an ordinary lost write, which all replicas may have.
-      if (id === "none") this.#incomplete.addShortened(replica);
-      else this.#withhold(replica, cause, mode);
-    }
-    return new Set(ids.keys());
-  }
-
-  #withhold(replica: NamedReplica, cause: string, mode: AuditMode): void {
-    if (mode !== "start") this.#incomplete.addLate(replica, cause);
-    else this.#incomplete.add(replica, cause);
-  }
-
-  *#ownReplicas({ topics }: ClusterImage): Generator<NamedReplica> {
-    const { nodeId, owns } = this.#options;
-    for (const { id: topicId, name: topic, partitions } of topics.values()) {
-      for (const { partition, replicas } of partitions) {
-        if (replicas.includes(nodeId) && owns(topicId, partition)) {
-          yield { topic, topicId, partition };
-        }
-      }
-    }
-  }
-
-  #startsEmpty(replica: ExpectedReplica, cause: string): void {
-    const { highWatermark } = replica;
-    const had = highWatermark > 0 ? `; its high watermark was ${highWatermark}` : "";
-    this.losses++;
-    const name = partitionDirectoryName(replica);
-    this.#options.logger.warn(`Replica ${name} starts empty: ${cause}${had}`);
-    this.#incomplete.add(replica, cause);
-  }
-
-  /** Withholds the marked replicas again. Returns the marks of those whose directory is back. */
-  async #resume(entries: readonly Entry[], { topics }: ClusterImage): Promise<string[]> {
-    const { owns, files, directories } = this.#options;
-    const obsolete: string[] = [];
-    const marks = entries.filter(({ name }) => parseMarkName(name) !== undefined);
-    for (const [name, copies] of Map.groupBy(marks, (entry) => entry.name)) {
-      const marked = parseMarkName(name);
-      if (marked === undefined || !owns(marked.topicId, marked.partition)) continue;
-      const topic = topics.get(marked.topicId)?.name ?? marked.topicId;
-      const paths = copies.map(({ path }) => `${path}/${name}`);
-      // Several log directories can have the mark, and one copy may be unreadable.
-      let missingDirectory: Uuid | undefined;
-      for (const path of paths) missingDirectory ??= await readMark(files, path);
-      const replica = { ...marked, topic, missingDirectory };
-      const original = directories.find(({ id }) => id === missingDirectory);
-      // A duplicate that has superseded the original lacks none of its committed records.
-      const own = partitionDirectoryName(replica);
-      const isBack = original?.replicas.has(own) || original?.duplicates?.has(own);
-      if (isBack) obsolete.push(...paths);
-      else this.#incomplete.add(replica, "it was incomplete at an earlier startup", true);
-    }
-    return obsolete;
-  }
-
-  async #list({ mustSucceed = false } = {}): Promise<Entry[]> {
-    const { directories, files, logger } = this.#options;
-    const lists: Entry[][] = [];
-    for (const { path } of directories.filter((directory) => !isOffline(directory))) {
-      try {
-        lists.push(((await files.list(path)) ?? []).map(({ name }) => ({ path, name })));
-      } catch (error) {
-        if (mustSucceed || !(error instanceof Fault)) throw error;
-        logger.error({ err: error }, `Cannot check the replicas in "${path}": ${error.message}`);
-      }
-    }
-    return lists.flat();
+    return true;
   }
 }
 
-function shortenedText({ endOffset, highWatermark }: AuditedLog): string {
-  return `its log ends at offset ${endOffset}, below high watermark ${highWatermark}`;
-}
-
-const NO_HEX = "0".repeat(32);
-
-function doomedName(replica: NamedReplica, fate: "delete" | "stray"): string {
-  return doomedDirectoryName(partitionDirectoryName(replica), { hex: NO_HEX, fate });
-}
-
-function withoutHex(name: string): string {
-  return name.replace(/[0-9a-f]{32}(?=-(delete|stray)$)/, NO_HEX);
+/** The log directory whose return makes a withheld replica complete: see `WithheldReplica`. */
+function awaitedDirectory({ evidence, awaited }: FoundReplica) {
+  const { log, missingDirectory, wasOffline, mayLeadUnverified, isOnlyReplica, mark } = evidence;
+  const isAwaited = log === "absent" || (log === "unread" && mayLeadUnverified);
+  const missing = isAwaited ? missingDirectory : undefined;
+  if (awaited !== undefined) return awaited;
+  // The return of the directory must not cancel the earlier loss that a mark records.
+  if (missing !== undefined) return mark === undefined ? missing : LOST_DIRECTORY;
+  return isOnlyReplica || (log === "absent" && wasOffline) ? LOST_DIRECTORY : undefined;
 }

@@ -15,8 +15,8 @@ interface Start {
 }
 
 /**
- * Starts an eligible follower, and calls `change` between its opening and the audit. The full fetch
- * after the audit finds `leaderEnd`.
+ * Starts an eligible follower, and calls `change` while other logs are still being opened. Its
+ * leader's log ends at `leaderEnd`.
  */
 async function startFollower(
   world: World,
@@ -33,8 +33,8 @@ async function startFollower(
       await change(owned.find(TOPIC));
     }),
   );
-  if (guard.incompleteCount > 0) {
-    assert.is(guard.totals().withheldReplicas, 1, "responses before the audit do not count");
+  if (guard.foundIncomplete(owned.find(TOPIC))) {
+    assert.is(guard.totals().withheldReplicas, 1);
     assert.ok(guard.needsLeaderEnd(owned.find(TOPIC)));
     guard.leaderEndsAt(owned.find(TOPIC), leaderEnd);
     await world.settle(guard.apply(image, async () => undefined));
@@ -43,7 +43,7 @@ async function startFollower(
   return { logged: lines.join("\n"), counts: [replicasStartedIncomplete, withheldReplicas] };
 }
 
-/** Brings the log to offset 20 before the audit. */
+/** Brings the log to offset 20 during the start. */
 function fetching(leaderEnd: number): Start {
   return { change: ({ log }) => log.truncateFully(20), leaderEnd };
 }

@@ -19,7 +19,7 @@ import {
   isOffline,
   takeOffline,
 } from "../directories/log_directories.ts";
-import type { NamedReplica } from "./expected_replicas.ts";
+import type { NamedReplica } from "../partitions/opening/replica_log.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 import { isNextInLine } from "./withholding.ts";
 

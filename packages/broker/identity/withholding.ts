@@ -14,6 +14,7 @@
 //
 // A replica whose log directory is missing is not released that way. If the volumes were only not
 // mounted, each replica that got its volume back would truncate it to the empty leader's log.
+// A partition's only replica also waits for its directory, or for an unclean election.
 
 import type { NodeId } from "@odradek/base";
 import {
@@ -63,7 +64,7 @@ export function isNextInLine(image: PartitionImage, nodeId: NodeId): boolean {
 export function verdictOf(status: IncompleteStatus): Withholding {
   const { nodeId, image, brokers, hasCaughtUp, allowsUnclean, othersLostMs } = status;
   const { leader, replicas, isr } = image;
-  if (hasCaughtUp || replicas.length === 1) return "complete";
+  if (hasCaughtUp || (replicas.length === 1 && !status.mayReturn)) return "complete";
   if (leader >= 0 && isr.includes(nodeId)) return "complete";
   const isNext = isNextInLine(image, nodeId);
   if (leader >= 0) return isNext ? "withheld" : "released";

@@ -31,7 +31,7 @@ export interface PartitionsOptions {
   readonly opening?: (left: number) => void;
   /** Called after each replica that an apply has opened or dropped. */
   readonly stepped?: (() => void) | undefined;
-  readonly surveyed?: ReplicaDisk["surveyed"];
+  readonly judge?: ReplicaDisk["judge"];
   /** Records for the next start that a reopened replica has lost records. It does not reject. */
   readonly lostRecords?: ((replica: PartitionRef) => Promise<void>) | undefined;
   /** As `ReplicaDisk.forget`. */

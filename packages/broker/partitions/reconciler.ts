@@ -65,7 +65,7 @@ export class Reconciler {
   #adopted: PromiseWithResolvers<void> | undefined;
 
   constructor(options: PartitionsOptions, { table, image }: ReconcilerParts) {
-    const { context, random, forget, surveyed, drops } = options;
+    const { context, random, forget, judge, drops } = options;
     this.#options = options;
     this.#table = table;
     this.#image = image;
@@ -77,7 +77,7 @@ export class Reconciler {
       context,
       random,
       forget,
-      surveyed,
+      judge,
       image: () => this.#image,
       untilDropped: async () => await drops?.untilDropped(this.#image.endOffset),
     };

@@ -304,7 +304,7 @@ export class DataPlane {
         usage: (shared.bounds ?? NodeBounds.of()).usage,
         features: this.features,
         cluster: this.#replication.cluster,
-        surveyed: (replica, endOffset) => this.#guard.surveyed(replica, endOffset),
+        judge: (replica, log) => this.#guard.judge(replica, log),
         lostRecords: (replica) => this.#guard.lostRecords(replica),
         placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),
       },

@@ -71,8 +71,6 @@ export class ReplicaFetcher {
   #isStale = false;
   #isFetching = false;
   #interruption: Timer | undefined;
-  /** `FollowerWatch.incompleteCount` at the last request. */
-  #incompleteCount = 0;
 
   constructor(options: ReplicaFetcherOptions) {
     const { clock, throttle, session } = options;
@@ -193,13 +191,10 @@ export class ReplicaFetcher {
     try {
       leader = this.#connection?.isOpen ? this.#connection : await this.#connect();
       if (this.#isStale) return;
-      // Only the response to a full fetch has the idle partitions.
-      const isUrgent = this.#hasNewIncomplete();
-      if (isUrgent) this.#partitions.endSession();
       const named = this.#partitions.takeNamed();
       if (named.length === 0 && !session.isOpen) return;
       for (const one of named) one.fetchOffset = one.partition.log.endOffset;
-      const waitMsMax = isUrgent ? 0 : this.#partitions.nextDueInMs;
+      const waitMsMax = this.#partitions.nextDueInMs;
       const bytesMax = this.isInitialCopy ? throttle.responseBytesMax : Infinity;
       answer = await leader.fetch(named, { session, waitMsMax, bytesMax });
     } finally {
@@ -212,13 +207,6 @@ export class ReplicaFetcher {
     const taking = this.#takeAll(leader, answer);
     if (taking.length > 0) await Promise.all(taking);
     leader.letGo();
-  }
-
-  /** Whether a replica was found incomplete since the last call. */
-  #hasNewIncomplete(): boolean {
-    const previous = this.#incompleteCount;
-    this.#incompleteCount = this.#options.watch?.incompleteCount ?? 0;
-    return this.#incompleteCount !== previous;
   }
 
   async #connect(): Promise<LeaderLink> {

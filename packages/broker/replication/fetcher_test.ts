@@ -13,7 +13,6 @@ import { ownedPartitions } from "../testing/owned.ts";
 import { FetchSession } from "./fetch_session.ts";
 import { ReplicaFetcher } from "./fetcher.ts";
 import { type LeaderFetchResponse, LeaderLink } from "./leader.ts";
-import type { FollowerWatch } from "./partition_answers.ts";
 import type { Throttle } from "../replica/throttle.ts";
 
 const test = suite("replication/fetcher");
@@ -30,7 +29,7 @@ const PARTITION = {
 } as unknown as Replica;
 
 /** A fetcher whose leader closes every connection at once. */
-function bench(isFenced = () => false, watch?: FollowerWatch) {
+function bench(isFenced = () => false) {
   const clock = new SimulatedClock();
   const config = configOf({ "replica.fetch.backoff.ms": "1000" });
   const connectedMs: number[] = [];
@@ -57,7 +56,6 @@ function bench(isFenced = () => false, watch?: FollowerWatch) {
     session: new FetchSession(),
     isInitialCopy: false,
     isFenced,
-    watch,
     failed: () => undefined,
     warn: () => undefined,
     tell: (line) => void told.push(line),
@@ -101,8 +99,7 @@ test.after.each(() => void (LeaderLink.reach = reach));
 
 /** A fetcher of `count` partitions, whose leader responds to each fetch after `responseMs`. */
 function respondingBench(count: number, responseMs: number, isFenced?: () => boolean) {
-  const watch = { incompleteCount: 0 };
-  const { clock, fetcher } = bench(isFenced, watch as FollowerWatch);
+  const { clock, fetcher } = bench(isFenced);
   /** The number of partitions in each request. */
   const requests: number[] = [];
   LeaderLink.reach = async () => {
@@ -134,17 +131,8 @@ function respondingBench(count: number, responseMs: number, isFenced?: () => boo
   let next = 0;
   const add = (): void => fetcher.follow({ ...PARTITION, partition: next++ } as Replica);
   while (next < count) add();
-  return { clock, fetcher, requests, add, watch };
+  return { clock, fetcher, requests, add };
 }
-
-test("a newly incomplete replica causes one full fetch, which has idle partitions", async () => {
-  const { clock, fetcher, requests, watch } = respondingBench(3, 500);
-  await clock.runUntil(700);
-  watch.incompleteCount++;
-  await clock.runUntil(1700);
-  await fetcher.stop();
-  assert.equal(requests, [3, 0, 3, 0]);
-});
 
 test("a new partition interrupts the waiting fetch of a small session within 5 ms", async () => {
   const { clock, fetcher, requests, add } = respondingBench(10, 500);

@@ -16,8 +16,6 @@ const NO_RECORDS = new Uint8Array(0);
 
 /** Observes what leaders' responses mean for the completeness of replicas. */
 export interface FollowerWatch {
-  /** The number of replicas found incomplete so far. Each needs a later response. */
-  readonly incompleteCount: number;
   /** Whether to call `leaderEndsAt` once the log reaches the leader's high watermark. */
   needsLeaderEnd(partition: Replica): boolean;
   /** A log that reaches this offset has all records that were committed before the response. */

@@ -51,7 +51,6 @@ async function leaderEnds(highWatermark: bigint, endOf: () => Promise<number>, d
   const followed = { partition, leaderEpoch: 1 } as unknown as Followed;
   const ends: unknown[] = [];
   const watch = {
-    incompleteCount: 0,
     needsLeaderEnd: () => true,
     leaderEndsAt: (_: unknown, endOffset: number) => void ends.push(endOffset),
     truncated: () => undefined,

@@ -3,6 +3,7 @@
 import { Fault, nodeId, type PartitionRef, seededRandom, type Uuid } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { configOf } from "@odradek/metadata/configs/mod";
+import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { ReplicaFeatures } from "../replica/feature.ts";
 import { logDirectory } from "./directories.ts";
 import { clusterImage, type PartitionSketch, testTopic, testUuid } from "./images.ts";
@@ -23,10 +24,10 @@ export function started(world: World, found: Partial<FoundDirectory> = {}, more:
   const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
   const features = new ReplicaFeatures();
   const owns = (id: Uuid, partition: number): boolean => guard.serves(id, partition);
-  const surveyed = (...args: Parameters<ReplicaGuard["surveyed"]>) => guard.surveyed(...args);
+  const judge = (...args: Parameters<ReplicaGuard["judge"]>) => guard.judge(...args);
   const lostRecords = (replica: PartitionRef) => guard.lostRecords(replica);
   const { forget = () => Promise.resolve() } = more;
-  const hooks = { owns, surveyed, lostRecords, forget };
+  const hooks = { owns, judge, lostRecords, forget };
   const owned = ownedPartitions({ world, directories, features, ...hooks });
   const guard: ReplicaGuard = new ReplicaGuard({
     ...world.context,
@@ -86,4 +87,11 @@ export function failingWorld(world: World, fails: (path: string) => boolean): Wo
     },
   });
   return { ...world, context: { ...world.context, files, jobs: inlineJobs(files, world.clock) } };
+}
+
+/** The offsets in the names of the replica's loss marks, such as `1-9`. */
+export function lostOffsets({ disk }: World): string[] {
+  const prefix = `${LOSS_MARK_PREFIX}${TOPIC}.0`;
+  const names = (disk.tree.list("/data") ?? []).map(({ name }) => name);
+  return names.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length + 1) : []));
 }

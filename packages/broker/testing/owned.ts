@@ -30,7 +30,7 @@ export interface OwnedDraft {
   readonly config?: Readonly<Record<string, string>>;
   /** As `PartitionsOptions.forget`. */
   readonly forget?: (entry: CheckpointEntry) => Promise<void>;
-  readonly surveyed?: PartitionsOptions["surveyed"];
+  readonly judge?: PartitionsOptions["judge"];
   readonly lostRecords?: PartitionsOptions["lostRecords"];
   /** There are other reactors. */
   readonly drops?: Drops;
@@ -75,7 +75,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       warn: (message) => void warnings.push(message),
       forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),
-      surveyed: draft.surveyed,
+      judge: draft.judge,
       lostRecords: draft.lostRecords,
       drops: draft.drops,
       features: draft.features ?? new ReplicaFeatures(),

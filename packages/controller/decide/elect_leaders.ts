@@ -1,13 +1,15 @@
 // Leaders are elected on request: the preferred replicas, or where no replica that is in sync is
 // left, any that lives (KIP-460) or one that the request designates.
 
-import { NO_NODE } from "@odradek/base";
+import { NO_NODE, type Uuid } from "@odradek/base";
 import { forEachInSteps, mapInSteps, type Steps } from "@odradek/base/steps";
 import {
   type ClusterImage,
+  LOST_DIRECTORY,
   type PartitionImage,
   type TopicImage,
   topicNamed,
+  UNASSIGNED_DIRECTORY,
 } from "@odradek/metadata";
 import { errors } from "@odradek/protocol/errors";
 import type { ElectLeadersResponse } from "@odradek/protocol/messages/elect_leaders";
@@ -129,9 +131,23 @@ function electByRules(
   { topic, partition }: Found,
   election: Exclude<ElectionKind, "designated">,
 ): MetadataRecordDraft {
-  const rules = electionRules({ image, config, election }, topic, partition);
-  const record = partitionChange(topic.id, partition, { target: {}, rules });
+  const directories = election === "unclean" ? releasedDirectories(partition) : undefined;
+  const released = { ...partition, directories: directories ?? partition.directories };
+  const rules = electionRules({ image, config, election }, topic, released);
+  const target = directories !== undefined && rules.isAcceptable(partition.replicas[0] ?? NO_NODE)
+    ? { directories }
+    : {};
+  const record = partitionChange(topic.id, partition, { target, rules });
   if (record !== undefined) return record;
   if (election === "unclean") throw new Refusal("ELIGIBLE_LEADERS_NOT_AVAILABLE");
   throw new Refusal("PREFERRED_LEADER_NOT_AVAILABLE", "The preferred leader was not available.");
+}
+
+/**
+ * A broker withholds a partition's only replica if its directory is missing, until an operator
+ * accepts the loss. The broker reports the new directory when it leads.
+ */
+function releasedDirectories({ replicas, directories }: PartitionImage): Uuid[] | undefined {
+  const isWithheld = replicas.length === 1 && directories[0] === LOST_DIRECTORY;
+  return isWithheld ? [UNASSIGNED_DIRECTORY] : undefined;
 }

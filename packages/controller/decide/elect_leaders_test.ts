@@ -1,5 +1,6 @@
 // Leaders are elected on request.
 
+import { LOST_DIRECTORY, UNASSIGNED_DIRECTORY } from "@odradek/metadata";
 import { brokerRecord, imageOf, topicRecords } from "@odradek/metadata/testing/image_of";
 import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
@@ -66,6 +67,22 @@ test("decideElectLeaders gives a lost partition to any replica that lives, if it
       "t-4 ELIGIBLE_LEADERS_NOT_AVAILABLE",
     ],
   });
+});
+
+test("only an unclean election makes a withheld only replica lead, if its broker runs", () => {
+  const withheld = { leader: -1, directories: [LOST_DIRECTORY] };
+  const waiting = imageOf([
+    brokerRecord({ id: 1 }),
+    brokerRecord({ id: 3, isFenced: true }),
+    ...topicRecords("t", 1, [{ ...withheld, replicas: [1] }, { ...withheld, replicas: [3] }]),
+  ]);
+  const changes = (type: ElectLeadersCommand["type"]) => {
+    const command = { type, topics: [{ topic: "t", partitions: [0, 1] }] };
+    return decideElectLeaders(waiting, command, circumstances()).records.map((one) =>
+      one.type === "PartitionChangeRecord" && [one.partitionId, one.leader, one.directories]
+    );
+  };
+  assert.equal([changes("preferred"), changes("unclean")], [[], [[0, 1, [UNASSIGNED_DIRECTORY]]]]);
 });
 
 test("decideElectLeaders tells of all only what was needed", () => {

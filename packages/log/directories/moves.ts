@@ -15,10 +15,10 @@
 // source's `partition.metadata`, so it never decides against any other directory of that name.
 //
 // If a start finds the mark `moving` without its source, either step 5 ran, or the move was
-// abandoned after step 4 and the source's disk is gone. The mark then becomes `unconfirmed`, and
-// the broker decides from the metadata whether to trust the copy.
+// abandoned after step 4 and the source's disk is gone. The broker decides from the metadata
+// whether to trust the copy, and removes the mark before it opens the log.
 
-import type { Files, Random } from "@odradek/base";
+import type { DirectoryEntry, Files, Random } from "@odradek/base";
 import { readText } from "./checkpoints.ts";
 import {
   doomedDirectoryName,
@@ -28,7 +28,9 @@ import {
   topicIdPath,
 } from "./partition_directory.ts";
 
-export type MoveMark = "moving" | "moved" | "unconfirmed";
+export type MoveMark = "moving" | "moved";
+
+type FoundMark = MoveMark | "unconfirmed";
 
 /** A replica's directory, such as `t-0`, in a log directory. */
 export interface ReplicaPath {
@@ -37,6 +39,7 @@ export interface ReplicaPath {
 }
 
 const FUTURE = /^(.+-\d+)\.[0-9a-f]{32}-future$/;
+/** Release 0.5.0 renames a mark `moving` without a source to `unconfirmed`. */
 const MARK = /^\.odradek_(moving|moved|unconfirmed)\.(.+)$/;
 const FUTURE_SUFFIX_BYTES = 40;
 
@@ -49,7 +52,7 @@ export function futurePath({ logDirectory, name }: ReplicaPath, random: Random):
   return `${logDirectory}/${name}.${randomHex(random)}-future`;
 }
 
-export function markPath({ logDirectory, name }: ReplicaPath, mark: MoveMark): string {
+export function markPath({ logDirectory, name }: ReplicaPath, mark: FoundMark): string {
   return `${logDirectory}/.odradek_${mark}.${name}`;
 }
 
@@ -100,7 +103,7 @@ export async function recoverMoves(recovery: MoveRecovery): Promise<Map<string, 
   for (const { logDirectory, entry } of entries) {
     const [, mark, name = ""] = MARK.exec(entry) ?? [];
     if (parsePartitionDirectory(name) === undefined) continue;
-    const isUndone = await resolveMark({ logDirectory, name }, mark as MoveMark, recovery);
+    const isUndone = await resolveMark({ logDirectory, name }, mark as FoundMark, recovery);
     if (isUndone) resumed.get(logDirectory)?.add(name);
   }
   for (const { logDirectory, entry } of entries) {
@@ -112,10 +115,20 @@ export async function recoverMoves(recovery: MoveRecovery): Promise<Map<string, 
   return resumed;
 }
 
+/** After `recoverMoves`: the file names of the marks without a source, by replica name. */
+export function unfinishedMoves(entries: readonly DirectoryEntry[]): Map<string, string> {
+  const marks = new Map<string, string>();
+  for (const { name: entry } of entries) {
+    const [, mark, name] = MARK.exec(entry) ?? [];
+    if (name !== undefined && mark !== "moved") marks.set(name, entry);
+  }
+  return marks;
+}
+
 /** Returns true if it has undone the move. */
 async function resolveMark(
   copy: ReplicaPath,
-  mark: MoveMark,
+  mark: FoundMark,
   recovery: MoveRecovery,
 ): Promise<boolean> {
   const { files, logDirectories, isPartial, warn } = recovery;
@@ -135,10 +148,8 @@ async function resolveMark(
     const stray = await retireDirectory(source, "stray", recovery);
     warn(`"${source}" was replaced by "${path}": renamed to "${stray}"`);
   }
-  if (hasCopy && source === undefined && mark === "moving") {
-    await files.rename(markPath(copy, mark), markPath(copy, "unconfirmed"));
-    await files.syncDirectory(copy.logDirectory);
-  } else if (source !== undefined || mark !== "moved" || !isPartial) {
+  if (hasCopy && source === undefined && mark === "moving") return false;
+  if (source !== undefined || mark !== "moved" || !isPartial) {
     await files.remove(markPath(copy, mark));
     await files.syncDirectory(copy.logDirectory);
   }

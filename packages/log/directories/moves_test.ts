@@ -46,7 +46,7 @@ function recovered({ replicas, mark, logDirectories = ["/a", "/b"] }: Scene): Pr
   return bench.settle(run());
 }
 
-const UNCONFIRMED = "/b/.odradek_unconfirmed.t-0";
+const MOVING = "/b/.odradek_moving.t-0";
 const BOTH = ["/a/t-0", "/b/t-0"];
 
 test("a future directory is deleted only if its replica exists", async () => {
@@ -63,15 +63,15 @@ test("the mark decides between the source and its copy", async () => {
 test("a mark decides nothing against another directory of that name", async () => {
   for (const mark of ["moving", "moved"] as const) {
     const scene = { replicas: [...BOTH, "/elsewhere"], mark: [mark, "/elsewhere"] as const };
-    const left = mark === "moving" ? `/a/t-0 ${UNCONFIRMED} /b/t-0` : "/a/t-0 /b/t-0";
+    const left = mark === "moving" ? `/a/t-0 ${MOVING} /b/t-0` : "/a/t-0 /b/t-0";
     assert.is(await recovered(scene), left);
   }
 });
 
-test("without the source's disk, the mark that favours the source loses its power", async () => {
+test("without the source's disk, the copy and its mark are left to the broker", async () => {
   const scene = { replicas: BOTH, logDirectories: ["/b"] };
   const doubted = await recovered({ ...scene, mark: ["moving", "/a/t-0"] });
-  assert.is(doubted, `/a/t-0 ${UNCONFIRMED} /b/t-0`);
+  assert.is(doubted, `/a/t-0 ${MOVING} /b/t-0`);
   const kept = await recovered({ ...scene, mark: ["moved", "/a/t-0"] });
   assert.is(kept, "/a/t-0 /b/.odradek_moved.t-0 /b/t-0");
 });

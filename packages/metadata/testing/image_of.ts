@@ -86,6 +86,7 @@ export interface PartitionDraft {
   readonly leader?: number;
   readonly eligibleLeaderReplicas?: readonly number[];
   readonly lastKnownElr?: readonly number[];
+  readonly directories?: readonly Uuid[];
 }
 
 /** A topic and its partitions; its id is `uuidOf(number)`. */
@@ -110,7 +111,7 @@ export function topicRecords(
         leader: draft.leader ?? isr[0] ?? NO_NODE,
         leaderEpoch: 0,
         partitionEpoch: 0,
-        directories: replicas.map((id) => uuidOf(1000 + id)),
+        directories: draft.directories ?? replicas.map((id) => uuidOf(1000 + id)),
         eligibleLeaderReplicas: draft.eligibleLeaderReplicas ?? null,
         lastKnownElr: draft.lastKnownElr ?? null,
       };

@@ -163,8 +163,10 @@ test("a node with a properties file formats an empty directory only on request",
   for (const [properties, more, formatsAll, formatsOne] of table) {
     const overrides = ["log.dirs=/data,/new", ...more];
     const { node } = readNodeConfig({ properties, environment: {}, overrides });
-    const check = (...paths: string[]) => () =>
-      checkFormatted(node, new Map(paths.map((path) => [path, undefined])));
+    const check =
+      (...paths: string[]) =>
+      () =>
+        checkFormatted(node, new Map(paths.map((path) => [path, undefined])));
     if (formatsAll) check()();
     else assert.throws(check(), /^Log directory "\/data" is not formatted: mount its disk/);
     if (formatsOne) check("/data")();

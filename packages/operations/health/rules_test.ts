@@ -636,6 +636,17 @@ test("each rule has a case", () => {
   );
 });
 
+test("offline-partition gives the command for an only replica whose broker runs", () => {
+  const { leader: _, ...leaderless } = partition;
+  const partitions = [{ ...leaderless, replicas: [1], inSyncReplicas: [] }];
+  const [finding, ...others] = ruleOf("offline-partition")?.({ ...HEALTHY, partitions }) ?? [];
+  assert.match(
+    finding?.remedy ?? "",
+    /on node 1: .* --election-type unclean --topic t --partition 0$/,
+  );
+  assert.equal(others, []);
+});
+
 test("offline-partition does not promise that a running replica can lead without loss", () => {
   const nodes = way.nodes.map((one) => ({
     ...one,

@@ -81,8 +81,7 @@ const FETCH_PART = 0.75;
 const ALWAYS: GatheringTerms = { batchesMin: 0, batchesBetween: 0 };
 
 export async function startNode(process: Process, options: NodeOptions): Promise<SimulatedNode> {
-  const { logger, fatal, first, follower, isWithoutPartitions = false } = options;
-  const { interpose } = options;
+  const { logger, fatal, first, follower, interpose, isWithoutPartitions = false } = options;
   const properties = `odradek.format.enable=true\n${options.properties}`;
   const { node } = readNodeConfig({ properties, environment: {}, overrides: [] });
   const { files, clock, random, transport } = process;

@@ -156,6 +156,7 @@ export class ReturningReplicas {
     await write(nodes, single, "before");
     await this.#stop(VICTIM, "/c");
     await this.#rejoin();
+    await this.#admin((admin) => admin.electLeaders("unclean", "all"));
     await write(nodes, single, "mistaken");
     if (this.#random.below(2) === 0) await this.#write("meanwhile");
     await this.#stop(VICTIM, "/a,/b,/c");

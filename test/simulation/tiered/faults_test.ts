@@ -194,6 +194,7 @@ test("a start before the objects are copied hides no remote record", async () =>
 
 test("a diverged leader halts until its own log is removed", async () => {
   const cluster = await diverged();
+  await cluster.alter({ "unclean.leader.election.enable": "true" });
   await restart(cluster, () => cluster.machine(1).disk.tree.remove("/data/tiered-0"));
   await cluster.expectRecords(0, 20);
   assert.is(cluster.status.haltReason, null);

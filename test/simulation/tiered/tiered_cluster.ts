@@ -258,5 +258,8 @@ export class TieredCluster extends ScriptedCluster {
     await this.stop(id);
     restore(this.machine(id).disk, "/data", []);
     await this.start(id);
+    // An empty only replica waits for an operator.
+    if (this.replica(id, TOPIC)?.image?.replicas.length !== 1) return;
+    await this.run(this.admin.electLeaders("unclean", "all"));
   }
 }

@@ -23,8 +23,8 @@ export type Completeness = Pick<ReplicaLog, "isIncomplete" | "mayReturn">;
 export interface LogReportsOptions {
   readonly nodeId: NodeId;
   readonly brokerEpoch: () => number;
-  /** What the start has found out about a replica; undefined until it is audited. */
-  readonly completenessOf: (replica: Replica) => Completeness | undefined;
+  /** What the start has found out about a replica. */
+  readonly completenessOf: (replica: Replica) => Completeness;
   readonly controller: Pick<ControllerLink, "ask">;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "debug">;
@@ -139,7 +139,6 @@ export class LogReports implements ReplicaFeature<number | undefined> {
   #logOf(replica: Replica): ReplicaLog | undefined {
     if (!this.#leaderless.has(replica) || replica.activity.isTruncating) return undefined;
     const completeness = this.#options.completenessOf(replica);
-    if (completeness === undefined) return undefined;
     const { topicId, partition, leaderEpoch, directory, log } = replica;
     const committedOffset = this.lostUpTo(replica) ?? replica.highWatermark;
     // A leader records its epoch before it has any record of it.

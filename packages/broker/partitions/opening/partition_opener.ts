@@ -16,6 +16,7 @@ import {
   type LogDirectory,
   takeOffline,
 } from "../../directories/log_directories.ts";
+import { judgeReplica, NO_HISTORY } from "../../directories/recovery_table.ts";
 import { Replica, type ReplicaContext } from "../../replica/replica.ts";
 import type { OfflineReplicas } from "../offline/offline_replicas.ts";
 import { isElectable } from "../offline/outage.ts";
@@ -151,26 +152,19 @@ export class PartitionOpener {
   ): Promise<PartitionLog> {
     const { nodeId, context, lostRecords } = this.#options;
     const found = await closeForReopening(previous, context.files);
-    const isLoss = (endOffset: number): boolean => {
-      const { image } = this.#newest(replica);
+    const judge: ReplicaDisk["judge"] = async (_, log) => {
       // A follower's high watermark lags, so any record that it has confirmed may be committed.
-      return isElectable(image, nodeId) && endOffset < previous.log.endOffset;
-    };
-    const fail = async (endOffset: number): Promise<never> => {
+      const { endOffset: committedOffset } = previous.log;
+      const judgement = judgeReplica({ ...NO_HISTORY, log, committedOffset });
+      const isReplaceable = !isElectable(this.#newest(replica).image, nodeId);
+      if (judgement.verdict === "complete" || isReplaceable) return judgement;
       await lostRecords?.(previous);
       takeOffline(previous.directory);
-      const loss = `recovery kept only the records below offset ${endOffset}`;
+      const loss = `recovery kept only the records below offset ${judgement.keepOffset ?? 0}`;
       throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
     };
-    // The loss is recorded before the checkpoint is lowered.
-    const surveyed: ReplicaDisk["surveyed"] = (_, endOffset) =>
-      isLoss(endOffset) ? fail(endOffset) : Promise.resolve();
-    const disk = { ...this.#parts.disk, surveyed };
+    const disk = { ...this.#parts.disk, judge };
     const log = await this.#openLog(replica, { directory: found, config }, disk);
-    if (isLoss(log.endOffset)) {
-      await log.abandon();
-      await fail(log.endOffset);
-    }
     // A truncation may have failed before it had lowered the checkpoint files.
     const key = offsetsKey(previous.topic, previous.partition);
     await disk.forget({ directory: found.id, key, above: log.endOffset });

@@ -1,7 +1,7 @@
 // Opens the log of a replica, or creates it if there is none. A directory with the same name may be
 // left from a deleted topic. It is then renamed, and kept.
 
-import { type PartitionRef, type Random, type Uuid, ZERO_UUID } from "@odradek/base";
+import { type Files, type PartitionRef, type Random, type Uuid, ZERO_UUID } from "@odradek/base";
 import {
   closedLog,
   type LogConfig,
@@ -9,6 +9,7 @@ import {
   offsetsKey,
   type OpenContext,
   openLog,
+  type OpenRequest,
   partitionDirectoryName,
   type PartitionLog,
   retireDirectory,
@@ -20,6 +21,12 @@ import {
 import type { ClusterImage } from "@odradek/metadata";
 import type { CheckpointEntry } from "../../directories/checkpoint_files.ts";
 import type { LogDirectory } from "../../directories/log_directories.ts";
+import {
+  type FoundLog,
+  type Judgement,
+  judgeReplica,
+  NO_HISTORY,
+} from "../../directories/recovery_table.ts";
 import { claimDirectoryName } from "./case_collisions.ts";
 
 export interface PlacedReplica {
@@ -32,7 +39,7 @@ export interface PlacedReplica {
   readonly isOneOfMany: boolean;
 }
 
-export interface SurveyedReplica extends PartitionRef {
+export interface NamedReplica extends PartitionRef {
   readonly topic: string;
 }
 
@@ -45,10 +52,10 @@ export interface ReplicaDisk {
   /** As `CheckpointFiles.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /**
-   * Receives the end of an existing log before a checkpoint above it is lowered. If it rejects, the
-   * log is not opened.
+   * Judges an existing log before a checkpoint is lowered or its directory is set aside, and
+   * records the verdict. If it rejects, the log is not opened. Absent: no log has a history.
    */
-  readonly surveyed?: ((replica: SurveyedReplica, endOffset: number) => Promise<void>) | undefined;
+  readonly judge?: ((replica: PartitionRef, log: FoundLog) => Promise<Judgement>) | undefined;
   /** Resolves when all reactors have dropped their deleted replicas: see `Drops`. */
   readonly untilDropped: () => Promise<void>;
 }
@@ -76,22 +83,23 @@ export async function openReplicaLog(
     compactedTo: checkpoints.compactedTo.get(key),
     highWatermark: checkpoints.highWatermarks.get(key),
   };
-  // A power loss before a log's first sync or roll can remove its topic id, and keep its records.
-  // They may be those of a deleted topic, with leader epochs that a follower takes for this one's.
-  const mayBeForeign = ({ segments, endOffset }: Survey): boolean =>
-    !wasClean && kept.recoveryPoint === 0 && segments.length === 1 && endOffset > 0;
-  const isOwn = (one: Survey): boolean =>
-    one.topicId === undefined ? !mayBeForeign(one) : one.topicId === topic.id;
-  const closed = replicas.has(name) ? closedLog(context.files, directory, closedLogs) : undefined;
-  let survey = replicas.has(name) ? closed ?? await surveyDirectory(kept, context) : undefined;
-  if (survey === undefined || !isOwn(survey)) {
+  const isKept = async (survey: Survey | undefined): Promise<boolean> => {
+    const log = foundLog(survey, kept);
+    const judgement = await disk.judge?.({ topicId: topic.id, partition }, log);
+    await endUnfinishedMove(place, name, context.files);
+    return (judgement ?? judgeReplica({ ...NO_HISTORY, log })).keepOffset !== undefined;
+  };
+  const isFound = replicas.has(name);
+  const closed = isFound ? closedLog(context.files, directory, closedLogs) : undefined;
+  let survey = isFound ? closed ?? await surveyDirectory(kept, context) : undefined;
+  if (!isFound || !(await isKept(survey)) || survey === undefined) {
     await untilDropped();
     await claimDirectoryName(replica, context.files, disk.image);
     await forget({ directory: place.id, key });
     const log = await makeLog({ ...request, recoveryPoint: 0, logStartOffset: 0 }, context);
     if (log !== undefined) return log;
     survey = await surveyDirectory(kept, context);
-    if (survey !== undefined && !isOwn(survey)) {
+    if (survey !== undefined && !(await isKept(survey))) {
       const stray = await moveAway(directory, "stray", disk);
       const hasId = (survey.topicId ?? ZERO_UUID) !== ZERO_UUID;
       const cause = hasId ? "belongs to a deleted topic" : "has lost its topic id";
@@ -99,13 +107,28 @@ export async function openReplicaLog(
       return await openReplicaLog(replica, disk);
     }
   }
-  if (survey) {
-    await disk.surveyed?.({ topic: topic.name, topicId: topic.id, partition }, survey.endOffset);
-  }
   const isAsClosed = survey !== undefined && survey === closed;
   const log = await openLog({ ...kept, isAsClosed }, context, survey);
   if (survey?.topicId === undefined) await writeTopicId(context.files, directory, topic.id);
   return log;
+}
+
+/** A directory that has vanished since the start counts as an empty log. */
+function foundLog(survey: Survey | undefined, request: OpenRequest): FoundLog {
+  if (survey === undefined) return { topicId: "own", endOffset: 0, wasSynced: false };
+  const { topicId: id, endOffset, segments } = survey;
+  const wasSynced = request.wasClean || request.recoveryPoint > 0 || segments.length > 1;
+  const foreign = id === undefined ? "missing" : id === ZERO_UUID ? "torn" : "other";
+  return { topicId: id === request.topicId ? "own" : foreign, endOffset, wasSynced };
+}
+
+/** The mark would make a returning source replace this replica, which is about to be written. */
+async function endUnfinishedMove(place: LogDirectory, name: string, files: Files): Promise<void> {
+  const mark = place.unfinishedMoves?.get(name);
+  if (mark === undefined) return;
+  await files.remove(`${place.path}/${mark}`);
+  await files.syncDirectory(place.path);
+  place.unfinishedMoves?.delete(name);
 }
 
 /** A separate function, so that the closure that each log keeps retains only these three values. */

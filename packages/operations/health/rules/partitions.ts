@@ -8,19 +8,50 @@ import { counted, nodeNames, placeName } from "../../texts.ts";
 
 const FILES = ["topics/partitions.jsonl"];
 
-export const offline: Rule = ({ partitions, changes, way }) => {
-  const without = partitions.filter(({ leader }) => leader === undefined);
-  if (without.length === 0) return [];
-  const candidates = new Set(without.flatMap(candidatesOf));
+export const offline: Rule = (facts) => {
+  const running = (facts.way?.nodes ?? [])
+    .filter(({ node, visit }) => !node.isFenced && !visit.deadEnd)
+    .map(({ node }) => node.id);
   // The controller would have elected a running broker, unless its replica is withheld or offline.
-  for (const { node, visit } of way?.nodes ?? []) {
-    if (!node.isFenced && !visit.deadEnd) candidates.delete(node.id);
-  }
+  const isWaiting = ({ replicas: [only = -1, ...others] }: ToldPartition): boolean =>
+    others.length === 0 && running.includes(only);
+  const all = facts.partitions.filter(({ leader }) => leader === undefined);
+  const [waiting, others] = [all.filter(isWaiting), all.filter((one) => !isWaiting(one))];
+  return [
+    ...leaderless(others, facts, replicatedRemedy(others, running)),
+    ...leaderless(waiting, facts, onlyReplicaRemedy(waiting)),
+  ];
+};
+
+function onlyReplicaRemedy(without: readonly ToldPartition[]): string {
+  const [{ topic = "", partition = 0 } = {}] = without;
+  const nodes = nodeNames(
+    [...new Set(without.flatMap(({ replicas }) => replicas))].sort((a, b) => a - b),
+  );
+  return (
+    `the volume of the only replica is missing or has failed on ${nodes}: bring it back and ` +
+    "restart the node; if it was replaced, continue without its records with odradek " +
+    `leader-election --election-type unclean --topic ${topic} --partition ${partition}` +
+    (without.length > 1 ? ", and likewise for the others" : "")
+  );
+}
+
+function replicatedRemedy(without: readonly ToldPartition[], running: readonly number[]): string {
+  const candidates = new Set(without.flatMap(candidatesOf)).difference(new Set(running));
   const first =
     candidates.size === 0
       ? "start any stopped replicas, and search the brokers' logs for withheld or offline ones"
       : `start ${nodeNames([...candidates].sort((a, b) => a - b))}, which can become leader ` +
         "without losing records unless a replica is withheld";
+  return `${first}; failing that, see odradek leader-election --election-type most-complete`;
+}
+
+function leaderless(
+  without: readonly ToldPartition[],
+  { changes }: ReportFacts,
+  remedy: string,
+): FindingFields[] {
+  if (without.length === 0) return [];
   return [
     {
       severity: "error",
@@ -29,11 +60,11 @@ export const offline: Rule = ({ partitions, changes, way }) => {
         `${counted("partition", without.map(placeName))} without a leader: clients cannot ` +
         "produce or consume",
       sinceMs: firstOf(without.map(changedPlace), changes.leaderLost),
-      remedy: `${first}; failing that, see odradek leader-election --election-type most-complete`,
+      remedy,
       files: FILES,
     },
   ];
-};
+}
 
 /** The metadata names a dead broker as the leader until it is fenced. */
 export const unreachableLeaders: Rule = ({ partitions, way }) => {

@@ -44,6 +44,12 @@ for (const { brokers, later, expected, logged } of [
       await nodes.pass(10_000);
     };
     await restartWith("/data/orders-0", "/aside");
+    if (brokers.length === 1) {
+      await withClient(nodes, "the loss is accepted", (client) =>
+        new Admin(client).electLeaders("unclean", "all"),
+      );
+      await nodes.pass(1000);
+    }
     if (later) await write(nodes, ORDERS, "new");
     await restartWith("/aside", STRAY);
     assert.equal(await readAll(nodes, "orders"), expected);
