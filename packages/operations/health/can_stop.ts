@@ -110,9 +110,9 @@ function partitionObstacles(snapshot: ClusterSnapshot, id: number): StopObstacle
     const remaining = isr.filter((other) => other !== id && live.has(other)).length;
     if (remaining >= minInSyncReplicas) return undefined;
     const factor = replicas.length - adding.length;
-    if (remaining === 0) return factor === 1 ? COSTS.onlyReplica : COSTS.lastInSync;
     const isComplete = remaining + 1 >= factor;
-    return isComplete ? COSTS.allRequired : COSTS.belowMinimum;
+    const permanent = isComplete ? permanentCost(factor, minInSyncReplicas) : undefined;
+    return COSTS[permanent ?? (remaining === 0 ? "lastInSync" : "belowMinimum")];
   };
   const affected = Map.groupBy(snapshot.partitions, costOf);
   return Object.values(COSTS).flatMap((cost) => {
@@ -122,6 +122,14 @@ function partitionObstacles(snapshot: ClusterSnapshot, id: number): StopObstacle
     const message = `${counted("partition", partitions)} would ${effect}`;
     return [{ kind, message, partitions, isPermanent }];
   });
+}
+
+export type PermanentCost = "onlyReplica" | "allRequired";
+
+/** What the loss of one replica costs a partition whose replicas are all in sync. */
+export function permanentCost(factor: number, minIsr: number): PermanentCost | undefined {
+  if (factor === 1) return "onlyReplica";
+  return minIsr >= factor ? "allRequired" : undefined;
 }
 
 interface PartitionCost extends Pick<StopObstacle, "kind" | "isPermanent"> {

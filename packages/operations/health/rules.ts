@@ -38,6 +38,7 @@ import { containers } from "./rules/platforms/containers.ts";
 import { pods, resources } from "./rules/platforms/kubernetes.ts";
 import { isolatedBrokers, laggingVoters, noQuorum } from "./rules/quorum.ts";
 import { downBrokers, uncreatableTopics, unreachableBootstraps } from "./rules/reach.ts";
+import { singlePointsOfFailure } from "./rules/redundancy.ts";
 import { differentSettings, disabledCleanup, guardExemptions } from "./rules/settings.ts";
 import { hiddenTopics, unreadDetails, unreadGroups, unreadState } from "./rules/unchecked.ts";
 import { lostVoters } from "./rules/voters.ts";
@@ -274,6 +275,12 @@ export const HEALTH_RULES: readonly HealthRule[] = [
     check: underReplicated,
     migrationBlocker: "under-replicated",
     doctor: { hop: "partitions" },
+  },
+  {
+    code: "single-point-of-failure",
+    scope: "state",
+    summary: "The loss of one node would stop the cluster or lose records. Not on a single node",
+    check: singlePointsOfFailure,
   },
   {
     code: "clock-skew",

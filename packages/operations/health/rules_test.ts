@@ -625,7 +625,7 @@ test("a controller that lost its directory is not told to start", () => {
 
 test("a topic with fewer replicas than min.insync.replicas accepts writes", () => {
   const partitions = [{ ...partition, replicas: [1], inSyncReplicas: [1] }];
-  assert.equal(findingsOf({ ...HEALTHY, partitions }), []);
+  assert.equal(ruleOf("under-min-isr")?.({ ...HEALTHY, partitions }), []);
 });
 
 test("each rule has a case", () => {

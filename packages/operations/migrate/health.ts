@@ -19,7 +19,9 @@ export function isHealthy({ health, snapshot }: MigrationFacts): boolean {
 /** Here an error is a blocker. All other findings become warnings, whatever their severity. */
 export function healthFindings(facts: MigrationFacts): Finding[] {
   const state = { ...facts.health, ...snapshotFacts(facts.snapshot) };
-  const findings = rulesOf("state").flatMap((rule) =>
+  // `downtimeFindings` reports single points of failure, for each node.
+  const rules = rulesOf("state").filter(({ code }) => code !== "single-point-of-failure");
+  const findings = rules.flatMap((rule) =>
     findingsOf(state, [rule]).map(
       (one): Finding => ({
         ...one,

@@ -33,6 +33,7 @@ export interface ConfigStepsOptions {
 const LIMIT_MS = 15_000;
 const TOPICS_LIMIT_MS = 30_000;
 const TOPICS_PER_REQUEST = 200;
+const BRIEF_TOPICS_PER_REQUEST = 10_000;
 
 /** By Kafka's numbers. */
 const SOURCES: Readonly<Record<number, string>> = {
@@ -71,7 +72,7 @@ export function configSteps(live: LiveCluster, options: ConfigStepsOptions): Rep
       isOfBrokers: true,
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
-        const topics = (await live.topics()).filter((one) => !isBrief || isUnderReplicated(one));
+        const topics = (await live.topics()).filter((one) => !isBrief || isReplicated(one));
         const denied = new Set((await findHiddenConfigs(live.cluster, topics))[0]?.names);
         const names = topics.map(({ name }) => name).filter((name) => !denied.has(name));
         await save("config/topics.jsonl", jsonLines(topicConfigs(admin, names, isBrief)));
@@ -103,8 +104,9 @@ export function configSteps(live: LiveCluster, options: ConfigStepsOptions): Rep
   ];
 }
 
-function isUnderReplicated({ partitions }: TopicView): boolean {
-  return partitions.some(({ replicas, inSyncReplicas }) => inSyncReplicas.length < replicas.length);
+/** With one replica, `min.insync.replicas` has no effect. */
+function isReplicated({ partitions }: TopicView): boolean {
+  return partitions.some(({ replicas }) => replicas.length > 1);
 }
 
 function nodeStep(live: LiveCluster, node: ReportedNode): ReportStep {
@@ -171,7 +173,7 @@ async function controllerConfig(link: Link, id: number) {
 }
 
 async function* topicConfigs(admin: Admin, names: readonly string[], isBrief: boolean) {
-  for (const some of chunks(names, TOPICS_PER_REQUEST)) {
+  for (const some of chunks(names, isBrief ? BRIEF_TOPICS_PER_REQUEST : TOPICS_PER_REQUEST)) {
     const resources = some.map((name) => ({ type: "topic", name }) as const);
     const described = await admin.describeConfigs(resources, isBrief ? { keys: ALWAYS } : {});
     for (const resource of resources) {

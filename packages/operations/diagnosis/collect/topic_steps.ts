@@ -41,7 +41,8 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
         const topics = await live.topics();
-        const listed = live.isBrief ? troubledTopics(live, topics) : topics;
+        const troubled = new Set(live.isBrief ? troubledTopics(live, topics) : topics);
+        const listed = topics.map((one) => (troubled.has(one) ? one : withSamplePartitions(one)));
         await save("topics/partitions.jsonl", partitionLines(live, listed));
         const unknown = [
           ...(await findHiddenTopics(live.cluster, topics, { isPolled: true })),
@@ -96,6 +97,18 @@ function troubledTopics({ nodes }: LiveCluster, topics: readonly TopicView[]): T
         !reachable.has(leader) || inSyncReplicas.length < replicas.length,
     ),
   );
+}
+
+/** Of a healthy topic, the rules need only which brokers have partitions of each replica count. */
+function withSamplePartitions(topic: TopicView): TopicView {
+  const seen = new Map<number, Set<number>>();
+  const partitions = topic.partitions.filter(({ replicas }) => {
+    const brokers = seen.getOrInsertComputed(replicas.length, () => new Set());
+    const before = brokers.size;
+    for (const id of replicas) brokers.add(id);
+    return brokers.size > before;
+  });
+  return { ...topic, partitions };
 }
 
 /** Only DescribeTopicPartitions has the eligible leaders, which matter for offline partitions. */

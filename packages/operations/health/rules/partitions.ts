@@ -150,7 +150,7 @@ function isShort(one: ToldPartition, facts: ReportFacts): boolean {
   return one.leader !== undefined && one.inSyncReplicas.length < required;
 }
 
-function minIsr(topic: string, { topicSettings }: ReportFacts): number {
+export function minIsr(topic: string, { topicSettings }: ReportFacts): number {
   const found = topicSettings.get(topic)?.find(({ name }) => name === "min.insync.replicas");
   return Number(found?.value ?? 1);
 }

@@ -43,6 +43,11 @@ export const STATE_CASES: readonly RuleCase[] = [
     /^bootstrap kafka:9093: connection refused .* report --offline/,
   ],
   ["broker-without-quorum", { way: { ...way, nodes: isolated } }, /^node 2 .* active controller/],
+  [
+    "single-point-of-failure",
+    { partitions: [{ topic: "t", partition: 0, leader: 2, replicas: [2], inSyncReplicas: [2] }] },
+    /^partitions: the loss of node 2 would lose records/,
+  ],
   ["unreachable-leader", { way: { ...way, nodes: rejecting } }, /\(t-0\) check node 1/],
   ["topic-creation", { way: { ...way, wanted } }, /^groups: __consumer_offsets cannot be created/],
   ["offline-log-dir", withLogDir({ isOnline: false }), /^node 1: log directory \/data failed/],
