@@ -1,9 +1,11 @@
 // The voters that a node knows at its start. At kraft.version 1 (KIP-853) they are those of the
-// newest snapshot and the log, whatever is configured: an outdated list could split the quorum.
+// newest snapshot and the log, and a configured list must agree: another could split the quorum.
 
-import { type NodeId, type Uuid, ZERO_UUID } from "@odradek/base";
+import { addressText, Fault, type NodeId, type Uuid, ZERO_UUID } from "@odradek/base";
 import { metadataBatch } from "@odradek/metadata";
+import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import {
+  isDynamic,
   type RaftEndpoint,
   type Voter,
   VoterHistory,
@@ -12,7 +14,7 @@ import {
 } from "@odradek/raft";
 import type { LoadedSnapshot } from "../snapshots/load.ts";
 import { votersAmong, votersIn } from "./control_batches.ts";
-import { checkStaticVoters, type StaticVotersContext } from "./history/static_voters.ts";
+import { checkStaticVoters, idsText, type StaticVotersContext } from "./history/static_voters.ts";
 import { visitBatches } from "./log/stored_batches.ts";
 
 export interface VotersSource extends StaticVotersContext {
@@ -27,6 +29,15 @@ export const KRAFT_VERSIONS: Voter["kraftVersions"] = { min: 0, max: 1 };
 
 /** Closes the log and throws Fault "configuration" if the configured voters are not safe. */
 export async function firstVoters(source: VotersSource): Promise<VoterHistory> {
+  try {
+    return await readVoters(source);
+  } catch (error) {
+    await source.log.close();
+    throw error;
+  }
+}
+
+async function readVoters(source: VotersSource): Promise<VoterHistory> {
   const { node, loaded, log, warn } = source;
   const logged: VotersAt[] = [];
   let kraftVersion = loaded?.state.image.kraftVersion ?? 0;
@@ -38,22 +49,37 @@ export async function firstVoters(source: VotersSource): Promise<VoterHistory> {
   const isStatic = node.quorum.kind === "static";
   const fromConfig = (isStatic ? configured : alone)(source);
   if (kraftVersion === 0) {
-    await checkStaticVoters(fromConfig, source).catch(async (error: unknown) => {
-      await log.close();
-      throw error;
-    });
+    await checkStaticVoters(fromConfig, source);
     if (isStatic) return VoterHistory.of(fromConfig);
   }
   const voters = votersAmong(loaded?.control ?? []) ?? fromConfig;
   const history = new VoterHistory([{ offset: undefined, voters }, ...logged]);
   if (isStatic) {
-    const ids = [...history.latest].map(({ id }) => id).join(", ");
+    const fault = otherVotersFault(node, history.latest);
+    if (fault !== undefined) throw fault;
     warn(
-      `controller.quorum.voters is ignored: the metadata log has kraft.version ${kraftVersion} ` +
-        `and the voters ${ids}. Replace the key with controller.quorum.bootstrap.servers`,
+      "The quorum is dynamic, so its voters come from the metadata log. Replace " +
+        "controller.quorum.voters with controller.quorum.bootstrap.servers",
     );
   }
   return history;
+}
+
+/** The error if `controller.quorum.voters` differs from the voters of a dynamic quorum. */
+export function otherVotersFault({ quorum }: NodeConfig, voters: VoterSet): Fault | undefined {
+  if (quorum.kind !== "static" || !isDynamic(voters)) return undefined;
+  const wanted = idsText(quorum.voters.map(({ id }) => id));
+  const actual = idsText([...voters].map(({ id }) => id));
+  if (wanted === actual) return undefined;
+  const servers = quorum.voters.map(addressText).join(",");
+  return new Fault(
+    "configuration",
+    `controller.quorum.voters lists ${wanted}, but the cluster has a dynamic quorum with the ` +
+      `voters ${actual}, which that key cannot change. On all nodes, replace it with ` +
+      `controller.quorum.bootstrap.servers=${servers}. New controllers become voters with ` +
+      "controller.quorum.auto.join.enable=true. If new nodes have already started with this " +
+      "list, they may have formed a separate cluster: see docs/deploy/grow.md",
+  );
 }
 
 /** Directories are not known then (KIP-853). */

@@ -6,11 +6,13 @@ import {
   type Address,
   addressText,
   type Clock,
+  epoch,
   Fault,
   NO_NODE,
   type NodeId,
   nodeId,
   type Random,
+  ZERO_UUID,
 } from "@odradek/base";
 import { withTimeout } from "@odradek/base/async/deadline";
 import {
@@ -115,12 +117,12 @@ const NO_PRE_VOTE: Response<typeof Vote> = { errorCode: 0, topics: [], nodeEndpo
 export class ReplicaLinks {
   readonly #options: ReplicasOptions;
   readonly #peers = new Map<string, Promise<NodePeer>>();
-  /** As answers have told: of leaders that are no known voters. */
+  /** The addresses of leaders in responses, which can be newer than the local metadata log. */
   readonly #told = new Map<NodeId, Address>();
   /** Why the last request to a node had no answer. */
   readonly #failures = new Map<NodeId, string>();
-  /** The voters that are currently tried at their configured address. */
-  readonly #atConfigured = new Set<NodeId>();
+  /** The voters that are currently tried at another address than that in the metadata log. */
+  readonly #atAlternative = new Set<NodeId>();
   readonly #refusals: Refusals;
   readonly #stopping = new AbortController();
 
@@ -158,6 +160,7 @@ export class ReplicaLinks {
       }
       case "fetch": {
         const call = { api: Fetch, version: 18, body: encodeFetch(request, this.#options) };
+        if (this.#failures.has(to)) this.#rediscover(to, request);
         const { response, records } = decodeFetchAnswer(await this.#call(to, "log", call));
         return { response: response satisfies RaftFetchResponse, bytes: records };
       }
@@ -216,13 +219,30 @@ export class ReplicaLinks {
   /** Where a controller listens, as far as known. */
   addressOf(id: NodeId): Address | undefined {
     const { addressOf, configuredAddressOf } = this.#options;
-    const configured = this.#atConfigured.has(id) ? configuredAddressOf?.(id) : undefined;
-    return configured ?? addressOf(id) ?? this.#told.get(id);
+    const reported = this.#told.get(id);
+    if (!this.#atAlternative.has(id)) return addressOf(id) ?? reported;
+    return configuredAddressOf?.(id) ?? reported ?? addressOf(id);
   }
 
   /** Concurrent requests that fail at one address switch only once. */
   #switchAddress(id: NodeId, failed: Address): void {
-    if (this.addressOf(id) === failed && !this.#atConfigured.delete(id)) this.#atConfigured.add(id);
+    const current = this.addressOf(id);
+    if (current === undefined || !isSameAddress(current, failed)) return;
+    if (!this.#atAlternative.delete(id)) this.#atAlternative.add(id);
+  }
+
+  /**
+   * A node that replays the log passes addresses that the voters no longer have, and cannot fetch
+   * the newer ones from there. A bootstrap server's response to an old epoch has the leader's.
+   */
+  #rediscover(to: NodeId, request: RaftFetchRequest): void {
+    const { bootstrap, addressOf, nodeId: own } = this.#options;
+    const logged = addressOf(to);
+    if (logged === undefined || bootstrap.length === 0 || addressOf(own) !== undefined) return;
+    if (bootstrap.some((server) => isSameAddress(server, logged))) return;
+    const replica = { id: NO_NODE, directoryId: ZERO_UUID };
+    // `#call` records a failure, and the next failed Fetch retries.
+    this.probe(NO_NODE, { ...request, epoch: epoch(0), replica, maxWaitMs: 0 }).catch(() => null);
   }
 
   /** As it is told to others: also of this node itself. */
@@ -315,8 +335,7 @@ export class ReplicaLinks {
   #somebody(): Address | undefined {
     const { bootstrap, endpoints, random } = this.#options;
     // Who asks itself learns nothing.
-    const isOwn = (one: Address): boolean =>
-      endpoints.some(({ host, port }) => host === one.host && port === one.port);
+    const isOwn = (one: Address): boolean => endpoints.some((own) => isSameAddress(own, one));
     const all = bootstrap.filter((one) => !isOwn(one));
     const willing = all.filter((one) => this.#refusals.pauseMs(one) === 0);
     const others = willing.length > 0 ? willing : all;
@@ -332,6 +351,10 @@ function isRejection(error: unknown): boolean {
 function needsBackoff(error: unknown): boolean {
   if (error instanceof WrongNode || error instanceof CredentialsUnavailable) return true;
   return isRefusedByPeer(error);
+}
+
+function isSameAddress(one: Address, other: Address): boolean {
+  return one.host === other.host && one.port === other.port;
 }
 
 function bare(response: RaftResponse): RemoteAnswer {

@@ -24,6 +24,7 @@ import type {
   RaftVoteRequest,
   State,
 } from "@odradek/raft";
+import { firstBatch } from "../log/stored_batches.ts";
 import { NoAnswer, type RemoteAnswer, type ReplicaLinks } from "../replicas.ts";
 import type { CommitMark } from "./commit_mark.ts";
 import { ElectionHold, lacksMetadata } from "./election_hold.ts";
@@ -180,6 +181,11 @@ export class HistoryGuard {
       const endOffset = commonEndOffset(log, response.result.prefix);
       const committed = this.#committedEndOffset;
       if (endOffset < committed) throw this.#stop(leadership, lacking(endOffset, committed));
+    }
+    // The comparison cannot probe offset 0, but equal logs have equal batch boundaries.
+    const first = answer.bytes && firstBatch(answer.bytes);
+    if (first !== undefined && first.baseOffset < request.fetchOffset) {
+      throw this.#stop(leadership, `it has different records at offset ${first.baseOffset}`);
     }
     if (answer.bytes !== undefined) this.#confirm(state());
     this.#compared = { ...leadership, atMs: this.#now };

@@ -28,6 +28,7 @@ export async function checkStaticVoters(
   voters: VoterSet,
   { node, log, files, warn }: StaticVotersContext,
 ): Promise<void> {
+  if (node.quorum.kind === "dynamic" && node.roles.controller) return checkNotAlone(node, log);
   if (voters.get(node.nodeId) === undefined) return;
   const ids = [...voters].map(({ id }) => id);
   const accepted = idsText(node.config.value(OVERRIDE_KEY).map(Number));
@@ -43,14 +44,26 @@ export async function checkStaticVoters(
     stored?.split(",").map(Number) ??
     (await votersInQuorumState(files, log.directory, ids));
   if (!canSplit(node.nodeId, former, ids)) return;
+  const growth = ids.length > former.length ? " To add controllers, see docs/deploy/grow.md." : "";
   const change = `the quorum's voters from ${idsText(former)} to ${idsText(ids)}`;
   if (accepted !== "") return warn(`Changing ${change}, because ${OVERRIDE_KEY} is set`);
   throw new Fault(
     "configuration",
     `Cannot change ${change}: this node could form a second quorum, and acknowledged records ` +
-      "would be lost. Restore controller.quorum.voters. If the other voters are lost, run " +
-      "`odradek quorum recover` with that list. If no controller will use it again, set " +
+      `would be lost. Restore controller.quorum.voters.${growth} If the other voters are lost, ` +
+      "run `odradek quorum recover` with that list. If no controller will use it again, set " +
       `${OVERRIDE_KEY}=${idsText(ids)} for one start`,
+  );
+}
+
+/** Without the list, the only voter of a static quorum would wait for a leader forever. */
+async function checkNotAlone({ nodeId }: NodeConfig, log: PartitionLog): Promise<void> {
+  if (idsText((await lastElectionVoters(log)) ?? []) !== `${nodeId}`) return;
+  throw new Fault(
+    "configuration",
+    `Node ${nodeId} is the only voter of a static quorum, so it needs controller.quorum.voters. ` +
+      "To make the quorum dynamic, start the node with its previous configuration, and run " +
+      "`odradek features upgrade --feature kraft.version=1`",
   );
 }
 
@@ -101,6 +114,6 @@ async function lastElectionVoters(log: PartitionLog): Promise<number[] | undefin
   return epoch && (await inspectBatch(log, epoch.startOffset, electionVoterIds));
 }
 
-function idsText(ids: readonly number[]): string {
+export function idsText(ids: readonly number[]): string {
   return ids.toSorted((a, b) => a - b).join(",");
 }
