@@ -26,9 +26,6 @@ x-cluster: &cluster
   CLUSTER_ID: b2RyYWRlay1jbHVzdGVyLQ
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_CONTROLLER_QUORUM_VOTERS: 101@controller-1:9093,102@controller-2:9093,103@controller-3:9093
-  # The controllers apply these defaults.
-  KAFKA_DEFAULT_REPLICATION_FACTOR: 3
-  KAFKA_MIN_INSYNC_REPLICAS: 2
 
 x-controller: &controller
   <<: *node

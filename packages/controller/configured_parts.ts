@@ -11,12 +11,7 @@ import {
   type Uuid,
 } from "@odradek/base";
 import type { LoadGss } from "@odradek/base/gss";
-import {
-  type ClusterImage,
-  type EndpointImage,
-  hasRecordType,
-  registeredFeatures,
-} from "@odradek/metadata";
+import { type ClusterImage, type EndpointImage, hasRecordType } from "@odradek/metadata";
 import {
   LiveConfig,
   type Loggers,
@@ -46,13 +41,14 @@ import {
 } from "@odradek/raft";
 import { Controller, type MetadataFollower } from "./controller.ts";
 import { decideBootstrap, decideBootstrapRepair } from "./decide/bootstrap.ts";
-import { decideInSyncDefault } from "./decide/in_sync_default.ts";
+import { decideClusterMinIsr } from "./decide/cluster_min_isr.ts";
 import { decideMissedElections } from "./decide/leaders.ts";
 import { decideRegisterController } from "./decide/register_controller.ts";
 import { ExtensionMonitor } from "./gauges/extension_monitor.ts";
 import { IdleRecords } from "./idle_records.ts";
 import { ReplicaLinks } from "./quorum/replicas.ts";
 import { settingToCorrect } from "./quorum/refused/setting_to_correct.ts";
+import { controllerFeatures } from "./registration.ts";
 import { BrokerPlaces } from "./sessions/broker_places.ts";
 import { Fencing } from "./sessions/fencing.ts";
 import type { BootstrapState } from "./snapshots/bootstrap.ts";
@@ -121,7 +117,7 @@ export function makeController(
   },
 ): Controller {
   const { config, nodeId: controllerId } = node;
-  const registration = { controllerId, ...identity, features: registeredFeatures() };
+  const registration = { controllerId, ...identity, features: controllerFeatures(node) };
   const lines = new RareLines(clock, logger);
   return new Controller({
     nodeId: controllerId,
@@ -141,7 +137,7 @@ export function makeController(
     claims: [
       (next) => (bootstrap.needsRepair ? decideBootstrapRepair(next) : NO_CHANGE),
       (next) => decideBootstrap(next, bootstrap.formatted),
-      (next) => decideInSyncDefault(next, config),
+      (next) => decideClusterMinIsr(next, config),
       (next) =>
         hasRecordType(next, "RegisterControllerRecord")
           ? decideRegisterController(next, registration)

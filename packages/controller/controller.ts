@@ -308,7 +308,8 @@ export class Controller implements Committed {
         if (this.#epoch === epoch) await sleep(this.#options.clock, CLAIM_BACKOFF_MS);
       }
     } catch (error) {
-      return this.#options.fatal(error);
+      const isConfig = error instanceof Refusal && error.error === "INVALID_CONFIG";
+      return this.#options.fatal(isConfig ? new Fault("configuration", error.message) : error);
     }
     if (this.#epoch !== epoch) return;
     this.#isActive = true;

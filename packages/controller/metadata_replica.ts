@@ -21,7 +21,7 @@ import type { Controller } from "./controller.ts";
 import { tellLeaderWaits } from "./leader_wait.ts";
 import { ControllerListeners } from "./listeners.ts";
 import { ledQuorum } from "./quorum/led.ts";
-import { KRAFT_VERSIONS } from "./quorum/first_voters.ts";
+import { KRAFT_VERSIONS, otherVotersFault } from "./quorum/first_voters.ts";
 import { memberOf } from "./quorum/member.ts";
 import { keepOwnVote } from "./quorum/own_vote.ts";
 import { takeOwnVoteStep } from "./quorum/own_vote_request.ts";
@@ -30,7 +30,7 @@ import { PartitionCounts } from "./gauges/partition_counts.ts";
 import type { QuorumGauges } from "./gauges/quorum_gauges.ts";
 import { PartitionChanges } from "./partition_changes.ts";
 import { openParts, type Parts } from "./quorum_parts.ts";
-import { registerController } from "./registration.ts";
+import { controllerFeatures, registerController } from "./registration.ts";
 import { activeController } from "./requests/active_controller.ts";
 import { controllerDispatch, type ControllerServices, localDispatch } from "./requests/mod.ts";
 import type { ActiveController } from "./requests/relayed.ts";
@@ -168,6 +168,7 @@ export class MetadataReplica {
       controllerId,
       incarnationId,
       endpoints,
+      features: controllerFeatures(this.#options.node),
       image: () => this.controller.image,
       ask: async (body) => {
         const request = { api: ControllerRegistration, version: 0, body };
@@ -179,10 +180,14 @@ export class MetadataReplica {
       clock,
       lines: this.#lines,
       signal: this.#stopping.signal,
-    });
-    // The image is current now. Unlike a broker's, a controller's registration is never rejected.
+    }).catch(fatal);
+    if (this.#stopping.signal.aborted) return;
+    // A controller that started with an empty log has learned the voters only now.
+    const otherVoters = otherVotersFault(this.#options.node, this.#parts.quorum.state.voters);
+    if (otherVoters !== undefined) return fatal(otherVoters);
+    // The image is current now. The active controller does not check a controller's features.
     const unsupported = unsupportedFeatures(this.controller.image.features).join(", ");
-    if (unsupported === "" || this.#stopping.signal.aborted) return;
+    if (unsupported === "") return;
     const remedy = "run Kafka on this node, and downgrade the feature first";
     const what = `The cluster has finalized ${unsupported}, which this release does not support`;
     fatal(new Fault("configuration", `${what}: ${remedy}`));

@@ -1,14 +1,17 @@
 // Registers a controller's endpoints and supported features after each start (KIP-919). Below
 // metadata.version 3.7-IV0 there are no registrations, and it waits for an upgrade.
 
-import { type Clock, type NodeId, sleep, type Uuid } from "@odradek/base";
+import { type Clock, Fault, type NodeId, sleep, type Uuid } from "@odradek/base";
 import {
   type ClusterImage,
   type EndpointImage,
   hasRecordType,
   METADATA_VERSION,
+  type RegisteredFeature,
   registeredFeatures,
 } from "@odradek/metadata";
+import type { NodeConfig } from "@odradek/metadata/configs/mod";
+import { minIsrFeature } from "@odradek/metadata/redundancy";
 import type { RareLines } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import type { ControllerRegistration } from "@odradek/protocol/messages/controller_registration";
@@ -18,6 +21,7 @@ export interface RegistrationOptions {
   readonly controllerId: NodeId;
   readonly incarnationId: Uuid;
   readonly endpoints: readonly EndpointImage[];
+  readonly features: readonly RegisteredFeature[];
   readonly image: () => ClusterImage;
   /** Asks the active controller, on whatever node. Rejects while there is none. */
   readonly ask: (body: RequestDraft<typeof ControllerRegistration>) => Promise<Answer>;
@@ -33,7 +37,15 @@ interface Answer {
 
 const RETRY_MS = 500;
 
-/** Resolves when the image shows this process, or the signal has aborted. */
+/** A combined node registers its `min.insync.replicas` as a broker. */
+export function controllerFeatures({ roles, config }: NodeConfig): RegisteredFeature[] {
+  return registeredFeatures().concat(roles.broker ? [] : [minIsrFeature(config)]);
+}
+
+/**
+ * Resolves when the image shows this process, or the signal has aborted. Throws Fault
+ * "configuration" if the cluster rejects the node's configuration.
+ */
 export async function registerController(options: RegistrationOptions): Promise<void> {
   const { controllerId, incarnationId, image, clock, signal } = options;
   const isKnown = (): boolean =>
@@ -53,6 +65,7 @@ async function askOnce(options: RegistrationOptions): Promise<void> {
   const error = errorName(answer.errorCode);
   // It has led until now.
   if (error === "NOT_CONTROLLER") return;
+  if (error === "INVALID_CONFIG") throw new Fault("configuration", answer.errorMessage ?? error);
   options.lines.write(`registration ${error}`, {
     level: "warn",
     fields: { error },
@@ -62,13 +75,13 @@ async function askOnce(options: RegistrationOptions): Promise<void> {
 }
 
 function bodyOf(
-  { controllerId, incarnationId, endpoints }: RegistrationOptions,
+  { controllerId, incarnationId, endpoints, features }: RegistrationOptions,
 ): RequestDraft<typeof ControllerRegistration> {
   return {
     controllerId,
     incarnationId,
     zkMigrationReady: false,
     listeners: [...endpoints],
-    features: registeredFeatures(),
+    features: [...features],
   };
 }

@@ -28,6 +28,7 @@ test("registerController asks until it is known, and says why it is refused", as
     controllerId: nodeId(2),
     incarnationId: INCARNATION,
     endpoints: [],
+    features: [],
     image: () => image,
     ask: () => answers[asked++]?.() ?? Promise.resolve({ errorCode: 0 }),
     clock,

@@ -14,6 +14,7 @@ import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { flushingFeatures } from "@odradek/metadata/elections/flushing";
 import { compactionFeatures } from "@odradek/metadata/extensions/former_compaction";
+import { minIsrFeature } from "@odradek/metadata/redundancy";
 import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
 import type { NodeParts, NodeThreads } from "./parts.ts";
 
@@ -34,6 +35,7 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
       ...storeFeatures(config),
       ...compactionFeatures(config),
       ...flushingFeatures(config),
+      minIsrFeature(config),
     ],
     listeners: places.advertised.map(({ name, host, port, protocol }) => ({
       name,

@@ -134,10 +134,10 @@ export const FAULT_TASKS: readonly Task[] = [
     name: "secure-cluster",
     purpose: "Secures a cluster under load with the rolling restarts of docs/secure/security.md",
     module: "test/pages/secure_running_cluster.ts",
-    usage: "[--dynamic]",
-    details: "--dynamic uses a dynamic quorum.",
+    usage: "[--static]",
+    details: "--static uses a static quorum.",
     smoke: { runs: [""], seconds: 70 },
-    scheduled: ["--dynamic"],
+    scheduled: ["--static"],
   },
   {
     name: "report",

@@ -44,7 +44,7 @@ async function runSection(heading: string, address: string): Promise<string> {
 
 test("the replication, flush and preferred election commands succeed", async ({ nodes }) => {
   for (const heading of [
-    "Recommended settings",
+    "Replication defaults",
     "In-sync replicas (ISR) and min.insync.replicas",
     "fsync and flush settings",
     "Leader election and failover",

@@ -16,14 +16,14 @@ export const PORTS: readonly number[] = [9092, 9093, 9094, 9095, 9096];
 export class RunningCluster {
   readonly #folder: string;
   readonly #port: number;
-  readonly #isDynamic: boolean;
+  readonly #isStatic: boolean;
   readonly #nodes = new Map<number, ChildProcess>();
 
-  /** `isDynamic`: the quorum keeps its voters itself (KIP-853), instead of the configuration. */
-  constructor(folder: string, port: number, isDynamic: boolean) {
+  /** `isStatic` replaces the bootstrap servers of the pages with `controller.quorum.voters`. */
+  constructor(folder: string, port: number, isStatic = false) {
     this.#folder = folder;
     this.#port = port;
-    this.#isDynamic = isDynamic;
+    this.#isStatic = isStatic;
   }
 
   addressOf(node: number, port: number): string {
@@ -36,10 +36,10 @@ export class RunningCluster {
 
   /** What the page says of node 1, for this one. */
   settingsFor(node: number, settings: string): string {
-    const voters = /^controller\.quorum\.voters=(.*)$/m;
-    const servers = (_: string, all: string): string =>
-      `controller.quorum.bootstrap.servers=${all.replaceAll(/\d@/g, "")}`;
-    return (this.#isDynamic ? settings.replace(voters, servers) : settings)
+    const servers = /^controller\.quorum\.bootstrap\.servers=(.*)$/m;
+    const voters = (_: string, all: string): string =>
+      `controller.quorum.voters=${all.replaceAll(/kafka-(\d)/g, "$1@$&")}`;
+    return (this.#isStatic ? settings.replace(servers, voters) : settings)
       .replaceAll("//kafka-1:", `//kafka-${node}:`)
       .replaceAll(/\/\/:(\d+)/g, (_, port: string) => `//${this.addressOf(node, Number(port))}`)
       .replaceAll(/kafka-(\d):(\d+)/g, (_, id: string, port: string) =>
@@ -50,12 +50,14 @@ export class RunningCluster {
       .replace(/^log\.dirs=.*$/m, `log.dirs=${join(this.#folder, `node-${node}`, "data")}`);
   }
 
+  logOf(node: number): Promise<string> {
+    // "a+" creates the file, which the shell may open only after the first poll.
+    return readFile(join(this.#folder, `node-${node}`, "log"), { encoding: "utf8", flag: "a+" });
+  }
+
   async start(node: number): Promise<void> {
     const log = join(this.#folder, `node-${node}`, "log");
-    // "a+" creates the file, which the shell may open only after the first poll.
-    const before = (await readFile(log, { encoding: "utf8", flag: "a+" })).split(
-      " ready in ",
-    ).length;
+    const before = (await this.logOf(node)).split(" ready in ").length;
     const child = spawn(
       "sh",
       ["-c", `exec "$0" start "$1" >> "$2" 2>&1`, odradekIn(this.#folder), this.fileOf(node), log],
@@ -71,10 +73,10 @@ export class RunningCluster {
     });
   }
 
-  async stop(node: number): Promise<void> {
+  async stop(node: number, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     const child = this.#nodes.get(node);
     if (child === undefined || child.exitCode !== null) return;
-    child.kill("SIGTERM");
+    child.kill(signal);
     await once(child, "exit");
   }
 

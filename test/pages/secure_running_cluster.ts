@@ -21,11 +21,11 @@ import { NODES, PORTS, RunningCluster } from "./running_cluster.ts";
 const PAGE = "docs/secure/security.md";
 const TOPIC = "numbers";
 
-const { dynamic: isDynamic } = parseArgs({
-  options: { dynamic: { type: "boolean", default: false } },
+const { static: isStatic } = parseArgs({
+  options: { static: { type: "boolean", default: false } },
 }).values;
 const folder = await temporaryFolder("securing");
-const cluster = new RunningCluster(folder, await freePorts(PORTS.length * NODES.length), isDynamic);
+const cluster = new RunningCluster(folder, await freePorts(PORTS.length * NODES.length), isStatic);
 const writer = new NumberedWriter({ topic: TOPIC, odradek: [odradekIn(folder)], cwd: folder });
 /** Where clients find the cluster, before and after. */
 const open = ["--bootstrap-server", NODES.map((one) => cluster.addressOf(one, 9092)).join()];
@@ -51,14 +51,9 @@ async function shell(...blocks: readonly Block[]): Promise<void> {
 
 async function startOpen(): Promise<void> {
   const [settings] = await blocksOf("docs/deploy/production.md", "The first start");
-  const voters = NODES.map((node) =>
-    [`${node}@${cluster.addressOf(node, 9093)}`, `${node}`.repeat(21) + "A"].join(":"),
-  ).join();
   for (const node of NODES) {
     await mkdir(join(folder, `node-${node}`));
     await writeFile(cluster.fileOf(node), cluster.settingsFor(node, settings?.text ?? ""));
-    const config = ["--config", cluster.fileOf(node), ...(isDynamic ? ["-I", voters] : [])];
-    await odradek("storage", "format", "--cluster-id", "secured", ...config);
   }
   await Promise.all(NODES.map((node) => cluster.start(node)));
   await odradek("topics", "--create", "--topic", TOPIC, ...open);

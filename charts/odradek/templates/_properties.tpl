@@ -3,10 +3,8 @@
 {{- $values := .root.Values }}
 {{- $node := .node }}
 {{- $hasBrokers := .pool.hasBrokers }}
-{{- $brokers := 0 }}
 {{- $controllers := list }}
 {{- range .pools }}
-{{- if .hasBrokers }}{{ $brokers = add $brokers (len .nodes) }}{{ end }}
 {{- range .nodes }}
 {{- if .isController }}{{ $controllers = append $controllers (printf "%s:9093" .host) }}{{ end }}
 {{- end }}
@@ -48,9 +46,8 @@ listener.name.{{ . }}.sasl.enabled.mechanisms=SCRAM-SHA-512
 listener.name.{{ . }}.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 {{- end }}
 
-default.replication.factor={{ min 3 $brokers }}
-min.insync.replicas={{ sub (min 3 $brokers) 1 | max 1 }}
 {{- if $hasBrokers }}
+
 broker.rack={{ .pool.rack | default "${env:ZONE}" }}
 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
 {{- if ($values.tieredStorage).bucket }}

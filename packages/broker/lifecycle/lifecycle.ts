@@ -78,6 +78,9 @@ const FINAL: Readonly<Partial<Record<ErrorName, string>>> = {
   UNSUPPORTED_VERSION:
     "it does not support the cluster's finalized features; run the same version as the cluster",
   INVALID_REGISTRATION: "its registration is invalid; see the controller's log for the reason",
+  INVALID_CONFIG:
+    "its min.insync.replicas is lower than the cluster's; remove the key, and change the value " +
+    "with odradek configs --alter --broker-defaults --add-config min.insync.replicas=N",
 };
 /**
  * Errors that are retried, and logged if they outlast a session. Until then a Kafka controller

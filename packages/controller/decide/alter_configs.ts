@@ -8,6 +8,7 @@ import {
   CONFIG_RESOURCE,
   configKey,
   problemOfTopicName,
+  topicNamed,
 } from "@odradek/metadata";
 import {
   altered,
@@ -37,6 +38,7 @@ import { errors } from "@odradek/protocol/errors";
 import type {
   IncrementalAlterConfigsResponse,
 } from "@odradek/protocol/messages/incremental_alter_configs";
+import { MIN_ISR_KEY } from "@odradek/metadata/redundancy";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { checkBatchSize, type Circumstances, type SlicedDecision } from "./decision.ts";
@@ -53,7 +55,8 @@ import { topicsLosingCompaction } from "./extensions/disabled_compaction.ts";
 import { checkAlterable, decideRepair } from "./extensions/repairs.ts";
 import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
-import { IN_SYNC_MIN } from "./in_sync_default.ts";
+import { chosenMinIsrRecords } from "./cluster_min_isr.ts";
+import { replicationFactorOf, withDefaultMinIsr } from "./topic_min_isr.ts";
 import { checkTieringDefaults } from "./tiering/settings.ts";
 import { decideTiering, withSweeps } from "./tiering/transitions.ts";
 
@@ -105,7 +108,7 @@ export function* decideAlterConfigs(
       const { altered, topicIds } = yield* alterOne(next, resource, { command, circumstances });
       const made = keepsEligible(next) ? [...altered, ...inSyncMinChanged(altered)] : altered;
       const repairs = altered.flatMap((record) => decideRepair(next, record));
-      const marks = compactionMarks(next, altered);
+      const marks = [...compactionMarks(next, altered), ...chosenMinIsrRecords(next, altered)];
       if (!command.validateOnly) {
         records.push(...made, ...repairs, ...marks);
         for (const id of topicIds) uncompacted.add(id);
@@ -155,9 +158,14 @@ function* alterOne(
   const alterations = command.isReplacement
     ? []
     : readAlterations(resource.configs as readonly RequestedAlteration[]);
-  const settings = command.isReplacement
+  const requested = command.isReplacement
     ? replaced(resource, present)
     : altered(alterations, { ...rules, present });
+  const isTopic = resourceType === CONFIG_RESOURCE.topic;
+  const topic = isTopic && present.has(MIN_ISR_KEY) ? topicNamed(image, resourceName) : undefined;
+  const settings = topic === undefined
+    ? requested
+    : withDefaultMinIsr({ image, config }, requested, replicationFactorOf(topic.partitions));
   rules.checkName(resourceName, image);
   const check = (some: Configs): void =>
     rules.check(new Map([...some].filter(([key]) => !isHiddenKey(key))), resourceName);
@@ -176,7 +184,7 @@ function* alterOne(
     yield* checkInheritedConfigs(image, change, config);
     yield* checkTieringDefaults(image, change, config);
   }
-  if (resourceType === CONFIG_RESOURCE.topic) {
+  if (isTopic) {
     records.push(...decideTiering(image, change, circumstances));
     checkTopicConfigs(change, config);
   }
@@ -215,7 +223,7 @@ function recordsBetween(
  * is (KIP-966). For the same reason it is one for all brokers, and set. Refuses.
  */
 function inSyncMinChanged(records: readonly ConfigRecordDraft[]): MetadataRecordDraft[] {
-  const record = records.find(({ name }) => name === IN_SYNC_MIN);
+  const record = records.find(({ name }) => name === MIN_ISR_KEY);
   if (record === undefined) return [];
   const { resourceType, resourceName, value } = record;
   if (resourceType === CONFIG_RESOURCE.topic) {

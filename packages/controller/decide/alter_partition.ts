@@ -2,7 +2,7 @@
 // a leader learns from the error whether its knowledge is old, or this controller's.
 
 import { NO_NODE, type NodeId, safeInteger, type Uuid } from "@odradek/base";
-import { mapInSteps } from "@odradek/base/steps";
+import { forEachInSteps, mapInSteps } from "@odradek/base/steps";
 import {
   type ClusterImage,
   isActive,
@@ -23,6 +23,7 @@ import type { SlicedDecision } from "./decision.ts";
 import { electionRules } from "./election_rules.ts";
 import { partitionChange } from "./partition_change.ts";
 import { checkBrokerEpoch } from "./register_broker.ts";
+import { grownTopicRecords } from "./topic_min_isr.ts";
 
 type Asked = AlterPartitionRequest["topics"][number]["partitions"][number];
 type TopicAnswer = AlterPartitionResponse["topics"][number];
@@ -50,6 +51,7 @@ export function* decideAlterPartition(
   checkBrokerEpoch(next, brokerId, brokerEpoch);
   const records: MetadataRecordDraft[] = [];
   const seen = new Set<string>();
+  const changed = new Map<Uuid, Map<number, PartitionImage>>();
   const alterOne = (topicId: Uuid, asked: Asked): Answer => {
     const { partitionIndex } = asked;
     try {
@@ -60,6 +62,7 @@ export function* decideAlterPartition(
       seen.add(key);
       const altered = alter(next, { topicId, asked, brokerId, config });
       records.push(...altered.records);
+      changed.getOrInsert(topicId, new Map()).set(partitionIndex, altered.partition);
       return answerOf(partitionIndex, altered, brokerId);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -71,6 +74,10 @@ export function* decideAlterPartition(
     const results = yield* mapInSteps(partitions, (asked) => alterOne(topicId, asked));
     reply.push({ topicId, partitions: results });
   }
+  yield* forEachInSteps(changed, ([topicId, partitions]) => {
+    const topic = next.topics.get(topicId);
+    if (topic) records.push(...grownTopicRecords({ image: next, config }, topic, partitions));
+  });
   return { records, reply };
 }
 

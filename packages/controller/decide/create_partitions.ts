@@ -128,7 +128,7 @@ function replicasOfNew(
 ): readonly (readonly NodeId[])[] {
   const replicationFactor = partitions[0]?.replicas.length ?? 1;
   if (assignments === null) {
-    const brokers = placeableBrokers(image);
+    const brokers = placeableBrokers(image, replicationFactor);
     const request = { brokers, partitions: additional, replicationFactor };
     return placeReplicas(request, circumstances.random);
   }

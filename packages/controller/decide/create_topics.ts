@@ -19,6 +19,7 @@ import {
 } from "@odradek/metadata";
 import { validateTopicConfigs } from "@odradek/metadata/configs/mod";
 import { GuardViolation } from "@odradek/metadata/guards/check";
+import { defaultReplicationFactor } from "@odradek/metadata/redundancy";
 import type {
   CreateTopicsRequest,
   CreateTopicsResponse,
@@ -35,11 +36,13 @@ import {
   type Circumstances,
   type SlicedDecision,
 } from "./decision.ts";
+import { earlyTopicRecords } from "./early_topics.ts";
 import { checkNewTopic, withRequiredConfigs } from "./guards/topic_configs.ts";
 import { assignedReplicas } from "./manual_assignment.ts";
 import { newPartitionRecord, placeableBrokers } from "./new_partitions.ts";
 import { newTopicConfigs } from "./new_topic_configs.ts";
 import { decideTiering } from "./tiering/transitions.ts";
+import { withDefaultMinIsr } from "./topic_min_isr.ts";
 
 type Requested = CreateTopicsRequest["topics"][number] & {
   /** Absent: a random id, and epoch 0. */
@@ -119,7 +122,7 @@ function checkTotal(topics: readonly Requested[], { config }: Circumstances): vo
   throw new Refusal("POLICY_VIOLATION", message);
 }
 
-/** What is wrong whoever asks, and whatever topics there are. */
+/** The checks that depend on neither the client nor the existing topics. */
 function checkRequest(name: string, times: number): void {
   if (times > 1) throw new Refusal("INVALID_REQUEST", "Duplicate topic name.");
   if (name === METADATA_TOPIC) {
@@ -156,25 +159,31 @@ function makeTopic(
   checkReadableByKafka(topic.configs);
   const change = { name: topic.name, before: new Map(), after: requested as Configs };
   const tiering = decideTiering(image, change, circumstances);
-  const replicas = topic.assignments.length > 0
-    ? assignedReplicas(image, topic)
-    : placedReplicas(image, topic, circumstances);
-  const configs = withRequiredConfigs(topic.name, requested as Configs, config);
+  const replicas =
+    topic.assignments.length > 0
+      ? assignedReplicas(image, topic)
+      : placedReplicas(image, topic, circumstances);
   const counts = { partitions: replicas.length, replicas: replicas[0]?.length ?? 0 };
+  const required = withRequiredConfigs(topic.name, requested as Configs, config);
+  const configs = withDefaultMinIsr({ image, config }, required, counts.replicas);
+  const hasDefaultFactor = topic.assignments.length === 0 && topic.replicationFactor < 0;
   checkNewTopic({ name: topic.name, ...counts, configs }, config);
   const { topicId = randomUuid(circumstances.random), leaderEpoch } = topic.origin ?? {};
   const records: MetadataRecordDraft[] = [
     { type: "TopicRecord", name: topic.name, topicId },
-    ...[...configs].map(([name, value]): MetadataRecordDraft => ({
-      type: "ConfigRecord",
-      resourceType: CONFIG_RESOURCE.topic,
-      resourceName: topic.name,
-      name,
-      value,
-    })),
+    ...[...configs].map(
+      ([name, value]): MetadataRecordDraft => ({
+        type: "ConfigRecord",
+        resourceType: CONFIG_RESOURCE.topic,
+        resourceName: topic.name,
+        name,
+        value,
+      }),
+    ),
     ...tiering,
+    ...(hasDefaultFactor ? earlyTopicRecords(image, topic.name, circumstances) : []),
     ...replicas.map((ids, partitionId) =>
-      newPartitionRecord(image, { topicId, partitionId, replicas: ids, leaderEpoch })
+      newPartitionRecord(image, { topicId, partitionId, replicas: ids, leaderEpoch }),
     ),
   ];
   const reply = {
@@ -206,13 +215,16 @@ function placedReplicas(
       "Number of partitions was set to an invalid non-positive value.",
     );
   }
-  return placeReplicas({
-    brokers: placeableBrokers(image),
-    partitions: numPartitions < 0 ? config.value("num.partitions") : numPartitions,
-    replicationFactor: replicationFactor < 0
-      ? config.value("default.replication.factor")
-      : replicationFactor,
-  }, random);
+  const factor =
+    replicationFactor < 0 ? defaultReplicationFactor(image, config) : replicationFactor;
+  return placeReplicas(
+    {
+      brokers: placeableBrokers(image, factor),
+      partitions: numPartitions < 0 ? config.value("num.partitions") : numPartitions,
+      replicationFactor: factor,
+    },
+    random,
+  );
 }
 
 /** The image on which the next topic of a request is checked. No check reads partitions. */

@@ -45,11 +45,15 @@ export function newPartitionRecord(
   };
 }
 
-/** Those that replicas may be placed on: who is about to leave, or cordoned, gets nothing new. */
-export function placeableBrokers(image: ClusterImage): BrokerImage[] {
-  return [...image.brokers.values()]
-    .filter((broker) => broker.isFenced || !broker.isInControlledShutdown)
-    .filter((broker) => !isCordoned(broker));
+/**
+ * A cordoned broker gets no new replicas. One that is shutting down gets them only if the others
+ * are too few, and then counts as fenced, which it is about to be.
+ */
+export function placeableBrokers(image: ClusterImage, replicationFactor: number): BrokerImage[] {
+  const open = [...image.brokers.values()].filter((broker) => !isCordoned(broker));
+  const staying = open.filter((broker) => broker.isFenced || !broker.isInControlledShutdown);
+  if (staying.length >= replicationFactor) return staying;
+  return open.map((broker) => ({ ...broker, isFenced: !isActive(broker) }));
 }
 
 /** A broker with several directories chooses among them by itself. */

@@ -5,18 +5,22 @@ import { type NodeId, safeInteger, type Uuid, uuidToBytes } from "@odradek/base"
 import type { Steps } from "@odradek/base/steps";
 import type { BrokerRegistrationRequest } from "@odradek/protocol/messages/broker_registration";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
+import type { MetadataRecord, MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import {
+  applyRecord,
   type BrokerImage,
   type ClusterImage,
   EXTENSIONS_FEATURE,
   hasDirectories,
   METADATA_VERSION,
+  recordVersion,
 } from "@odradek/metadata";
 import { isUnsupportedRelease, UPGRADE_RULE } from "@odradek/metadata/compatibility";
 import { withFlushHistory } from "../elections/flush_history.ts";
 import type { SessionKey } from "../sessions/broker_sessions.ts";
+import { registeredMinIsrRecords } from "./cluster_min_isr.ts";
 import type { Circumstances, SlicedDecision } from "./decision.ts";
+import { earlyTopicGrowth } from "./early_topics.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
 import { staticCompactionRecords } from "./extensions/disabled_compaction.ts";
 import { checkRegistration } from "./extensions/nodes.ts";
@@ -39,7 +43,7 @@ export interface RegistrationCircumstances extends Circumstances {
 export function* decideRegisterBroker(
   next: ClusterImage,
   request: BrokerRegistrationRequest,
-  { clusterId, config, nextOffset, sessions }: RegistrationCircumstances,
+  { clusterId, config, nextOffset, now, sessions }: RegistrationCircumstances,
 ): SlicedDecision<number> {
   checkCluster(request, clusterId);
   if (request.isMigratingZkBroker) {
@@ -57,6 +61,8 @@ export function* decideRegisterBroker(
   checkRegistration(next, { id, features: request.features });
   checkBrokerStore(next, request, config);
   if (known !== undefined) checkOldLife(known, request, sessions);
+  const { features } = request;
+  const minIsr = registeredMinIsrRecords(next, { id, features, previous: known?.features });
   const fencing = yield* endOfOldLife({ image: next, config }, request, known);
   const marks = yield* staticCompactionRecords(next, known, request.features);
   const brokerEpoch = nextOffset + fencing.length + marks.length;
@@ -72,7 +78,16 @@ export function* decideRegisterBroker(
     inControlledShutdown: false,
     logDirs: hasDirectories(next) ? request.logDirs : [],
   };
-  return { records: [...fencing, ...marks, registration], reply: brokerEpoch };
+  const growth = known === undefined
+    ? yield* earlyTopicGrowth(withRecord(next, registration), id, { config, now })
+    : [];
+  const records = [...fencing, ...marks, registration, ...minIsr, ...growth];
+  return { records, reply: brokerEpoch };
+}
+
+function withRecord(image: ClusterImage, draft: MetadataRecordDraft): ClusterImage {
+  const version = recordVersion(draft.type, image);
+  return applyRecord(image, { version, ...draft } as MetadataRecord);
 }
 
 /** Whoever has registered before the cluster kept log directories does so again (KIP-858). */

@@ -9,6 +9,7 @@ import {
   type RegisteredFeature,
 } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
+import { registeredMinIsrRecords } from "./cluster_min_isr.ts";
 import type { MetadataDecision } from "./decision.ts";
 
 export interface ControllerRegistrationCommand {
@@ -18,19 +19,21 @@ export interface ControllerRegistrationCommand {
   readonly features: readonly RegisteredFeature[];
 }
 
-/** Throws Refusal UNSUPPORTED_VERSION below metadata.version 3.7-IV0. */
+/** Throws UNSUPPORTED_VERSION below metadata.version 3.7-IV0, or INVALID_CONFIG. */
 export function decideRegisterController(
   next: ClusterImage,
   { controllerId, incarnationId, endpoints, features }: ControllerRegistrationCommand,
 ): MetadataDecision<undefined> {
   const type = "RegisterControllerRecord";
   checkRecordType(next, type);
-  if (next.controllers.get(controllerId)?.incarnationId === incarnationId) {
-    return { records: [], reply: undefined };
-  }
+  const known = next.controllers.get(controllerId);
+  if (known?.incarnationId === incarnationId) return { records: [], reply: undefined };
+  const node = { id: controllerId, features, previous: known?.features };
+  const minIsr = registeredMinIsrRecords(next, node);
   // An old release registers too. It can vote and lead anyway, and `oldNodesProblem` must see it.
   const identity = { controllerId, incarnationId, zkMigrationReady: false };
-  return { records: [{ type, ...identity, endPoints: endpoints, features }], reply: undefined };
+  const registration = { type, ...identity, endPoints: endpoints, features } as const;
+  return { records: [registration, ...minIsr], reply: undefined };
 }
 
 /** `voters`: the ids of the quorum's current voters. Throws Refusal. */

@@ -16,8 +16,8 @@ import {
 import type { UpdateFeaturesRequest } from "@odradek/protocol/messages/update_features";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
+import { clusterMinIsrRecords } from "./cluster_min_isr.ts";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
-import { inSyncDefault } from "./in_sync_default.ts";
 
 export interface UpdateFeaturesCommand {
   readonly updates: readonly FeatureUpdate[];
@@ -70,7 +70,7 @@ export function decideUpdateFeatures(
     return [{ type: "FeatureLevelRecord", name, featureLevel }];
   });
   if (updates.some(({ feature, level }) => feature === ELIGIBLE_LEADERS && level > 0)) {
-    records.push(...inSyncDefault(next, config));
+    records.push(...clusterMinIsrRecords(next, config));
   }
   return { records: validateOnly ? [] : records, reply: undefined };
 }

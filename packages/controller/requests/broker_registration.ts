@@ -27,7 +27,7 @@ export function brokerRegistrationEndpoint(
     },
     refuse(_, { code: errorCode, error, message }) {
       // The response has no message, so the broker refers to this log before it exits.
-      if (error === "INVALID_REGISTRATION") logger.warn(message);
+      if (error === "INVALID_REGISTRATION" || error === "INVALID_CONFIG") logger.warn(message);
       return { errorCode, brokerEpoch: -1n };
     },
   });

@@ -7,6 +7,7 @@ import { isHiddenKey } from "../extensions/keys.ts";
 import { listState, type ListingSources } from "../extensions/listing.ts";
 import { ROLE_KEYS, roleValue } from "../extensions/topic_role.ts";
 import type { ClusterImage } from "../image.ts";
+import { defaultReplicationFactor } from "../redundancy.ts";
 import {
   BROKER_CONFIGS,
   brokerDefinition,
@@ -70,14 +71,19 @@ export interface DescribedConfig {
 }
 
 /** All keys of a broker, sorted by name, with unknown ones unless their names may be secrets. */
-export function describeBroker(config: ResolvedConfig): DescribedConfig[] {
+export function describeBroker(config: ResolvedConfig, image?: ClusterImage): DescribedConfig[] {
   const shown = [...config.settings].filter(([name, { text }]) => !mayBeSecretName(name, text));
   const set = [new Map(shown), config.dynamic.cluster, config.dynamic.broker];
   const listed = Object.values(BROKER_CONFIGS).filter(({ internal }) => !internal)
     .map(({ name }) => name);
   const names = new Set<string>([...listed, ...set.flatMap((values) => [...values.keys()])]);
   const visible = [...names].filter((name) => !isHiddenKey(name));
-  return visible.sort().map((name) => describeBrokerKey(name, config));
+  return visible.sort().map((name) => {
+    const described = describeBrokerKey(name, config);
+    if (name !== "default.replication.factor" || !image || config.isSet(name)) return described;
+    const value = `${defaultReplicationFactor(image, config)}`;
+    return { ...described, value, synonyms: described.synonyms.map((one) => ({ ...one, value })) };
+  });
 }
 
 /** The keys that are set for all brokers, which clients ask for with an empty broker id. */

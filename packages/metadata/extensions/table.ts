@@ -207,6 +207,24 @@ export const EXTENSION_STATE = {
         "After the rollback, delete the cluster-wide broker configs odradek.mirroring.compacted.*",
     },
   },
+  /** Marks a cluster-wide `min.insync.replicas=1` that a client has set. */
+  chosenMinIsr: {
+    resource: "cluster",
+    key: "odradek.extension.chosen.min.isr",
+    access: "hidden",
+    codec: TEXT_CODEC,
+    version: 1,
+    rollback: { effect: "none", reason: "Kafka always applies the cluster's value" },
+  },
+  /** The creation time, in ms, of a topic that awaits the other brokers of a new cluster. */
+  earlyTopic: {
+    resource: "topic",
+    key: "odradek.extension.early.topic",
+    access: "hidden",
+    codec: TEXT_CODEC,
+    version: 1,
+    rollback: { effect: "none", reason: "The topic keeps the replicas that it has" },
+  },
   /** The reassignments and throttles that continuous balancing has started. */
   balancerMoves: {
     resource: "cluster",

@@ -44,6 +44,8 @@ const STORED: Record<KindName, readonly [key: string, text: string]> = {
   ],
   issuedProducerIds: ["odradek.mirroring.producer.ids", "[[0,1000]]"],
   formerCompaction: [`odradek.mirroring.compacted.${ID}`, "true"],
+  chosenMinIsr: ["odradek.extension.chosen.min.isr", "true"],
+  earlyTopic: ["odradek.extension.early.topic", "1"],
   balancerMoves: ["odradek.balancing.state", "orders:0,leader.replication.throttled.rate=1024"],
   maintenance: ["odradek.maintenance.brokers", "7,8"],
   topicPolicies: ["odradek.topic.policies", "prod.*:deletion=deny"],

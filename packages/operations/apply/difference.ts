@@ -1,6 +1,7 @@
 // Compares a manifest with a cluster. The result is a list of changes, each with the requests that
 // perform it. Pure.
 
+import { MIN_ISR_KEY, REDUNDANT_MIN_ISR, REDUNDANT_REPLICAS } from "@odradek/metadata/redundancy";
 import {
   brokerDefinition,
   clientMetricsDefinition,
@@ -172,7 +173,8 @@ class Comparison {
         // Pruning the policies would unprotect the topics that the same run deletes.
         key !== "odradek.topic.policies" &&
         // With eligible leader replicas, the controller sets this key and rejects its removal.
-        !(type === "broker" && name === "" && key === "min.insync.replicas"),
+        !(type === "broker" && name === "" && key === MIN_ISR_KEY) &&
+        !(key === MIN_ISR_KEY && hasDefaultMinIsr(current)),
     );
     if (unset.length === 0) return;
     const fields = unset.map((key) => fieldOf(key, config.get(key), undefined));
@@ -372,4 +374,10 @@ function canonical(type: ConfiguredType, key: string, value: string): string {
   const definition = DEFINITIONS[type](key);
   const parsed = definition && parseConfig(definition, value);
   return parsed?.ok === true ? parsed.text : value.trim();
+}
+
+/** The controller stores this value with a topic, and again if it is removed. */
+function hasDefaultMinIsr({ replicationFactor = 0, config }: ResourceState): boolean {
+  const isDefault = config.get(MIN_ISR_KEY) === `${REDUNDANT_MIN_ISR}`;
+  return isDefault && replicationFactor >= REDUNDANT_REPLICAS;
 }

@@ -2,7 +2,7 @@
 // validates each, and reports whether an earlier run has created or completed it.
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
-import { BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client";
+import { BrokerRefused, type Cluster, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { isTieredConfig, storedTopicConfigs } from "@odradek/metadata";
 import { ignoredTopicConfigs } from "@odradek/metadata/compatibility";
 import { topicDefinition } from "@odradek/metadata/configs/catalogue";
@@ -37,6 +37,7 @@ export interface TopicsRequest extends RestoreRequest {
 
 interface Planning extends TopicsRequest, RestoreFindings {
   readonly brokerCount: number;
+  readonly defaultFactor: number;
   readonly defaults: ReadonlyMap<string, string>;
 }
 
@@ -54,10 +55,12 @@ export async function planTopics(
     .filter(({ name }) => isSelected(request, name))
     .sort((a, b) => Number(b.name === SCHEMAS_TOPIC) - Number(a.name === SCHEMAS_TOPIC));
   const keys = new Set(selected.flatMap((one) => one.inheritedConfigs.map(({ name }) => name)));
+  const brokers = await cluster.persist(() => cluster.nodes());
   const planning = {
     ...request,
     ...findings,
-    brokerCount: (await cluster.persist(() => cluster.nodes())).length,
+    brokerCount: brokers.length,
+    defaultFactor: await cluster.persist(() => readDefaultFactor(cluster, brokers[0]?.id)),
     defaults: await cluster.persist(() => readTopicDefaults(cluster, [...keys])),
   };
   const topics: TopicRestore[] = [];
@@ -78,7 +81,7 @@ export async function planTopics(
 }
 
 function creationOf(stored: BackedUpTopic, planning: Planning): TopicRestore["creation"] {
-  const { source, as: name = stored.name, replicationFactor, brokerCount } = planning;
+  const { source, as: name = stored.name, replicationFactor } = planning;
   const { clusterId, summary } = source.point;
   const isCluster = planning.topic === undefined;
   const point = `point ${summary.id} of cluster ${clusterId}`;
@@ -93,11 +96,28 @@ function creationOf(stored: BackedUpTopic, planning: Planning): TopicRestore["cr
     topicId: isCluster ? stored.topicId : ZERO_UUID,
     replacedId: ZERO_UUID,
     numPartitions: stored.partitions.length,
-    replicationFactor: replicationFactor ?? Math.min(replicasOf(stored, planning), brokerCount),
+    replicationFactor: replicationFactor ?? restoredFactor(stored, planning),
     configs: Array.from(configsOf(stored, planning), ([key, value]) => ({ name: key, value })),
     validateOnly: false,
     pauseEntry: "",
   };
+}
+
+/** Without DescribeConfigs on the cluster, a restore keeps the original replication factors. */
+async function readDefaultFactor({ admin }: Cluster, brokerId = 0): Promise<number> {
+  const broker = { type: "broker", name: `${brokerId}` } as const;
+  const keys = ["default.replication.factor"];
+  const outcome = (await admin.describeConfigs([broker], { keys })).get(broker);
+  const isDenied = outcome instanceof BrokerRefused && !outcome.isRetriable;
+  return isDenied ? 1 : Number(unwrap(outcome)[0]?.value ?? 1);
+}
+
+/** A topic that had a replica on every broker was limited by its cluster, not by its owner. */
+function restoredFactor(stored: BackedUpTopic, planning: Planning): number {
+  const { source, brokerCount, defaultFactor } = planning;
+  const original = replicasOf(stored, planning);
+  const wasLimited = original >= source.image.brokers.size;
+  return Math.min(wasLimited ? Math.max(original, defaultFactor) : original, brokerCount);
 }
 
 function replicasOf({ topicId }: BackedUpTopic, { source }: RestoreRequest): number {

@@ -108,7 +108,7 @@ helmTest("three nodes are brokers and controllers, each in its zone", () => {
   const host = "kafka-node-2.kafka-headless.shop.svc";
   assert.is(addressOf(rendered, "kafka-node-2", "CLIENTS"), `${host}:9092`);
   assert.is(node.quorum.kind === "dynamic" && node.quorum.bootstrapServers.length, 3);
-  assert.is(node.config.value("min.insync.replicas"), 2);
+  assert.not.ok(node.config.isSet("min.insync.replicas"));
 });
 
 helmTest("pools have numbers and roles of their own, and all know the controllers", () => {

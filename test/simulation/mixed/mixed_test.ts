@@ -330,20 +330,22 @@ test("internal topics grow only when no broker runs Kafka", async () => {
   await cluster.until("the topic has grown", () => replicas() === 2);
 });
 
-test("the voters in the log win over controller.quorum.voters", async () => {
+test("controller.quorum.voters must name the voters in the log", async () => {
   const cluster = await ControlPlane.started(dynamic([1, 2], []));
   await cluster.createTopics("one");
   cluster.kill(1, 2);
-  cluster.overrides.set(1, {
-    "controller.quorum.voters": `1@${addressOf(1)}`,
+  const list = (...ids: number[]) => ({
+    "controller.quorum.voters": ids.map((id) => `${id}@${addressOf(id)}`).join(),
     "controller.quorum.bootstrap.servers": undefined,
     "controller.quorum.auto.join.enable": undefined,
   });
+  cluster.overrides.set(1, list(1));
   cluster.powerOn(1);
-  await cluster.pass(8000);
-  assert.is(cluster.active, undefined);
-  assert.is(cluster.logged(/controller.quorum.voters is ignored: .* voters 1, 2/).length, 1);
-  await cluster.start(2);
+  await cluster.until("it exits", () => cluster.deaths.has(1));
+  assert.match(cluster.deaths.get(1)?.message ?? "", /lists 1, but .* the voters 1,2/);
+  cluster.overrides.set(1, list(1, 2));
+  await cluster.start(1, 2);
+  assert.is(cluster.logged(/Replace controller.quorum.voters with/).length, 1);
   await cluster.createTopics("two");
   assert.equal(cluster.topicsOf(1), ["one", "two"]);
 });

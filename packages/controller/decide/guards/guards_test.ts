@@ -141,7 +141,8 @@ test("a state topic gets its required configs, whatever the defaults and policie
   accepted(cluster.create(SHARE, { "retention.bytes": "-1" }));
   rejected(cluster.alter(SHARE, { "retention.bytes": "5" }), "must be -1");
   accepted(cluster.alter(SHARE, { "retention.bytes": "" }, "delete"));
-  assert.equal(cluster.configsOf(SHARE), { "cleanup.policy": "delete", "retention.ms": "-1" });
+  const required = { "cleanup.policy": "delete", "retention.ms": "-1" };
+  assert.equal(cluster.configsOf(SHARE), { ...required, "min.insync.replicas": "2" });
   rejected(cluster.create("_schemas", {}, [2, 1]), "one partition");
 });
 
@@ -196,7 +197,7 @@ test("policies judge the effective values of a new topic, also in a dry run", ()
     cluster.validateOnly = validateOnly;
     rejected(cluster.create("orders"), '"*:name=prod.*|*.test.*" of odradek.topic.policies');
     rejected(cluster.create("prod.a", valid), "partition count of 1");
-    rejected(cluster.create("prod.a", valid, [2, -1]), "replication factor of 1");
+    rejected(cluster.create("prod.a", valid, [2, 1]), "replication factor of 1");
     rejected(cluster.create("prod.a", {}, [2, 3]), "retention.ms=604800000");
     rejected(cluster.create("prod.a", { "retention.ms": "-1" }, [2, 3]), "retention.ms=-1");
     accepted(cluster.create("prod.a", valid, [8, 3]));
@@ -210,7 +211,7 @@ test("policies judge the effective values of a new topic, also in a dry run", ()
 
 test("policies judge only the changed values of an older topic", () => {
   const cluster = new Metadata();
-  accepted(cluster.create("prod.a", { "retention.ms": "5000" }));
+  accepted(cluster.create("prod.a", { "retention.ms": "5000" }, [1, 1]));
   accepted(cluster.alter(CLUSTER, { [POLICIES_KEY]: POLICIES }));
   accepted(cluster.alter("prod.a", { "retention.ms": "+5000", "segment.ms": "1" }, "replace"));
   rejected(cluster.alter("prod.a", { "retention.ms": "4000" }), "retention.ms=4000");

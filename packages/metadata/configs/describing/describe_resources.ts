@@ -158,7 +158,7 @@ function describe(
         return [...describeCluster(config), ...listing];
       }
       checkNode(name, nodeId, ", expected {} or empty string, but received ");
-      return describeBroker(config);
+      return describeBroker(config, image);
     case LOGGER_RESOURCE:
       if (name === "") throw invalid("Broker id must not be empty");
       checkNode(name, nodeId, ", expected {} but received ");

@@ -9,7 +9,9 @@ export const TOPICS = table({
     "Whether a topic is created automatically when a client first requests its metadata."),
   "delete.topic.enable": boolean(true, { importance: "high" }, "Whether topics may be deleted."),
   "num.partitions": int(1, { min: 1 }, "Default partition count of a new topic."),
-  "default.replication.factor": int(1, {}, "Default replication factor of a new topic."),
+  "default.replication.factor": int(1, {},
+    "Default replication factor of a new topic. If it is unset, a topic gets one replica per " +
+      "registered broker, up to three."),
   "create.topic.policy.class.name": javaClass(null, { importance: "low" },
     "Java policy class that validates new topics. Rejected if set."),
   "alter.config.policy.class.name": javaClass(null, { importance: "low" },
@@ -17,8 +19,8 @@ export const TOPICS = table({
 
   // Safety.
   "min.insync.replicas": int(1, { min: 1, importance: "high", scope: "both" },
-    "Minimum number of in-sync replicas (ISR) for a write with acks=all to succeed. Topics " +
-      "without their own value use the controllers' value."),
+    "Minimum number of in-sync replicas (ISR) for a write with acks=all to succeed. If it is " +
+      "unset, a topic that gets three replicas or more is given its own value of 2."),
   "unclean.leader.election.enable": boolean(false, { importance: "high", scope: "both" },
     "Enables unclean leader election: an out-of-sync replica becomes leader if no other can. " +
       "This can lose acknowledged records."),

@@ -3,6 +3,7 @@
 
 import { addressText, onAbort, ZERO_UUID } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
+import { defaultReplicationFactor } from "@odradek/metadata/redundancy";
 import { hasAuthorizer } from "@odradek/metadata/access/live_authorizer";
 import {
   checkLinkSettings,
@@ -169,7 +170,7 @@ async function readSizes(
   const sizes = {
     bytesToCopy: isFirst ? await estimateBytes(cluster, { ...query, topics }).catch(unknown) : -1,
     freeBytes: await readFreeBytes(context).catch(unknown),
-    replicationFactor: given > 0 ? given : config().value("default.replication.factor"),
+    replicationFactor: given > 0 ? given : defaultReplicationFactor(metadata.image, config()),
   };
   return { sizes, notes };
 }
@@ -227,7 +228,8 @@ function checkReplicas(
   if (replicationFactor > size) {
     return [problem(`Invalid replication factor ${replicationFactor}: expected at most ${size}`)];
   }
-  const isSingle = replicationFactor < 0 && config().value("default.replication.factor") === 1;
+  const isSingle =
+    replicationFactor < 0 && defaultReplicationFactor(metadata.image, config()) === 1;
   return isSingle && size > 1
     ? [warning("New mirrors get one replica: set --replication-factor")]
     : [];
