@@ -41,8 +41,7 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
         const topics = await live.topics();
-        const troubled = new Set(live.isBrief ? troubledTopics(live, topics) : topics);
-        const listed = topics.map((one) => (troubled.has(one) ? one : withSamplePartitions(one)));
+        const listed = live.isBrief ? briefTopics(live, topics) : topics;
         await save("topics/partitions.jsonl", partitionLines(live, listed));
         const unknown = [
           ...(await findHiddenTopics(live.cluster, topics, { isPolled: true })),
@@ -88,18 +87,18 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
   ];
 }
 
-/** The topics that a health rule can have a finding about. */
-function troubledTopics({ nodes }: LiveCluster, topics: readonly TopicView[]): TopicView[] {
+/** The partitions that a health rule can have a finding about. */
+function briefTopics({ nodes }: LiveCluster, topics: readonly TopicView[]): TopicView[] {
   const reachable = new Set(nodes.filter(({ trouble }) => !trouble).map(({ id }) => id));
-  return topics.filter(({ partitions }) =>
+  const isTroubled = ({ partitions }: TopicView): boolean =>
     partitions.some(
       ({ leader = -1, replicas, inSyncReplicas }) =>
         !reachable.has(leader) || inSyncReplicas.length < replicas.length,
-    ),
-  );
+    );
+  return topics.map((topic) => (isTroubled(topic) ? topic : withSamplePartitions(topic)));
 }
 
-/** Of a healthy topic, the rules need only which brokers have partitions of each replica count. */
+/** Keeps enough partitions to show which brokers have those of each replica count. */
 function withSamplePartitions(topic: TopicView): TopicView {
   const seen = new Map<number, Set<number>>();
   const partitions = topic.partitions.filter(({ replicas }) => {
