@@ -152,6 +152,10 @@ export class ClusterFaults {
     machine.crash("power loss");
   }
 
+  get isSynced(): boolean {
+    return this.#options.isSynced;
+  }
+
   #someCrash(): Crash {
     return this.#random.below(2) === 0 ? "power loss" : "kill";
   }

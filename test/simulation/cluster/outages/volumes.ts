@@ -13,9 +13,11 @@ export const wipeVolumes: Outage = async (context) => {
   const { victim, report } = context;
   const volumes = someVolumes(context);
   report("wiped volumes", `will restart with empty ${volumes.join(", ")}`);
-  await restartWith(context, () => {
+  const wipe = (): void => {
     for (const volume of volumes) restore(victim.disk, volume, []);
-  });
+  };
+  // If the others crash too and do not flush, the controller waits for the original volume.
+  await restartWith(context, wipe, { mayKillOthers: context.faults.isSynced });
   return () => undefined;
 };
 
@@ -86,13 +88,17 @@ function someVolumes({ layout, random }: OutageContext): readonly string[] {
  * Changes the victim's files between two of its processes. In most cases the other nodes are
  * killed at that moment, so that the victim's replicas are candidates in the next elections.
  */
-async function restartWith(context: OutageContext, change: () => void): Promise<void> {
+async function restartWith(
+  context: OutageContext,
+  change: () => void,
+  { mayKillOthers = true } = {},
+): Promise<void> {
   const { victim, machines, random, faults, watch } = context;
   const changeAndReread = (): void => {
     change();
     watch.reread(victim);
   };
-  if (random.below(3) === 0) return await whileDown(context, changeAndReread);
+  if (random.below(3) === 0 || !mayKillOthers) return await whileDown(context, changeAndReread);
   // A voter that loses its log must not be needed for a committed metadata record.
   while (!haveSameMetadata(machines)) if (!(await faults.rest(POLL_MS))) return;
   for (const machine of machines) faults.crash(machine, "kill");
