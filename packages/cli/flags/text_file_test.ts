@@ -98,6 +98,24 @@ test("the launcher and the commands reject properties in another encoding, by na
     }
   }));
 
+test("a line that was appended in UTF-8 to a UTF-16 file is rejected, not lost", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "file");
+    const problem = /, line 2: a key has non-ASCII characters and no value, .* save the file as/;
+    for (const line of ["security.protocol=SSL\n", "security.protocol=SASL_SSL\r\n"]) {
+      const littleEndian = Buffer.from("\ufeffclient.id=a\r\n", "utf16le");
+      for (const first of [littleEndian, Buffer.from(littleEndian).swap16()]) {
+        await writeFile(path, Buffer.concat([first, Buffer.from(line)]));
+        const terminal = new MemoryTerminal();
+        const error = await message(connection({ commandConfig: path }, { terminal }));
+        assert.match(error, `Cannot read "${path}"`);
+        assert.match(error, problem);
+        const sources = { properties: await readText(path), environment: {}, overrides: [] };
+        assert.throws(() => readNodeConfig(sources), problem);
+      }
+    }
+  }));
+
 test("an oversized --command-config is rejected with its size and the limit", () =>
   inTemporaryDirectory(async (folder) => {
     const path = join(folder, "file");
