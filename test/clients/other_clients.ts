@@ -11,6 +11,7 @@ import { runCommand } from "../harness/run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
 export const CONFLUENT_KAFKA = "confluent-kafka==2.17.0";
+export const AIOKAFKA = "aiokafka==0.15.0";
 export const FRANZ_GO = "github.com/twmb/franz-go@v1.22.6";
 const ALL = ["none", "gzip", "snappy", "lz4", "zstd"];
 const CRAMJAM = "cramjam==2.16.0";
@@ -155,7 +156,7 @@ export const otherClients: readonly Client[] = [
     member: "confluent_kafka_member.py",
     logins: [BY_CERTIFICATE],
   }),
-  python("aiokafka", ["aiokafka==0.15.0", CRAMJAM], { file: "aiokafka_program.py" }),
+  python("aiokafka", [AIOKAFKA, CRAMJAM], { file: "aiokafka_program.py" }),
   go("franz-go", FRANZ_GO, {
     file: "franz_go.go",
     transactions: "franz_go_transactions.go",

@@ -16,6 +16,15 @@ const MADE_AT_ONCE = "a topic that is made is told once it is there: kafkajs giv
 
 export const DIFFERENT: readonly DifferentCase[] = [
   {
+    scenario: "security/denied_groups",
+    case: "committed offsets without the right, by older versions [v=3]",
+    because: "aiokafka ignores the group's error, and resets the offset of an unlisted partition",
+    differences: [
+      '.topics: [{"name":"dg-$run","partitions":[{"committedOffset":"-1","errorCode":30}]}], ' +
+        "Kafka empty",
+    ],
+  },
+  {
     scenario: "share/sessions",
     case: "the last connection closes with locks in a forgotten partition",
     because:

@@ -17,12 +17,11 @@ import { syncGroupEndpoint } from "./sync_group.ts";
 const test = suite("requests/coordinator_errors");
 
 /** Broker 1, whose coordinator rejects every call. `leader` leads `__consumer_offsets`. */
-function rejecting(error: ErrorName, leader = 1): never {
+function rejecting(error: ErrorName, leader = 1, clock = new SimulatedClock()): never {
   const reject = () => Promise.reject(new Refusal(error));
   const groups = { ask: reject, query: reject };
   const offsets = { ...testTopic({ replicas: [leader] }), name: "__consumer_offsets" };
   const image = clusterImage({ topics: [offsets] });
-  const clock = new SimulatedClock();
   return { groups, hooks: allowAll, image: () => image, clock, nodeId: 1 } as never;
 }
 
@@ -56,17 +55,45 @@ test("OffsetFetch returns NOT_COORDINATOR only if the coordinator is elsewhere",
   }
 });
 
-test("a fetch of stable offsets lists the partitions, for librdkafka to query again", async () => {
-  const stable = { version: 7, body: { ...body, requireStable: true } };
-  const { topics } = await answerOf(OffsetFetch, offsetFetchEndpoint(rejecting(LOADING)), stable);
-  assert.is(errorName(topics[0]?.partitions[0]?.errorCode ?? 0), "STALE_MEMBER_EPOCH");
+test("aiokafka gets an authorization error for each partition, too", async () => {
+  const endpoint = offsetFetchEndpoint(rejecting("GROUP_AUTHORIZATION_FAILED"));
+  const { topics } = await answerOf(OffsetFetch, endpoint, { version: 3, body });
+  assert.is(errorName(topics[0]?.partitions[0]?.errorCode ?? 0), "GROUP_AUTHORIZATION_FAILED");
 });
 
-test("aiokafka's version of OffsetFetch has the error of loading for each partition", async () => {
-  const endpoint = offsetFetchEndpoint(rejecting(LOADING));
-  const { errorCode, topics } = await answerOf(OffsetFetch, endpoint, { version: 3, body });
-  const codes = [errorCode, topics[0]?.partitions[0]?.errorCode ?? 0];
-  assert.equal(codes.map(errorName), [LOADING, LOADING]);
-});
+for (const [error, leader] of [
+  [LOADING, 1],
+  ["NOT_COORDINATOR", 2],
+] as const) {
+  test(`${error} is repeated for each partition in aiokafka's versions`, async () => {
+    for (const version of [1, 2, 3]) {
+      const endpoint = offsetFetchEndpoint(rejecting(error, leader));
+      const { topics } = await answerOf(OffsetFetch, endpoint, { version, body });
+      assert.is(errorName(topics[0]?.partitions[0]?.errorCode ?? 0), error);
+    }
+  });
+
+  test(`${error} lists no partitions in sarama's versions, even for stable offsets`, async () => {
+    const endpoint = offsetFetchEndpoint(rejecting(error, leader));
+    const single = { version: 7, body: { ...body, requireStable: true } };
+    assert.equal((await answerOf(OffsetFetch, endpoint, single)).topics, []);
+    const several = { version: 8, body: { groups: [body], requireStable: true } };
+    assert.equal((await answerOf(OffsetFetch, endpoint, several)).groups[0]?.topics, []);
+  });
+
+  test(`${error} makes librdkafka query its partitions again, after a backoff`, async () => {
+    for (const requireStable of [true, false]) {
+      const clock = new SimulatedClock();
+      const endpoint = offsetFetchEndpoint(rejecting(error, leader, clock));
+      const request = { version: 9, body: { groups: [body], requireStable } };
+      const startMs = clock.monotonic();
+      const [group] = (await clock.runFor(answerOf(OffsetFetch, endpoint, request))).groups;
+      const codes = [group?.errorCode ?? 0, group?.topics[0]?.partitions[0]?.errorCode ?? 0];
+      assert.equal(codes.map(errorName), [error, "STALE_MEMBER_EPOCH"]);
+      // librdkafka has its own backoff only for the error of loading.
+      assert.is(clock.monotonic() - startMs, error === LOADING ? 0 : 100);
+    }
+  });
+}
 
 test.run();

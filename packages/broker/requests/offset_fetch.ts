@@ -1,6 +1,6 @@
 // OffsetFetch: what groups have committed. One group up to version 7, any number since.
 
-import { type Uuid, ZERO_UUID } from "@odradek/base";
+import { sleep, type Uuid, ZERO_UUID } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
@@ -23,10 +23,12 @@ type GroupAnswer = NonNullable<OffsetFetchResponse["groups"]>[number];
 type TopicAnswer = GroupAnswer["topics"][number];
 
 const SEVERAL_SINCE = 8;
-/** Before, what concerned the group was told for each partition. */
-const GROUP_ERROR_SINCE = 2;
-/** aiokafka ignores the group's error, and resets the offset of a partition that is not listed. */
+/** The last version that aiokafka sends. Version 1 has no field for the group's error at all. */
 const AIOKAFKA_VERSION = 3;
+/** librdkafka sends this version since 2.4, the first release that handles STALE_MEMBER_EPOCH. */
+const MEMBER_EPOCH_SINCE = 9;
+/** librdkafka repeats a request that got NOT_COORDINATOR without a backoff of its own. */
+const NOT_COORDINATOR_DELAY_MS = 100;
 /** From here on a request names topics by id (KIP-516). */
 const BY_ID_SINCE = 10;
 
@@ -49,9 +51,8 @@ export function offsetFetchEndpoint(services: OffsetFetchServices): Endpoint {
   return endpoint(OffsetFetch, {
     handle: (request, context) => handleOffsetFetch(services, request, context),
     refuse: (request, { error }, version) => {
-      const asked = askedGroups(request, version);
-      const groups = asked.map((group) => refused(group, error));
-      return responseOf(groups, asked, version);
+      const groups = askedGroups(request, version).map((group) => refused(group, error, version));
+      return responseOf(groups, version);
     },
   });
 }
@@ -68,7 +69,14 @@ async function handleOffsetFetch(
     keyOf: ({ groupId }) => groupId,
     describe: (group) => fetchGroup(services, context, group),
   });
-  return responseOf(groups, asked, version);
+  if (version >= MEMBER_EPOCH_SINCE && groups.some(isRepeatedAtOnce)) {
+    await sleep(services.clock, NOT_COORDINATOR_DELAY_MS);
+  }
+  return responseOf(groups, version);
+}
+
+function isRepeatedAtOnce({ errorCode, topics }: GroupAnswer): boolean {
+  return errorCode === errors.NOT_COORDINATOR.code && topics.length > 0;
 }
 
 /** Each repetition of a partition would return its metadata again. Throws Refusal. */
@@ -82,20 +90,11 @@ function limitRepeats(groups: readonly GroupOffsetsRequest[]): void {
   }
 }
 
-function responseOf(
-  groups: readonly GroupAnswer[],
-  asked: readonly GroupOffsetsRequest[],
-  version: number,
-): OffsetFetchResponse {
+function responseOf(groups: readonly GroupAnswer[], version: number): OffsetFetchResponse {
   if (version >= SEVERAL_SINCE) return { groups };
-  const [only = refused(NOBODY, "UNKNOWN_SERVER_ERROR")] = groups;
-  const isLoading = only.errorCode === errors.COORDINATOR_LOAD_IN_PROGRESS.code;
-  const hasPartitionErrors =
-    version < GROUP_ERROR_SINCE || (isLoading && version <= AIOKAFKA_VERSION);
-  return hasPartitionErrors ? spread(only, asked[0] ?? NOBODY) : single(only);
+  const { topics, errorCode = errors.NONE.code } = groups[0] as GroupAnswer;
+  return { topics: topics.map(({ name = "", partitions }) => ({ name, partitions })), errorCode };
 }
-
-const NOBODY: GroupOffsetsRequest = { groupId: "", topics: undefined, requireStable: false };
 
 function askedGroups(request: OffsetFetchRequest, version: number): GroupOffsetsRequest[] {
   const { requireStable } = request;
@@ -145,14 +144,14 @@ async function fetchGroup(
     );
     return found(groupId, [...fetched.topics.map(topicAnswer), ...failures]);
   } catch (error) {
-    if (error instanceof Refusal) return refused(asked, error.error);
+    if (error instanceof Refusal) return refused(asked, error.error, context.version);
     throw error;
   }
 }
 
 /**
- * librdkafka does not retry NOT_COORDINATOR, and then never fetches its partitions. It is therefore
- * returned only if the coordinator is on another broker, not while it moves between reactors.
+ * librdkafka passes NOT_COORDINATOR to the application, and before 2.4 does not retry it. It is
+ * therefore returned only if the coordinator is on another broker, not while it changes reactors.
  * Java consumers before 3.9 do not know COORDINATOR_NOT_AVAILABLE here (KAFKA-17507).
  */
 function retriable(
@@ -226,33 +225,26 @@ function found(groupId: string, topics: readonly TopicAnswer[]): GroupAnswer {
   return { groupId, topics, errorCode: errors.NONE.code };
 }
 
+function refused(request: GroupOffsetsRequest, error: ErrorName, version: number): GroupAnswer {
+  const { groupId, topics = [] } = request;
+  const repeated = partitionError(error, version);
+  const listed = repeated === undefined ? [] : topics.map((topic) => failedTopic(topic, repeated));
+  return { groupId, topics: listed, errorCode: errors[error].code };
+}
+
 /**
- * librdkafka retries the group's error only while its assignment is unchanged, and otherwise never
- * fetches the partitions. STALE_MEMBER_EPOCH is the only error that makes it query them again; with
- * UNSTABLE_OFFSET_COMMIT it would reset their offsets. The other clients that request stable
- * offsets act on the group's error.
+ * The error of each requested partition if the group has one; undefined lists none, as Kafka does.
+ *
+ * - aiokafka ignores the group's error, and resets the offset of a partition that is not listed.
+ * - librdkafka never retries NOT_COORDINATOR, and other errors only while its assignment is
+ *   unchanged. It then never fetches the partitions. Only STALE_MEMBER_EPOCH makes it query them
+ *   again; with UNSTABLE_OFFSET_COMMIT it would reset their offsets.
+ * - sarama, which sends at most version 8, reads the group's error only if the partition is not
+ *   listed, and fails on STALE_MEMBER_EPOCH.
+ * - Java, franz-go and kafka-python act on the group's error.
  */
-function refused(request: GroupOffsetsRequest, error: ErrorName): GroupAnswer {
-  const { groupId, topics = [], requireStable } = request;
-  const listed = requireStable && error === "COORDINATOR_LOAD_IN_PROGRESS" ? topics : [];
-  const stale = listed.map((topic) => failedTopic(topic, "STALE_MEMBER_EPOCH"));
-  return { groupId, topics: stale, errorCode: errors[error].code };
-}
-
-function single({ topics, errorCode }: GroupAnswer): OffsetFetchResponse {
-  const named = topics.map(({ name = "", partitions }) => ({ name, partitions }));
-  return { topics: named, errorCode: errorCode ?? errors.NONE.code };
-}
-
-/** Repeats the group's error for each requested partition. */
-function spread(group: GroupAnswer, { topics = [] }: GroupOffsetsRequest): OffsetFetchResponse {
-  const answer = single(group);
-  if (answer.errorCode === errors.NONE.code) return answer;
-  const failed = topics
-    .map((topic) => failedTopic(topic, "NONE"))
-    .map(({ name, partitions }) => ({
-      name,
-      partitions: partitions.map((one) => ({ ...one, errorCode: answer.errorCode ?? 0 })),
-    }));
-  return { ...answer, topics: failed };
+function partitionError(error: ErrorName, version: number): ErrorName | undefined {
+  if (version <= AIOKAFKA_VERSION) return error;
+  const isRetriable = error === "NOT_COORDINATOR" || error === "COORDINATOR_LOAD_IN_PROGRESS";
+  return isRetriable && version >= MEMBER_EPOCH_SINCE ? "STALE_MEMBER_EPOCH" : undefined;
 }

@@ -20,7 +20,7 @@ export interface MemberOptions {
   readonly output?: string;
   /** Java and librdkafka only: the member uses the classic protocol, with this assignor. */
   readonly classic?: string;
-  /** Java and librdkafka only: `auto.offset.reset`. Default: `earliest`. */
+  /** Java, librdkafka and aiokafka only: `auto.offset.reset`. Default: `earliest`. */
   readonly reset?: string;
 }
 

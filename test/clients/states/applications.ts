@@ -18,6 +18,8 @@ export interface Variant {
 
 export interface Clients {
   readonly variants: readonly Variant[];
+  /** Their members only consume, so a state must add them to `variants` itself. */
+  readonly readOnlyVariants: readonly Variant[];
   readonly journal: Journal;
 }
 

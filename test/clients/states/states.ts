@@ -8,6 +8,7 @@ import { homeOf } from "@odradek/broker/reactors/ownership";
 import { PAUSED_TOPICS_KEY, pauseEntry } from "@odradek/metadata/guards/paused_topics";
 import { errors } from "@odradek/protocol/errors";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
+import { Refusal } from "@odradek/protocol/refusal";
 import { startCluster } from "../../harness/cluster.ts";
 import { pause, until } from "../../harness/wait.ts";
 import { GROUP_SETTINGS } from "../groups/single_node.ts";
@@ -21,9 +22,11 @@ const OFFSETS = "__consumer_offsets";
 const OFFSETS_PARTITIONS = 16;
 /** How long the outage continues after the members have their partitions. */
 const OUTAGE_MS = 5000;
+const REJECTIONS = 3;
 
 export const STATES: Readonly<Record<string, State>> = {
   "unconfirmed-coordinator": unconfirmedCoordinator,
+  "former-coordinator": formerCoordinator,
   "coordinators-move": onOneNode(coordinatorsMove),
   "partitions-move": onOneNode(partitionsMove),
   "disk-reserve": onOneNode(diskReserve),
@@ -55,6 +58,26 @@ async function unconfirmedCoordinator(clients: Clients): Promise<void> {
   nodes.signal(3, "SIGCONT");
   await nodes.start(2);
   await applications.progress();
+}
+
+/** Each member's first fetches of its offsets are rejected, as after a change of coordinator. */
+function formerCoordinator(clients: Clients): Promise<void> {
+  const state = onOneNode(async (node, applications) => {
+    await applications.prepare();
+    const attempts = new Map(applications.names.map((name) => [name, 0]));
+    node.beforeRequest = (api, clientId) => {
+      const count = attempts.get(clientId);
+      if (api !== "OffsetFetch" || count === undefined) return undefined;
+      attempts.set(clientId, count + 1);
+      return count < REJECTIONS ? Promise.reject(new Refusal("NOT_COORDINATOR")) : undefined;
+    };
+    applications.start();
+    await until(
+      () => `each client has retried: ${[...attempts]}`,
+      () => attempts.values().every((count) => count > REJECTIONS),
+    );
+  });
+  return state({ ...clients, variants: [...clients.variants, ...clients.readOnlyVariants] });
 }
 
 /** Each member's SyncGroup or first OffsetFetch arrives while its coordinator reloads. */
