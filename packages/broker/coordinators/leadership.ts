@@ -11,6 +11,7 @@
 
 import { Fault, type NodeId } from "@odradek/base";
 import { withTimeout } from "@odradek/base/async/deadline";
+import type { PartitionImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { errors } from "@odradek/protocol/errors";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
@@ -29,43 +30,68 @@ const CONFIRMATION_MS_MAX = 2000;
 
 /** A follower's response to the epoch after this broker's, if it has seen no later one. */
 const FOLLOWING = errors.UNKNOWN_LEADER_EPOCH.code;
+const FENCED = errors.FENCED_LEADER_EPOCH.code;
 /** Its responses if it leads that epoch, or has seen a still later one. */
-const REPLACED: readonly unknown[] = [errors.NONE.code, errors.FENCED_LEADER_EPOCH.code];
+const REPLACED: readonly unknown[] = [errors.NONE.code, FENCED];
 
 /**
- * Rejects if another broker may have committed records for `key`. The error is NOT_COORDINATOR only
- * if a successor is known, since librdkafka does not retry that error of OffsetFetch.
+ * Rejects if another broker may have committed records for `key`. NOT_COORDINATOR makes the client
+ * look for a successor, and librdkafka passes it to the application. So it is the error only if a
+ * successor is known, or if this broker's session has ended and another replica is electable.
  */
 export async function confirmCoordinator(
   services: ConfirmationServices,
   topic: string,
   key: string,
 ): Promise<void> {
-  const { nodeId, links, image, config, clock } = services;
+  const { nodeId, image, config, clock } = services;
   const overdueMs = OVERDUE_INTERVALS * config.value("broker.heartbeat.interval.ms");
   const marginMs = Math.max(0, config.value("broker.session.timeout.ms") - overdueMs);
   if (hasSession(services, marginMs)) return;
   const placed = placeOf(image(), topic, key)?.partition;
   if (placed?.leader !== nodeId) throw new Refusal("NOT_COORDINATOR");
-  const { partition, replicas, isr, leaderEpoch } = placed;
-  if (replicas.length === 1) return;
-  const partitions = [{ partition, currentLeaderEpoch: leaderEpoch + 1, leaderEpoch }];
-  const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
-  const probe = async (id: NodeId): Promise<number | undefined> => {
-    try {
-      const request = { version: 4, body, timeoutMs: 0 };
-      const { topics } = await links.ask(id, OffsetForLeaderEpoch, request);
-      return topics[0]?.partitions[0]?.errorCode;
-    } catch (error) {
-      if (error instanceof Fault) return undefined;
-      throw error;
-    }
+  const { replicas, isr, eligibleLeaderReplicas } = placed;
+  if (replicas.length === 1 || (isr.length === 1 && hasSession(services))) return;
+  const probing = probeFollowers(services, topic, placed);
+  const verdict = await withTimeout(probing, { clock, timeoutMs: CONFIRMATION_MS_MAX });
+  if (verdict === "confirmed") return;
+  const mayBeReplaced = !hasSession(services) && isr.length + eligibleLeaderReplicas.length > 1;
+  if (verdict === "replaced" || mayBeReplaced) throw new Refusal("NOT_COORDINATOR");
+  throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS");
+}
+
+/**
+ * Resolves as soon as any replica has seen a later epoch, or all in-sync followers have seen none.
+ * Otherwise it stays pending, so that the caller's timeout paces the client's retries.
+ */
+function probeFollowers(
+  { nodeId, links }: ConfirmationServices,
+  topic: string,
+  { partition, replicas, isr, leaderEpoch }: PartitionImage,
+): Promise<"confirmed" | "replaced"> {
+  const { promise, resolve, reject } = Promise.withResolvers<"confirmed" | "replaced">();
+  const errorAt = async (id: NodeId, currentLeaderEpoch: number): Promise<number | undefined> => {
+    const partitions = [{ partition, currentLeaderEpoch, leaderEpoch }];
+    const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
+    const request = { version: 4, body, timeoutMs: 0 };
+    const { topics } = await links.ask(id, OffsetForLeaderEpoch, request);
+    return topics[0]?.partitions[0]?.errorCode;
   };
-  const followers = isr.filter((id) => id !== nodeId);
-  const probing = Promise.all(followers.map(probe));
-  const codes = await withTimeout(probing, { clock, timeoutMs: CONFIRMATION_MS_MAX });
-  if (codes?.some((code) => REPLACED.includes(code))) throw new Refusal("NOT_COORDINATOR");
-  const isConfirmed =
-    followers.length === 0 ? hasSession(services) : codes?.every((code) => code === FOLLOWING);
-  if (!isConfirmed) throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS");
+  const unconfirmed = new Set(isr.filter((id) => id !== nodeId));
+  const probe = async (id: NodeId): Promise<void> => {
+    const code = await errorAt(id, leaderEpoch + 1);
+    if (code === FOLLOWING) {
+      if (unconfirmed.delete(id) && unconfirmed.size === 0) resolve("confirmed");
+      return;
+    }
+    // A follower of the next epoch responds like a broker without the replica, but fences this one.
+    if (REPLACED.includes(code) || (await errorAt(id, leaderEpoch)) === FENCED) resolve("replaced");
+  };
+  for (const id of replicas) {
+    if (id === nodeId) continue;
+    probe(id).catch((error: unknown) => {
+      if (!(error instanceof Fault)) reject(error);
+    });
+  }
+  return promise;
 }

@@ -44,19 +44,16 @@ async function committedGroup(replicas = [1, 2, 3]) {
   return { nodes, cluster, cutOff, commit, fetchFromFirst };
 }
 
-/** Clients retry it at the same broker. NOT_COORDINATOR makes them look for the successor. */
-const UNCONFIRMED = "COORDINATOR_LOAD_IN_PROGRESS";
-
-for (const [from, ids, error] of [
-  ["all nodes", [2, 3, CONTROLLER], UNCONFIRMED],
-  ["the controller", [CONTROLLER], "NOT_COORDINATOR"],
-  ["its successor's side", [2, CONTROLLER], UNCONFIRMED],
+for (const [from, ids] of [
+  ["all nodes", [2, 3, CONTROLLER]],
+  ["the controller", [CONTROLLER]],
+  ["its successor's side", [2, CONTROLLER]],
 ] as const) {
-  test(`one that is cut off from ${from} rejects fetches of stable offsets`, async () => {
+  test(`one that is cut off from ${from} sends fetches of stable offsets elsewhere`, async () => {
     const { commit, fetchFromFirst, cutOff } = await committedGroup();
     cutOff([...ids]);
     await commit(2, 2n);
-    assert.is(await fetchFromFirst(true), error);
+    assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
     assert.is(await fetchFromFirst(false), 1n, "tools can still read its offsets");
   });
 }
@@ -106,8 +103,28 @@ test("followers that do not respond delay the error by at most 2 s", async () =>
   cutOff([2, 3, CONTROLLER]);
   await commit(2, 2n);
   const startMs = nodes.world.clock.monotonic();
-  assert.is(await fetchFromFirst(true), UNCONFIRMED);
+  assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
   assert.ok(nodes.world.clock.monotonic() - startMs < 2500);
+});
+
+test("a silent follower does not hide the later epoch that another has seen", async () => {
+  const { nodes, commit, fetchFromFirst, cutOff } = await committedGroup();
+  cutOff([2, CONTROLLER]);
+  await commit(2, 2n);
+  const startMs = nodes.world.clock.monotonic();
+  assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
+  assert.ok(nodes.world.clock.monotonic() - startMs < 500);
+});
+
+test("clients stay with an unconfirmed coordinator until its session ends", async () => {
+  const { nodes, fetchFromFirst, cutOff } = await committedGroup();
+  cutOff([2, 3, CONTROLLER]);
+  const results = new Set<unknown>();
+  for (let i = 0; i < 40 && !results.has("NOT_COORDINATOR"); i++) {
+    results.add(await fetchFromFirst(true));
+    await nodes.within(sleep(nodes.world.clock, 250));
+  }
+  assert.equal([...results], [1n, "COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR"]);
 });
 
 test.run();
