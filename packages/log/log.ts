@@ -182,6 +182,7 @@ export class PartitionLog {
       endOffset: core.endOffset,
     });
     const { active } = core.list;
+    active.trusted.noteAppend(active.sizeBytes, core.endOffset, core.clock.monotonic());
     active.append(batches, core.config.indexIntervalBytes);
     for (const batch of batches) {
       if (this.epochs.assignOf(batch)) core.durability.hasNewEpochs();

@@ -14,6 +14,7 @@ export type { FirstBatch, TransactionGuard } from "./producers/guards.ts";
 export * from "./producers/producer_state.ts";
 export * from "./producers/producers.ts";
 export type { BatchList, ListedBatch } from "./reading/batch_list.ts";
+export { DamagedSegmentFault } from "./reading/verified_range.ts";
 export type { LogSlice, ReadRequest } from "./reads.ts";
 export type { ClosedSegment } from "./scrub/closed_segment.ts";
 export type { SegmentPatch } from "./scrub/patch.ts";

@@ -17,6 +17,8 @@ export interface ReadRequest {
   readonly isOnlySent?: boolean;
   /** Sets `Lease.isZeroCopy`. */
   readonly isZeroCopy?: boolean;
+  /** The result ends before a damaged batch. If that is the first, throws DamagedSegmentFault. */
+  readonly isVerified?: boolean;
   /** Whether the result lists the aborted transactions that overlap it. */
   readonly listsAborted?: boolean;
 }
@@ -36,17 +38,17 @@ const SCARCE_COPIED_BYTES_MAX = 8192;
 const POOL_BYTES = 64 * 1024;
 
 /**
- * The bytes that a request gets; undefined: none. `endOffset` is the segment's. "next segment": the
- * offset lies after this segment's last record, in a gap that compaction left.
+ * The bytes that a request gets; undefined if there are none. `endOffset` is the segment's. "gap"
+ * means that the offset lies after the segment's last record, where compaction has removed records.
  */
 export function findRange(
   segment: Segment,
   endOffset: number,
   request: ReadRequest,
-): ByteRange | "next segment" | undefined {
+): ByteRange | "gap" | undefined {
   const { offset, upTo, bytesMax, minOneBatch } = request;
   const first = segment.locate(offset);
-  if (first === undefined) return endOffset >= upTo ? undefined : "next segment";
+  if (first === undefined) return "gap";
   const { position, sizeBytes } = first;
   const limit = upTo >= endOffset ? segment.sizeBytes : limitBefore(segment, first, request);
   if (position >= limit) return undefined;

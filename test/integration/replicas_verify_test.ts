@@ -4,6 +4,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
+import { readBatches } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster } from "../harness/cluster.ts";
@@ -68,13 +69,19 @@ test("replicas verify finds a changed byte, topics --describe what lacks somethi
   const bytes = await readFile(path);
   const place = bytes.indexOf(`${MARK} 1`);
   bytes[place] = "W".charCodeAt(0);
+  // With valid CRCs, only the comparison can find the change.
+  for (const batch of readBatches(bytes)) batch.updateCrc();
   await writeFile(path, bytes);
+  const otherPath = join(nodes.folderOf(3), "compacted-0", SEGMENT);
+  await writeFile(otherPath, (await readFile(otherPath)).fill(0xff, 62, 66));
   await nodes.start(3);
+  const output = await verified();
   assert.match(
-    await verified(),
+    output,
     /^plain-0: replica 3 differs from replica 1: it has other content, at offset 1$/m,
   );
-  assert.match(await verified(), /Partitions with inconsistent replicas: 1\nexit 1\n$/);
+  assert.match(output, /^compacted-0: replica 3 has a damaged batch at offset 0; /m);
+  assert.match(output, /Partitions with inconsistent replicas: 2\nexit 1\n$/);
 });
 
 test.run();

@@ -62,6 +62,7 @@ export class Partitions {
       warn,
       partitionsIn: ({ id }) => this.inDirectory(id),
       offline: this.offline,
+      damaged: options.damaged,
     });
   }
 

@@ -1,7 +1,7 @@
 // What `Partitions` and the files behind it need from the reactor.
 
 import type { NodeId, PartitionRef, Random, Uuid } from "@odradek/base";
-import type { OpenContext } from "@odradek/log";
+import type { DamagedSegmentFault, OpenContext } from "@odradek/log";
 import type { FsyncPolicy, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { UsageTable } from "@odradek/network";
 import type { AuditTrail } from "@odradek/network/audit/event";
@@ -9,6 +9,7 @@ import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
 import type { Drops, LogDirectories } from "../directories/log_directories.ts";
 import type { ReplicaFeatures } from "../replica/feature.ts";
 import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { ReplicaDisk } from "./opening/replica_log.ts";
 
 export interface PartitionsOptions {
@@ -23,6 +24,8 @@ export interface PartitionsOptions {
   readonly random: Random;
   /** Logs what could not be used on disk. The other partitions go on. */
   readonly warn: (message: string, error: unknown) => void;
+  /** Called for each fetch that has met a damaged batch. */
+  readonly damaged?: (replica: Replica, fault: DamagedSegmentFault) => void;
   /** Records deletions by retention. */
   readonly audit?: AuditTrail | undefined;
   /** Logs the progress of a start. */

@@ -302,6 +302,7 @@ export class DataPlane {
         forget: main.forget,
         drops: shared.drops,
         usage: (shared.bounds ?? NodeBounds.of()).usage,
+        damaged: (replica, fault) => this.#scrubber.failedFetches.add(replica, fault),
         features: this.features,
         cluster: this.#replication.cluster,
         judge: (replica, log) => this.#guard.judge(replica, log),

@@ -101,6 +101,10 @@ async function fetched(
   }, { versionMax: VERSION });
   const [told] = answer.responses[0]?.partitions ?? [];
   const errorCode = told?.errorCode ?? answer.errorCode;
+  if (errorName(errorCode) === "CORRUPT_MESSAGE") {
+    const problem = `replica ${node} has a damaged batch at offset ${offset}`;
+    throw new Failure(`${problem}; see the broker's log for its repair`);
+  }
   if (errorCode !== 0) throw new BrokerRefused(errorName(errorCode));
   return [...readBatches(told?.records ?? new Uint8Array(0))];
 }

@@ -4,6 +4,7 @@
 // always sees one state of the log, and must have no side effect before its last read.
 
 import { type DataFile, Fault } from "@odradek/base";
+import { TrustedBytes } from "./trusted_bytes.ts";
 
 /** Bytes that are loaded at a time, since readers go on sequentially. */
 const READ_AHEAD_BYTES = 4 * 1024 * 1024;
@@ -26,8 +27,13 @@ export class ColdBytes {
   warm(): Promise<void> {
     const { file, position } = this;
     const length = Math.min(file.size - position, Math.max(this.length, READ_AHEAD_BYTES));
-    return file.warm(position, length);
+    return load(file, position, length);
   }
+}
+
+function load(file: DataFile, position: number, length: number): Promise<void> {
+  TrustedBytes.loading(file, position + length);
+  return file.warm(position, length);
 }
 
 let mayBlock = true;
@@ -70,8 +76,7 @@ function prefetch(file: DataFile, position: number, readBytes: number): void {
   if (length <= 0 || prefetching.has(file)) return;
   if (file.isInMemory(position + Math.floor(length / 2), 1)) return;
   prefetching.add(file);
-  void file
-    .warm(position, length)
+  void load(file, position, length)
     .catch(ignoreFault)
     .finally(() => prefetching.delete(file));
 }

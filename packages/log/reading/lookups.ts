@@ -1,12 +1,13 @@
 // The lookups that span the segments of a log. Each is synchronous and may be abandoned at a cold
 // byte (`cold.ts`); `log.ts` repeats it.
 
-import { assert, type ByteRange } from "@odradek/base";
+import { assert, type ByteRange, Fault } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { LogCore } from "../core.ts";
 import { findRange, leaseOf, type LogSlice, type ReadRequest } from "../reads.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
+import { DamagedSegmentFault, verifiedRange, verifyGap } from "./verified_range.ts";
 
 const NOTHING: LogSlice = { lease: undefined, sizeBytes: 0, aborted: undefined };
 const NONE_ABORTED: readonly AbortedTransaction[] = [];
@@ -43,14 +44,35 @@ export function readSlice(core: LogCore, request: ReadRequest): LogSlice {
   // During a truncation, the last segment contains more than the log.
   const lastEnd = core.isBeingCut ? Number.POSITIVE_INFINITY : core.endOffset;
   const end = core.segments[index + 1]?.baseOffset ?? lastEnd;
-  const range = findRange(segment, end, request);
-  if (range === undefined) return NOTHING;
-  if (range === "next segment") return readSlice(core, { ...request, offset: end });
+  const range = request.isVerified
+    ? findVerifiedRange(core, { segment, endOffset: end }, request)
+    : findRange(segment, end, request);
+  if (range === undefined || (range === "gap" && end >= upTo)) return NOTHING;
+  if (range === "gap") return readSlice(core, { ...request, offset: end });
   const aborted = request.listsAborted
     ? abortedBetween(core, offset, () => Math.min(upTo, offsetAfter(segment, range) ?? end))
     : undefined;
   const lease = leaseOf(segment, range, request);
   return { lease, sizeBytes: range.length, aborted };
+}
+
+function findVerifiedRange(
+  { epochs, clock }: LogCore,
+  { segment, endOffset }: { readonly segment: Segment; readonly endOffset: number },
+  request: ReadRequest,
+): ReturnType<typeof findRange> {
+  const { offset } = request;
+  try {
+    const range = findRange(segment, endOffset, request);
+    if (range === undefined) return undefined;
+    const read = { segment, endOffset, epochs, offset, nowMs: clock.monotonic() };
+    if (range !== "gap") return verifiedRange(read, range);
+    verifyGap(read);
+    return range;
+  } catch (error) {
+    const isDamage = error instanceof Fault && error.kind === "corrupt";
+    throw isDamage ? new DamagedSegmentFault(offset, error) : error;
+  }
 }
 
 /** An offset above all records of a range, as close as the index allows. */

@@ -13,6 +13,7 @@ import {
 import { Chunks } from "../reading/chunks.ts";
 import { requireWarm, whenWarm } from "../reading/cold.ts";
 import { NO_ENTRY, type TailRange, TailRing } from "../reading/tail.ts";
+import { TrustedBytes } from "../reading/trusted_bytes.ts";
 import { type FoundParts, SegmentParts, type SegmentPlace } from "./parts.ts";
 import {
   type BatchPlace,
@@ -55,6 +56,7 @@ export class Segment extends SegmentParts {
   /** Counts the changes of bytes that were already in the `.log` file. */
   revision = 0;
   #chunks: Chunks | undefined;
+  #trusted: TrustedBytes | undefined;
   /** Undefined until a fetch reads this as the active segment. Appends are copied from then on. */
   #tail: TailRing | undefined;
   /** The address of the last batch in `#tail`. */
@@ -208,7 +210,17 @@ export class Segment extends SegmentParts {
   dropCachedBytes(): void {
     this.revision++;
     this.#lastEntry = NO_ENTRY;
+    this.#trusted = undefined;
+    this.dropChunks();
+  }
+
+  /** Makes lookups read the file again. */
+  dropChunks(): void {
     this.#chunks?.clear();
+  }
+
+  get trusted(): TrustedBytes {
+    return (this.#trusted ??= new TrustedBytes(this.file));
   }
 
   private get chunks(): Chunks {
@@ -256,6 +268,12 @@ export class Segment extends SegmentParts {
   /** Fills `target`, without a read if the bytes are near the batch that was located last. */
   copyLocated(target: Uint8Array, position: number): void {
     this.chunks.copy(target, position);
+  }
+
+  /** As `copyLocated`, for part of a range that the same lookup has found in memory. */
+  copyWarm(target: Uint8Array, position: number): void {
+    if (this.chunks.recent(position, target.length)) this.chunks.copy(target, position);
+    else this.file.readSync(target, position);
   }
 
   /** Whether the file is one of this segment's, and the segment is still part of its log. */

@@ -214,6 +214,14 @@ export class BatchHeaders {
   lastOffset(at: number): number {
     return this.baseOffset(at) + this.#view.getInt32(at + 23);
   }
+  leaderEpoch(at: number): number {
+    return this.#view.getInt32(at + 12);
+  }
+
+  magic(at: number): number {
+    return this.#view.getInt8(at + MAGIC_AT);
+  }
+
   maxTimestamp(at: number): number {
     return int64(this.#view, at + 35);
   }

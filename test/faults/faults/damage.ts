@@ -2,6 +2,7 @@
 
 import { open, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
+import { unwrap } from "@odradek/client";
 import { textOf } from "../../harness/commands.ts";
 import { segmentsIn } from "../../harness/log_files.ts";
 import { untilClear } from "../../harness/wait.ts";
@@ -19,6 +20,7 @@ const FLIPPED_POSITION = 80;
 const TORN_BYTES = 40;
 const ELECTION_MS_MAX = 20_000;
 const REPAIR_MS_MAX = 60_000;
+const SCRUB_RATE = "odradek.scrub.bytes.per.second";
 
 /** A broker is killed, and each of its logs loses its end, as after a power loss. */
 export function tearTails(select: Selector): Fault<NodeSite> {
@@ -36,8 +38,8 @@ export function tearTails(select: Selector): Fault<NodeSite> {
 }
 
 /**
- * A bit flips on a leader's disk. `replicas verify` must find it, and a follower that has to copy
- * the batch must reject it and stay out of the ISR. The repair deletes the damaged replica.
+ * A bit flips on a leader's disk while scrubbing is off. `replicas verify` must find it, and a
+ * follower that needs the batch must stay out of the ISR. The repair deletes the damaged replica.
  */
 export const flipBitOfLeader: Fault<NodeSite> = async (run) => {
   const [site, topic] = [run.deployment, mainTopic(run)];
@@ -49,6 +51,7 @@ export const flipBitOfLeader: Fault<NodeSite> = async (run) => {
     await site.nodes.start(broker);
   };
   const remove = (folder: string): Promise<void> => rm(folder, { recursive: true });
+  await setScrubbing(run, { set: { [SCRUB_RATE]: "0" } });
   await whileStopped(id, flipBit);
   const output = await textOf("replicas", "verify", "--bootstrap-server", site.operator.addresses);
   const isFound = RegExp(`^${topic}-${partition}: replica `, "m").test(output);
@@ -64,9 +67,18 @@ export const flipBitOfLeader: Fault<NodeSite> = async (run) => {
         ...(inSync.some((one) => one === follower) ? [`broker ${follower} has copied it`] : []),
       ];
     },
-    heal: () => whileStopped(id, remove),
+    async heal() {
+      await setScrubbing(run, { unset: [SCRUB_RATE] });
+      await whileStopped(id, remove);
+    },
   };
 };
+
+async function setScrubbing(run: Run, configs: object): Promise<void> {
+  await using cluster = connectTo(run.site.operator);
+  const change = { type: "broker", name: "", ...configs } as const;
+  unwrap((await cluster.admin.alterConfigs([change])).get(change));
+}
 
 /** A bit flips in a rolled segment of a running leader. Its scrubber must repair the segment. */
 export function flipBitForScrubber(select: Selector): Fault<VolumeSite> {

@@ -6,6 +6,8 @@ import { Admin, Producer, topic as typedTopic, unwrap } from "@odradek/client";
 import type { ClosedSegment } from "@odradek/log";
 import { type SegmentSuffix, segmentFileName } from "@odradek/log/segments/parts";
 import type { FileNode } from "@odradek/log/testing/simulated_file";
+import { errorName } from "@odradek/protocol/errors";
+import { Fetch } from "@odradek/protocol/messages/fetch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { BROKERS, CONTROLLER, ScriptedCluster } from "./scripted_cluster.ts";
@@ -177,6 +179,28 @@ test("a raised rate also applies to the segment that is being verified", async (
 });
 
 for (const kind of ["a closed", "the active"]) {
+  test(`a fetch stops at damage in ${kind} segment, and starts its repair at once`, async () => {
+    const parts = await filled({ intervalMs: 604_800_000 });
+    const { nodes, replica, pathOf, flip, healed, logged } = parts;
+    const index = kind === "a closed" ? 1 : replica(1).log.segments.length - 1;
+    const { baseOffset = 0 } = replica(1).log.segments[index] ?? {};
+    flip(1, pathOf(1, index));
+    replica(1).log.segments[index]?.dropCachedBytes();
+    const cluster = nodes.connect("consumer");
+    const fetch = async (offset: number) => {
+      const partitions = [{ partition: 0, fetchOffset: BigInt(offset), partitionMaxBytes: 9999 }];
+      const topics = [{ topic: TOPIC, topicId: replica(1).topicId, partitions }];
+      const request = { maxWaitMs: 0, minBytes: 0, topics };
+      const response = await nodes.within(cluster.ask({ node: 1 }, Fetch, request));
+      return errorName(response?.responses[0]?.partitions[0]?.errorCode ?? -1);
+    };
+    assert.is(await fetch(baseOffset - 1), "NONE");
+    assert.is(await fetch(baseOffset), "CORRUPT_MESSAGE");
+    assert.ok(logged(/Fetches of t-0 fail with CORRUPT_MESSAGE: .* at byte 0 is damaged/));
+    await nodes.until("the scrubber has found it", () => logged(/Segment .* is damaged/), 2000);
+    await healed(1);
+  });
+
   test(`a share group gets all records after it meets damage in ${kind} segment`, async () => {
     const { nodes, replica, pathOf, flip, healed } = await filled({ intervalMs: 604_800_000 });
     flip(1, pathOf(1, kind === "a closed" ? 1 : replica(1).log.segments.length - 1));

@@ -3,6 +3,7 @@
 // for the end of this replica's log: use it only while the replica is out of the ISR.
 
 import { type Clock, Fault, sleep } from "@odradek/base";
+import type { ErrorName } from "@odradek/protocol/errors";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import {
@@ -54,9 +55,7 @@ export class LeaderCopy {
     let next = offset;
     while (next < endOffset) {
       for (const batch of await this.#fetch(next)) {
-        if (!batch.isCrcValid() || batch.nextOffset <= next) {
-          throw new Fault("corrupt", `The leader's copy is damaged at offset ${next}`);
-        }
+        if (!batch.isCrcValid() || batch.nextOffset <= next) throw damagedAt(next);
         if (batch.baseOffset >= endOffset) return;
         next = batch.nextOffset;
         yield batch;
@@ -69,9 +68,8 @@ export class LeaderCopy {
     try {
       await this.#options.link.readAt(this.#options.followed, offset);
     } catch (error) {
-      // The leader has recorded the offset in this case too.
-      const isRemote = error instanceof Refusal && error.error === "OFFSET_MOVED_TO_TIERED_STORAGE";
-      if (!isRemote) throw error;
+      // The leader has recorded the offset in these cases too.
+      if (!isRefusal(error, "OFFSET_MOVED_TO_TIERED_STORAGE", "CORRUPT_MESSAGE")) throw error;
     }
   }
 
@@ -79,10 +77,21 @@ export class LeaderCopy {
     const { link, followed, clock, signal } = this.#options;
     for (let attempt = 0; attempt < THROTTLED_ATTEMPTS_MAX; attempt++) {
       signal.throwIfAborted();
-      const batches = [...readBatches(await link.readAt(followed, offset))];
+      const bytes = await link.readAt(followed, offset).catch((error: unknown) => {
+        throw isRefusal(error, "CORRUPT_MESSAGE") ? damagedAt(offset) : error;
+      });
+      const batches = [...readBatches(bytes)];
       if (batches.length > 0) return batches;
       await sleep(clock, THROTTLED_BACKOFF_MS, signal);
     }
     throw new Fault("network", `The leader returns no records at offset ${offset}`);
   }
+}
+
+function isRefusal(error: unknown, ...names: readonly ErrorName[]): boolean {
+  return error instanceof Refusal && names.includes(error.error);
+}
+
+function damagedAt(offset: number): Fault {
+  return new Fault("corrupt", `The leader's copy is damaged at offset ${offset}`);
 }

@@ -3,6 +3,7 @@
 // `schedule.ts` says when a segment is due, and `segment_repairs.ts` acts on damage.
 
 import { Fault, idKeyOf, type PartitionRef, reason, sleep, type Timer } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import {
   type ClosedSegment,
   CompactionShare,
@@ -13,6 +14,7 @@ import { Slices } from "../../calls/slices.ts";
 import type { ReplicaFeature } from "../../replica/feature.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { DamagedSegments, type SegmentRef } from "./damaged_segments.ts";
+import { FailedFetches } from "./failed_fetches.ts";
 import { isDue, nextWindow } from "./schedule.ts";
 import {
   describeDamage,
@@ -35,6 +37,7 @@ export interface ScrubTotals {
   readonly damagedSegments: number;
   readonly unrepairedSegments: number;
   readonly segmentRepairs: number;
+  readonly corruptFetches: number;
 }
 
 /** The longest time between two searches for due segments, and their least number per interval. */
@@ -48,6 +51,7 @@ const RETRY_MS = 1000;
 const BATCH_BYTES_PLAUSIBLE = 128 * 1024 * 1024;
 
 export class Scrubber implements ReplicaFeature<number | undefined> {
+  readonly failedFetches: FailedFetches;
   readonly #options: ScrubberOptions;
   readonly #stopping = new AbortController();
   readonly #damaged: DamagedSegments;
@@ -57,6 +61,8 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
   readonly #blocked = new Map<Replica, number>();
   readonly #rate = new CompactionShare();
   readonly #running: Promise<void>;
+  /** Ends the wait for the next round. */
+  #wakeUp = Promise.withResolvers<void>();
   /** For partitions from another reactor: up to when that one has verified what was due. */
   readonly #inherited = new WeakMap<Replica, number>();
   #windowEndMs: number | undefined;
@@ -70,6 +76,9 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
   constructor(options: ScrubberOptions) {
     this.#options = options;
     this.#damaged = new DamagedSegments(options.clock);
+    const { clock, warn } = options;
+    const suspect = (replica: Replica, offset: number) => this.suspectOffset(replica, offset);
+    this.failedFetches = new FailedFetches({ clock, warn, suspect });
     this.#running = this.#run();
   }
 
@@ -80,6 +89,7 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
       damagedSegments: this.#damaged.foundCount,
       unrepairedSegments: this.#damaged.unrepairedCount,
       segmentRepairs: this.#repairs,
+      corruptFetches: this.failedFetches.count,
     };
   }
 
@@ -91,7 +101,9 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
 
   /** Has one segment verified before all that are due. An active segment is rolled first. */
   suspectOffset(partition: Replica, offset: number): void {
-    if (this.#bytesPerSecond > 0) this.#blocked.set(partition, offset);
+    if (this.#bytesPerSecond === 0) return;
+    this.#blocked.set(partition, offset);
+    this.#wakeUp.resolve();
   }
 
   /** False while a partition is being verified, or is or may be damaged. */
@@ -113,6 +125,7 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
 
   async stop(): Promise<void> {
     this.#stopping.abort(new Fault("in use", "The broker is stopping"));
+    this.#wakeUp.resolve();
     await this.#running;
   }
 
@@ -132,7 +145,10 @@ export class Scrubber implements ReplicaFeature<number | undefined> {
       for (;;) {
         const tickMs = Math.min(TICK_MS_MAX, this.#intervalMs / TICKS_MIN);
         const recheckMs = this.#bytesPerSecond > 0 ? this.#damaged.nextDueInMs : tickMs;
-        await sleep(this.#options.clock, Math.ceil(Math.min(tickMs, recheckMs)), signal);
+        const timeoutMs = Math.ceil(Math.min(tickMs, recheckMs));
+        await withTimeout(this.#wakeUp.promise, { clock: this.#options.clock, timeoutMs });
+        signal.throwIfAborted();
+        this.#wakeUp = Promise.withResolvers();
         if (this.#bytesPerSecond > 0) await this.#round();
         else {
           this.#windowEndMs = undefined;

@@ -3,6 +3,7 @@
 // `offline/offline_replicas.ts` takes out of the ISR and retries.
 
 import { type Clock, Fault } from "@odradek/base";
+import { DamagedSegmentFault } from "@odradek/log";
 import { isOffline, type LogDirectory, takeOffline } from "../../directories/log_directories.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { OfflineReplicas } from "../offline/offline_replicas.ts";
@@ -13,6 +14,8 @@ export interface FailuresOptions {
   /** Returns the partitions in a log directory. */
   readonly partitionsIn: (directory: LogDirectory) => Iterable<Replica>;
   readonly offline: OfflineReplicas;
+  /** Called for each fetch that has met a damaged batch. */
+  readonly damaged: ((partition: Replica, fault: DamagedSegmentFault) => void) | undefined;
 }
 
 /**
@@ -39,6 +42,7 @@ export class Failures {
     const { offline } = this.#options;
     if (fault.kind === "disk") this.#takeOffline(directory, fault);
     else if (log.failure !== undefined) this.check(partition);
+    else if (fault instanceof DamagedSegmentFault) this.#options.damaged?.(partition, fault);
     else if (work === "coordinator") offline.writeFailed(partition, fault.message);
     else if (fault.kind === "disk full" || fault.kind === "process") {
       this.#log(directory, fault);

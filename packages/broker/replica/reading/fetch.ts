@@ -116,6 +116,7 @@ export function fetchFrom(
     minOneBatch: terms.minOneBatch,
     isOnlySent: true,
     isZeroCopy: true,
+    isVerified: true,
     listsAborted: terms.isReadCommitted,
   });
   const withRecords = ({ lease, sizeBytes, aborted }: LogSlice): Fetched => {

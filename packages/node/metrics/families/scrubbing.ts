@@ -25,6 +25,11 @@ export function scrubbingFamilies(figures: Figures): Family[] {
       "Repairs of damaged segments.",
       figures.total("segmentRepairs"),
     ),
+    counter(
+      "odradek_corrupt_fetches_total",
+      "Fetches of consumers and followers that failed at a damaged batch in a local segment.",
+      figures.total("corruptFetches"),
+    ),
     gauge(
       "odradek_scrub_unrepaired_segments",
       "Damaged segments that have not been repaired yet.",
