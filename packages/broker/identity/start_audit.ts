@@ -1,6 +1,6 @@
 // Judges each replica that a reactor has at a start with `directories/recovery_table.ts`, and
-// records the verdict. A replica is judged before any log is opened, and again after the recovery of
-// its log. If that takes retries, the broker is unfenced meanwhile, and the replica is *late*.
+// records the verdict. A replica is judged before any log is opened, and again after the recovery
+// of its log. If that takes retries, the broker is unfenced meanwhile, and the replica is *late*.
 
 import { idKeyOf, type PartitionRef } from "@odradek/base";
 import { partitionDirectoryName } from "@odradek/log/directories/mod";
