@@ -58,7 +58,7 @@ async function readVoters(source: VotersSource): Promise<VoterHistory> {
     const fault = otherVotersFault(node, history.latest);
     if (fault !== undefined) throw fault;
     warn(
-      "The quorum is dynamic, so its voters come from the metadata log. Replace " +
+      `The quorum is dynamic, and has the voters ${idsOf(history.latest)}. Replace ` +
         "controller.quorum.voters with controller.quorum.bootstrap.servers",
     );
   }
@@ -69,8 +69,11 @@ async function readVoters(source: VotersSource): Promise<VoterHistory> {
 export function otherVotersFault({ quorum }: NodeConfig, voters: VoterSet): Fault | undefined {
   if (quorum.kind !== "static" || !isDynamic(voters)) return undefined;
   const wanted = idsText(quorum.voters.map(({ id }) => id));
-  const actual = idsText([...voters].map(({ id }) => id));
-  if (wanted === actual) return undefined;
+  const actual = idsOf(voters);
+  // While a voter is replaced, it is missing from the log, and all nodes must be able to restart.
+  const isListed = [...voters].every(({ id }) => quorum.voters.some((one) => one.id === id));
+  const missingMax = voters.size > 1 ? 1 : 0;
+  if (isListed && quorum.voters.length - voters.size <= missingMax) return undefined;
   const servers = quorum.voters.map(addressText).join(",");
   return new Fault(
     "configuration",
@@ -80,6 +83,10 @@ export function otherVotersFault({ quorum }: NodeConfig, voters: VoterSet): Faul
       "controller.quorum.auto.join.enable=true. If new nodes have already started with this " +
       "list, they may have formed a separate cluster: see docs/deploy/grow.md",
   );
+}
+
+function idsOf(voters: VoterSet): string {
+  return idsText([...voters].map(({ id }) => id));
 }
 
 /** Directories are not known then (KIP-853). */
