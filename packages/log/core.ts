@@ -4,9 +4,11 @@
 
 import { assert, type Clock, type Files } from "@odradek/base";
 import type { CompactionConfig, TombstoneExpiry } from "./compaction/range.ts";
+import { Confirmation, type ConfirmationListener, isSyncAwaited } from "./confirmation.ts";
 import { formatEpochs, LEADER_EPOCH_FILE, replaceFile } from "./directories/checkpoints.ts";
 import { Durability } from "./durability.ts";
 import type { LeaderEpochs } from "./epochs.ts";
+import type { Journal } from "./journal/journal.ts";
 import { ProducerStates } from "./producers/producers.ts";
 import { RecentWriters } from "./producers/recent_writers.ts";
 import type { RetentionLimits } from "./retention.ts";
@@ -45,6 +47,9 @@ export interface LogConfig extends RollConfig {
  */
 export type LowerCheckpoints = (endOffset: number | "current") => Promise<void>;
 
+/** Returns this thread's journal in a log directory. */
+export type JournalOf = (logDirectory: string) => Journal;
+
 /** The state from which a log is constructed. `openLog` reads it from disk. */
 export interface LogState {
   readonly directory: string;
@@ -74,6 +79,12 @@ export interface LogState {
   readonly hasLeftovers?: boolean;
   /** Undefined: the log has no checkpoints. */
   readonly lowerCheckpoints: LowerCheckpoints | undefined;
+  /** Undefined: appends wait for the disk only as `config` requires. */
+  readonly journalOf?: JournalOf | undefined;
+  /** As `Durability.areNamesSynced`. Default: as `isAsClosed`. */
+  readonly areNamesSynced?: boolean;
+  /** Present if the log continues from another thread. */
+  readonly resumed?: { readonly generationId: string | undefined };
 }
 
 export class LogCore {
@@ -84,6 +95,10 @@ export class LogCore {
   readonly epochs: LeaderEpochs;
   readonly durability: Durability;
   readonly tasks = new LogTasks();
+  readonly journalOf: JournalOf | undefined;
+  listener: ConfirmationListener | undefined;
+  /** Undefined until the log has had to sync: see `confirming`. */
+  confirmation: Confirmation | undefined;
   lowerCheckpoints: LowerCheckpoints | undefined;
   /** The number of truncations since the log was opened. */
   truncations = 0;
@@ -120,6 +135,8 @@ export class LogCore {
    * checkpoint yet. Recovery has not checked the segments below it, so they may be torn.
    */
   startOffsetMin: number;
+  /** The checkpoints on disk have at least this log start offset, or the segments imply it. */
+  checkpointedStart: number;
   #localStartOffset: number;
   #recentWriters: RecentWriters | undefined;
   #endOffset: number;
@@ -142,11 +159,18 @@ export class LogCore {
     this.lowerCheckpoints = state.lowerCheckpoints;
     this.files = files;
     this.clock = clock;
-    this.durability = new Durability(this, state.recoveryPoint);
+    this.journalOf = state.journalOf;
+    const { areNamesSynced = state.isAsClosed } = state;
+    this.durability = new Durability(this, state.recoveryPoint, areNamesSynced);
     if (state.hasNewEpochs) this.durability.hasNewEpochs();
     this.tier = state.tier;
     this.configure(state.config);
+    this.checkpointedStart = Math.min(this.startOffsetMin, this.logStartOffset);
     this.check();
+    const { resumed, recoveryPoint, endOffset } = state;
+    if (resumed === undefined) return;
+    const { generationId } = resumed;
+    if (generationId || recoveryPoint < endOffset) this.confirming().resume(generationId);
   }
 
   /** With another tiering id, or none, the log starts at its local start offset (KIP-950). */
@@ -190,6 +214,26 @@ export class LogCore {
   /** The offset of the next record. */
   get endOffset(): number {
     return this.#endOffset;
+  }
+
+  /** As `PartitionLog.confirmedOffset`. */
+  get confirmedOffset(): number {
+    if (!isSyncAwaited(this)) return this.#endOffset;
+    return this.confirmation?.durableOffset ?? this.durability.recoveryPoint;
+  }
+
+  /** Returns `confirmation`, and creates it if necessary. */
+  confirming(): Confirmation {
+    return (this.confirmation ??= new Confirmation(this));
+  }
+
+  /** As `Confirmation.endGeneration`. If that fails, the log has failed. */
+  async endGeneration(): Promise<void> {
+    try {
+      await this.confirmation?.endGeneration();
+    } catch (error) {
+      throw this.durability.fail(error);
+    }
   }
 
   /** The producers, whose object is created at the first use: most idle logs have none. */
@@ -276,6 +320,7 @@ export class LogCore {
     this.hasCleaned = false;
     this.gaplessFrom = undefined;
     this.durability.relocated();
+    this.confirmation?.relocated();
   }
 
   /** Writes the leader epochs before the next sync, since the file has epochs that are gone. */

@@ -44,15 +44,16 @@ export class Durability {
   #flushing: Promise<void> | undefined;
   #failure: Fault | undefined;
 
-  /** The names of a log that is opened may all be new. */
-  constructor(log: DurableLog, recoveryPoint: number) {
+  /** Unless `areNamesSynced`, the log's directory and all names in it may be new. */
+  constructor(log: DurableLog, recoveryPoint: number, areNamesSynced = false) {
     this.#log = log;
     this.#recoveryPoint = recoveryPoint;
-    this.#unsyncedDirectories = "own and the one above";
+    this.#unsyncedDirectories = areNamesSynced ? NONE : "own and the one above";
+    this.#isTopicIdSynced = areNamesSynced;
   }
 
   /** Set when the disk has failed, or this process at work that cannot begin anew. */
-  get failure(): Error | undefined {
+  get failure(): Fault | undefined {
     return this.#failure;
   }
 
@@ -64,6 +65,11 @@ export class Durability {
   /** Whether the log works and has no sync or other file operation in progress. */
   get isIdle(): boolean {
     return (this.#failure ?? this.#background ?? this.#ahead ?? this.#flushing) === undefined;
+  }
+
+  /** Whether a power loss would keep the topic id and the names of all files. */
+  get areNamesSynced(): boolean {
+    return this.#isTopicIdSynced && this.#unsyncedDirectories === NONE;
   }
 
   /** Whether the next sync has to write the leader epochs. */
@@ -175,6 +181,11 @@ export class Durability {
     await this.#ahead;
   }
 
+  /** As `settled`, for the work of `beforeSync` only. */
+  async settledAhead(): Promise<void> {
+    await this.#ahead;
+  }
+
   /** As `settled`, but also waits for syncs, and for work that begins meanwhile. */
   async drained(): Promise<void> {
     for (;;) {
@@ -189,7 +200,7 @@ export class Durability {
    * Makes the log reject appends, and returns its failure. That is the first one, unless the disk
    * fails later: a log that may have lost a write must not be reopened.
    */
-  fail(cause: unknown): Error {
+  fail(cause: unknown): Fault {
     const kind = cause instanceof Fault ? cause.kind : "process";
     const first = this.#failure;
     if (first !== undefined && (first.kind === "disk" || kind !== "disk")) return first;
@@ -246,8 +257,7 @@ export class Durability {
     for (const segment of unsynced) {
       if (!segment.isGone && await segment.writeTransactions()) this.hasNewNames();
     }
-    const areNamesSynced = this.#isTopicIdSynced && this.#unsyncedDirectories === NONE;
-    if (!areNamesSynced) await this.syncNames().catch(throwLostWrite);
+    if (!this.areNamesSynced) await this.syncNames().catch(throwLostWrite);
     // What was removed meanwhile needs no sync any more.
     for (const segment of unsynced) {
       if (!segment.isGone) await segment.sync().catch(throwLostWrite);
@@ -259,6 +269,15 @@ export class Durability {
       this.check();
     }
     this.#recoveryPoint = Math.max(this.#recoveryPoint, offset);
+  }
+
+  /** Syncs the names of the files that the log has created so far. Rejects as `flush`. */
+  async flushNames(): Promise<void> {
+    this.beforeSync(async () => {
+      if (!this.areNamesSynced) await this.syncNames().catch(throwLostWrite);
+    });
+    await this.#ahead;
+    this.check();
   }
 
   /** A log that has lost its first segment with the power would begin where the next one does. */

@@ -13,7 +13,8 @@ import {
   isSameCleanup,
 } from "./compaction/compact.ts";
 import type { CompactionRange, DirtyPart } from "./compaction/range.ts";
-import { type LogConfig, LogCore, type LogState } from "./core.ts";
+import { type ConfirmationListener, hasFlushPolicy } from "./confirmation.ts";
+import { type JournalOf, type LogConfig, LogCore, type LogState } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { LogCopy } from "./moving/log_copy.ts";
@@ -35,7 +36,7 @@ import { abandonLog, closeLog } from "./tasks/closing.ts";
 import type { LogTasks } from "./tasks/log_tasks.ts";
 import { removeUnusedSegment, truncateFully, truncateTo } from "./truncation.ts";
 
-export type { LogConfig, LogState };
+export type { ConfirmationListener, JournalOf, LogConfig, LogState };
 
 /** The log of a partition. */
 export class PartitionLog {
@@ -135,7 +136,7 @@ export class PartitionLog {
     return this.#core.endOffset;
   }
 
-  /** Records below this offset survive a crash of the machine. */
+  /** Records below this offset are on disk in the segments, so recovery need not check them. */
   get recoveryPoint(): number {
     return this.#core.durability.recoveryPoint;
   }
@@ -153,9 +154,32 @@ export class PartitionLog {
     return this.#core.list.sizeBytes;
   }
 
-  /** Whether the number of unsynced records has reached the topic's `flush.messages`. */
-  get isFlushDue(): boolean {
-    return this.endOffset - this.recoveryPoint >= this.config.flushMessages;
+  /** Records below this offset are as durable as the node and the topic require. */
+  get confirmedOffset(): number {
+    return this.#core.confirmedOffset;
+  }
+
+  /** Whether the node or the topic requires any syncs. */
+  get hasFlushPolicy(): boolean {
+    return hasFlushPolicy(this.#core);
+  }
+
+  /** Sets the owner that is notified when `confirmedOffset` advances, or a sync fails. */
+  listen(listener: ConfirmationListener): void {
+    this.#core.listener = listener;
+  }
+
+  /** Returns `confirmedOffset`, and makes sure that a sync is pending if that is below the end. */
+  confirm(): number {
+    const { confirmedOffset, endOffset } = this.#core;
+    if (confirmedOffset < endOffset) this.#core.confirming().sync();
+    return confirmedOffset;
+  }
+
+  /** As `Confirmation.untilConfirmed`. Returns undefined if there is nothing to wait for. */
+  untilConfirmed(): Promise<void> | undefined {
+    const core = this.#core;
+    return core.confirmedOffset < core.endOffset ? core.confirming().untilConfirmed() : undefined;
   }
 
   /**
@@ -183,6 +207,8 @@ export class PartitionLog {
     });
     const { active } = core.list;
     active.trusted.noteAppend(active.sizeBytes, core.endOffset, core.clock.monotonic());
+    const { endOffset: startOffset } = core;
+    const position = active.sizeBytes;
     active.append(batches, core.config.indexIntervalBytes);
     for (const batch of batches) {
       if (this.epochs.assignOf(batch)) core.durability.hasNewEpochs();
@@ -193,6 +219,10 @@ export class PartitionLog {
       }
       core.publish({ endOffset: batch.nextOffset });
     }
+    if (!hasFlushPolicy(core)) return;
+    const { baseOffset } = active;
+    const sizeBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    core.confirming().appended({ baseOffset, position, batches, sizeBytes }, startOffset);
   }
 
   /** Records the start offset of a leader's epoch, before anything is appended in it. */
@@ -299,6 +329,21 @@ export class PartitionLog {
     this.#core.advanceStart(offset);
   }
 
+  /** A crash cannot lower the log start offset below this one. */
+  get checkpointedStart(): number {
+    return this.#core.checkpointedStart;
+  }
+
+  /** Resolves when `checkpointedStart` has reached the current log start offset. */
+  async checkpointStart(): Promise<void> {
+    const core = this.#core;
+    const { logStartOffset, truncations } = core;
+    if (logStartOffset <= core.checkpointedStart) return;
+    await core.lowerCheckpoints?.("current");
+    if (core.truncations !== truncations) return;
+    core.checkpointedStart = Math.max(core.checkpointedStart, logStartOffset);
+  }
+
   /** The segments that retention would remove now. Returns a promise if it must access the disk. */
   expired(highWatermark: number): readonly Segment[] | Promise<readonly Segment[]> {
     return expired(this.#core, highWatermark);
@@ -387,7 +432,8 @@ export class PartitionLog {
 
   /** Whether the log works and has no task, sync or other file operation in progress. */
   get isIdle(): boolean {
-    return this.#core.durability.isIdle && this.tasks.isIdle;
+    const { durability, confirmation } = this.#core;
+    return durability.isIdle && confirmation?.isIdle !== false && this.tasks.isIdle;
   }
 
   /**
@@ -396,6 +442,11 @@ export class PartitionLog {
    */
   handOver(): LogHandover {
     return handOver(this.#core);
+  }
+
+  /** Makes the files of an abandoned log independent of the journal, so that it can be reopened. */
+  leaveJournal(): Promise<void> {
+    return this.#core.endGeneration();
   }
 
   /** Prepares a move to another disk. `path` is an existing directory without segments. */

@@ -40,8 +40,13 @@ export function removeUnusedSegment(core: LogCore): Promise<void> {
   });
 }
 
-export function asTruncation({ tasks }: LogCore, change: () => Promise<void>): Promise<void> {
-  return tasks.run("truncation", () => tasks.interrupt("the log is being truncated", change));
+export function asTruncation(core: LogCore, change: () => Promise<void>): Promise<void> {
+  const { tasks } = core;
+  const truncate = async (): Promise<void> => {
+    if (core.confirmation !== undefined) await core.endGeneration();
+    await change();
+  };
+  return tasks.run("truncation", () => tasks.interrupt("the log is being truncated", truncate));
 }
 
 async function removeFrom(core: LogCore, offset: number): Promise<void> {
@@ -118,6 +123,7 @@ export async function restartAt(core: LogCore, offset: number): Promise<void> {
 /** Leader epochs and producer snapshots from an offset on. */
 async function forget(core: LogCore, endOffset: number): Promise<void> {
   core.truncations++;
+  core.checkpointedStart = Math.min(core.checkpointedStart, core.logStartOffset);
   // The log may now end within a gap, or below the mark's offset.
   await removeGaplessMark(core);
   if (core.compactedTo !== undefined && core.compactedTo > core.endOffset) {

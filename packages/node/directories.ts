@@ -17,7 +17,9 @@ import {
   takeCleanShutdown,
   unfinishedMoves,
 } from "@odradek/log/directories/mod";
+import type { Logger } from "@odradek/network";
 import type { FormattedDirectory } from "./formatting/format.ts";
+import { replayJournal } from "./journal_replay.ts";
 import { makeSpaceForStart } from "./volumes/ballast_file.ts";
 
 export interface OpenedDirectories {
@@ -62,7 +64,7 @@ export async function lockDirectories(
 export async function lockUsable(
   files: Files,
   { logDirs, metadataLogDir }: DirectoriesOfNode,
-  warn: (line: string) => void,
+  logger: Pick<Logger, "info" | "error">,
 ): Promise<readonly string[]> {
   await lockDirectories(files, [metadataLogDir]);
   const usable: string[] = [];
@@ -71,14 +73,14 @@ export async function lockUsable(
     try {
       if (path !== metadataLogDir) await lockDirectories(files, [path]);
       await readIdentity(files, path);
-      await files.list(path);
+      await replayJournal(files, path, logger);
       usable.push(path);
     } catch (error) {
       const cause = error instanceof Fault && error.cause instanceof Fault ? error.cause : error;
       if (!(cause instanceof Fault) || cause.kind !== "disk") throw error;
       if (path === metadataLogDir) throw error;
       failure ??= error as Fault;
-      warn(`Log directory "${path}" is offline until the next start: ${cause.message}`);
+      logger.error(`Log directory "${path}" is offline until the next start: ${cause.message}`);
     }
   }
   if (usable.length === 0 && failure !== undefined) throw failure;

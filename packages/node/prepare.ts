@@ -154,7 +154,7 @@ async function checkHosts({ config }: NodeConfig, { lookup }: NodePorts): Promis
 /** The configuration without the log directories whose disks have failed. */
 async function usableOf(node: NodeConfig, files: Files, logger: Logger): Promise<NodeConfig> {
   if (node.roles.broker) {
-    const logDirs = await lockUsable(files, node, (line) => logger.error(line));
+    const logDirs = await lockUsable(files, node, logger);
     return { ...node, logDirs };
   }
   await lockDirectories(files, directoriesOf(node));

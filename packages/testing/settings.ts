@@ -11,6 +11,8 @@ const HOURS = 3_600_000;
 
 /** What a test may set otherwise. */
 const DEFAULTS: BrokerConfig = {
+  // The files are in memory, where a journal would only be a second copy.
+  "odradek.fsync": "kafka",
   // Each partition takes time at the start, and no coordinator has many groups.
   "offsets.topic.num.partitions": 1,
   "transaction.state.log.num.partitions": 1,

@@ -43,11 +43,6 @@ export interface LogDirectory {
   readonly incoming?: ReadonlySet<string> | undefined;
   /** The result of `unfinishedMoves`, until those replicas are opened. */
   readonly unfinishedMoves?: Map<string, string> | undefined;
-  /**
-   * Whether entries in the middle of its journal were unreadable, so that a log may lack confirmed
-   * records. Later starts must find the damage again until the broker has applied its first image.
-   */
-  readonly isJournalDamaged?: boolean | undefined;
 }
 
 /** Drops what the start has found of a replica. Called when it is open, to free the memory. */

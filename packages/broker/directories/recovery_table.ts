@@ -44,9 +44,7 @@ export interface Evidence {
   readonly isUnfinishedMove: boolean;
   /** Its log directory is a copy, and the node may have run on after it was taken. */
   readonly isOutdatedCopy: boolean;
-  /** As `LogDirectory.isJournalDamaged`. */
-  readonly isJournalDamaged: boolean;
-  /** The mark of an earlier start. "waiting": for a directory that has not come back. */
+  /** The mark of an earlier start or a damaged journal. "waiting": for a missing directory. */
   readonly mark: "incomplete" | "waiting" | undefined;
 }
 
@@ -63,7 +61,6 @@ export const NO_HISTORY: Omit<Evidence, "log"> = {
   wasDeleted: false,
   isUnfinishedMove: false,
   isOutdatedCopy: false,
-  isJournalDamaged: false,
   mark: undefined,
 };
 
@@ -164,13 +161,6 @@ export const RECOVERY_TABLE: readonly Row[] = [
     cause: shortenedText,
   },
   {
-    name: "journal damaged",
-    when: (is) => is.isJournalDamaged,
-    verdicts: NEEDS_REPAIR,
-    starts: "shortened",
-    cause: () => "the journal of its log directory is damaged, so it may lack confirmed records",
-  },
-  {
     name: "used in an offline directory",
     when: (is) => is.isElsewhere && is.hasOfflineDirectory,
     verdicts: NEEDS_REPAIR,
@@ -193,7 +183,7 @@ export const RECOVERY_TABLE: readonly Row[] = [
     name: "still incomplete",
     when: (is) => is.mark === "incomplete",
     verdicts: NEEDS_REPAIR,
-    cause: () => "it was incomplete at an earlier start",
+    cause: () => "it was incomplete at an earlier start, or its journal was damaged",
   },
   {
     name: "topic id torn",

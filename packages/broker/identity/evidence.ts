@@ -140,7 +140,6 @@ function evidenceOf(
     wasDeleted: home === undefined && directories.some(isDeletedFrom),
     isUnfinishedMove: home?.unfinishedMoves?.has(name) === true,
     isOutdatedCopy: home !== undefined && isOutdatedCopy(home, image, nodeId),
-    isJournalDamaged: (home ?? assigned)?.isJournalDamaged === true,
     mark: mark && (mark.awaited === undefined ? "incomplete" : "waiting"),
   };
 }

@@ -36,7 +36,6 @@ const CASES: readonly (readonly [string, () => Partial<FoundDirectory>, RegExp, 
     [LOST],
   ],
   ["a log that a power loss has shortened", () => checkpointed(9), /t-0 starts shortened/, []],
-  ["a damaged journal", () => ({ ...checkpointed(1), isJournalDamaged: true }), /journal/, [LOST]],
   ["a live copy", () => ({ ...checkpointed(1), copy: { brokerEpoch: -1 } }), /a copy/, [LOST]],
   ["an outdated copy", () => ({ ...checkpointed(1), copy: { brokerEpoch: 7 } }), /a copy/, [LOST]],
 ];
@@ -153,15 +152,15 @@ test("an empty only replica is released if its topic allows unclean elections", 
 
 test("a loss is recorded on disk only if no other replica can supply the records", async () => {
   const [elected, following] = [1, 2].map((leader) => ({ ...PAIR, leader, isr: [leader] }));
-  const damaged = () => ({ ...checkpointed(1), isJournalDamaged: true });
+  const copied = () => ({ ...checkpointed(1), copy: { brokerEpoch: -1 } });
   const table: [() => Promise<World>, Partial<FoundDirectory>, PartitionSketch[], string[]][] = [
     [emptyWorld, {}, [ONLY], []],
     [writtenWorld, checkpointed(9), [ONLY], ["1-9"]],
     [writtenWorld, checkpointed(1), [ONLY], []],
     [writtenWorld, { ...checkpointed(1), copy: { brokerEpoch: 7 } }, [ONLY], ["1-"]],
-    [writtenWorld, damaged(), [ONLY], ["1-"]],
-    [writtenWorld, damaged(), [LAST_LEADER, { ...following }], []],
-    [writtenWorld, damaged(), [LAST_LEADER, { ...elected }], ["1-"]],
+    [writtenWorld, copied(), [ONLY], ["1-"]],
+    [writtenWorld, copied(), [LAST_LEADER, { ...following }], []],
+    [writtenWorld, copied(), [LAST_LEADER, { ...elected }], ["1-"]],
     [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...elected }], ["0-9"]],
     [emptyWorld, checkpointed(9, []), [LAST_LEADER, { ...following }], []],
   ];

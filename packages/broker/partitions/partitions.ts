@@ -12,6 +12,7 @@ import { LogReader } from "../replica/reading/log_reader.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
 import { isFull } from "../directories/free_space.ts";
+import { Journals } from "../directories/journals.ts";
 import {
   type DirectoryPreference,
   isOffline,
@@ -34,13 +35,18 @@ export class Partitions {
   readonly #reconciler: Reconciler;
   readonly #failures: Failures;
   readonly #shutdown: LogShutdown;
+  /** Undefined with `odradek.fsync=kafka`. */
+  readonly #journals: Journals | undefined;
   readonly #directories: LogDirectories;
   readonly #features: ReplicaFeatures;
   readonly #nodeId: NodeId;
   #hasResumedMoves = false;
 
-  constructor(options: PartitionsOptions, image: ClusterImage) {
-    const { context, warn } = options;
+  constructor(given: PartitionsOptions, image: ClusterImage) {
+    const { warn } = given;
+    this.#journals = this.#makeJournals(given);
+    const context = { ...given.context, journalOf: this.#journals?.of };
+    const options = { ...given, context };
     const moves = new DirectoryMoves(options, {
       isReady: (one) => this.#isHealthy(one),
       switched: (one) => {
@@ -52,7 +58,11 @@ export class Partitions {
       sourceFailed: (one, fault) => this.failed(one, fault, "maintenance"),
     });
     this.moves = moves;
-    this.#reconciler = new Reconciler(options, { table: this.#table, image });
+    this.#reconciler = new Reconciler(options, {
+      table: this.#table,
+      image,
+      failed: (one, fault) => this.failed(one, fault),
+    });
     this.#features = options.features;
     this.#nodeId = options.nodeId;
     this.#directories = options.directories;
@@ -63,6 +73,20 @@ export class Partitions {
       partitionsIn: ({ id }) => this.inDirectory(id),
       offline: this.offline,
       damaged: options.damaged,
+    });
+  }
+
+  #makeJournals(options: PartitionsOptions): Journals | undefined {
+    const { fsync, context, directories, random, warn, journalOverflowed } = options;
+    if (fsync.kind === "kafka") return undefined;
+    return new Journals({
+      directories: directories.all,
+      files: context.files,
+      clock: context.clock,
+      random,
+      warn,
+      overflowed: () => journalOverflowed?.(),
+      failed: (directory, fault) => this.#failures.takeOffline(directory, fault),
     });
   }
 
@@ -239,6 +263,7 @@ export class Partitions {
     this.closeReleased();
     await this.moves.stop();
     await this.#shutdown.close(await this.offline.close());
+    await this.#journals?.close();
   }
 
   /** Returns a line for each log that `close` has closed in a directory, for `writeClosedLogs`. */

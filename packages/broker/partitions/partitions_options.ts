@@ -26,6 +26,8 @@ export interface PartitionsOptions {
   readonly warn: (message: string, error: unknown) => void;
   /** Called for each fetch that has met a damaged batch. */
   readonly damaged?: (replica: Replica, fault: DamagedSegmentFault) => void;
+  /** Counts an append that a journal could not take. */
+  readonly journalOverflowed?: () => void;
   /** Records deletions by retention. */
   readonly audit?: AuditTrail | undefined;
   /** Logs the progress of a start. */

@@ -19,7 +19,7 @@ import {
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { TurnBudget } from "../calls/turn_budget.ts";
 import { countReplicas } from "../directories/log_directories.ts";
-import type { Replica } from "../replica/replica.ts";
+import type { Replica, ReplicaContext } from "../replica/replica.ts";
 import { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { ReplicaLocation } from "./offline/outage.ts";
 import { MAKING_MAX, OPENING_MAX } from "./opening/limits.ts";
@@ -37,6 +37,7 @@ export interface ReconcilerParts {
   readonly table: PartitionTable;
   /** The image that the partitions follow already. */
   readonly image: ClusterImage;
+  readonly failed: ReplicaContext["failed"];
 }
 
 /** Opens or drops a replica. `isOneOfMany`: there are many such tasks, so other threads help. */
@@ -64,7 +65,7 @@ export class Reconciler {
   /** Resolves when the next owner has the partitions that were released for the current move. */
   #adopted: PromiseWithResolvers<void> | undefined;
 
-  constructor(options: PartitionsOptions, { table, image }: ReconcilerParts) {
+  constructor(options: PartitionsOptions, { table, image, failed }: ReconcilerParts) {
     const { context, random, forget, judge, drops } = options;
     this.#options = options;
     this.#table = table;
@@ -90,6 +91,7 @@ export class Reconciler {
       offline: this.offline,
       configs: this.#configs,
       disk: this.#disk,
+      failed,
     });
   }
 

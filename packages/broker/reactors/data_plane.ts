@@ -298,6 +298,7 @@ export class DataPlane {
         opening: (left) => {
           if (diagnostics.counters !== undefined) diagnostics.counters.logsToOpen = left;
         },
+        journalOverflowed: () => diagnostics.counters?.journalOverflowed(),
         stepped: shared.stepped,
         forget: main.forget,
         drops: shared.drops,

@@ -1,7 +1,6 @@
-// The parts of a partition that only exist once a request uses it: its waiters, its queue of writes
-// and its syncs. Most partitions of a node are idle, and save the memory for them.
+// The parts of a partition that only exist once a request uses it: its waiters and its queue of
+// writes. Most partitions of a node are idle, and save the memory for them.
 
-import type { FlushPolicy } from "./writing/flush_policy.ts";
 import { WriteQueue } from "./writing/write_queue.ts";
 import { type Waitable, Waiters } from "../calls/waiters.ts";
 
@@ -9,8 +8,7 @@ export class Activity {
   #waiters: Waiters | undefined;
   #followers: Waitable | undefined;
   #writes: WriteQueue | undefined;
-  /** Undefined until an append has to be synced. */
-  flush: FlushPolicy | undefined;
+  #syncWaiters: Waiters | undefined;
   /** The requests that keep the replica on its reactor. */
   requests = 0;
   /** While it is set, an elected replica does not lead. */
@@ -28,6 +26,11 @@ export class Activity {
     return (this.#followers ??= { waiters: new Waiters() });
   }
 
+  /** Appends with acks=1, which wait only for the leader's own disk. */
+  get syncWaiters(): Waiters {
+    return (this.#syncWaiters ??= new Waiters());
+  }
+
   /** Puts the writes to the log in order. */
   get writes(): WriteQueue {
     return (this.#writes ??= new WriteQueue());
@@ -38,10 +41,10 @@ export class Activity {
     return this.#writes?.isTaken === true;
   }
 
-  /** Whether a request, a write or a sync is pending. */
+  /** Whether a request or a write is pending. */
   get isBusy(): boolean {
     const isWriting = this.isWriteWaiting || this.#writes?.shared !== undefined;
-    return isWriting || this.requests > 0 || this.flush?.isSyncing === true;
+    return isWriting || this.requests > 0;
   }
 
   writeShared(): void {
@@ -51,6 +54,10 @@ export class Activity {
   /** Called when more is committed, or something else changes that `waiters` wait for. */
   wake(): void {
     this.#waiters?.wake();
+  }
+
+  wakeSyncWaiters(): void {
+    this.#syncWaiters?.wake();
   }
 
   /** Called when the log has changed. */

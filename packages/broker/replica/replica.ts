@@ -2,10 +2,10 @@
 // wait for them to change. `states.ts` defines the roles and origins. The functions in `writing/`,
 // `reading/` and `isr/` operate on a replica, and features attach to it through `feature.ts`.
 
-import { assert, type Clock, type NodeId, type Uuid } from "@odradek/base";
-import type { PartitionLog } from "@odradek/log";
+import { assert, type Clock, type Fault, type NodeId, type Uuid } from "@odradek/base";
+import type { ConfirmationListener, PartitionLog } from "@odradek/log";
 import { inSyncMinOf, type PartitionImage } from "@odradek/metadata";
-import type { FsyncPolicy, TopicConfig } from "@odradek/metadata/configs/mod";
+import type { TopicConfig } from "@odradek/metadata/configs/mod";
 import { isCopiedEpoch } from "@odradek/metadata/copies";
 import type { AuditTrail } from "@odradek/network/audit/event";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -32,13 +32,12 @@ import {
 } from "./states.ts";
 import type { ReplicaTiering } from "./tiering.ts";
 import type { Traffic } from "./traffic.ts";
-import { FlushPolicy, isAskedFor, isSyncAwaited } from "./writing/flush_policy.ts";
 
 /** What all replicas of a reactor share. One object for all saves memory. */
 export interface ReplicaContext {
   readonly nodeId: NodeId;
-  /** When the node syncs logs. A topic can only require more. */
-  readonly fsync: FsyncPolicy;
+  /** Called when a sync has failed, for which no request may be waiting. */
+  readonly failed: (replica: Replica, fault: Fault) => void;
   readonly clock: Clock;
   /** Undefined in tests without other brokers. */
   readonly cluster: ReplicaCluster | undefined;
@@ -83,7 +82,7 @@ export interface ReplicaHandover {
 /** A consumer that has not read from a follower for this long has stopped. */
 const READERS_S = 10;
 
-export class Replica {
+export class Replica implements ConfirmationListener {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly partition: number;
@@ -119,6 +118,7 @@ export class Replica {
     const { localStartOffset, endOffset } = options.log;
     this.#highWatermark = Math.max(localStartOffset, Math.min(options.highWatermark, endOffset));
     options.log.committed(this.#highWatermark);
+    options.log.listen(this);
   }
 
   get nodeId(): NodeId {
@@ -249,7 +249,6 @@ export class Replica {
     const wasGone = this.isGone;
     this.writeShared();
     this.become("gone");
-    this.#activity?.flush?.stop();
     void this.log.tasks.cancel("the replica is out of service");
     void this.log.tasks.cancel("the replica is out of service", "move");
     this.wakeAll();
@@ -324,7 +323,7 @@ export class Replica {
 
   /** Continues in the same role and leader epoch. It replaces the first call of `follow`. */
   resume({ image, leadership: handover }: ReplicaHandover): void {
-    const { nodeId: self, fsync, clock, features } = this.#context;
+    const { nodeId: self, clock, features } = this.#context;
     this.#image = image;
     if (handover === undefined) this.become(initialRole(image.leader, self));
     else {
@@ -333,7 +332,6 @@ export class Replica {
       leadership.resume(handover, nowMs);
       this.become("leader", leadership);
     }
-    if (isAskedFor(this.log.config, fsync)) this.flushPolicy.resume();
     features.roleChanged(this);
   }
 
@@ -447,13 +445,10 @@ export class Replica {
     if (log.endOffset === this.#highWatermark) return;
     // Too few replicas could lose what they have committed (KIP-966).
     if (leadership.image.isr.length < this.inSyncMin) return;
-    let end = leadership.hasFollowers
-      ? leadership.commonEnd(this.moment(leadership))
-      : log.endOffset;
-    if (isSyncAwaited(log, this.#context.fsync)) {
-      end = Math.min(end, log.recoveryPoint);
-      this.flushPolicy.ensureSync();
-    }
+    // Otherwise a consumer could read a record that a power loss removes.
+    let end = log.confirm();
+    if (end <= this.#highWatermark) return;
+    if (leadership.hasFollowers) end = Math.min(end, leadership.commonEnd(this.moment(leadership)));
     if (end <= this.#highWatermark) return;
     this.#highWatermark = end;
     log.committed(end);
@@ -535,27 +530,19 @@ export class Replica {
     this.#activity?.writeShared();
   }
 
-  /** Moves the high watermark and wakes followers after an append. Returns what `flushed` does. */
-  written(endOffset: number = this.log.endOffset): Promise<void> | undefined {
+  /** Moves the high watermark and wakes followers after an append. */
+  written(): void {
     this.advance();
     this.wakeFollowers();
-    return this.flushed(endOffset);
   }
 
-  /**
-   * Resolves when the log is synced up to an offset. Returns undefined if the response to an append
-   * does not have to wait for that.
-   */
-  flushed(endOffset: number): Promise<void> | undefined {
-    if (!isAskedFor(this.log.config, this.#context.fsync)) return undefined;
-    return this.flushPolicy.after(endOffset);
+  logSynced(): void {
+    this.advance();
+    this.#activity?.wakeSyncWaiters();
   }
 
-  private get flushPolicy(): FlushPolicy {
-    const { fsync, clock } = this.#context;
-    const { activity, log } = this;
-    activity.flush ??= new FlushPolicy(log, { fsync, clock, synced: () => this.advance() });
-    return activity.flush;
+  logFailed(fault: Fault): void {
+    if (!this.isGone) this.#context.failed(this, fault);
   }
 
   /** Wakes the requests that wait until more is committed. */
@@ -570,6 +557,7 @@ export class Replica {
 
   wakeAll(): void {
     this.wake();
+    this.#activity?.wakeSyncWaiters();
     this.wakeFollowers();
   }
 }

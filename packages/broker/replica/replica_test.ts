@@ -360,20 +360,11 @@ test("Partition.append fails after a failed sync: nobody knows what the disk has
   const [segment] = partition.log.segments;
   assert.ok(segment);
   segment.sync = () => Promise.reject(new Fault("disk", "input/output error"));
-  const failed = Promise.resolve(appendTo(partition, batchOf(["a"]), ACKS_LEADER)).catch(
-    (error: unknown) => error,
-  );
+  void appendTo(partition, batchOf(["a"]), ACKS_LEADER);
+  const failed = partition.log.untilConfirmed()?.catch((error: unknown) => error);
   assert.ok(isFault("disk")(await world.settle(failed)));
   assert.throws(() => appendTo(partition, batchOf(["b"]), ACKS_LEADER), isFault("disk"));
   assert.is(partition.log.endOffset, 1);
-});
-
-test("Partition.append with fsync=always is answered when it is on disk", async () => {
-  const { world, partition } = await bench({ fsync: { kind: "always" } });
-  const appended = appendTo(partition, batchOf(["a"]), ACKS_LEADER);
-  assert.is(partition.log.recoveryPoint, 0);
-  await world.settle(appended);
-  assert.is(partition.log.recoveryPoint, 1);
 });
 
 // Leadership and epochs.

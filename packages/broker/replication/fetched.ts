@@ -38,11 +38,8 @@ export function takeFetched(
   const { leaderEpoch } = fetched;
   const stored = fetched.records.length > 0 ? store(partition, fetched) : undefined;
   partition.traffic.replicationBytesIn += fetched.records.length;
-  if (stored !== undefined) {
-    return stored.then(() => adoptLeaderOffsets(partition, leaderEpoch, fetched));
-  }
-  adoptLeaderOffsets(partition, leaderEpoch, fetched);
-  return undefined;
+  if (stored === undefined) return adoptLeaderOffsets(partition, leaderEpoch, fetched);
+  return stored.then(() => adoptLeaderOffsets(partition, leaderEpoch, fetched));
 }
 
 function store(partition: Replica, fetched: FetchedRecords): Promise<void> | undefined {

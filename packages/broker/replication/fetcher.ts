@@ -52,6 +52,12 @@ export interface ReplicaFetcherOptions extends LeaderOptions {
   readonly tell: (line: string) => void;
 }
 
+interface TakenResponse {
+  /** The appends and truncations that have to wait for the disk. */
+  readonly taking: readonly Promise<void>[];
+  readonly answered: readonly Followed[];
+}
+
 const BACKOFF_MS = 20;
 /** Partitions often come several at a time. After so long one interruption serves them all. */
 const INTERRUPT_MS = 5;
@@ -90,9 +96,10 @@ export class ReplicaFetcher {
   /** Begins to copy a partition, or goes on in its new leader epoch. */
   follow(partition: Replica): void {
     if (!this.#partitions.add(partition)) return;
-    // A fetch confirms all records below its offset. If the node or topic requires syncs, records
-    // from the previous leader, or from before a kill, must be synced before the first fetch.
-    const syncing = asFollower(partition, partition.leaderEpoch, () => undefined);
+    // A fetch confirms all records below its offset, including those from the previous leader.
+    const confirmed = (): Promise<void> | undefined => partition.log.untilConfirmed();
+    const writing = asFollower(partition, partition.leaderEpoch, () => undefined);
+    const syncing = writing?.then(confirmed) ?? confirmed();
     if (syncing === undefined) this.#fetchSoon();
     else this.#fetchAfter(syncing, this.#partitions.get(partition) as Followed);
   }
@@ -204,9 +211,14 @@ export class ReplicaFetcher {
     }
     this.#isStale = false;
     if (answer === undefined) return;
-    const taking = this.#takeAll(leader, answer);
+    const { taking, answered } = this.#takeAll(leader, answer);
     if (taking.length > 0) await Promise.all(taking);
     leader.letGo();
+    // The next fetch confirms these records. One commit of the journal usually covers all of them.
+    for (const followed of answered) {
+      const syncing = followed.partition.log.untilConfirmed();
+      if (syncing !== undefined) await syncing.catch((error) => this.#failed(followed, error));
+    }
   }
 
   async #connect(): Promise<LeaderLink> {
@@ -224,9 +236,10 @@ export class ReplicaFetcher {
     return this.#connection;
   }
 
-  /** Appends the records of a response. Returns the work that has to wait for the disk. */
-  #takeAll(leader: LeaderLink, { responses }: LeaderFetchResponse): Promise<void>[] {
+  /** Appends the records of a response. */
+  #takeAll(leader: LeaderLink, { responses }: LeaderFetchResponse): TakenResponse {
     const taking: Promise<void>[] = [];
+    const answered: Followed[] = [];
     const source = { leader, bytesMax: this.#options.config().value("replica.fetch.max.bytes") };
     for (const { topicId, partitions } of responses) {
       for (const answer of partitions) {
@@ -234,11 +247,12 @@ export class ReplicaFetcher {
         // The answer is for an earlier epoch if the partition was not fetched since `follow`.
         if (followed?.fetchOffset === undefined) continue;
         this.#partitions.name(followed);
+        answered.push(followed);
         const taken = this.#take(source, followed, answer);
         if (taken !== undefined) taking.push(taken);
       }
     }
-    return taking;
+    return { taking, answered };
   }
 
   /** Returns undefined if nothing has to wait. */

@@ -21,10 +21,9 @@ const PARTITION = {
   topicId: testUuid(1),
   partition: 0,
   leaderEpoch: 1,
-  log: { startOffset: 0, endOffset: 0 },
+  log: { startOffset: 0, endOffset: 0, untilConfirmed: () => undefined },
   isFollowerIn: () => true,
   isSourceEpoch: () => false,
-  flushed: () => undefined,
   forgetLag: () => undefined,
 } as unknown as Replica;
 
@@ -65,7 +64,8 @@ function bench(isFenced = () => false) {
 
 test("ReplicaFetcher does not fetch a partition before its required sync is done", async () => {
   const { clock, fetcher, connectedMs } = bench();
-  fetcher.follow({ ...PARTITION, flushed: () => sleep(clock, 3000) } as unknown as Replica);
+  const log = { ...PARTITION.log, untilConfirmed: () => sleep(clock, 3000) };
+  fetcher.follow({ ...PARTITION, log } as unknown as Replica);
   await clock.runUntil(3010);
   assert.equal(connectedMs, [3000]);
   await fetcher.stop();

@@ -11,15 +11,29 @@ import type { LeaderOffsets, Replica } from "../replica/replica.ts";
 /** The start offset that a log gets when its sync ends. */
 const pendingStarts = new WeakMap<PartitionLog, number>();
 
-/** Does not wait for the sync, which would delay the other partitions of the fetcher. */
+/** Returns a promise if the next fetch has to wait, because it would confirm a DeleteRecords. */
 export function adoptLeaderOffsets(
   partition: Replica,
   leaderEpoch: number,
   offsets: LeaderOffsets,
-): void {
-  if (partition.topic !== SHARE_STATE_TOPIC.name) {
-    return partition.followLeader(leaderEpoch, offsets);
+): Promise<void> | undefined {
+  if (partition.topic === SHARE_STATE_TOPIC.name) {
+    adoptShareStateOffsets(partition, leaderEpoch, offsets);
+    return undefined;
   }
+  partition.followLeader(leaderEpoch, offsets);
+  const { logStartOffset, checkpointedStart } = partition.log;
+  if (Math.min(logStartOffset, offsets.logStartOffset) <= checkpointedStart) return undefined;
+  partition.beginRequest();
+  return partition.log.checkpointStart().finally(() => partition.endRequest());
+}
+
+/** Does not wait for the sync, which would delay the other partitions of the fetcher. */
+function adoptShareStateOffsets(
+  partition: Replica,
+  leaderEpoch: number,
+  offsets: LeaderOffsets,
+): void {
   const { log } = partition;
   const { highWatermark, logStartOffset } = offsets;
   partition.followLeader(leaderEpoch, { highWatermark, logStartOffset: log.logStartOffset });

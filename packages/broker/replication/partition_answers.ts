@@ -75,6 +75,7 @@ async function reportLeaderEnd(
 ): Promise<void> {
   const { partition, leaderEpoch } = followed;
   if (partition.log.endOffset < highWatermark) return;
+  await partition.log.untilConfirmed();
   const endOffset = await leader.endOf(followed, LATEST).catch((error: unknown) => {
     // The next attempt needs another response for this partition.
     partitions.endSession();

@@ -96,10 +96,9 @@ test("an added replica has its own connection to the leader until it is in sync"
     leaderId: 2,
     leaderEpoch: 1,
     isInSync,
-    log: { startOffset: 0, endOffset },
+    log: { startOffset: 0, endOffset, untilConfirmed: () => undefined },
     isFollowerIn: () => true,
     isSourceEpoch: () => false,
-    flushed: () => undefined,
   });
   const connectionsAfter = async (replica: object): Promise<number> => {
     replication.roleChanged(replica as Replica);

@@ -1,6 +1,6 @@
 // All partitions of one reactor over a simulated disk: made by applying images, as a feed does.
 
-import { nodeId, seededRandom, type Uuid } from "@odradek/base";
+import { nodeId, type Random, seededRandom, type Uuid } from "@odradek/base";
 import { EMPTY_IMAGE } from "@odradek/metadata";
 import type { NodeBounds } from "@odradek/network";
 import { configOf, type FsyncPolicy } from "@odradek/metadata/configs/mod";
@@ -22,6 +22,7 @@ import { appendTo, batchOf, simulatedWorld, type World } from "./world.ts";
 export interface OwnedDraft {
   readonly features?: ReplicaFeatures;
   readonly world?: World;
+  readonly random?: Random;
   readonly directories?: readonly LogDirectory[];
   /** All of them if absent. */
   readonly owns?: (topicId: Uuid, partition: number) => boolean;
@@ -71,7 +72,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       owns: draft.owns ?? (() => true),
       directories: new LogDirectories(directories),
       context: world.context,
-      random: seededRandom(3),
+      random: draft.random ?? seededRandom(3),
       warn: (message) => void warnings.push(message),
       forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),

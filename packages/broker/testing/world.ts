@@ -4,13 +4,14 @@ import { nodeId, seededRandom, type Uuid } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { type OpenContext, openLog, type PartitionLog } from "@odradek/log";
 import { inlineJobs } from "@odradek/base/inline_jobs";
+import { testJournal } from "@odradek/log/testing/journal";
 import { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 import { configOf, type FsyncPolicy, topicConfig } from "@odradek/metadata/configs/mod";
 import { Batch, readBatches } from "@odradek/protocol/records/batch";
 import { type BatchOptions, buildBatch, type RecordDraft } from "@odradek/protocol/records/builder";
 import { readRecords } from "@odradek/protocol/records/record";
 import { ReplicaFeatures } from "../replica/feature.ts";
-import { Replica } from "../replica/replica.ts";
+import { Replica, type ReplicaContext } from "../replica/replica.ts";
 import { Traffic } from "../replica/traffic.ts";
 import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
 import { TopicConfigs } from "../partitions/topic_configs.ts";
@@ -49,17 +50,20 @@ export function settingsOf(settings: TopicSettings = {}) {
 export interface LogDraft {
   readonly directory?: string;
   readonly settings?: TopicSettings;
+  /** Default: "kafka". */
+  readonly fsync?: FsyncPolicy;
 }
 
 export async function openTestLog(world: World, draft: LogDraft = {}): Promise<PartitionLog> {
   const config = settingsOf(draft.settings);
+  const journal = draft.fsync?.kind === "always" ? testJournal(world.context) : undefined;
   return await world.settle(openLog({
     directory: draft.directory ?? "/data/t-0",
     config: new TopicConfigs({ config: () => configOf({}), random: seededRandom(1) }).logOf(config),
     wasClean: false,
     recoveryPoint: 0,
     logStartOffset: 0,
-  }, world.context));
+  }, { ...world.context, journalOf: journal && (() => journal) }));
 }
 
 export interface PartitionWish extends LogDraft {
@@ -69,7 +73,7 @@ export interface PartitionWish extends LogDraft {
   /** Node 1 leads, and is the only replica, if absent. Null: nothing is known yet. */
   readonly image?: PartitionSketch | null;
   readonly highWatermark?: number;
-  readonly fsync?: FsyncPolicy;
+  readonly failed?: ReplicaContext["failed"];
   readonly cluster?: ReplicaCluster;
   readonly features?: ReplicaFeatures;
 }
@@ -89,7 +93,7 @@ export async function openPartition(world: World, wish: PartitionWish = {}): Pro
     traffic: new Traffic(),
     context: {
       nodeId: nodeId(1),
-      fsync: wish.fsync ?? { kind: "kafka" },
+      failed: wish.failed ?? (() => undefined),
       clock: world.clock,
       cluster: wish.cluster,
       features: wish.features ?? new ReplicaFeatures(),

@@ -120,6 +120,7 @@ export function put(file: MemoryContent, position: number, bytes: Uint8Array): v
     grown.set(file.content.subarray(0, file.size));
     file.content = grown;
   }
+  if (position > file.size) file.content.fill(0, file.size, position);
   file.content.set(bytes, position);
   file.size = Math.max(file.size, end);
 }

@@ -26,12 +26,13 @@ export interface LogHandover extends Omit<LogState, Rebuilt> {
 }
 
 /** What the new thread supplies, because it cannot be cloned or depends on that thread. */
-export type ResumeOptions = Pick<LogState, "config" | "lowerCheckpoints">;
+export type ResumeOptions = Pick<LogState, "config" | "lowerCheckpoints" | "journalOf">;
 
 /** As `PartitionLog.handOver`. */
 export function handOver(core: LogCore): LogHandover {
   const { directory, durability } = core;
-  assert(durability.isIdle && core.tasks.isIdle, "Only an idle log is handed over", { directory });
+  const isIdle = durability.isIdle && core.confirmation?.isIdle !== false && core.tasks.isIdle;
+  assert(isIdle, "Only an idle log is handed over", { directory });
   const handover: LogHandover = {
     directory,
     segments: core.segments.map(segmentHandover),
@@ -47,6 +48,8 @@ export function handOver(core: LogCore): LogHandover {
     gaplessFrom: core.gaplessFrom,
     tombstones: core.tombstones,
     isAsClosed: core.isAsClosed,
+    areNamesSynced: durability.areNamesSynced,
+    resumed: { generationId: core.confirmation?.generationId },
     hasLeftovers: core.doomedFiles > 0 || core.hasCleaned,
   };
   // From here on, an append or a sync on this thread fails instead of racing with the new owner.

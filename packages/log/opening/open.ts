@@ -2,7 +2,7 @@
 // directory has found.
 
 import type { Clock, Files, Jobs, Uuid } from "@odradek/base";
-import type { LowerCheckpoints } from "../core.ts";
+import type { JournalOf, LowerCheckpoints } from "../core.ts";
 import { LeaderEpochs } from "../epochs.ts";
 import { type LogConfig, PartitionLog } from "../log.ts";
 import { emptySegment, makeDirectory } from "./making.ts";
@@ -45,6 +45,8 @@ export interface OpenContext {
   readonly files: Files;
   readonly clock: Clock;
   readonly jobs: Jobs;
+  /** As `LogState.journalOf`. */
+  readonly journalOf?: JournalOf | undefined;
   /** Receives a log line for each log that needed recovery, except for many small, intact ones. */
   readonly note?: (line: string) => void;
 }
@@ -157,6 +159,7 @@ export async function openLog(
       compactedTo: compactedTo && Math.min(compactedTo, endOffset),
       isAsClosed,
       lowerCheckpoints,
+      journalOf: context.journalOf,
     },
     files,
     clock,

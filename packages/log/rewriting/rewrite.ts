@@ -33,6 +33,7 @@ export async function rewrite<T>(
     channel: channel.memory,
   };
   const swap = async (segment: CleanedSegment): Promise<void> => {
+    await core.endGeneration();
     await durability.exclusively(async () => {
       if (!signal.aborted) await swapIn(core, segment);
     });

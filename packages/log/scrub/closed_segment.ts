@@ -107,6 +107,7 @@ export class ClosedSegment {
     const core = this.#core;
     const isCompacted = core.config.compaction !== undefined || core.compactedTo !== undefined;
     let isPatched = false;
+    await core.endGeneration();
     await core.durability.exclusively(async () => {
       if (!this.isCurrent) return;
       const file = await core.files.open(this.path);

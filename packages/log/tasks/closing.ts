@@ -29,6 +29,7 @@ export function abandonLog(core: LogCore, keepOpenUntil?: Promise<void>): Promis
 
 async function completeFiles(core: LogCore): Promise<ClosedSurvey> {
   const { durability, list, files, directory } = core;
+  core.confirmation?.stop();
   await core.tasks.close();
   await durability.settled();
   const producers = core.producerCount === 0 ? [] : core.producers.all();
@@ -38,6 +39,7 @@ async function completeFiles(core: LogCore): Promise<ClosedSurvey> {
     durability.hasNewNames();
     await durability.flush();
   }
+  await core.endGeneration();
   await removeGaplessMark(core);
   const segments = core.segments.map((segment) => segment.state);
   for (const segment of core.segments) {
@@ -54,6 +56,7 @@ async function completeFiles(core: LogCore): Promise<ClosedSurvey> {
 
 async function releaseFiles(core: LogCore, keepOpenUntil?: Promise<void>): Promise<void> {
   const { durability } = core;
+  core.confirmation?.stop();
   await core.tasks.close();
   await durability.drained();
   // A later sync would work by path, perhaps in the directory of a new log.

@@ -1,6 +1,6 @@
-// A disk in memory whose machine can lose power: the simulated driver of the port `Files`. What was
-// not synced may be lost, in part or in whole; a last write may be torn; names may go back to what
-// they were. It can be full and slow, and `faults` makes parts of it fail, hang or fill up.
+// A disk in memory whose machine can lose power: the simulated driver of the port `Files`. Unsynced
+// writes may be lost, torn or reordered, and names may go back to what they were. It can be full
+// and slow, and `faults` makes parts of it fail, hang or fill up.
 
 import {
   type Clock,

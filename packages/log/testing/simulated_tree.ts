@@ -12,6 +12,8 @@ interface FolderNode extends FolderOf<Node> {
   syncsEnded: number;
 }
 
+const SECTOR_BYTES = 512;
+
 type Node = FileNode | FolderNode;
 
 export class SimulatedTree extends FileTree<FileNode, FolderNode> {
@@ -59,6 +61,7 @@ export class SimulatedTree extends FileTree<FileNode, FolderNode> {
   }
 
   #loseWrites(file: FileNode): void {
+    if (file.unsynced.length > 0 && this.#random.below(3) === 0) return this.#reorder(file);
     const kept = this.#random.below(file.unsynced.length + 1);
     const lost = file.unsynced.slice(kept);
     for (const undo of lost.toReversed()) {
@@ -68,6 +71,33 @@ export class SimulatedTree extends FileTree<FileNode, FolderNode> {
     const [torn] = lost;
     if (torn !== undefined && this.#random.below(2) === 0) this.#tear(file, torn);
     file.unsynced = [];
+  }
+
+  /** The size and each sector are as they were after any of the writes, independently. */
+  #reorder(file: FileNode): void {
+    const { unsynced } = file;
+    const pick = (): number => this.#random.below(unsynced.length + 1);
+    const first = unsynced.reduce((least, undo) => Math.min(least, undo.position), file.size);
+    const end = unsynced.reduce((most, undo) => Math.max(most, undo.oldSize), file.size);
+    const sectors = new Map<number, number[]>();
+    for (let at = first - (first % SECTOR_BYTES); at < end; at += SECTOR_BYTES) {
+      sectors.getOrInsert(pick(), []).push(at);
+    }
+    const content = new Uint8Array(end);
+    content.set(file.content.subarray(0, first));
+    const sizeKept = pick();
+    let size = 0;
+    for (let kept = unsynced.length; kept >= 0; kept--) {
+      if (kept === sizeKept) size = file.size;
+      for (const at of sectors.get(kept) ?? []) {
+        content.set(file.content.subarray(at, Math.min(at + SECTOR_BYTES, file.size)), at);
+      }
+      const undo = unsynced[kept - 1];
+      if (undo === undefined) break;
+      file.content.set(undo.old, Math.min(undo.position, file.content.length));
+      file.size = undo.oldSize;
+    }
+    Object.assign(file, { content, size, unsynced: [] });
   }
 
   /** Leaves a part of the write; the file may have its new size all the same. */

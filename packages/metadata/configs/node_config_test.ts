@@ -89,7 +89,7 @@ test("readNodeConfig of nothing is one node on this machine", () => {
     clusterId: undefined,
     reactors: undefined,
     metricsListener: { host: "127.0.0.1", port: 9404, isAskedFor: false },
-    fsync: { kind: "kafka" },
+    fsync: { kind: "always" },
     stateAddresses: [],
     logging: { format: null, rootLevel: undefined, loggers: new Map(), levelsFile: undefined },
     loginSources: { jaasFile: undefined, allowedUrls: [] },
@@ -261,7 +261,7 @@ test("readNodeConfig reads our own keys", () => {
       KAFKA_LOG4J_LOGGERS: "kafka.server=DEBUG, kafka.controller=TRACE",
     },
     overrides: [
-      "odradek.fsync=group:5",
+      "odradek.fsync=kafka",
       "odradek.reactors=3",
       "odradek.metrics.listener=0.0.0.0:9999",
       "odradek.log.format=json",
@@ -270,7 +270,7 @@ test("readNodeConfig reads our own keys", () => {
       "metadata.log.dir=/m",
     ],
   });
-  assert.equal(node.fsync, { kind: "group", ms: 5 });
+  assert.equal(node.fsync, { kind: "kafka" });
   assert.is(node.reactors, 3);
   assert.equal(node.metricsListener, { host: "", port: 9999, isAskedFor: true });
   assert.equal(node.logging, {
@@ -521,7 +521,7 @@ const REFUSED: readonly (readonly [string, string[], string])[] = [
     ["group.consumer.session.timeout.ms=70000"],
     'group.consumer.max.session.timeout.ms="60000" (default): the first must not be larger',
   ],
-  [COMBINED, ["odradek.fsync=sometimes"], "expected kafka, always or group:<ms>"],
+  [COMBINED, ["odradek.fsync=group:5"], "expected always or kafka"],
   [COMBINED, ["odradek.metrics.listener=:99999"], "it is not of the form host:port"],
   [COMBINED, ["num.partitions"], 'Cannot use --override "num.partitions": expected key=value'],
 ];

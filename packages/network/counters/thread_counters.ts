@@ -10,8 +10,8 @@ const LISTENERS_MAX = 60;
 
 const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN] = [0, 1, 2, 3, 4];
 const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, WRONG_NODES, POLICY_VIOLATIONS] = [5, 6, 7, 8];
-const QUEUED = 9;
-const COLLECTIONS_AT = 10;
+const [QUEUED, JOURNAL_OVERFLOWS] = [9, 10];
+const COLLECTIONS_AT = 11;
 /** Kinds of collections of garbage, as Prometheus' client names them. */
 export const COLLECTIONS = ["minor", "major", "incremental", "weakcb"] as const;
 /** Of each how many there were, and how many ms they took. */
@@ -129,6 +129,15 @@ export class ThreadCounters {
 
   get wrongNodes(): number {
     return this.#cell(WRONG_NODES);
+  }
+
+  /** Counts an append that a journal could not take. */
+  journalOverflowed(): void {
+    this.#add(JOURNAL_OVERFLOWS);
+  }
+
+  get journalOverflows(): number {
+    return this.#cell(JOURNAL_OVERFLOWS);
   }
 
   /** Sets how many logs of the thread's replicas are not open yet. */

@@ -107,7 +107,7 @@ controller.quorum.voters=1@127.0.0.1:9093
 log.dirs=/tmp/a,\\
   /tmp/b
 log.retention.ms : 1000
-odradek.fsync group:5
+odradek.fsync kafka
 sasl.enabled.mechanisms=
 `);
 

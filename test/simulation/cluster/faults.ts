@@ -61,6 +61,7 @@ export class ClusterFaults {
       this.#repeat([
         [6, () => this.crash()],
         [2, () => this.#crashAll()],
+        [this.#options.isSynced ? 3 : 0, () => this.#cutPower()],
         [3, () => this.#stop()],
         [2, () => this.#slowDown()],
         [1, () => this.#jump()],
@@ -163,6 +164,13 @@ export class ClusterFaults {
   /** All at once: whoever has lost nothing must be told from who has. */
   #crashAll(): void {
     for (const machine of this.#options.machines) this.crash(machine);
+  }
+
+  /** Two nodes, or all of them, lose power at the same moment. */
+  #cutPower(): void {
+    const { machines } = this.#options;
+    const spared = machines[this.#random.below(2 * machines.length)];
+    for (const machine of machines) if (machine !== spared) this.crash(machine, "power loss");
   }
 
   /**

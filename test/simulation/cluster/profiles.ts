@@ -44,6 +44,8 @@ export interface Profile {
   /** The weight of wiped volumes among the isolated outages. The others add up to 20. */
   readonly wipeWeight: number;
   readonly hasBackups?: boolean;
+  /** Whether the nodes flush. Default: by chance. */
+  readonly isSynced?: boolean;
   /** A fault that is repeated in place of the usual mix. */
   readonly focus?: (context: FocusContext) => Promise<unknown>;
   /** The longest time between two checks of the group's offsets. */

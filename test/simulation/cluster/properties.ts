@@ -70,8 +70,11 @@ function compaction(random: Random): Readonly<Record<string, number>> {
 }
 
 /** `reactors`: of each node; undefined: by chance. */
-export function clusterProperties(random: Random, reactors?: number): ClusterProperties {
-  const isSynced = random.below(2) === 0;
+export function clusterProperties(
+  random: Random,
+  reactors?: number,
+  isSynced = random.below(2) === 0,
+): ClusterProperties {
   const layout = oneOf(random, LAYOUTS);
   const scrubIntervalMs = oneOf(random, [undefined, between(random, 20_000, 30_000)]);
   const cleanerBytesPerSecond = oneOf(random, [10_000, 50_000, 1_000_000]);
@@ -104,7 +107,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     ...(scrubIntervalMs && { "odradek.scrub.interval.ms": scrubIntervalMs }),
     "odradek.connection.queued.max.response.bytes": oneOf(random, [1024, 65_536]),
     "replica.high.watermark.checkpoint.interval.ms": between(random, 500, 8000),
-    "odradek.fsync": isSynced ? "always" : weighted(random, [[4, "kafka"], [1, "group:5"]]),
+    "odradek.fsync": isSynced ? "always" : "kafka",
     "odradek.reactors": oneOf(random, reactors === undefined ? REACTORS : [reactors]),
   };
   return {

@@ -97,7 +97,7 @@ class ClusterSimulation {
   ) {
     this.#world = world;
     this.#profile = profile;
-    const properties = clusterProperties(world.chance(), reactors);
+    const properties = clusterProperties(world.chance(), reactors, profile.isSynced);
     this.#aging = new Aging(world, properties.layout.logDirs);
     this.#machines = NODES.map((id) => this.#makeMachine(id, properties));
     const watched = { world, machines: this.#machines, coverage: this.#coverage };

@@ -8,6 +8,7 @@ import { HighWatermark } from "../checkers/high_watermark.ts";
 import { InSync } from "../checkers/in_sync.ts";
 import { LastStable } from "../checkers/last_stable.ts";
 import { OneLeader } from "../checkers/one_leader.ts";
+import { checkJournal } from "../checkers/storage/journal.ts";
 import { OneOwner } from "../checkers/storage/one_owner.ts";
 import { allowLateClose } from "../checkers/storage/open_files.ts";
 import { type Holding, type ReplicaOnDisk, Replicas } from "../checkers/replicas.ts";
@@ -134,6 +135,7 @@ export class ClusterWatch implements Witness {
     const batches = node.uncut.get(name);
     if (operation !== "truncated" || batches === undefined) return;
     node.uncut.delete(name);
+    checkJournal(this.#world, node.machine, { directory: logs.pathOf(name) ?? "" });
     const before = { node: machine, log: logs.reread(name), batches };
     const others = this.#onDisks((all) => all.log(name)).filter((one) => one.node !== machine);
     const committedEnd = this.#highWatermark.highest(name);
@@ -324,6 +326,7 @@ export class ClusterWatch implements Witness {
       for (const partition of machine.running?.partitions() ?? []) {
         const { name, highWatermark } = this.#seenOf(partition);
         if (!isUsed(name) || node.damaged.has(name)) continue;
+        checkJournal(this.#world, machine, partition.log);
         this.#replicas.check(name, { node: machine.name, log: logs.log(name) }, highWatermark);
       }
     }

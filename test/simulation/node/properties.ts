@@ -1,7 +1,7 @@
 // The configuration of a simulated node, by chance where it matters.
 
 import type { Random } from "@odradek/base";
-import { between, oneOf, weighted } from "../workload/chances.ts";
+import { between, oneOf } from "../workload/chances.ts";
 
 export interface NodeProperties {
   readonly text: string;
@@ -21,7 +21,7 @@ export const CLIENT_PORT = 9092;
 export function nodeProperties(random: Random, reactors?: number): NodeProperties {
   const logDirs = oneOf(random, [["/data"], ["/data/a", "/data/b"]]);
   const metadataLogDir = oneOf(random, [logDirs[0] as string, "/metadata"]);
-  const fsync = weighted(random, [[6, "kafka"], [1, "always"], [1, "group:5"]]);
+  const fsync = oneOf(random, ["kafka", "always"]);
   const properties = {
     "process.roles": "broker,controller",
     "node.id": 1,

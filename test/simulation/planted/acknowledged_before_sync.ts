@@ -4,8 +4,8 @@ import type { PlantedBug } from "./planted_bug.ts";
 
 export const acknowledgedBeforeSync: PlantedBug = {
   name: "acknowledged_before_sync",
-  file: "packages/broker/replica/writing/store.ts",
-  text: "return flushed === undefined ? appended : flushed.then(() => appended);",
-  instead: "return appended;",
+  file: "packages/log/confirmation.ts",
+  text: "  return journalOf !== undefined || endOffset",
+  instead: "  return false && endOffset",
   caughtBy: ["acknowledged_and_synced"],
 };

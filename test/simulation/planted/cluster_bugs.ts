@@ -187,10 +187,10 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     // odradek.fsync=always holds for followers, too: what they say to have must outlive power.
     name: "follower_does_not_sync",
-    seed: 31003,
-    file: "packages/broker/replica/writing/copy.ts",
-    text: "const flushed = (): Promise<void> | undefined => replica.flushed(log.endOffset);",
-    instead: "const flushed = (): Promise<void> | undefined => undefined;",
+    plantedIn: "power",
+    file: "packages/broker/replication/fetcher.ts",
+    text: "    for (const followed of answered) {\n",
+    instead: "    for (const followed of answered.slice(0, 0)) {\n",
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {

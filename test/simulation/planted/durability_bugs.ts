@@ -59,11 +59,29 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
   {
     // Where responses wait for a sync, consumers wait for it too.
     name: "high_watermark_before_sync",
-    seed: 31003,
+    plantedIn: "power",
     file: "packages/broker/replica/replica.ts",
-    text: "      end = Math.min(end, log.recoveryPoint);\n",
-    instead: "",
+    text: "    let end = log.confirm();\n",
+    instead: "    let end = log.endOffset;\n",
     caughtBy: ["high_watermark"],
+  },
+  {
+    // An append is confirmed when its frame is on disk, not when it is written.
+    name: "response_before_journal_sync",
+    plantedIn: "power",
+    file: "packages/log/journal/journal.ts",
+    text: "      await syncing;\n",
+    instead: "      if (syncing) writers.forEach((end, w) => w.committed(end));\nawait syncing;\n",
+    caughtBy: LOSSES,
+  },
+  {
+    // A truncation invalidates the journal's entries first.
+    name: "replay_across_truncation",
+    plantedIn: "power",
+    file: "packages/log/truncation.ts",
+    text: "    if (core.confirmation !== undefined) await core.endGeneration();\n",
+    instead: "",
+    caughtBy: ["journal"],
   },
   {
     // After a power loss, a gap behind a rolled segment is a lost write and not compaction's.

@@ -23,7 +23,7 @@ export interface PlantedBug extends Patch {
   /** A seed that catches it. Any change of timing can outdate it, so the others still follow. */
   readonly seed?: number;
   /** For a bug that general `--cluster` seeds rarely trigger: the simulation that does so often. */
-  readonly plantedIn?: "focused" | "upkeep";
+  readonly plantedIn?: "focused" | "power" | "upkeep";
 }
 
 const ROOT = new URL("../../../", import.meta.url);

@@ -34,6 +34,7 @@ SIMULATION
   --controllers  three controllers and three brokers of a control plane, and the network between
   --cluster    three nodes, replicas of each partition on all, and the network between
   --cluster --focused  shorter seeds of the same, each of which repeats one rare fault
+  --cluster --power  shorter seeds of the same, in which any set of nodes loses power
   --cluster --tiered  shorter seeds of the same, concentrated on tiered storage
   --cluster --backup  shorter seeds of the same, with backups and restores
   --upkeep     retention and compaction on one reactor, while topics change
@@ -51,8 +52,9 @@ MODE
   --seeds N    N seeds, shared over the cores: a line for each, a summary last
   --planted    every planted bug, until a seed catches it: a line for each; with --seeds N at most
                N seeds for each of them, else 20, of --raft 4000, of --ring 2000, of --controllers
-               40, of --cluster and --streams 100, of --focused, --tiered, --starts, --client,
-               --groups and --queues 200. A seed catches a bug only if it is clean without it
+               40, of --cluster and --streams 100, of --focused, --power, --tiered, --starts,
+               --client, --groups and --queues 200. A seed catches a bug only if it is clean
+               without it
   --terms      of --cluster: clients on terms that promise less, until a seed shows what they cost,
                loss or doubles, as expected; with --seeds N in at most N seeds
   --bugs LIST  with --planted: only these, by their names

@@ -82,6 +82,12 @@ export const SIMULATIONS = {
     plantedSeeds: 200,
     hasReactors: true,
   },
+  "cluster --power": {
+    load: async () => (await import("../cluster/power.ts")).simulatePowerLosses,
+    planted: ALL_CLUSTER_BUGS.filter(({ plantedIn }) => plantedIn === "power"),
+    plantedSeeds: 200,
+    hasReactors: true,
+  },
   "cluster --tiered": {
     load: async () => (await import("../cluster/simulation.ts")).simulateTieredCluster,
     planted: TIERING_BUGS,

@@ -4,7 +4,8 @@
 import type { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import { durableBytes } from "./durability.ts";
+import { durableBytes, isNameDurable } from "./durability.ts";
+import { afterReplay, journaledBytes } from "./journal.ts";
 import { type StoredBatch, storedBatch, type StoredRecord } from "./stored.ts";
 
 /** Of a segment's file, in the partition's directory: it may be about to be removed. */
@@ -105,13 +106,23 @@ export class DiskLog {
       const isLast = i + 1 === this.#segments.length;
       // One that was removed since cannot be lost.
       const isGone = !isLast && this.#disk.find(path) === undefined;
-      const bytes = isGone ? readBytes : durableBytes(this.#disk, path);
+      const bytes = isGone ? readBytes : this.#durableBytes(path, readBytes);
       endOffset = this.#durableWithin(i, bytes);
       if (bytes < readBytes) break;
       // A segment that has a next one is never written again.
       if (!isLast) this.#durableSegments = i + 1;
     }
     return endOffset;
+  }
+
+  /** The bytes of a segment that are synced, or that a replay would restore. */
+  #durableBytes(path: string, readBytes: number): number {
+    let end = durableBytes(this.#disk, path);
+    if (end >= readBytes || !isNameDurable(this.#disk, path)) return end;
+    for (const { position, bytes } of journaledBytes(this.#disk, path)) {
+      if (position <= end) end = Math.max(end, position + bytes.length);
+    }
+    return end;
   }
 
   #durableWithin(index: number, bytes: number): number {
@@ -164,8 +175,13 @@ export class DiskLog {
   #read(segment: Segment): void {
     const file = this.#found(segment);
     if (file?.kind !== "file") return;
-    const size = file.size - (this.#disk.stagedBytes.get(file) ?? 0);
-    const bytes = file.content.subarray(segment.readBytes, size);
+    let content = file.content.subarray(0, file.size - (this.#disk.stagedBytes.get(file) ?? 0));
+    // After a power loss, confirmed records may be only in the journal until the next start.
+    if (segment.readBytes === 0) {
+      content = afterReplay(this.#disk, `${this.#path}/${segment.name}`, content);
+    }
+    const { length: size } = content;
+    const bytes = content.subarray(segment.readBytes);
     if (bytes.length === 0) return;
     try {
       for (const batch of readBatches(bytes)) {

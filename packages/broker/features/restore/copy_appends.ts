@@ -32,7 +32,7 @@ export async function appendCopy(
   const commit = (nextOffset: number) =>
     untilCommitted(access, { partition, leaderEpoch, nextOffset }, wait);
   await partition.holdWrites(() => append(partition, call, leaderEpoch));
-  await partition.written();
+  partition.written();
   checkOwnAppend(partition, "restore", leaderEpoch);
   const { endOffset } = log;
   if (call.logStartOffset < 0 || endOffset < call.offset) {

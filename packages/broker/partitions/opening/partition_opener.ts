@@ -23,7 +23,6 @@ import { isElectable } from "../offline/outage.ts";
 import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import type { TopicConfigs } from "../topic_configs.ts";
-import { isAskedFor } from "../../replica/writing/flush_policy.ts";
 import type { PartitionHandover } from "./handover.ts";
 import { closeForReopening } from "./reopening.ts";
 import { checkpointLowering, openReplicaLog, type ReplicaDisk } from "./replica_log.ts";
@@ -35,6 +34,7 @@ export interface OpenerParts {
   readonly offline: OfflineReplicas;
   /** Returns the newest metadata, which may change while a replica is being opened. */
   readonly image: () => ClusterImage;
+  readonly failed: ReplicaContext["failed"];
 }
 
 export interface AssignedReplica {
@@ -57,8 +57,9 @@ export class PartitionOpener {
   constructor(options: PartitionsOptions, parts: OpenerParts) {
     this.#options = options;
     this.#parts = parts;
-    const { nodeId, fsync, context, cluster, audit, features } = options;
-    this.#context = { nodeId, fsync, clock: context.clock, cluster, audit, features };
+    const { nodeId, context, cluster, audit, features } = options;
+    const { failed } = parts;
+    this.#context = { nodeId, failed, clock: context.clock, cluster, audit, features };
   }
 
   /**
@@ -115,8 +116,8 @@ export class PartitionOpener {
     const config = configs.of(cluster, topic.name);
     const key = offsetsKey(topic.name, partition);
     const lowerCheckpoints = checkpointLowering(disk.forget, directoryId, key);
-    const logOptions = { config: configs.logOf(config), lowerCheckpoints };
-    const { files, clock } = context;
+    const { files, clock, journalOf } = context;
+    const logOptions = { config: configs.logOf(config), lowerCheckpoints, journalOf };
     const owned = table.topic(topic);
     const adopted = new Replica({
       topic: topic.name,
@@ -202,7 +203,7 @@ export class PartitionOpener {
     // A node that was killed may have written records that are not synced yet. From here on the end
     // of the log tells other brokers what this replica has.
     const isBehind = log.recoveryPoint < log.endOffset;
-    if (isBehind && isAskedFor(log.config, this.#options.fsync)) await log.flush();
+    if (isBehind && log.hasFlushPolicy) await log.flush();
     return log;
   }
 

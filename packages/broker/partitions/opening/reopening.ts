@@ -17,6 +17,7 @@ export async function closeForReopening(previous: Replica, files: Files): Promis
   await log.abandon();
   // Background work may have met a lost write since, which a new descriptor would not report.
   if (log.failure instanceof Fault && log.failure.kind === "disk") throw log.failure;
+  await log.leaveJournal();
   if ((await files.list(log.directory)) === undefined) {
     throw new Fault("disk", `Cannot reopen "${log.directory}": no such directory`);
   }

@@ -1,5 +1,5 @@
-// Answers the appends of Produce requests: with acks=all when the in-sync replicas have the batch,
-// else when it is in the leader's log. `replica/writing/append.ts` does the appending.
+// Responds to the appends of Produce requests: with acks=all when the in-sync replicas confirm the
+// batch, and with acks=1 when the leader's log does. `replica/writing/append.ts` appends it.
 
 import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
@@ -48,12 +48,12 @@ interface WantedAppend {
   readonly leaderEpoch: number;
 }
 
-/** An append that is in the log, and that the in-sync replicas do not have yet. */
+/** An append that is in the log, and is not yet confirmed as its acks require. */
 class Uncommitted extends CommitWait {
   readonly appended: Appended;
 
-  constructor({ partition, leaderEpoch }: WantedAppend, appended: Appended) {
-    super({ partition, leaderEpoch, nextOffset: appended.nextOffset });
+  constructor({ partition, leaderEpoch, acks }: WantedAppend, appended: Appended) {
+    super({ partition, leaderEpoch, nextOffset: appended.nextOffset, isLocal: acks !== ACKS_ALL });
     this.appended = appended;
   }
 }
@@ -223,15 +223,14 @@ export class Appends {
   }
 
   #finish(wanted: WantedAppend, appended: Appended | Promise<Appended>): WrittenResult {
-    const { partition, acks } = wanted;
+    const { partition } = wanted;
     if (!(appended instanceof Promise)) {
-      const isDone = acks !== ACKS_ALL || (isLed(wanted) && isCommitted(partition, appended));
-      return isDone ? appended : new Uncommitted(wanted, appended);
+      return isConfirmed(wanted, appended) ? appended : new Uncommitted(wanted, appended);
     }
     return this.#access
       .attempt(partition, async () => {
         const done = await appended;
-        if (acks !== ACKS_ALL) return done;
+        if (wanted.acks !== ACKS_ALL && isConfirmed(wanted, done)) return done;
         const [outcome] = await this.#commit([new Uncommitted(wanted, done)], wanted);
         return outcome as CallOutcome<AppendAnswer>;
       })
@@ -266,13 +265,11 @@ function countFailed({ partition: { traffic }, sizeBytes }: WantedAppend, error:
   traffic.countProduceError(refusedBy(error).refused, sizeBytes);
 }
 
-/** False in a later epoch of the same leader: another one may have replaced the batch before. */
-function isLed({ partition, leaderEpoch }: WantedAppend): boolean {
-  return partition.isLeaderIn(leaderEpoch);
-}
-
-function isCommitted(partition: Replica, { nextOffset }: Appended): boolean {
-  return partition.highWatermark >= nextOffset;
+function isConfirmed(wanted: WantedAppend, { nextOffset }: Appended): boolean {
+  const { partition, acks, leaderEpoch } = wanted;
+  if (acks !== ACKS_ALL) return acks === 0 || partition.log.confirmedOffset >= nextOffset;
+  // In a later epoch of the same leader, another one may have replaced the batch.
+  return partition.isLeaderIn(leaderEpoch) && partition.highWatermark >= nextOffset;
 }
 
 function withLogStart(refused: Refused, { log }: Replica): Refused {

@@ -136,7 +136,7 @@ test("OwnPartitions.append answers a failed disk per partition", async () => {
   assert.is(refused(outcome).refused, "KAFKA_STORAGE_ERROR");
 });
 
-test("OwnPartitions.append answers a failed sync per partition", async () => {
+test("a failed sync rejects its append, and all later ones in that log directory", async () => {
   const owned = ownedPartitions({ fsync: { kind: "always" } });
   await owned.apply({ topics: TOPICS });
   const [segment] = owned.find(ALPHA).log.segments;
@@ -145,8 +145,24 @@ test("OwnPartitions.append answers a failed sync per partition", async () => {
   const calls = [appendCall(ALPHA, ["a"]), appendCall(BETA, ["b"])];
   const outcomes = await owned.world.settle(owned.service.append(calls, { timeoutMs: 100 }));
   assert.is(refused(outcomes[0]).refused, "KAFKA_STORAGE_ERROR");
-  assert.not(isRefused(outcomes[1] as object));
+  const later = owned.service.append([appendCall(BETA, ["c"])], { timeoutMs: 100 });
+  assert.is(refused((await owned.world.settle(later))[0]).refused, "KAFKA_STORAGE_ERROR");
 });
+
+for (const acks of [1, -1]) {
+  test(`by default, acks=${acks} responds only after the sync`, async () => {
+    const owned = ownedPartitions({ fsync: { kind: "always" } });
+    await owned.apply({ topics: TOPICS });
+    const { disk, settle } = owned.world;
+    const append = (timeoutMs: number) =>
+      settle(owned.service.append([appendCall(ALPHA, ["a"], acks)], { timeoutMs }));
+    assert.not(isRefused((await append(100))[0] as object));
+    const release = disk.faults.hang("/data", ["sync"]);
+    assert.is(refused((await append(100))[0]).refused, "REQUEST_TIMED_OUT");
+    release();
+    assert.not(isRefused((await append(100))[0] as object));
+  });
+}
 
 test("OwnPartitions.append decides for each partition of a request when that changes", async () => {
   const replicated = TOPICS.map((topic) => ({ ...topic, partitions: [{ replicas: [1, 2] }] }));

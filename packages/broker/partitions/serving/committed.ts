@@ -3,7 +3,8 @@
 
 import type { Clock, Timer } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { Watcher } from "../../calls/waiters.ts";
+import type { Waiters, Watcher } from "../../calls/waiters.ts";
+import { isOffline } from "../../directories/log_directories.ts";
 import { checkStillInSync } from "../../replica/isr/checks.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { PartitionAccess } from "./partition_access.ts";
@@ -14,6 +15,8 @@ export interface CommitTarget {
   readonly leaderEpoch: number;
   /** Everything below it is to be committed. */
   readonly nextOffset: number;
+  /** Whether it suffices that the leader's own log confirms the records, as with acks=1. */
+  readonly isLocal?: boolean;
 }
 
 export interface CommitTerms {
@@ -65,24 +68,29 @@ export class CommitWait implements Watcher {
 
   begin(decided: () => void): void {
     this.#decided = decided;
-    this.#target.partition.waiters.add(this);
+    this.#waiters.add(this);
     this.look();
   }
 
   look(): void {
-    const { partition, leaderEpoch, nextOffset } = this.#target;
+    const { partition, leaderEpoch, nextOffset, isLocal } = this.#target;
     // False in a later epoch of the same leader: another one may have replaced the records before.
     if (!partition.isLeaderIn(leaderEpoch)) this.#result = "not led";
-    else if (partition.highWatermark >= nextOffset) this.#result = resultOfCommit(partition);
-    else return;
+    else if ((isLocal ? partition.log.confirm() : partition.highWatermark) < nextOffset) return;
+    else this.#result = isLocal ? "committed" : resultOfCommit(partition);
     this.end();
+  }
+
+  get #waiters(): Waiters {
+    const { partition, isLocal } = this.#target;
+    return isLocal ? partition.activity.syncWaiters : partition.waiters;
   }
 
   end(): void {
     const decided = this.#decided;
     if (decided === undefined) return;
     this.#decided = undefined;
-    this.#target.partition.waiters.remove(this);
+    this.#waiters.remove(this);
     decided();
   }
 
@@ -93,7 +101,10 @@ export class CommitWait implements Watcher {
   check(access: PartitionAccess): void {
     const result = this.#result;
     if (result === "committed") return;
-    if (result === "not led") throw access.notLed(this.#target.partition.topicId);
+    const { topicId, directory } = this.#target.partition;
+    if (result === "not led") {
+      throw isOffline(directory) ? new Refusal("KAFKA_STORAGE_ERROR") : access.notLed(topicId);
+    }
     throw result === "timeout" ? new Refusal("REQUEST_TIMED_OUT") : result;
   }
 }

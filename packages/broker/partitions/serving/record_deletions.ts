@@ -1,5 +1,6 @@
-// Answers DeleteRecords requests, which delete the records below an offset. The answer waits until
-// all living followers have deleted them too, and for a tiered topic until the manifest has.
+// Serves DeleteRecords requests, which delete the records below an offset. The response waits until
+// the leader and all live followers have the new log start offset on disk, and for a tiered topic
+// until the manifest has it.
 
 import type { Clock } from "@odradek/base";
 import { lowWatermark } from "../../replica/isr/followers.ts";
@@ -53,6 +54,7 @@ export class RecordDeletions {
     });
     this.waiting--;
     withdraw?.();
+    if (isLed()) await partition.log.checkpointStart();
     if (!isLed()) throw this.#access.notLed(partition.topicId);
     return { lowWatermark: lowWatermark(partition), isLate: end !== "ready" };
   }

@@ -40,7 +40,7 @@ export class Failures {
   met(partition: Replica, fault: Fault, work: FailedWork): void {
     const { directory, log } = partition;
     const { offline } = this.#options;
-    if (fault.kind === "disk") this.#takeOffline(directory, fault);
+    if (fault.kind === "disk") this.takeOffline(directory, fault);
     else if (log.failure !== undefined) this.check(partition);
     else if (fault instanceof DamagedSegmentFault) this.#options.damaged?.(partition, fault);
     else if (work === "coordinator") offline.writeFailed(partition, fault.message);
@@ -54,7 +54,7 @@ export class Failures {
   check(partition: Replica): void {
     const { directory } = partition;
     const { failure } = partition.log;
-    if (failure instanceof Fault && failure.kind === "disk") this.#takeOffline(directory, failure);
+    if (failure instanceof Fault && failure.kind === "disk") this.takeOffline(directory, failure);
     if (isOffline(directory)) {
       if (!partition.isGone) partition.leave();
     } else if (failure !== undefined) this.#options.offline.logFailed(partition, failure);
@@ -69,11 +69,13 @@ export class Failures {
     warn(fault.message, fault);
   }
 
-  #takeOffline(directory: LogDirectory, cause: Fault): void {
-    if (!takeOffline(directory)) return;
+  takeOffline(directory: LogDirectory, cause: Fault): void {
+    if (isOffline(directory)) return;
     const { partitionsIn, warn } = this.#options;
-    for (const partition of [...partitionsIn(directory)]) partition.leave();
+    // First, because the node exits as soon as its last directory is offline.
     const message = `Log directory "${directory.path}" is offline until the next start`;
     warn(`${message}: ${cause.message}`, cause);
+    takeOffline(directory);
+    for (const partition of [...partitionsIn(directory)]) partition.leave();
   }
 }

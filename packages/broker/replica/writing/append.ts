@@ -13,11 +13,11 @@ import { claimValidation } from "../batches/validation_budget.ts";
 import { checkInSync } from "../isr/checks.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicaOperation } from "../states.ts";
-import { type Appending, appendedBefore } from "./appended.ts";
+import { type Appended, type Appending, appendedBefore } from "./appended.ts";
 import { checkNoCopiedTransaction } from "./copied_producers.ts";
-import { copyOf, inTurn, type InLog, type Storing, takingTime } from "./in_turn.ts";
+import { copyOf, inTurn, takingTime } from "./in_turn.ts";
 import type { SharedAppend } from "./shared_write.ts";
-import { store, synced } from "./store.ts";
+import { store } from "./store.ts";
 import type { WriteTurn } from "./write_turn.ts";
 
 const ACKS_ALL = -1;
@@ -50,7 +50,7 @@ export function appendFromClient(
   if (replica.config.isFenced && replica.isLeader) {
     const producer = replica.log.producers.get(batch.producerId);
     const repeated = producer && duplicateOf(producer, batch);
-    if (repeated !== undefined) return synced(replica, appendedBefore(repeated, batch, replica));
+    if (repeated !== undefined) return appendedBefore(repeated, batch, replica);
   }
   const { turn } = terms;
   // A batch that has to wait is judged when its turn comes.
@@ -62,13 +62,13 @@ export function appendFromClient(
   return shared ?? inTurn(replica, batch, () => appendAdmitted(replica, batch, stored));
 }
 
-function appendWithinBudget(replica: Replica, batch: Batch, terms: ClientTerms): Storing {
+function appendWithinBudget(replica: Replica, batch: Batch, terms: ClientTerms): Appending {
   const { length } = batch.bytes;
   const claimed = length < BUDGETED_BYTES_MIN ? undefined : claimValidation(replica.clock, length);
   if (claimed === undefined) return appendAdmitted(replica, batch, admitted(replica, batch, terms));
   const { bytes, release } = retain(batch.bytes);
   const kept = new Batch(bytes);
-  const append = (): Storing => appendAdmitted(replica, kept, admitted(replica, kept, terms));
+  const append = (): Appending => appendAdmitted(replica, kept, admitted(replica, kept, terms));
   return claimed.then(append).finally(release);
 }
 
@@ -96,13 +96,13 @@ function arrivalOf({ topicId, partition, log, clock }: Replica, batch: Batch): A
   return { topic: topicId, partition, batch, isKnown, nowMs: clock.monotonic() };
 }
 
-function appendAdmitted(replica: Replica, batch: Batch, stored: Batch | undefined): Storing {
+function appendAdmitted(replica: Replica, batch: Batch, stored: Batch | undefined): Appending {
   return stored === undefined
     ? appendLarge(replica, copyOf(batch))
     : appendOnce(replica, batch, stored);
 }
 
-async function appendLarge(replica: Replica, batch: Batch): Promise<InLog> {
+async function appendLarge(replica: Replica, batch: Batch): Promise<Appended> {
   const { clock } = replica;
   const stored = await takingTime(replica, "any", (checkLed) => {
     const pause = async (): Promise<void> => {
@@ -116,10 +116,10 @@ async function appendLarge(replica: Replica, batch: Batch): Promise<InLog> {
 }
 
 /** Appends `stored`, which was made from `batch`, unless the producer has sent `batch` before. */
-function appendOnce(replica: Replica, batch: Batch, stored: Batch): Storing {
+function appendOnce(replica: Replica, batch: Batch, stored: Batch): Appending {
   const repeated = batch.producerId >= 0 ? replica.log.producers.check(batch) : undefined;
   if (repeated === undefined) return store(replica, stored, "any");
-  return { result: synced(replica, appendedBefore(repeated, batch, replica)) };
+  return appendedBefore(repeated, batch, replica);
 }
 
 /**

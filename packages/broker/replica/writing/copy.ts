@@ -6,8 +6,7 @@ import type { Replica } from "../replica.ts";
 
 /**
  * Writes to a follower's log after all earlier writes. Skips `work` if the leader of that epoch
- * does not lead any more by then. Resolves when the log is synced as far as the topic asks for
- * it. Returns undefined if there is nothing to wait for.
+ * does not lead any more by then. Returns undefined if there is nothing to wait for.
  */
 export function asFollower(
   replica: Replica,
@@ -15,13 +14,11 @@ export function asFollower(
   work: (log: PartitionLog) => Promise<void> | undefined,
 ): Promise<void> | undefined {
   const { log } = replica;
-  const flushed = (): Promise<void> | undefined => replica.flushed(log.endOffset);
   const workNow = (): Promise<void> | undefined =>
     replica.isFollowerIn(leaderEpoch) ? work(log) : undefined;
-  if (replica.isWriteWaiting)
-    return replica.activity.writes.take(async () => await workNow()).then(flushed);
+  if (replica.isWriteWaiting) return replica.activity.writes.take(async () => await workNow());
   const working = workNow();
-  return working === undefined ? flushed() : replica.activity.writes.hold(working).then(flushed);
+  return working && replica.activity.writes.hold(working);
 }
 
 /**

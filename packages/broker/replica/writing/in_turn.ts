@@ -5,40 +5,28 @@ import { retain } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Replica } from "../replica.ts";
-import type { Appending } from "./appended.ts";
-
-/** A batch is in the log. Its result may still wait for a sync, but later appends do not. */
-export interface InLog {
-  readonly result: Appending;
-}
-
-export type Storing = InLog | Promise<InLog>;
+import type { Appended, Appending } from "./appended.ts";
 
 /** Calls `append` at once, or with a retained batch when earlier writes are done. */
 export function inTurn(
   replica: Replica,
   batch: Batch,
-  append: (batch: Batch) => Storing,
+  append: (batch: Batch) => Appending,
 ): Appending {
   if (replica.isWriteWaiting) {
     const { bytes, release } = retain(batch.bytes);
-    const appendKept = async (): Promise<InLog> => {
+    const appendKept = async (): Promise<Appended> => {
       try {
         return await append(new Batch(bytes));
       } finally {
         release();
       }
     };
-    return replica.activity.writes.take(appendKept).then(resultOf);
+    return replica.activity.writes.take(appendKept);
   }
   replica.writeShared();
   const stored = append(batch);
-  if (stored instanceof Promise) return replica.activity.writes.hold(stored).then(resultOf);
-  return stored.result;
-}
-
-function resultOf({ result }: InLog): Appending {
-  return result;
+  return stored instanceof Promise ? replica.activity.writes.hold(stored) : stored;
 }
 
 /**

@@ -23,16 +23,14 @@ type Ending = EndedTransactions | Promise<EndedTransactions>;
 /**
  * Writes the ends of transactions as the leader, except for those that come too late. Rejects
  * like `Replica.check`, and with NOT_ENOUGH_REPLICAS if too few are in sync. Fault if the disk
- * fails. Returns a promise only if it has to wait for other writes, a new segment or a sync.
+ * fails. Returns a promise only if it has to wait for other writes or a new segment.
  */
 export function endTransactions(replica: Replica, markers: readonly TransactionMarker[]): Ending {
   const { writes } = replica.activity;
-  const synced = (ended: EndedTransactions): Ending =>
-    replica.flushed(ended.nextOffset)?.then(() => ended) ?? ended;
-  if (writes.isTaken) return writes.take(async () => await write(replica, markers)).then(synced);
+  if (writes.isTaken) return writes.take(async () => await write(replica, markers));
   writes.writeShared();
   const ended = write(replica, markers);
-  return ended instanceof Promise ? writes.hold(ended).then(synced) : synced(ended);
+  return ended instanceof Promise ? writes.hold(ended) : ended;
 }
 
 /** Writes the markers that have no entry in `refusals` yet, and adds their entries. */
@@ -104,6 +102,5 @@ function store(replica: Replica, batches: readonly Batch[]): void {
   }
   log.append(batches);
   for (const { bytes } of batches) replica.traffic.countOwnAppend(1, bytes.length);
-  replica.advance();
-  replica.wakeFollowers();
+  replica.written();
 }

@@ -10,15 +10,13 @@ export interface WritablePartition {
   readonly log: PartitionLog;
   readonly leaderEpoch: number;
   isSourceEpoch(batchEpoch: number): boolean;
-  written(endOffset: number): Promise<void> | undefined;
+  written(): void;
 }
 
 export class SharedWrite {
   readonly #partition: WritablePartition;
   readonly #batches: GatheredBatches;
   #failure: unknown;
-  /** Undefined: the answers need not wait for the disk. */
-  #flushed: Promise<void> | undefined;
 
   constructor(partition: WritablePartition) {
     this.#partition = partition;
@@ -48,18 +46,16 @@ export class SharedWrite {
   write(): void {
     try {
       this.#batches.write();
-      this.#flushed = this.#partition.written(this.#batches.endOffset);
-      // If all appends were rejected, no result handles a failed sync. The log keeps the failure.
-      this.#flushed?.catch(() => undefined);
+      this.#partition.written();
     } catch (error) {
       this.#failure = error;
     }
   }
 
   /** Returns the answer to one append, after `write`. Throws what that has failed with. */
-  resultFor(appended: Appended): Appended | Promise<Appended> {
+  resultFor(appended: Appended): Appended {
     if (this.#failure !== undefined) throw this.#failure;
-    return this.#flushed === undefined ? appended : this.#flushed.then(() => appended);
+    return appended;
   }
 }
 
@@ -74,7 +70,7 @@ export class SharedAppend {
   }
 
   /** As `SharedWrite.resultFor`. */
-  get result(): Appended | Promise<Appended> {
+  get result(): Appended {
     return this.#write.resultFor(this.#appended);
   }
 }

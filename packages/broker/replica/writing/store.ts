@@ -1,32 +1,29 @@
 // Writes a leader's batch to the end of the log, after `append.ts` has admitted it. Begins a new
-// segment if one is due, and waits for a sync if the topic or the node asks for it.
+// segment if one is due.
 
 import { retain } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import type { Replica } from "../replica.ts";
 import { type Appended, type Appending, appendedAs } from "./appended.ts";
-import {
-  checkLeaderIn,
-  copyOf,
-  type InLog,
-  type RequiredEpoch,
-  type Storing,
-  takingTime,
-} from "./in_turn.ts";
+import { checkLeaderIn, copyOf, type RequiredEpoch, takingTime } from "./in_turn.ts";
 import { isAppendSlow, whenStaged } from "./staging.ts";
 
 /** Sets the batch's offsets and leader epoch, and writes it. Fault if the disk fails. */
-export function store(replica: Replica, batch: Batch, epoch: RequiredEpoch): Storing {
+export function store(replica: Replica, batch: Batch, epoch: RequiredEpoch): Appending {
   if (replica.log.mustRoll([batch])) return rollAndWrite(replica, copyOf(batch), epoch);
   return write(replica, batch, epoch);
 }
 
-async function rollAndWrite(replica: Replica, batch: Batch, epoch: RequiredEpoch): Promise<InLog> {
+async function rollAndWrite(
+  replica: Replica,
+  batch: Batch,
+  epoch: RequiredEpoch,
+): Promise<Appended> {
   await takingTime(replica, epoch, () => replica.log.roll());
   return await write(replica, batch, epoch);
 }
 
-function write(replica: Replica, batch: Batch, epoch: RequiredEpoch): Storing {
+function write(replica: Replica, batch: Batch, epoch: RequiredEpoch): Appending {
   const { log } = replica;
   batch.setBaseOffset(log.endOffset);
   batch.setLeaderEpoch(replica.leaderEpoch);
@@ -38,7 +35,7 @@ async function stageAndAppend(
   replica: Replica,
   batch: Batch,
   epoch: RequiredEpoch,
-): Promise<InLog> {
+): Promise<Appended> {
   const { leaderEpoch } = replica;
   const { bytes, release } = retain(batch.bytes);
   const kept = new Batch(bytes);
@@ -56,16 +53,8 @@ async function stageAndAppend(
   }
 }
 
-function append(replica: Replica, batch: Batch): InLog {
-  const { log } = replica;
-  log.append([batch]);
-  replica.advance();
-  replica.wakeFollowers();
-  return { result: synced(replica, appendedAs(batch, log)) };
-}
-
-/** Returns the answer, or a promise of it if the append has to be synced first. */
-export function synced(replica: Replica, appended: Appended): Appending {
-  const flushed = replica.flushed(appended.nextOffset);
-  return flushed === undefined ? appended : flushed.then(() => appended);
+function append(replica: Replica, batch: Batch): Appended {
+  replica.log.append([batch]);
+  replica.written();
+  return appendedAs(batch, replica.log);
 }

@@ -12,7 +12,6 @@ import { batchOf, valuesIn } from "../../testing/world.ts";
 import { isRefused } from "../../calls/refused.ts";
 import type { AppendAnswer, AppendCall, Outcomes } from "../../partitions/service.ts";
 import { appendOwn } from "./append.ts";
-import { SharedWrite } from "./shared_write.ts";
 
 const test = suite("partitions/writing/write_turn");
 
@@ -76,18 +75,6 @@ test("WriteTurn fails all appends of a write that fails, and only those", async 
   assert.is(owned.find(ALPHA).highWatermark, 1);
   owned.world.disk.isFull = false;
   assert.equal(await appended(owned, [produced("a", 0), produced("b", 1)]), [1, 2]);
-});
-
-test("SharedWrite handles a failed sync that no append awaits", async () => {
-  const { log } = (await opened()).find(ALPHA);
-  const unhandled: unknown[] = [];
-  const listener = (error: unknown): void => void unhandled.push(error);
-  process.on("unhandledRejection", listener);
-  const written = () => Promise.reject(new Error("The sync has failed"));
-  new SharedWrite({ log, leaderEpoch: 0, isSourceEpoch: () => false, written }).write();
-  await new Promise(setImmediate);
-  process.off("unhandledRejection", listener);
-  assert.equal(unhandled, []);
 });
 
 test("WriteTurn answers a repeated batch as the one that is only gathered", async () => {

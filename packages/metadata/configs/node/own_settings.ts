@@ -9,11 +9,10 @@ import type { Setting } from "../sources/setting.ts";
 import { parseAddress } from "./endpoints.ts";
 import { refuseKeys } from "./refuse.ts";
 
-/** When records are forced to disk beyond what `log.flush.*` asks for. */
-export type FsyncPolicy =
-  | { readonly kind: "kafka" }
-  | { readonly kind: "always" }
-  | { readonly kind: "group"; readonly ms: number };
+/** Whether a replica confirms records only when they are on disk, or as `log.flush.*` says. */
+export interface FsyncPolicy {
+  readonly kind: "always" | "kafka";
+}
 
 export interface MetricsListener extends Address {
   /** Whether the address is configured: then a port in use is an error, otherwise a warning. */
@@ -80,9 +79,7 @@ export function readStateAddresses(config: ResolvedConfig): Address[] {
 }
 
 export function readFsync(config: ResolvedConfig): FsyncPolicy {
-  const text = config.value("odradek.fsync");
-  if (text === "kafka" || text === "always") return { kind: text };
-  return { kind: "group", ms: Number(text.replace("group:", "")) };
+  return { kind: config.value("odradek.fsync") === "kafka" ? "kafka" : "always" };
 }
 
 export function readLogging(config: ResolvedConfig, environment: EnvironmentReading): Logging {

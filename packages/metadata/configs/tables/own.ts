@@ -179,10 +179,11 @@ export const OWN = table({
     "Whether a running node rejects a new certificate that is expired or not yet valid, new " +
       "TLS material with which it could not connect to nodes that still have the old one, and " +
       "dynamic TLS configs for a missing listener or that their node cannot validate."),
-  "odradek.fsync": string("kafka",
-    { validity: form("kafka, always or group:<ms>", /^(kafka|always|group:\d{1,9})$/) },
-    "When records are flushed to disk (fsync). kafka: according to `log.flush.*`; always: on " +
-      "every write; `group:<ms>`: at that interval."),
+  "odradek.fsync": string("always",
+    { validity: form("always or kafka", /^(always|kafka)$/) },
+    "When records are flushed to disk (fsync). always: before a replica confirms them, with one " +
+      "sync for all partitions of a reactor; kafka: only as `log.flush.*` requires, so that a " +
+      "power loss can take acknowledged records."),
   "odradek.disk.reserve.bytes": long(null, { min: 0 },
     "The free space of a log directory's volume below which produced records are rejected, so " +
       "that metadata, offset commits and retention can still write. The default is 1 % of the " +

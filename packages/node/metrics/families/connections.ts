@@ -119,6 +119,11 @@ function failureFamilies(threads: readonly ListeningThread[]): Family[] {
     ),
     misroutedFamily(threads.map(({ counters }) => counters.wrongNodes)),
     counter(
+      "odradek_fsync_journal_overflows_total",
+      "Small appends that needed their own sync, because the journal was full or unavailable.",
+      threads.reduce((sum, { counters }) => sum + counters.journalOverflows, 0),
+    ),
+    counter(
       "odradek_bugs_total",
       "Requests that failed because of a bug in Odradek.",
       threads.reduce((sum, { counters }) => sum + counters.bugs, 0),

@@ -54,7 +54,8 @@ const SERVICES: readonly Service[] = [
   {
     key: "odradek.fsync",
     off: "kafka",
-    message: "Kafka does not flush records as configured",
+    isOnByDefault: true,
+    message: "Kafka acknowledges records that are not on disk",
     remedy: "Set log.flush.interval.messages or log.flush.interval.ms",
   },
 ];

@@ -84,7 +84,8 @@ export class LocalLog {
     const { partition } = this;
     await this.#use(async () => {
       await partition.holdWrites(() => this.#write(batches, endOffset));
-      await partition.written();
+      partition.written();
+      await partition.log.untilConfirmed();
       return {};
     });
   }
