@@ -20,6 +20,7 @@ interface SeedCounts {
 export const SEEDS: Readonly<Record<string, SeedCounts>> = {
   cluster: { scheduled: 100, ci: 1, from: 61021 },
   "cluster --focused": { scheduled: 300, ci: 2 },
+  "cluster --power": { scheduled: 300, ci: 2 },
   "cluster --tiered": { scheduled: 300, ci: 1, from: 31014, failed: [913475496] },
   "cluster --backup": { scheduled: 100, ci: 1 },
   mirroring: { scheduled: 100, ci: 2 },
@@ -82,13 +83,14 @@ export const FAULT_TASKS: readonly Task[] = [
     purpose: "Runs a scenario of faults on real processes, and checks for lost records",
     module: "test/faults/main.ts",
     usage: "SCENARIO [--short] [--seed N] [--plant-loss] [OPTION …]",
-    needsRootFor: ["kernel-faults"],
+    needsRootFor: ["kernel-faults", "power-loss"],
     smoke: {
       // test/faults/runner_test.ts has the short runs of the two loops.
       runs: [
         "chaos --short",
         "chaos-random --short",
         "kernel-faults --short --separate-metadata",
+        "power-loss --short",
         "soak --short",
         "tiered-faults --short",
         "mirror-drill --short",
@@ -105,6 +107,7 @@ export const FAULT_TASKS: readonly Task[] = [
       "chaos --seed {seed}",
       "chaos-random --minutes 15 --faults 50 --seed {seed}",
       "kernel-faults",
+      "power-loss --seed {seed}",
       "soak --minutes 60 --mb-per-second 5 --seed {seed}",
       "soak --minutes 60 --tls --mb-per-second 5 --seed {seed}",
       "soak-features --minutes 120 --fault-seconds 180 --seed {seed}",

@@ -1,4 +1,4 @@
-// Faults of a node's volume: it fills up, fails or freezes.
+// Faults of a node's volume: it fills up, fails, freezes or loses power.
 
 import type { Volume } from "../../harness/faults/volume.ts";
 import type { NodeSite, ProcessSite } from "../site.ts";
@@ -48,6 +48,20 @@ export function failDevice(select: Selector): Fault<VolumeSite> {
     };
   };
 }
+
+/** All nodes stop at the same moment, and their volumes keep only what has reached the devices. */
+export const cutPower: Fault<VolumeSite> = async ({ deployment: { nodes, volumeOf } }) => {
+  for (const id of nodes.ids) nodes.signal(id, "SIGSTOP");
+  await Promise.all(nodes.ids.map((id) => volumeOf(id).cutPower()));
+  await Promise.all(nodes.ids.map((id) => nodes.kill(id)));
+  return {
+    what: "all nodes lose power",
+    async heal() {
+      await Promise.all(nodes.ids.map((id) => volumeOf(id).restorePower()));
+      await Promise.all(nodes.ids.map((id) => nodes.start(id)));
+    },
+  };
+};
 
 /** All writes block. */
 export function freezeVolume(select: Selector): Fault<VolumeSite> {

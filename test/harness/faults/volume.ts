@@ -3,10 +3,10 @@
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, rm, truncate, writeFile } from "node:fs/promises";
+import { mkdir, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { failLoopDevice } from "./loop_device.ts";
+import { dropUnsyncedWrites, failLoopDevice } from "./loop_device.ts";
 import { temporaryFolder } from "../folders.ts";
 import { SmallVolume } from "./small_volume.ts";
 
@@ -23,7 +23,7 @@ const GUARD = `
     fsfreeze --unfreeze "$1/mount"
     umount --lazy "$1/mount"
   fi
-  rm -f "$1/image"
+  rm -f "$1/image" "$1/image.next"
   rmdir "$1/mount" "$1"
 `;
 
@@ -77,6 +77,20 @@ export class Volume implements AsyncDisposable {
   /** All reads and writes of the device then fail with EIO. */
   async failDevice(): Promise<void> {
     await failLoopDevice(await this.#loopDevice(), this.#image);
+  }
+
+  /** Nothing more reaches the device, and what is only in the page cache is lost. */
+  async cutPower(): Promise<void> {
+    dropUnsyncedWrites(await this.#loopDevice(), this.#mountPoint);
+  }
+
+  /** Mounts what the device has after `cutPower`. No process may have files open on it. */
+  async restorePower(): Promise<void> {
+    await run("umount", [this.#mountPoint]);
+    // A new file gets a new device: see `replaceDevice`.
+    await run("cp", ["--sparse=always", this.#image, `${this.#image}.next`]);
+    await rename(`${this.#image}.next`, this.#image);
+    await run("mount", ["-o", "loop", this.#image, this.#mountPoint]);
   }
 
   /** Replaces the device with an empty one. No process may have files open on it. */
