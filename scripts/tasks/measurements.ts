@@ -44,6 +44,18 @@ export const BENCH_CASES: readonly Task[] = [
     },
   },
   {
+    name: "bench flushing",
+    purpose:
+      "Compares the default settings with odradek.fsync=kafka, and with a Kafka that flushes",
+    module: "test/measure/bench/workloads/flushing.ts",
+    usage: "[OPTION …]",
+    needs: ["Go", "Linux"],
+    smoke: {
+      runs: ["--only ^stream$ --scale 0.02 --warmup 0.1 --rounds 1 --duration 0.5"],
+      seconds: 10,
+    },
+  },
+  {
     name: "bench clients",
     purpose: "Compares Node.js client libraries",
     module: "test/measure/bench/clients/main.ts",

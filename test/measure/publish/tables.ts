@@ -17,6 +17,15 @@ export interface TableGroup {
 const WORKLOAD_NODES =
   "--secure --reactors 3 --spread 2 --spread-only stream|services|transactions";
 
+const FLUSHING_RUNS: readonly CaseRun[] = [3, 1].flatMap((nodes) =>
+  [
+    "--only ^(stream|producer-perf|flood)$ --duration 5,flood=3 --warmup 5,stream=25",
+    "--only ^stream$ --sync-ms 2 --scale 0.2 --warmup 10 --rounds 2",
+    "--only ^stream$ --sync-ms 10 --scale 0.2 --warmup 10 --rounds 2",
+    ...(nodes === 3 ? ["--only ^stream$ --saturate 1 --warmup 40"] : []),
+  ].map((args) => ({ name: "flushing", args: `--nodes ${nodes} ${args}` })),
+);
+
 /** The shortest are first. */
 export const TABLE_GROUPS: readonly TableGroup[] = [
   { tables: ["startup"], runs: [{ name: "installed-start", args: "--no-build" }] },
@@ -40,6 +49,7 @@ export const TABLE_GROUPS: readonly TableGroup[] = [
       { name: "restart-time", args: "--partitions 20000 --kilobytes 10" },
     ],
   },
+  { tables: ["flushing"], runs: FLUSHING_RUNS },
   { tables: ["backup"], runs: [{ name: "backup", args: "--rounds 3" }] },
   {
     tables: ["tiered"],

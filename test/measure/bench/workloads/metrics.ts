@@ -79,17 +79,23 @@ export function isWarm(windows: readonly Window[]): boolean {
   return decline <= WARM.maxDecline && threadShare(later, JIT_THREADS) <= WARM.maxJitShare;
 }
 
-/** Pools all windows, also those that missed the rate: leaving them out would hide stalls. */
-export function p99Of(windows: readonly Window[]): {
+interface Latency {
   readonly ms: number | undefined;
   readonly samples: number;
-} {
+}
+
+export function p99Of(windows: readonly Window[]): Latency {
+  return latencyOf(windows, 0.99);
+}
+
+/** Pools all windows, also those that missed the rate: leaving them out would hide stalls. */
+export function latencyOf(windows: readonly Window[], quantile: number): Latency {
   const buckets = windows.flatMap(({ latencies }) => latencies).sort(([a], [b]) => a - b);
   const samples = sum(buckets.map(([, count]) => count));
   let seen = 0;
   for (const [ms, count] of buckets) {
     seen += count;
-    if (seen >= 0.99 * samples) return { ms, samples };
+    if (seen >= quantile * samples) return { ms, samples };
   }
   return { ms: undefined, samples };
 }
