@@ -4,8 +4,9 @@
 //   {"version":1,"brokerEpoch":17,"crc":2061718324}
 //   orders-0 {"survey":{…},"modifiedMs":[…]}
 //
-// A line is valid until the log's files change, which `closed_log.ts` detects. The whole file is
-// valid only directly after the clean shutdown that wrote it, and any other start removes it.
+// A line is valid until the log's files change, which `closed_log.ts` detects. So it also saves
+// an idle partition its recovery after a later crash. A later clean shutdown of Kafka invalidates
+// the whole file, and the next start removes it.
 
 import { Fault, type Files } from "@odradek/base";
 import { crc32c } from "@odradek/protocol/wire/crc32c";
@@ -63,7 +64,9 @@ export async function readClosedLogs(
 }
 
 function counts(header: string, lines: string, last: LastIncarnation): boolean {
-  return last.wasClean && header === headerOf(last.brokerEpoch, lines);
+  const brokerEpoch = Number(/"brokerEpoch":(\d+),/.exec(header)?.[1] ?? Number.NaN);
+  const isOfLast = !last.wasClean || brokerEpoch === last.brokerEpoch;
+  return isOfLast && header === headerOf(brokerEpoch, lines);
 }
 
 function headerOf(brokerEpoch: number, lines: string): string {

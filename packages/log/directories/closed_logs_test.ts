@@ -21,7 +21,7 @@ function world() {
 const TABLE: readonly (readonly [what: string, last: LastIncarnation, counts: boolean])[] = [
   ["of the last stop", { brokerEpoch: 17, wasClean: true }, true],
   ["that a stop of somebody else came after", { brokerEpoch: 18, wasClean: true }, false],
-  ["before a crash", { brokerEpoch: -1, wasClean: false }, false],
+  ["before a crash", { brokerEpoch: -1, wasClean: false }, true],
 ];
 
 for (const [what, last, counts] of TABLE) {

@@ -38,6 +38,30 @@ export function closedLog(
   return isSame ? survey : undefined;
 }
 
+/** The marks and temporary files of an operation that a crash has interrupted. */
+const UNFINISHED = /^\.odradek_|\.(swap|cleaned|deleted)$/;
+
+/**
+ * As `closedLog`, after a crash. A power loss can keep a write without its file time, so the
+ * segments must also have the names and sizes that they had.
+ */
+export async function untouchedLog(
+  files: Files,
+  directory: string,
+  logs: ClosedLogs,
+): Promise<Survey | undefined> {
+  const survey = closedLog(files, directory, logs);
+  if (survey === undefined) return undefined;
+  const entries = (await files.list(directory)) ?? [];
+  if (entries.some(({ name }) => UNFINISHED.test(name))) return undefined;
+  const found = entries.filter(({ name }) => name.endsWith(".log"));
+  const sizes = new Map(found.map(({ name, size }) => [name, size]));
+  const isSame = survey.segments.every(
+    (one) => sizes.get(segmentFileName(one.baseOffset, "log")) === one.sizes.log,
+  );
+  return isSame && sizes.size === survey.segments.length ? survey : undefined;
+}
+
 /** The names in the directory, and the files that a start would do without, or go wrong with. */
 function placesOf(directory: string, { segments }: Survey): readonly string[] {
   const files = segments.flatMap(({ baseOffset, abortedCount }) => {

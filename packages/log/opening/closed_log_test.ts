@@ -9,7 +9,7 @@ import type { PartitionLog } from "../log.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { markerBatch, textBatch } from "../testing/batches.ts";
 import { SimulatedLog, SMALL_LOG } from "../testing/simulated_log.ts";
-import { closedLog, closedLogLine } from "./closed_log.ts";
+import { closedLog, closedLogLine, untouchedLog } from "./closed_log.ts";
 import { surveyDirectory } from "./open.ts";
 import type { Survey } from "./survey.ts";
 
@@ -177,5 +177,27 @@ test("closedLogLine keeps the number of aborted transactions", async () => {
   const logs = await world.settle(readClosedLogs(files, "/data", last));
   assert.is(closedLog(files, directory, logs)?.segments[0]?.abortedCount, 1);
 });
+
+const SEGMENT = "00000000000000000000.log";
+
+for (const name of [undefined, SEGMENT, SEGMENT.replace("0.", "3."), ".odradek_emptying_9"]) {
+  test(`untouchedLog detects ${name ?? "no change"} with unchanged file times`, async () => {
+    const world = new SimulatedLog();
+    await world.format();
+    const log = await world.open();
+    await append(world, log, 3);
+    const survey = { ...await world.settle(log.close()) as Survey, topicId: TOPIC_ID };
+    const { files, directory } = world;
+    files.modifiedMs = () => 1;
+    const lines = closedLogLine(files, directory, survey);
+    await world.settle(writeClosedLogs(files, "/data", { brokerEpoch: 1, lines }));
+    const crashed = { brokerEpoch: -1, wasClean: false };
+    const logs = await world.settle(readClosedLogs(files, "/data", crashed));
+    if (name) await world.settle(files.writeWhole(`${directory}/${name}`, new Uint8Array(9)));
+    assert.ok(closedLog(files, directory, logs));
+    const found = await world.settle(untouchedLog(files, directory, logs));
+    assert.is(found?.endOffset, name ? undefined : 3);
+  });
+}
 
 test.run();

@@ -47,7 +47,7 @@ test("Partitions.apply opens what lies there, from the checkpoints", async () =>
   assert.equal(await valuesIn(world, log), ["b", "c"]);
 });
 
-test("Partitions.apply uses the saved state of logs only after a clean shutdown", async () => {
+test("Partitions.apply recovers after a kill what was written to since the last stop", async () => {
   const topics = [testTopic({}, {})];
   const replicas = ["t-0", "t-1"];
   const first = ownedPartitions();
@@ -78,14 +78,10 @@ test("Partitions.apply uses the saved state of logs only after a clean shutdown"
   await settle(appendTo(second.find(FIRST, 1), batchOf(["b"]), 1));
   assert.equal(notes, []);
   const third = await start(false);
-  assert.equal(notes.sort(), [
-    'Recovered "/data/t-0" from offset 0 to 1',
-    'Recovered "/data/t-1" from offset 0 to 2',
-  ]);
-  assert.equal(
-    [0, 1].map((partition) => third.find(FIRST, partition).log.endOffset),
-    [1, 2],
-  );
+  assert.equal(notes, ['Recovered "/data/t-1" from offset 0 to 2']);
+  const [untouched, written] = [0, 1].map((partition) => third.find(FIRST, partition).log);
+  assert.equal([untouched?.endOffset, untouched?.recoveryPoint], [1, 1]);
+  assert.equal([written?.endOffset, written?.recoveryPoint], [2, 0]);
 });
 
 test("Partitions.apply puts aside what lies there of another topic of that name", async () => {

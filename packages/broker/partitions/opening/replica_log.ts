@@ -16,6 +16,7 @@ import {
   type Survey,
   surveyDirectory,
   tieredStartKey,
+  untouchedLog,
   writeTopicId,
 } from "@odradek/log";
 import type { ClusterImage } from "@odradek/metadata";
@@ -90,7 +91,8 @@ export async function openReplicaLog(
     return (judgement ?? judgeReplica({ ...NO_HISTORY, log })).keepOffset !== undefined;
   };
   const isFound = replicas.has(name);
-  const closed = isFound ? closedLog(context.files, directory, closedLogs) : undefined;
+  const savedStateOf = place.wasClean ? closedLog : untouchedLog;
+  const closed = isFound ? await savedStateOf(context.files, directory, closedLogs) : undefined;
   let survey = isFound ? closed ?? await surveyDirectory(kept, context) : undefined;
   if (!isFound || !(await isKept(survey)) || survey === undefined) {
     await untilDropped();
