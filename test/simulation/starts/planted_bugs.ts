@@ -61,7 +61,7 @@ export const START_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "partial_copy_displaces_original",
-    seed: 6,
+    seed: 36,
     file: "packages/broker/identity/duplicates.ts",
     text: " && best.includes(last)",
     instead: "",
