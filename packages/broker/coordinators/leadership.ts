@@ -23,10 +23,15 @@ export interface ConfirmationServices extends LeadershipServices {
   readonly config: ResolvedConfig;
 }
 
+type Verdict = "confirmed" | "replaced" | "unknown";
+
 /** The number of heartbeat intervals after which the next heartbeat is overdue. */
 const OVERDUE_INTERVALS = 1.5;
-/** Connecting to an unreachable follower takes far longer, and the client's heartbeats wait too. */
-const CONFIRMATION_MS_MAX = 2000;
+/**
+ * The client's heartbeats wait behind the request. If one times out, which can take only a second,
+ * librdkafka drops the connection, and during a rebalance never fetches its offsets again.
+ */
+const CONFIRMATION_MS_MAX = 500;
 
 /** A follower's response to the epoch after this broker's, if it has seen no later one. */
 const FOLLOWING = errors.UNKNOWN_LEADER_EPOCH.code;
@@ -60,16 +65,12 @@ export async function confirmCoordinator(
   throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS");
 }
 
-/**
- * Resolves as soon as any replica has seen a later epoch, or all in-sync followers have seen none.
- * Otherwise it stays pending, so that the caller's timeout paces the client's retries.
- */
+/** Resolves as soon as one in-sync follower has seen a later epoch, even if others are silent. */
 function probeFollowers(
   { nodeId, links }: ConfirmationServices,
   topic: string,
-  { partition, replicas, isr, leaderEpoch }: PartitionImage,
-): Promise<"confirmed" | "replaced"> {
-  const { promise, resolve, reject } = Promise.withResolvers<"confirmed" | "replaced">();
+  { partition, isr, leaderEpoch }: PartitionImage,
+): Promise<Verdict> {
   const errorAt = async (id: NodeId, currentLeaderEpoch: number): Promise<number | undefined> => {
     const partitions = [{ partition, currentLeaderEpoch, leaderEpoch }];
     const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
@@ -77,21 +78,21 @@ function probeFollowers(
     const { topics } = await links.ask(id, OffsetForLeaderEpoch, request);
     return topics[0]?.partitions[0]?.errorCode;
   };
-  const unconfirmed = new Set(isr.filter((id) => id !== nodeId));
-  const probe = async (id: NodeId): Promise<void> => {
-    const code = await errorAt(id, leaderEpoch + 1);
-    if (code === FOLLOWING) {
-      if (unconfirmed.delete(id) && unconfirmed.size === 0) resolve("confirmed");
-      return;
+  const { promise, resolve, reject } = Promise.withResolvers<Verdict>();
+  const isFollowing = async (id: NodeId): Promise<boolean> => {
+    try {
+      const code = await errorAt(id, leaderEpoch + 1);
+      if (code === FOLLOWING) return true;
+      // A follower of the next epoch responds like a broker without the replica, but fences ours.
+      const isReplaced = REPLACED.includes(code) || (await errorAt(id, leaderEpoch)) === FENCED;
+      if (isReplaced) resolve("replaced");
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
     }
-    // A follower of the next epoch responds like a broker without the replica, but fences this one.
-    if (REPLACED.includes(code) || (await errorAt(id, leaderEpoch)) === FENCED) resolve("replaced");
+    return false;
   };
-  for (const id of replicas) {
-    if (id === nodeId) continue;
-    probe(id).catch((error: unknown) => {
-      if (!(error instanceof Fault)) reject(error);
-    });
-  }
+  Promise.all(isr.filter((id) => id !== nodeId).map(isFollowing)).then((all) => {
+    resolve(all.length > 0 && all.every(Boolean) ? "confirmed" : "unknown");
+  }, reject);
   return promise;
 }

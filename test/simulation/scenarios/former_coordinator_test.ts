@@ -98,13 +98,13 @@ for (const controller of ["the same", "a restarted"]) {
   });
 }
 
-test("followers that do not respond delay the error by at most 2 s", async () => {
+test("followers that do not respond delay the error by less than a second", async () => {
   const { nodes, commit, fetchFromFirst, cutOff } = await committedGroup();
   cutOff([2, 3, CONTROLLER]);
   await commit(2, 2n);
   const startMs = nodes.world.clock.monotonic();
   assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
-  assert.ok(nodes.world.clock.monotonic() - startMs < 2500);
+  assert.ok(nodes.world.clock.monotonic() - startMs < 1000);
 });
 
 test("a silent follower does not hide the later epoch that another has seen", async () => {
@@ -113,7 +113,7 @@ test("a silent follower does not hide the later epoch that another has seen", as
   await commit(2, 2n);
   const startMs = nodes.world.clock.monotonic();
   assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
-  assert.ok(nodes.world.clock.monotonic() - startMs < 500);
+  assert.ok(nodes.world.clock.monotonic() - startMs < 400);
 });
 
 test("clients stay with an unconfirmed coordinator until its session ends", async () => {
