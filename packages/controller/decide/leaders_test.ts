@@ -127,7 +127,7 @@ test("recordsWithoutBroker keeps who leaves below the minimum as eligible", () =
 test("recordsWithoutContent leaves nothing to who may have lost it", () => {
   const table: [given: PartitionDraft, expect: object | undefined][] = [
     [{ replicas: [1, 2, 3] }, { leader: 2, isr: [2, 3] }],
-    [{ replicas: [1, 2, 3], isr: [1, 2] }, { leader: 2, isr: [2], lastKnownElr: [1] }],
+    [{ replicas: [1, 2, 3], isr: [1, 2] }, { leader: 2, isr: [2], lastKnownElr: [2, 1] }],
     [{ replicas: [4, 1], isr: [], leader: -1, eligibleLeaderReplicas: [1, 4] }, {
       eligibleLeaderReplicas: [4],
       lastKnownElr: [1],

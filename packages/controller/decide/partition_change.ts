@@ -191,7 +191,9 @@ function lastKnownOf(
   const ineligible = [...earlier, ...before.eligibleLeaderReplicas, ...before.isr].filter(
     (id) => !after.isr.includes(id) && !after.eligible.includes(id),
   );
-  return [...new Set([...kept, ...ineligible])].filter((id) => after.replicas.includes(id));
+  const all = [...new Set([...kept, ...ineligible])].filter((id) => after.replicas.includes(id));
+  // Such a controller would later take a single entry for the last leader, and elect it.
+  return all.length === 1 && after.leader !== NO_NODE ? [after.leader, ...all] : all;
 }
 
 /** `current` has the directories of `before.replicas`, with any new assignment. */

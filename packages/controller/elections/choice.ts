@@ -23,6 +23,7 @@ export interface ReportedLog {
   readonly brokerEpoch: number;
   readonly leaderEpoch: number;
   readonly directoryId: Uuid;
+  readonly startOffset: number;
   readonly endOffset: number;
   readonly committedOffset: number;
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
@@ -60,7 +61,9 @@ export function chooseLeader(
   });
   const intact = logs.filter(({ isIncomplete }) => !isIncomplete);
   const intactFormer = intact.filter(({ id }) => former.includes(id));
-  const log = bestOf(logs, intactFormer);
+  const flushed = intactFormer.filter(({ id }) => wasFlushed(image.brokers.get(id)));
+  const competing = logs.filter((one) => former.includes(one.id) || !isOverruled(one, flushed));
+  const log = bestOf(competing, intactFormer);
   if (log === undefined) return { missing };
   const isLoss = logs.some(({ committedOffset }) => committedOffset > log.endOffset);
   const chosen = { log, isUnclean: isLoss || log.isIncomplete };
@@ -97,27 +100,46 @@ function currentLogs(
   });
 }
 
-/** An incomplete log wins only if it has more. */
+/** Whether a stale replica has missed a deletion, and two flushed disks make it unnecessary. */
+function isOverruled(stale: ReportedLog, flushed: readonly ReportedLog[]): boolean {
+  const overrules = ({ startOffset, endOffset }: ReportedLog): boolean =>
+    startOffset > stale.startOffset && endOffset >= stale.committedOffset;
+  return flushed.filter(overrules).length > 1;
+}
+
+/** An incomplete or stale log wins only if it has more. */
 function bestOf(
   logs: readonly ReportedLog[],
   intactFormer: readonly ReportedLog[],
 ): ReportedLog | undefined {
+  const rankOf = (log: ReportedLog): number =>
+    intactFormer.includes(log) ? 0 : 1 + Number(log.isIncomplete);
   const compared = logs
     .filter((log) => intactFormer.includes(log) || !intactFormer.some((f) => hasDiverged(log, f)))
-    .sort((a, b) => Number(a.isIncomplete) - Number(b.isIncomplete))
+    .sort((a, b) => rankOf(a) - rankOf(b))
     .map((log) => ({ log, endOffset: log.endOffset, lastEpoch: log.epochs.at(-1)?.epoch ?? null }));
   return mostComplete(compared)?.log;
 }
 
 /**
- * Whether a log has uncommitted records of a later epoch at offsets that a former replica has too:
+ * Whether a log has uncommitted records at offsets where a former replica has other ones:
  *
  * 1. A leads epoch 1, and appends X. B leads epoch 2, appends Y at the same offset, and fails.
  * 2. A leads epoch 3, and commits X without appending anything.
  * 3. B has the higher last epoch, but electing it would discard X.
  */
-function hasDiverged({ epochs, committedOffset }: ReportedLog, former: ReportedLog): boolean {
-  const lastEpoch = former.epochs.at(-1)?.epoch ?? Infinity;
-  const fromOffset = epochs.find(({ epoch }) => epoch > lastEpoch)?.startOffset ?? Infinity;
-  return fromOffset >= committedOffset && fromOffset < former.endOffset;
+function hasDiverged(log: ReportedLog, former: ReportedLog): boolean {
+  const { committedOffset, endOffset } = log;
+  if (former.endOffset <= committedOffset || former.epochs.length === 0) return false;
+  const [own, other] = [log, former].map((one) => epochAt(one, committedOffset - 1));
+  // Then the former replica lacks committed records, because its disk is a snapshot.
+  if (own !== undefined && other !== undefined && own !== other) return false;
+  // Logs that have the same epoch at an offset are equal up to there.
+  const last = Math.min(endOffset, former.endOffset) - 1;
+  return epochAt(log, last) !== epochAt(former, last);
+}
+
+/** Undefined below the epoch of the log's last committed record, which a report leaves out. */
+function epochAt({ epochs }: ReportedLog, offset: number): number | undefined {
+  return epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch;
 }

@@ -140,6 +140,7 @@ function logOf(one: LogReport["replicaLogs"][number]): Omit<ReportedLog, "id" | 
     directoryId,
     isIncomplete,
     mayReturn,
+    startOffset: safeInteger(one.startOffset),
     endOffset: safeInteger(one.endOffset),
     committedOffset: safeInteger(one.committedOffset),
     epochs: one.epochs.map(({ epoch, startOffset }) => ({

@@ -31,6 +31,7 @@ const FEATURES = [
 ];
 
 interface LogDraft {
+  readonly start?: number;
   readonly end: number;
   readonly committed?: number;
   /** Epoch and start offset. Default: epoch 0 from offset 0. */
@@ -127,15 +128,16 @@ class Bench {
   /** Returns the leader after the reports. */
   async report(logs: Logs): Promise<number> {
     for (const [id, log] of Object.entries(logs)) {
-      const { end, committed = 0, epochs = [[0, 0]], ...rest } = log;
+      const { start = 0, end, committed = 0, epochs = [[0, 0]], ...rest } = log;
       const replicaLog = {
         topicId: TOPIC_ID,
         partition: 0,
         leaderEpoch: this.partition.leaderEpoch,
         directoryId: uuidOf(1000 + Number(id)),
+        startOffset: BigInt(start),
         endOffset: BigInt(end),
         committedOffset: BigInt(committed),
-        epochs: epochs.map(([epoch, start]) => ({ epoch, startOffset: BigInt(start) })),
+        epochs: epochs.map(([epoch, from]) => ({ epoch, startOffset: BigInt(from) })),
         isIncomplete: false,
         mayReturn: false,
         ...rest,
@@ -172,14 +174,23 @@ const inEpoch1 = (end: number, from: number, committed = 0): LogDraft =>
       [1, from],
     ],
   });
+const EPOCH_2 = at(8, { committed: 8, epochs: [[2, 5]] });
+const SKIPPED_EPOCH = at(12, {
+  committed: 5,
+  epochs: [
+    [1, 0],
+    [3, 10],
+  ],
+});
 
 const ALL_BACK: readonly (readonly [string, Logs, leader: number, isUnclean?: boolean])[] = [
   ["the longest log, not the last leader", { 1: at(6), 2: at(12), 3: at(6) }, 2],
   ["a replica that left the ISR first", { 1: at(12), 2: at(6), 3: at(6) }, 1],
-  ["the preferred one of equal logs", { 1: at(6), 2: at(6), 3: at(6) }, 1],
+  ["the preferred former replica of equal logs", { 1: at(6), 2: at(6), 3: at(6) }, 2],
   ["the higher epoch", { 1: at(20), 2: inEpoch1(8, 6), 3: at(5) }, 2],
   ["a later epoch that the others have lost", { 1: inEpoch1(8, 6), 2: at(6), 3: at(5) }, 1],
   ["no uncommitted later epoch of a stale replica", { 1: inEpoch1(8, 6), 2: at(7), 3: at(7) }, 2],
+  ["no stale replica that has missed an epoch", { 1: SKIPPED_EPOCH, 2: EPOCH_2, 3: EPOCH_2 }, 2],
   ["a committed later epoch over snapshots", { 1: inEpoch1(8, 6, 7), 2: at(9), 3: at(9) }, 1],
   ["uncleanly below a high watermark", { 1: at(6), 2: at(7), 3: at(5, { committed: 9 }) }, 2, true],
   ["cleanly if one has those records", { 1: at(6), 2: at(9), 3: at(5, { committed: 9 }) }, 2],
@@ -296,6 +307,19 @@ test("an election that restores min.insync.replicas ends the eligibility of the 
   bench.fence(1, 2, 3);
   bench.start(1, { previousBrokerEpoch: 101n });
   assert.equal([bench.partition.leader, bench.partition.eligibleLeaderReplicas], [1, []]);
+});
+
+test("a longer stale log does not bring back deleted records", async () => {
+  const logs = { 1: at(9), 2: at(7, { start: 5 }), 3: at(7, { start: 5 }) };
+  assert.equal(await new Bench({ isFlushing: true }).crash().recover(logs), [2, 2]);
+});
+
+test("an older controller never finds a stale replica as the only last known one", () => {
+  const bench = new Bench();
+  bench.fence(1);
+  bench.fence(2);
+  bench.start(2);
+  assert.equal([bench.partition.leader, bench.partition.lastKnownElr], [3, [3, 2]]);
 });
 
 test.run();

@@ -149,6 +149,7 @@ export class LogReports implements ReplicaFeature<number | undefined> {
       partition,
       leaderEpoch,
       directoryId: directory.id,
+      startOffset: BigInt(log.logStartOffset),
       endOffset: BigInt(log.endOffset),
       committedOffset: BigInt(committedOffset),
       epochs: epochs

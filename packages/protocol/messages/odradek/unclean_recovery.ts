@@ -28,6 +28,7 @@ export const replicaLogs = array({
   /** The partition's leader epoch in this broker's metadata. */
   leaderEpoch: int32,
   directoryId: uuid,
+  startOffset: int64,
   endOffset: int64,
   /** The highest high watermark that it knows. It is beyond a log that has lost records. */
   committedOffset: int64,
