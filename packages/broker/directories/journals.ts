@@ -30,6 +30,7 @@ export class Journals {
         ...this.#options,
         directory: path,
         claimSpace: (bytes) => claimSpace(directory, bytes),
+        isOffline: () => isOffline(directory),
         failed: (fault) => failed(directory, fault),
       });
     return this.#journals.getOrInsertComputed(directory, create);
@@ -37,8 +38,6 @@ export class Journals {
 
   /** Called after the logs are closed. The next start replays the journal of a failed directory. */
   async close(): Promise<void> {
-    for (const [directory, journal] of this.#journals) {
-      await journal.close({ keepsFiles: isOffline(directory) });
-    }
+    for (const journal of this.#journals.values()) await journal.close();
   }
 }

@@ -76,15 +76,15 @@ export class Journal {
   }
 
   /**
-   * Syncs the logs that still need it, and removes the journal. With `keepsFiles`, or if that
-   * fails, the files stay for the next start. It never rejects.
+   * Syncs the logs that still need it, and removes the journal. If that fails, the files stay for
+   * the next start. It never rejects.
    */
-  async close({ keepsFiles = false } = {}): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosed = true;
     await this.#committing;
     this.#timer?.cancel();
     this.#retire();
-    if (!keepsFiles) this.#removeRetired();
+    this.#removeRetired();
     await this.#removing;
     for (const laps of this.#retired) await laps.close().catch((error) => this.#report(error));
   }

@@ -151,6 +151,49 @@ test("a lap is kept if the sync of a segment fails", async () => {
   assert.is(journalFiles().length, 2);
 });
 
+test("the journal of an offline directory stays for the next start", async () => {
+  let isOffline = false;
+  const { world, journal, appendToAll, journalFiles, wait } = await bench(1, {
+    isOffline: () => isOffline,
+  });
+  await appendToAll();
+  isOffline = true;
+  await wait(5 * LAP_MS);
+  await world.settle(journal.close());
+  assert.is(journalFiles().length, 2);
+});
+
+test("recovery writes again what a failed sync has left only in the page cache", async () => {
+  const { world, log } = await bench(1);
+  const path = "/data/t-0/00000000000000000000.log";
+  const { sizeBytes: syncedBytes } = log;
+  const repair = world.disk.faults.fail(path, ["sync"]);
+  await world.settle(append(log, "x".repeat(200_000)).catch(() => undefined));
+  repair();
+  // Linux marks the pages as clean.
+  const file = world.disk.tree.file(path, "inspect");
+  file.unsynced = [];
+  world.crash();
+  const resume = world.disk.faults.hang(path, ["sync"]);
+  const { files, clock } = world;
+  const context = {
+    files,
+    clock,
+    jobs: inlineJobs(files, clock),
+    journalOf: () => testJournal(world),
+  };
+  const request = { directory: log.directory, config, wasClean: false, logStartOffset: 0 };
+  const opening = openLog({ ...request, recoveryPoint: 1 }, context);
+  await clock.runUntil(clock.monotonic() + 100);
+  const written = file.unsynced.map(({ position, written }) => [
+    position,
+    position + written.length,
+  ]);
+  assert.equal(written, [[syncedBytes, file.size]]);
+  resume();
+  assert.is((await world.settle(opening)).endOffset, 2);
+});
+
 test("an idle journal is removed, and then nothing is synced", async () => {
   const { appendToAll, events, journalFiles, wait, recover } = await bench(2);
   await appendToAll();

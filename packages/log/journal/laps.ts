@@ -30,6 +30,8 @@ export interface LapsOptions {
   readonly random: Random;
   /** Returns whether the volume has space for the journal to grow by so many bytes. */
   readonly claimSpace: (bytes: number) => boolean;
+  /** Whether the disk has failed. A sync of another thread may have consumed its error. */
+  readonly isOffline: () => boolean;
   readonly warn: (message: string, error: unknown) => void;
   /** Replaces the size of a lap that follows from the size of the volume. */
   readonly lapBytesMax?: number | undefined;
@@ -122,7 +124,7 @@ export class Laps {
   /** Releases both laps, and removes the files. No commit may be in progress or follow. */
   async remove(): Promise<void> {
     await this.release();
-    await syncAll(this.#members);
+    await this.#syncAll(this.#members);
     await this.close();
     // It needs no sync: a replay of these entries would only write what the segments have.
     for (const { path } of this.#files) await this.#options.files.remove(path);
@@ -168,23 +170,23 @@ export class Laps {
 
   async #releasePrevious(): Promise<void> {
     if (this.#previousBytes === 0) return;
-    await syncAll(this.#previousMembers);
+    await this.#syncAll(this.#previousMembers);
     // The records of earlier, longer laps must not outlive their deletion from the logs.
     await this.#fileOf(this.#lap - 1)
       .truncate(this.#previousBytes)
       .catch((error: unknown) => this.#options.warn(reason(error), error));
     this.#previousBytes = 0;
   }
-}
 
-/** Empties the set, oldest member first. */
-async function syncAll(members: Set<LapMember>): Promise<void> {
-  const sync = async (member: LapMember): Promise<void> => {
-    await member.syncSegments();
-    members.delete(member);
-  };
-  await runAtMost(
-    RELEASE_SYNCS_MAX,
-    [...members].map((member) => () => sync(member)),
-  );
+  /** Empties the set, oldest member first. */
+  async #syncAll(members: Set<LapMember>): Promise<void> {
+    const { directory, isOffline } = this.#options;
+    const syncs = [...members].map((member) => async (): Promise<void> => {
+      await member.syncSegments();
+      members.delete(member);
+    });
+    if (!isOffline()) await runAtMost(RELEASE_SYNCS_MAX, syncs);
+    if (isOffline())
+      throw new Fault("disk", `Cannot release the journal: "${directory}" is offline`);
+  }
 }

@@ -57,7 +57,7 @@ export interface OpenContext {
  */
 export async function surveyDirectory(
   request: OpenRequest,
-  { jobs, files, clock, note }: OpenContext,
+  { jobs, files, clock, note, journalOf }: OpenContext,
 ): Promise<Survey | undefined> {
   const { directory, wasClean, recoveryPoint, logStartOffset, config } = request;
   const order: SurveyRequest = {
@@ -69,6 +69,7 @@ export async function surveyDirectory(
     mayHaveGaps: config.compaction !== undefined || request.compactedTo !== undefined,
     wasCompacted: (request.compactedTo ?? 0) > 0,
     topicId: request.topicId,
+    rewritesUnsynced: journalOf !== undefined,
     isTiered: config.tiering !== undefined,
   };
   const isOneOfMany = request.isOneOfMany === true;

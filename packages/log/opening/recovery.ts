@@ -2,7 +2,7 @@
 // and checked, the indexes are made anew, and at the first bad batch the log ends: that batch, what
 // follows it and all later segments go. It reads every byte: the survey that calls it is a job.
 
-import type { DirectoryEntry, Files } from "@odradek/base";
+import type { DataFile, DirectoryEntry, Files } from "@odradek/base";
 import { type Batch, MAGIC } from "@odradek/protocol/records/batch";
 import type { EpochEntry } from "../directories/checkpoints.ts";
 import { LeaderEpochs } from "../epochs.ts";
@@ -34,6 +34,11 @@ export interface RecoveryRequest {
   readonly mayHaveGaps: boolean;
   /** Whether a checkpoint shows a finished compaction. A gapless mark is then outdated. */
   readonly wasCompacted: boolean;
+  /**
+   * Whether to write the batches above the recovery point again. After a failed sync, Linux keeps
+   * their pages as if they were on disk, so the next sync would succeed without writing them.
+   */
+  readonly rewritesUnsynced?: boolean;
   /** What lies in the directory. */
   readonly entries: readonly DirectoryEntry[];
 }
@@ -141,6 +146,7 @@ class Recovery {
         this.#request.indexIntervalBytes,
       );
       let validBytes = 0;
+      let syncedBytes = 0;
       this.#endOffset = baseOffset;
       this.#aborted = [];
       for await (const { position, batch } of scan(file)) {
@@ -149,7 +155,9 @@ class Recovery {
         this.#take(batch);
         index.add(batch, position);
         validBytes = position + batch.bytes.length;
+        if (batch.nextOffset <= this.#request.recoveryPoint) syncedBytes = validBytes;
       }
+      if (this.#request.rewritesUnsynced) await rewrite(file, syncedBytes, validBytes);
       await this.#writeIndexes(baseOffset, index);
       const mark = this.#marks.get(baseOffset);
       if (validBytes === file.size) {
@@ -235,6 +243,15 @@ class Recovery {
   #path(baseOffset: number, suffix: SegmentSuffix): string {
     return `${this.#request.directory}/${segmentFileName(baseOffset, suffix)}`;
   }
+}
+
+const REWRITE_BYTES = 1024 * 1024;
+
+async function rewrite(file: DataFile, start: number, end: number): Promise<void> {
+  for (let at = start; at < end; at += REWRITE_BYTES) {
+    file.write([await file.read(at, Math.min(REWRITE_BYTES, end - at))], at);
+  }
+  if (start < end) await file.sync();
 }
 
 /** Whole it is already: `scan` sees to that. */

@@ -17,6 +17,7 @@ export function testJournal(
     clock,
     random: seededRandom(++seed),
     claimSpace: () => true,
+    isOffline: () => false,
     failed: ignore,
     overflowed: ignore,
     warn: ignore,
