@@ -296,7 +296,11 @@ export class ReplicaFetcher {
       const what = `Cannot replicate ${partition.topic}-${partition.partition}`;
       warn(`${what}: ${reason(error)}`, error);
     }
-    if (error instanceof Fault) failed(partition, error);
+    if (error instanceof Fault) {
+      failed(partition, error);
+      // Within a session, the leader would not repeat a log start offset that it has sent.
+      if (error.kind !== "corrupt") this.#partitions.endSession();
+    }
     // The leader has a newer epoch, and the metadata with it is on its way here.
     const isOld =
       error instanceof Refusal &&

@@ -11,6 +11,9 @@ import type { LeaderOffsets, Replica } from "../replica/replica.ts";
 /** The start offset that a log gets when its sync ends. */
 const pendingStarts = new WeakMap<PartitionLog, number>();
 
+/** The logs that have adopted a start offset which a crash would undo. */
+const volatileStarts = new WeakSet<PartitionLog>();
+
 /** Returns a promise if the next fetch has to wait, because it would confirm a DeleteRecords. */
 export function adoptLeaderOffsets(
   partition: Replica,
@@ -24,8 +27,15 @@ export function adoptLeaderOffsets(
   partition.followLeader(leaderEpoch, offsets);
   const { logStartOffset, checkpointedStart } = partition.log;
   if (Math.min(logStartOffset, offsets.logStartOffset) <= checkpointedStart) return undefined;
+  return checkpointStart(partition);
+}
+
+async function checkpointStart(partition: Replica): Promise<void> {
+  const { log } = partition;
+  volatileStarts.add(log);
   partition.beginRequest();
-  return partition.log.checkpointStart().finally(() => partition.endRequest());
+  await log.checkpointStart().finally(() => partition.endRequest());
+  volatileStarts.delete(log);
 }
 
 /** Does not wait for the sync, which would delay the other partitions of the fetcher. */
@@ -51,5 +61,6 @@ function adoptShareStateOffsets(
 
 /** The start offset in fetch requests. With an outdated one, the leader would never wait. */
 export function reportedStartOffset(log: PartitionLog): number {
+  if (volatileStarts.has(log)) return log.checkpointedStart;
   return Math.max(log.logStartOffset, pendingStarts.get(log) ?? 0);
 }

@@ -2,7 +2,8 @@
 // the leader and all live followers have the new log start offset on disk, and for a tiered topic
 // until the manifest has it.
 
-import type { Clock } from "@odradek/base";
+import { type Clock, Fault } from "@odradek/base";
+import { Refusal } from "@odradek/protocol/refusal";
 import { lowWatermark } from "../../replica/isr/followers.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { uploadedEndOf } from "../../replica/tiering.ts";
@@ -54,8 +55,14 @@ export class RecordDeletions {
     });
     this.waiting--;
     withdraw?.();
-    if (isLed()) await partition.log.checkpointStart();
+    if (isLed()) await partition.log.checkpointStart().catch(rejectIfFull);
     if (!isLed()) throw this.#access.notLed(partition.topicId);
     return { lowWatermark: lowWatermark(partition), isLate: end !== "ready" };
   }
+}
+
+/** The replica stays in service, so that retention frees the space for the client's retry. */
+function rejectIfFull(error: unknown): never {
+  const isFull = error instanceof Fault && error.kind === "disk full";
+  throw isFull ? new Refusal("KAFKA_STORAGE_ERROR", error.message) : error;
 }

@@ -179,7 +179,10 @@ test("new controllers join a voter whose address has changed", async () => {
   const servers = [`${hostOf(1)}:9193`, addressOf(2), addressOf(3)];
   const shared = { "controller.quorum.bootstrap.servers": servers.join() };
   const listeners = `PLAINTEXT://${hostOf(1)}:9092,CONTROLLER://${servers[0]}`;
-  cluster.overrides.set(1, { ...shared, listeners }).set(2, shared).set(3, shared);
+  cluster.overrides
+    .set(1, { ...shared, listeners })
+    .set(2, shared)
+    .set(3, shared);
   await cluster.start(2, 3, 1);
   await cluster.until("all have registered", () => cluster.controller().image.controllers.size > 2);
   await cluster.pass(10_000);
