@@ -4,6 +4,7 @@
 // A file can only raise it. Lowering it must clear the eligible leaders, and during a full restart
 // those are the only replicas that can be elected.
 
+import type { NodeId } from "@odradek/base";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
@@ -80,6 +81,17 @@ export function registeredMinIsrRecords(
     `Node ${id} has ${MIN_ISR_KEY}=${wanted}, but the cluster has ${stored}: remove the key from ` +
       "the node's configuration. To lower the cluster's value, run odradek configs --alter " +
       `--broker-defaults --add-config ${MIN_ISR_KEY}=${wanted}`,
+  );
+}
+
+/** The warning for a broker whose file a later dynamic change has overridden. */
+export function overriddenMinIsrText(image: ClusterImage, id: NodeId): string | undefined {
+  const own = image.brokers.get(id)?.features.get(MIN_ISR_FEATURE)?.max ?? 0;
+  const stored = clusterMinIsr(image) ?? own;
+  if (own === 0 || own === stored) return undefined;
+  return (
+    `The cluster-wide ${MIN_ISR_KEY}=${stored} overrides the ${own} in the configuration of ` +
+    `broker ${id}: remove the key there, or change the value with odradek configs --alter`
   );
 }
 

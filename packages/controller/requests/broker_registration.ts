@@ -7,6 +7,7 @@ import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Fencing } from "../sessions/fencing.ts";
 import type { Controller } from "../controller.ts";
+import { overriddenMinIsrText } from "../decide/cluster_min_isr.ts";
 import { decideRegisterBroker } from "../decide/register_broker.ts";
 
 export function brokerRegistrationEndpoint(
@@ -23,6 +24,8 @@ export function brokerRegistrationEndpoint(
         decideRegisterBroker(next, request, { ...given, sessions })
       );
       sessions.heard({ id: request.brokerId as NodeId, epoch }, context);
+      const overridden = overriddenMinIsrText(controller.image, request.brokerId as NodeId);
+      if (overridden !== undefined) logger.warn(overridden);
       return { errorCode: errors.NONE.code, brokerEpoch: BigInt(epoch) };
     },
     refuse(_, { code: errorCode, error, message }) {

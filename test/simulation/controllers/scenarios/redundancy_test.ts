@@ -156,6 +156,7 @@ for (const [role, id] of [
     await alter(cluster, { type: "broker", name: "", set: { [MIN_ISR]: "1" } });
     await restartWith(cluster, id, 2);
     assert.equal([stored(), cluster.deaths.size], [1, 0], "a later dynamic change stays");
+    assert.is(cluster.logged(/min.insync.replicas=1 overrides the 2/).length > 0, id !== 4);
   });
 }
 
