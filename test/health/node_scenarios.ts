@@ -99,6 +99,17 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
     },
   },
   {
+    name: "two nodes with one voter and an unreplicated topic",
+    cluster: { nodes: [{}, BROKER] },
+    async plant(site) {
+      await site.nodes.startAll();
+      await site.succeed(`${CREATE} solo --replica-assignment 2`);
+    },
+    expected: { "single-point-of-failure": /the loss of node 2 would lose records of .*solo/ },
+    // A migration reports this as `downtime`.
+    tools: ["health", "doctor", "report", "console"],
+  },
+  {
     name: "a frozen leader that is not fenced",
     cluster: { nodes: [{}, BROKER], config: NEVER_FENCED },
     async plant(site) {

@@ -18,13 +18,12 @@ interface ExposedPartition {
   readonly cost: PermanentCost | undefined;
 }
 
-/** A cluster of one node has no redundancy by design, so it has no finding. */
+/** A cluster of one broker and one controller has no redundancy by design, so it has no finding. */
 export const singlePointsOfFailure: Rule = (facts) => {
   const { way, quorum } = facts;
-  const brokers = (way?.nodes ?? []).map(({ node }) => node.id);
-  const nodes = new Set([...brokers, ...(quorum?.voters ?? []).map(({ id }) => id)]);
-  if (nodes.size < 2) return [];
-  return [...quorumFindings(facts), ...partitionFindings(facts, brokers.length)];
+  const brokerCount = way?.nodes.length ?? 0;
+  if (brokerCount < 2 && (quorum?.voters?.length ?? 0) < 2) return [];
+  return [...quorumFindings(facts), ...partitionFindings(facts, brokerCount)];
 };
 
 function quorumFindings({ quorum }: ReportFacts): FindingFields[] {
