@@ -7,10 +7,10 @@
 // | `flush.ms`           | at once; a sync follows within that time                             |
 // | none of them         | at once                                                              |
 
-import type { Fault, Timer } from "@odradek/base";
-import type { LogCore } from "./core.ts";
+import type { Clock, Fault, Timer } from "@odradek/base";
 import type { SegmentAppend } from "./journal/frames.ts";
-import { Generation, type GenerationEvents } from "./journal/generation.ts";
+import { Generation, type GenerationEvents, type JournaledLog } from "./journal/generation.ts";
+import type { Journal } from "./journal/journal.ts";
 
 /** From this size on, a second copy in the journal costs more than a sync of the segment. */
 const OWN_SYNC_BYTES = 128 * 1024;
@@ -23,20 +23,32 @@ export interface ConfirmationListener {
   logFailed(fault: Fault): void;
 }
 
+/** Returns this thread's journal in a log directory. */
+export type JournalOf = (logDirectory: string) => Journal;
+
+/** The part of `LogCore` that its confirmation uses. */
+interface ConfirmedLog extends JournaledLog {
+  readonly clock: Clock;
+  readonly config: { readonly flushMessages: number; readonly flushMs: number };
+  readonly journalOf: JournalOf | undefined;
+  readonly listener: ConfirmationListener | undefined;
+  readonly confirmedOffset: number;
+}
+
 /** Whether the node or the topic requires any syncs. */
-export function hasFlushPolicy({ journalOf, config }: LogCore): boolean {
+export function hasFlushPolicy({ journalOf, config }: ConfirmedLog): boolean {
   const isSet = Math.min(config.flushMs, config.flushMessages) < Number.MAX_SAFE_INTEGER;
   return isSet || journalOf !== undefined;
 }
 
 /** Whether unsynced records must not be confirmed. */
-export function isSyncAwaited({ journalOf, config, durability, endOffset }: LogCore): boolean {
+export function isSyncAwaited({ journalOf, config, durability, endOffset }: ConfirmedLog): boolean {
   return journalOf !== undefined || endOffset - durability.recoveryPoint >= config.flushMessages;
 }
 
 /** A log creates this when it first needs it, because most logs of a large node are idle. */
 export class Confirmation implements GenerationEvents {
-  readonly #core: LogCore;
+  readonly #core: ConfirmedLog;
   #generation: Generation | undefined;
   /** Generations that get no more entries, but whose files may still exist. */
   #ending: readonly Generation[] = [];
@@ -45,7 +57,7 @@ export class Confirmation implements GenerationEvents {
   #change: PromiseWithResolvers<void> | undefined;
   #timer: Timer | undefined;
 
-  constructor(core: LogCore) {
+  constructor(core: ConfirmedLog) {
     this.#core = core;
   }
 

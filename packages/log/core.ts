@@ -4,11 +4,15 @@
 
 import { assert, type Clock, type Files } from "@odradek/base";
 import type { CompactionConfig, TombstoneExpiry } from "./compaction/range.ts";
-import { Confirmation, type ConfirmationListener, isSyncAwaited } from "./confirmation.ts";
+import {
+  Confirmation,
+  type ConfirmationListener,
+  isSyncAwaited,
+  type JournalOf,
+} from "./confirmation.ts";
 import { formatEpochs, LEADER_EPOCH_FILE, replaceFile } from "./directories/checkpoints.ts";
 import { Durability } from "./durability.ts";
 import type { LeaderEpochs } from "./epochs.ts";
-import type { Journal } from "./journal/journal.ts";
 import { ProducerStates } from "./producers/producers.ts";
 import { RecentWriters } from "./producers/recent_writers.ts";
 import type { RetentionLimits } from "./retention.ts";
@@ -46,9 +50,6 @@ export interface LogConfig extends RollConfig {
  * With "current", it resolves when the checkpoints have the log's current offsets.
  */
 export type LowerCheckpoints = (endOffset: number | "current") => Promise<void>;
-
-/** Returns this thread's journal in a log directory. */
-export type JournalOf = (logDirectory: string) => Journal;
 
 /** The state from which a log is constructed. `openLog` reads it from disk. */
 export interface LogState {

@@ -13,8 +13,8 @@ import {
   isSameCleanup,
 } from "./compaction/compact.ts";
 import type { CompactionRange, DirtyPart } from "./compaction/range.ts";
-import { type ConfirmationListener, hasFlushPolicy } from "./confirmation.ts";
-import { type JournalOf, type LogConfig, LogCore, type LogState } from "./core.ts";
+import { type ConfirmationListener, hasFlushPolicy, type JournalOf } from "./confirmation.ts";
+import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { LogCopy } from "./moving/log_copy.ts";

@@ -6,11 +6,19 @@
 // included. So an entry is never applied to a log with a different history.
 
 import { Fault, type Files } from "@odradek/base";
-import type { LogCore } from "../core.ts";
-import { throwLostWrite } from "../durability.ts";
+import { type Durability, throwLostWrite } from "../durability.ts";
 import type { SegmentAppend } from "./frames.ts";
 import type { Journal, JournalWriter } from "./journal.ts";
 import { generationFileName } from "./names.ts";
+
+/** The part of `LogCore` that a generation uses. */
+export interface JournaledLog {
+  readonly directory: string;
+  readonly files: Files;
+  readonly durability: Durability;
+  readonly endOffset: number;
+  readonly closing: Promise<void> | undefined;
+}
 
 export interface GenerationEvents {
   /** Called when `durableOffset` or `needsOwnSync` may have changed. */
@@ -28,7 +36,7 @@ export interface GenerationOptions {
 export class Generation implements JournalWriter {
   readonly id: string;
   readonly label: Uint8Array;
-  readonly #core: LogCore;
+  readonly #core: JournaledLog;
   readonly #journal: Journal;
   readonly #events: GenerationEvents;
   /** The partition directory, which the log leaves if it moves to another disk. */
@@ -41,7 +49,7 @@ export class Generation implements JournalWriter {
   #gapEndOffset = 0;
   #hasEnded = false;
 
-  constructor(core: LogCore, { journal, events, id }: GenerationOptions) {
+  constructor(core: JournaledLog, { journal, events, id }: GenerationOptions) {
     const { directory } = core;
     this.#core = core;
     this.#journal = journal;

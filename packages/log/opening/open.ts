@@ -2,7 +2,8 @@
 // directory has found.
 
 import type { Clock, Files, Jobs, Uuid } from "@odradek/base";
-import type { JournalOf, LowerCheckpoints } from "../core.ts";
+import type { JournalOf } from "../confirmation.ts";
+import type { LowerCheckpoints } from "../core.ts";
 import { LeaderEpochs } from "../epochs.ts";
 import { type LogConfig, PartitionLog } from "../log.ts";
 import { emptySegment, makeDirectory } from "./making.ts";
