@@ -38,6 +38,8 @@ const EXCEPTIONS: readonly [limit: number, names: string][] = [
   [50_000, "LeaveGroup SyncGroup StreamsGroupTopologyDescriptionUpdate"],
   // One request of `leader-election --election-type most-complete`.
   [FEW_ELEMENTS, "ElectLeaders.elections ElectLeaders.considered"],
+  // A broker splits its report of leaderless logs.
+  [FEW_ELEMENTS, "replicaLogs"],
   // These do not grow with the cluster.
   [LOWEST_LIMIT, "protocols"],
   [FEW_ELEMENTS, "components renewers owners clientTags featureUpdates resourceTypes"],

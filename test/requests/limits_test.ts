@@ -58,7 +58,8 @@ test("every array is rejected above its limit, by its count alone", () => {
     (isCompact ? compactLengths : int32Lengths).write(writer, limit + 1);
     padded.fill(0, 0, 1000).set(writer.finishWhole());
     // These include the tagged arrays, whose size precedes their count.
-    const frame = limit <= 1000 ? frameOf(array, limit + 1) : padded;
+    const frame =
+      limit <= 1000 || name.includes(".replicaLogs.") ? frameOf(array, limit + 1) : padded;
     assert.throws(() => run(dispatchOf(api), frame), isTooLarge, name);
   }
 });

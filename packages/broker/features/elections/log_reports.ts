@@ -31,7 +31,8 @@ export interface LogReportsOptions {
 }
 
 const VERSION = 2;
-const REPLICAS_MAX = 2000;
+/** Within the limits of a request, even with hundreds of leader epochs each. */
+const REPLICAS_MAX = 500;
 const BACKOFF_MS_MIN = 100;
 const BACKOFF_MS_MAX = 2000;
 
