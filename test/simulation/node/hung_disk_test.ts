@@ -62,7 +62,7 @@ test("a storage pause on all brokers takes no directory offline", async () => {
 test("a node is fenced while its metadata apply is stalled, and recovers", async () => {
   const released = Promise.withResolvers<void>();
   const slowToClose = (file: DataFile): DataFile => {
-    if (!file.path.startsWith("/data/t-0/")) return file;
+    if (!/^\/data\/t-0\/.*\.log$/.test(file.path)) return file;
     const close = file.close.bind(file);
     return Object.assign(file, { close: () => released.promise.then(close) });
   };

@@ -105,8 +105,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // A record is safe when its own leader says so, not when that is none any more.
     name: "old_leader_answers",
     file: "packages/broker/partitions/serving/committed.ts",
-    text: `    if (result === "not led") throw access.notLed(this.#target.partition.topicId);\n`,
-    instead: `    if (result === "not led") return;\n`,
+    text: `    if (result === "not led") {\n`,
+    instead: `    if (result === "not led") {\n      return;\n`,
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {

@@ -23,7 +23,7 @@ const PLUGINS = {
 };
 
 function findingsWith(settings: Configs, fields: Partial<MigrationFacts> = {}): string {
-  const configs = { "odradek.metrics.listener": "", ...settings };
+  const configs = { "odradek.metrics.listener": "", "odradek.fsync": "kafka", ...settings };
   const nodes = [nodeWith(1, { software: "odradek", configs }), nodeWith(2), nodeWith(3)];
   return rollbackFindings(factsWith({ nodes, ...fields }))
     .map(({ severity, code, message }) => `${severity} ${code}: ${message}`)
