@@ -86,14 +86,12 @@ export class Confirmation implements GenerationEvents {
 
   /** Called after an append has moved the end of the log from `startOffset`. */
   appended(append: SegmentAppend, startOffset: number): void {
-    const { journalOf, config, durability } = this.#core;
+    const { journalOf, config } = this.#core;
     if (journalOf === undefined) {
       if (config.flushMs < Number.MAX_SAFE_INTEGER) this.#flushIn(config.flushMs);
     } else if (append.sizeBytes < OWN_SYNC_BYTES) {
-      const isNew = this.#generation?.isUnusable ?? true;
-      if (isNew) this.#generation = this.#begin();
-      // A new segment needs one sync of its own, or a power loss could remove its inode.
-      if (!isNew || durability.areNamesSynced) this.#generation?.add(append, startOffset);
+      if (this.#generation?.isUnusable ?? true) this.#generation = this.#begin();
+      this.#generation?.add(append, startOffset);
     }
     this.sync();
   }

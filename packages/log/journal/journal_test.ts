@@ -24,7 +24,7 @@ function append(log: PartitionLog, text = "value"): Promise<void> {
   return log.untilConfirmed() ?? Promise.reject(new Error("confirmed without a sync"));
 }
 
-/** Each log has one record, which it has synced itself. */
+/** Each log has one confirmed record. */
 async function bench(count: number, options: Partial<JournalOptions> = {}, seed = 1) {
   const world = new SimulatedLog(seed);
   await world.format();
@@ -126,7 +126,7 @@ test("a full journal overwrites no entry, and the logs sync themselves", async (
 test("without space for the journal, the logs sync themselves", async () => {
   const { appendToAll, events, recover } = await bench(2, { claimSpace: () => false });
   for (let i = 0; i < 3; i++) await appendToAll();
-  assert.is(events.overflows, 6);
+  assert.is(events.overflows, 8);
   assert.equal((await recover()).ends, [4, 4]);
 });
 
@@ -265,12 +265,12 @@ test("damage is reported unless it is in the last frame, and the rest is replaye
     const { world, appendToAll, journalFiles, recover } = await bench(2, {}, run);
     for (let i = 0; i < 6; i++) await appendToAll();
     const file = world.disk.tree.file(`/data/${journalFiles()[0]?.name}`, "damage");
-    const frame = random.below(6);
+    const frame = 1 + random.below(6);
     const at = frame * PAGE + random.below(200);
     file.content[at] = (file.content[at] as number) ^ (1 << random.below(8));
     const { ends, incomplete } = await recover();
-    assert.equal(incomplete, frame === 5 ? [] : ["t-0", "t-1"]);
-    assert.ok(ends.every((end) => end > frame));
+    assert.equal(incomplete, frame === 6 ? [] : ["t-0", "t-1"]);
+    assert.ok(ends.every((end) => end >= frame));
   }
 });
 
