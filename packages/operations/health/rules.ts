@@ -27,6 +27,7 @@ import { hangingTransactions, overdueTransactions, stuckGroups } from "./rules/g
 import { refusedLogins, unavailableAuthentication } from "./rules/logins.ts";
 import { damagedLogs, lastReplicas, strayLogs } from "./rules/logs.ts";
 import {
+  corruptReplicas,
   incompleteReplicas,
   lostRecords,
   truncatedReplicas,
@@ -166,6 +167,12 @@ export const HEALTH_RULES: readonly HealthRule[] = [
     scope: "deep",
     summary: "Committed records were truncated",
     check: truncatedReplicas,
+  },
+  {
+    code: "corrupt-replica",
+    scope: "deep",
+    summary: "Fetches fail at a damaged batch that has not been repaired",
+    check: corruptReplicas,
   },
   {
     code: "withheld-replica",

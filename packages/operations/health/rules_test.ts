@@ -208,6 +208,26 @@ const CASES: readonly RuleCase[] = [
     /^node 2: 1 log \(t-0\) damaged; the first: torn restart it/,
   ],
   [
+    "volume",
+    {
+      nodes: new Map([
+        ["2", node(2, { volumes: [{ path: "/d", totalBytes: 1e8, usableBytes: 4e6 }] })],
+      ]),
+    },
+    /^node 2: its disk is full/,
+  ],
+  [
+    "corrupt-replica",
+    {
+      logged: [
+        logged("Fetches of t-0 fail with CORRUPT_MESSAGE: Cannot read offset 20", 5),
+        logged("Fetches of u-0 fail with CORRUPT_MESSAGE: Cannot read offset 20", 6),
+        logged('Repaired segment "/d/u-0/0.log" of u-0: copied 1 batch', 7),
+      ],
+    },
+    /node 3.*fetches of 1 replica \(t-0\) fail at a damaged batch/,
+  ],
+  [
     "truncated-replica",
     { logged: [logged("Replica t-0 was truncated to offset 3, below its high watermark 9", 5)] },
     /node 3.*committed records were truncated from 1 replica \(t-0\)/,

@@ -50,8 +50,12 @@ export interface LoggedLine {
 export const TRUNCATED = /^Replica (\S+) was truncated to offset \d+, below its high watermark/;
 export const STARTED_INCOMPLETE = /^Replica (\S+) starts (?:empty|shortened): /;
 export const WITHHELD = /^Replica (\S+) is (no longer )?withheld/;
+/** The second group matches in the line about a repair. */
+export const CORRUPT =
+  /^(?:Fetches|Repaired segment ".*") of (\S+?)(?: fail with CORRUPT_MESSAGE|(:) )/;
 
-const KEPT = [LOST_VOTER, REFUSED_LOGIN, DENIED, TRUNCATED, STARTED_INCOMPLETE, WITHHELD];
+const REPLICAS = [TRUNCATED, STARTED_INCOMPLETE, WITHHELD, CORRUPT];
+const KEPT = [LOST_VOTER, REFUSED_LOGIN, DENIED, ...REPLICAS];
 const LOGS = /^(nodes\/.*\/log\/current\.log|(reports|docker)\/logs\/.*\.log)$/;
 const LEFT_OUT = / \(and (\d+) more since the last such line\)$/;
 

@@ -3,7 +3,7 @@
 import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { parseLossMark, type RecordLoss } from "@odradek/metadata/elections/loss_marks";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
-import { STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "../../diagnosis/facts/logged.ts";
+import { CORRUPT, STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "../../diagnosis/facts/logged.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
 import { counted, placeName } from "../../texts.ts";
@@ -66,6 +66,15 @@ export const incompleteReplicas: Rule = (facts) =>
     remedy:
       "the records are fetched again from other replicas; a partition with no other replica " +
       "has lost them, unless you restore its directory",
+  }));
+
+export const corruptReplicas: Rule = (facts) =>
+  findings(facts, CORRUPT, (replicas) => ({
+    severity: "error",
+    message: `fetches of ${replicas} fail at a damaged batch`,
+    remedy:
+      "start the other replicas, from which the scrubber repairs it; without one, restore a " +
+      "backup or skip the batch (docs/recover/scrubbing.md)",
   }));
 
 export const withheldReplicas: Rule = (facts) =>

@@ -9,6 +9,8 @@ const GIB = 2 ** 30;
 /** Free part of a volume; large ones have room for long below it. */
 const SCARCE = { part: 0.15, bytes: 50 * GIB } as const;
 const FULL = { part: 0.02, bytes: GIB } as const;
+/** The default of `odradek.disk.reserve.bytes` on a small volume, which then rejects writes. */
+const SMALL_RESERVE = { part: 1 / 8, bytes: 64 * 2 ** 20 } as const;
 
 interface Disk {
   readonly node: string;
@@ -69,10 +71,10 @@ const diskFindings = (disks: readonly Disk[]): FindingFields[] =>
     }
     if (totalBytes === undefined || usableBytes === undefined || totalBytes === 0) return [];
     const part = usableBytes / totalBytes;
-    const isBelow = (limit: typeof SCARCE | typeof FULL): boolean =>
+    const isBelow = (limit: { readonly part: number; readonly bytes: number }): boolean =>
       part < limit.part && usableBytes < limit.bytes;
     if (!isBelow(SCARCE)) return [];
-    const isFull = isBelow(FULL);
+    const isFull = isBelow(FULL) || isBelow(SMALL_RESERVE);
     const left = `${sizeText(usableBytes)} (${percent(part)}) left on the volume of ${path}`;
     return [
       {
