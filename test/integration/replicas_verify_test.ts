@@ -62,7 +62,7 @@ test("replicas verify finds a changed byte, topics --describe what lacks somethi
   const lacking = ["alone-0", "compacted-0", "pair-0", "plain-0", "plain-1"];
   assert.equal(await described("--under-replicated-partitions"), lacking);
   assert.equal(await described("--under-min-isr-partitions"), ["alone-0", "pair-0"]);
-  assert.equal(await described("--at-min-isr-partitions"), ["plain-0", "plain-1"]);
+  assert.equal(await described("--at-min-isr-partitions"), ["compacted-0", "plain-0", "plain-1"]);
   assert.equal(await described("--unavailable-partitions"), ["alone-0"]);
 
   const path = join(nodes.folderOf(3), "plain-0", SEGMENT);

@@ -223,8 +223,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // Nobody leads who may lack what was committed, unless the topic allows it.
     name: "leader_elected_out_of_sync",
     file: "packages/controller/decide/partition_change.ts",
-    text: '  const living = election === "unclean" ? candidates.find(isAcceptable) : undefined;\n',
-    instead: "  const living = candidates.find(isAcceptable);\n",
+    text: '  const available = election === "unclean" ? candidates.filter(isAcceptable) : [];\n',
+    instead: "  const available = candidates.filter(isAcceptable);\n",
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {

@@ -18,7 +18,8 @@ const STATE = "__transaction_state";
 const OFFSETS = "__consumer_offsets";
 
 async function started(seed = 1, more: Record<string, string | number> = {}): Promise<House> {
-  const settings = { "transaction.state.log.num.partitions": 1, ...more };
+  // By default, no crash loses a write.
+  const settings = { "transaction.state.log.num.partitions": 1, "odradek.fsync": "kafka", ...more };
   const house = new House({ settings, world: new World(seed) });
   await house.start();
   const cluster = house.connect();

@@ -104,7 +104,8 @@ scenario("an old primary that has lost mirrored records gets them back", {}, asy
   await a.leader().log.flush();
   const [{ directory }, disk] = [a.leader().log, a.nodes.machines[0]?.disk];
   assert.ok(disk);
-  const files = backUp(disk, directory);
+  // With its generation file, a replay would bring the lost records back.
+  const files = backUp(disk, directory).filter(({ path }) => !path.endsWith(".deleted"));
   await a.produce("de");
   await b.catchUp(a);
   await split(b, async () => {
