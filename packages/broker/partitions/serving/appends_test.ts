@@ -139,12 +139,11 @@ test("OwnPartitions.append answers a failed disk per partition", async () => {
 test("a failed sync rejects its append, and all later ones in that log directory", async () => {
   const owned = ownedPartitions({ fsync: { kind: "always" } });
   await owned.apply({ topics: TOPICS });
-  const [segment] = owned.find(ALPHA).log.segments;
-  assert.ok(segment);
-  segment.sync = () => Promise.reject(new Fault("disk", "input/output error"));
+  const repair = owned.world.disk.faults.fail("/data", ["sync"]);
   const calls = [appendCall(ALPHA, ["a"]), appendCall(BETA, ["b"])];
   const outcomes = await owned.world.settle(owned.service.append(calls, { timeoutMs: 100 }));
   assert.is(refused(outcomes[0]).refused, "KAFKA_STORAGE_ERROR");
+  repair();
   const later = owned.service.append([appendCall(BETA, ["c"])], { timeoutMs: 100 });
   assert.is(refused((await owned.world.settle(later))[0]).refused, "KAFKA_STORAGE_ERROR");
 });
