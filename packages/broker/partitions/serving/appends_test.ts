@@ -1,6 +1,6 @@
 // Appends to several partitions at a time, in order, each with an outcome of its own.
 
-import { Fault, nodeId, type Uuid } from "@odradek/base";
+import { nodeId, type Uuid } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { fetchedBy } from "../../replica/isr/followers.ts";
