@@ -357,9 +357,7 @@ test("Partition.append a full disk refuses changes nothing, the next may go", as
 
 test("Partition.append fails after a failed sync: nobody knows what the disk has", async () => {
   const { world, partition } = await bench({ fsync: { kind: "always" } });
-  const [segment] = partition.log.segments;
-  assert.ok(segment);
-  segment.sync = () => Promise.reject(new Fault("disk", "input/output error"));
+  world.disk.faults.fail("/data", ["sync"]);
   void appendTo(partition, batchOf(["a"]), ACKS_LEADER);
   const failed = partition.log.untilConfirmed()?.catch((error: unknown) => error);
   assert.ok(isFault("disk")(await world.settle(failed)));

@@ -139,12 +139,12 @@ test("a follower syncs the removal of batches that did not all fit on the disk",
 
 test("queued appends do not wait for the sync of the one before", async () => {
   const { world, partition } = await opened({ fsync: { kind: "always" } });
-  const resume = world.disk.faults.hang(FILE, ["sync"]);
+  const resume = world.disk.faults.hang("/data", ["sync"]);
   const results = [1, 2, 3].map(async () => await appendTo(partition, batchOf([LARGE]), 1));
   await world.settle(sleep(world.clock, 1000));
   assert.equal([partition.log.endOffset, partition.highWatermark], [3, 0]);
   resume();
-  await world.settle(Promise.all(results));
+  await world.settle(Promise.all([...results, partition.log.untilConfirmed()]));
   assert.is(partition.highWatermark, 3);
 });
 
