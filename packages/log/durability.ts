@@ -264,10 +264,9 @@ export class Durability {
       if (!segment.isGone && segment.hasUnsyncedIndexes) await segment.syncIndexes();
     }
     // A segment that retention has removed meanwhile was skipped, so it must not be able to return.
-    if (this.#ahead !== undefined) {
-      await this.#ahead;
-      this.check();
-    }
+    if (this.#ahead !== undefined) await this.#ahead;
+    // The sync of a roll may have received the error for the same pages.
+    this.check();
     this.#recoveryPoint = Math.max(this.#recoveryPoint, offset);
   }
 

@@ -91,6 +91,8 @@ export async function syncTopicId(files: Files, directory: string): Promise<void
   if (bytes === undefined) return;
   const file = files.known(path, bytes.length);
   try {
+    // If an earlier sync has failed, Linux keeps the page as if it were on disk.
+    file.write([bytes], 0);
     await file.sync();
   } finally {
     await file.close();

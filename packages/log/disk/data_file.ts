@@ -72,6 +72,8 @@ export class DiskFile implements DataFile, Reopenable {
   #lostWrite: Fault | undefined;
   /** The last background sync that has begun. It may have received such an error. */
   #lateSync: Promise<void> | undefined;
+  /** The last call of `sync` that is in progress. */
+  #syncing: Promise<void> | undefined;
   /** The parts that the file has behind `size`. They keep the descriptor open. */
   #staged: readonly Uint8Array[] | "in progress" | undefined;
 
@@ -301,7 +303,13 @@ export class DiskFile implements DataFile, Reopenable {
     if (mayWait) onDisk("sync", this.path, () => syncContentNow(fd));
     else {
       const sync = () => onDiskAsync("sync", this.path, () => syncContent(fd));
-      await this.#waitFor(() => bulk(sync));
+      // Linux returns an error to only one of several concurrent syncs, so they take turns, and
+      // a waiting one fails with its predecessor.
+      const turn = this.#syncing?.then(() => bulk(sync)) ?? bulk(sync);
+      this.#syncing = turn;
+      await this.#waitFor(() => turn).finally(() => {
+        if (this.#syncing === turn) this.#syncing = undefined;
+      });
     }
     if (this.#lateSync !== undefined) await this.#lateSync;
     if (this.#lostWrite !== undefined) throw this.#lostWrite;

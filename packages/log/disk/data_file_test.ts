@@ -13,7 +13,8 @@ import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { inTemporaryDirectory, until } from "../testing/temporary.ts";
-import { diskFiles } from "./files.ts";
+import { DiskFile } from "./data_file.ts";
+import { diskContext, diskFiles } from "./files.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -336,6 +337,18 @@ test("DiskFile.isInMemory trusts the kernel's result for one second", () =>
     assert.ok(file.isInMemory(0, file.size));
     await clock.runFor(sleep(clock, 1000));
     assert.not(file.isInMemory(0, file.size));
+  }));
+
+test("a sync does not succeed beside one that fails", () =>
+  withFile(async ({ clock, path }) => {
+    // Linux returns the error of a writeback to only one of the calls that wait for it.
+    const results = [() => Promise.reject(new Fault("disk", "EIO")), () => Promise.resolve()];
+    const bulk = () => results.shift()?.() as Promise<never>;
+    const file = new DiskFile(path, 0, { ...diskContext({ clock }), bulk });
+    file.write([filled(KIB, 1)], 0);
+    const outcomes = await Promise.allSettled([file.sync(), file.sync()]);
+    await file.close();
+    assert.equal(outcomes.map(({ status }) => status), ["rejected", "rejected"]);
   }));
 
 test.run();

@@ -1,12 +1,12 @@
 // Group commit: what a journal syncs, when it cannot be used, and what it leaves on disk.
 
-import { type Fault, seededRandom } from "@odradek/base";
+import { Fault, seededRandom, type Uuid } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { PartitionLog } from "../log.ts";
 import { resumedState } from "../opening/handover.ts";
-import { openLog } from "../opening/open.ts";
+import { makeLog, openLog } from "../opening/open.ts";
 import { textBatch } from "../testing/batches.ts";
 import { testJournal } from "../testing/journal.ts";
 import { SimulatedLog, SMALL_LOG } from "../testing/simulated_log.ts";
@@ -149,6 +149,50 @@ test("a lap is kept if the sync of a segment fails", async () => {
   await wait(5 * LAP_MS);
   assert.is(events.faults.length, 1);
   assert.is(journalFiles().length, 2);
+});
+
+test("a lap is kept if its sync succeeds after that of a roll has failed", async () => {
+  const { world, log, events, journalFiles, wait } = await bench(1);
+  const syncs = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let calls = 0;
+  for (const { file } of log.segments) file.sync = async () => await syncs[calls++]?.promise;
+  await world.settle(log.roll());
+  await wait(3 * LAP_MS);
+  assert.is(calls, 2);
+  syncs[0]?.reject(new Fault("disk", "EIO"));
+  await wait(1);
+  syncs[1]?.resolve();
+  await wait(LAP_MS);
+  assert.equal([log.recoveryPoint, events.faults.length, journalFiles().length], [0, 1, 2]);
+});
+
+test("the topic id is written again after its sync has failed", async () => {
+  const { world } = await bench(1);
+  const context = () => {
+    const { files, clock } = world;
+    const journal = testJournal(world);
+    return { files, clock, jobs: inlineJobs(files, clock), journalOf: () => journal };
+  };
+  const directory = "/data/u-0";
+  const request = { directory, config, wasClean: false, recoveryPoint: 0, logStartOffset: 0 };
+  const path = `${directory}/partition.metadata`;
+  const topicId = "q1Sh-9_ISia_zwGINzRvyQ" as Uuid;
+  const first = await world.settle(makeLog({ ...request, topicId }, context()));
+  const repair = world.disk.faults.fail(path, ["sync"]);
+  assert.ok(first);
+  assert.match(await world.settle(append(first).then(() => "confirmed", String)), "EIO");
+  repair();
+  // Linux marks the page as clean.
+  const file = world.disk.tree.file(path, "inspect");
+  file.unsynced = [];
+  world.crash();
+  world.disk.faults.hang(path, ["sync"]);
+  void openLog(request, context()).then(append);
+  await world.clock.runUntil(world.clock.monotonic() + 1000);
+  assert.equal(
+    file.unsynced.map(({ written }) => written.length),
+    [file.size],
+  );
 });
 
 test("the journal of an offline directory stays for the next start", async () => {
