@@ -62,7 +62,7 @@ export function chooseLeader(
   const intact = logs.filter(({ isIncomplete }) => !isIncomplete);
   const intactFormer = intact.filter(({ id }) => former.includes(id));
   const flushed = intactFormer.filter(({ id }) => wasFlushed(image.brokers.get(id)));
-  const competing = logs.filter((one) => former.includes(one.id) || !isOverruled(one, flushed));
+  const competing = logs.filter((one) => !isOverruled(one, flushed, former));
   const log = bestOf(competing, intactFormer);
   if (log === undefined) return { missing };
   const isLoss = logs.some(({ committedOffset }) => committedOffset > log.endOffset);
@@ -100,14 +100,22 @@ function currentLogs(
   });
 }
 
-/** Whether a stale replica has missed a deletion, and two flushed disks make it unnecessary. */
-function isOverruled(stale: ReportedLog, flushed: readonly ReportedLog[]): boolean {
+/**
+ * Whether a stale replica has missed a deletion, and flushed disks make it unnecessary. One disk
+ * may be a snapshot, so that takes two, unless there is only one former replica.
+ */
+function isOverruled(
+  log: ReportedLog,
+  flushed: readonly ReportedLog[],
+  former: readonly NodeId[],
+): boolean {
+  if (former.includes(log.id)) return false;
   const overrules = ({ startOffset, endOffset }: ReportedLog): boolean =>
-    startOffset > stale.startOffset && endOffset >= stale.committedOffset;
-  return flushed.filter(overrules).length > 1;
+    startOffset > log.startOffset && endOffset >= log.committedOffset;
+  return flushed.filter(overrules).length >= (new Set(former).size === 1 ? 1 : 2);
 }
 
-/** An incomplete or stale log wins only if it has more. */
+/** A log that is incomplete or stale, or has missed a deletion, wins only if it has more. */
 function bestOf(
   logs: readonly ReportedLog[],
   intactFormer: readonly ReportedLog[],
@@ -116,7 +124,7 @@ function bestOf(
     intactFormer.includes(log) ? 0 : 1 + Number(log.isIncomplete);
   const compared = logs
     .filter((log) => intactFormer.includes(log) || !intactFormer.some((f) => hasDiverged(log, f)))
-    .sort((a, b) => rankOf(a) - rankOf(b))
+    .sort((a, b) => rankOf(a) - rankOf(b) || b.startOffset - a.startOffset)
     .map((log) => ({ log, endOffset: log.endOffset, lastEpoch: log.epochs.at(-1)?.epoch ?? null }));
   return mostComplete(compared)?.log;
 }

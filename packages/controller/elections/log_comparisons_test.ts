@@ -314,6 +314,17 @@ test("a longer stale log does not bring back deleted records", async () => {
   assert.equal(await new Bench({ isFlushing: true }).crash().recover(logs), [2, 2]);
 });
 
+test("among equal logs, one that has missed a deletion does not win", async () => {
+  const logs = { 1: at(7), 2: at(7), 3: at(7, { start: 5 }) };
+  assert.equal(await new Bench({ isFlushing: true }).crash().recover(logs), [3, 3]);
+});
+
+test("the only former replica overrules a longer log that has missed a deletion", async () => {
+  const bench = new Bench({ isFlushing: true, inSyncMin: 1, replicas: [2, 3] }).crash();
+  const logs = { 2: at(9, { committed: 7 }), 3: at(7, { start: 5, committed: 7 }) };
+  assert.equal(await bench.recover(logs), [3, 3]);
+});
+
 test("an older controller never finds a stale replica as the only last known one", () => {
   const bench = new Bench();
   bench.fence(1);
