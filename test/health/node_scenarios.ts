@@ -261,6 +261,22 @@ export const NODE_SCENARIOS: readonly HealthScenario[] = [
     expected: { "withheld-replica": /held-0/, "truncated-replica": /cut-0/ },
   },
   {
+    name: "an only replica with a damaged batch that no client has fetched",
+    cluster: { nodes: [{}], config: ["odradek.scrub.interval.ms=1000"] },
+    async plant(site) {
+      const { nodes } = site;
+      await nodes.startAll();
+      await site.succeed(`${CREATE} only --config segment.bytes=1048576`);
+      const producer = site.connect().producer({ compression: "none" });
+      for (const key of "ab") await producer.send({ topic: "only", key, value: key.repeat(6e5) });
+      await nodes.stop(1);
+      const segment = join(nodes.folderOf(1), "only-0", `${"0".repeat(20)}.log`);
+      await writeFile(segment, (await readFile(segment)).with(-2, 0));
+      await nodes.start(1);
+    },
+    expected: { "corrupt-replica": /only-0/ },
+  },
+  {
     name: "a stopped cluster with a damaged log",
     cluster: { nodes: [{}, BROKER], config: ["min.insync.replicas=1"] },
     async plant(site) {

@@ -171,7 +171,7 @@ export const HEALTH_RULES: readonly HealthRule[] = [
   {
     code: "corrupt-replica",
     scope: "deep",
-    summary: "Fetches fail at a damaged batch that has not been repaired",
+    summary: "A fetch or the scrubber has found damage that has not been repaired",
     check: corruptReplicas,
   },
   {

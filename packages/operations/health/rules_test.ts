@@ -223,9 +223,10 @@ const CASES: readonly RuleCase[] = [
         logged("Fetches of t-0 fail with CORRUPT_MESSAGE: Cannot read offset 20", 5),
         logged("Fetches of u-0 fail with CORRUPT_MESSAGE: Cannot read offset 20", 6),
         logged('Repaired segment "/d/u-0/0.log" of u-0: copied 1 batch', 7),
+        logged('Segment "/d/v-0/0.log" of v-0 is damaged: 1 batch has a wrong CRC', 8),
       ],
     },
-    /node 3.*fetches of 1 replica \(t-0\) fail at a damaged batch/,
+    /node 3.*damage in 2 replicas \(t-0, v-0\) has not been repaired/,
   ],
   [
     "truncated-replica",

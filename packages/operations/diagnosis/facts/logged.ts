@@ -52,7 +52,7 @@ export const STARTED_INCOMPLETE = /^Replica (\S+) starts (?:empty|shortened): /;
 export const WITHHELD = /^Replica (\S+) is (no longer )?withheld/;
 /** The second group matches in the line about a repair. */
 export const CORRUPT =
-  /^(?:Fetches|Repaired segment ".*") of (\S+?)(?: fail with CORRUPT_MESSAGE|(:) )/;
+  /^(?:Fetches|(?:S|Repaired s)egment ".*") of (\S+?)(?: fail with CORRUPT_| is damaged|(:) )/;
 
 const REPLICAS = [TRUNCATED, STARTED_INCOMPLETE, WITHHELD, CORRUPT];
 const KEPT = [LOST_VOTER, REFUSED_LOGIN, DENIED, ...REPLICAS];

@@ -71,7 +71,7 @@ export const incompleteReplicas: Rule = (facts) =>
 export const corruptReplicas: Rule = (facts) =>
   findings(facts, CORRUPT, (replicas) => ({
     severity: "error",
-    message: `fetches of ${replicas} fail at a damaged batch`,
+    message: `damage in ${replicas} has not been repaired`,
     remedy:
       "start the other replicas, from which the scrubber repairs it; without one, restore a " +
       "backup or skip the batch (docs/recover/scrubbing.md)",
