@@ -4,6 +4,7 @@
 import type { Replica } from "@odradek/broker/replica/replica";
 import { Admin, Producer, topic as typedTopic, unwrap } from "@odradek/client";
 import type { ClosedSegment } from "@odradek/log";
+import { LAP_MS } from "@odradek/log/journal/journal";
 import { type SegmentSuffix, segmentFileName } from "@odradek/log/segments/parts";
 import type { FileNode } from "@odradek/log/testing/simulated_file";
 import { errorName } from "@odradek/protocol/errors";
@@ -118,6 +119,8 @@ test("a compacted replica whose batch cannot be identified is copied in full", a
 
 test("nothing is truncated while the leader's copy is damaged too", async () => {
   const { nodes, pathOf, flip, bytesOf, replica, logged } = await filled({ replicas: [1, 2] });
+  // An idle journal is removed. Otherwise its replay would repair both copies.
+  await nodes.world.runUntil(nodes.world.clock.monotonic() + 3 * LAP_MS);
   flip(1, pathOf(1, 0));
   flip(2, pathOf(2, 0));
   const before = [bytesOf(1), bytesOf(2)];
