@@ -224,6 +224,8 @@ const CASES: readonly RuleCase[] = [
         logged("Fetches of u-0 fail with CORRUPT_MESSAGE: Cannot read offset 20", 6),
         logged('Repaired segment "/d/u-0/0.log" of u-0: copied 1 batch', 7),
         logged('Segment "/d/v-0/0.log" of v-0 is damaged: 1 batch has a wrong CRC', 8),
+        logged('Segment "/d/v-0/9.log" of v-0 is damaged: 1 batch has a wrong CRC', 9),
+        logged('Repaired segment "/d/v-0/9.log" of v-0: copied 1 batch', 10),
       ],
     },
     /node 3.*damage in 2 replicas \(t-0, v-0\) has not been repaired/,

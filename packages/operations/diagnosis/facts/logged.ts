@@ -51,8 +51,12 @@ export const TRUNCATED = /^Replica (\S+) was truncated to offset \d+, below its 
 export const STARTED_INCOMPLETE = /^Replica (\S+) starts (?:empty|shortened): /;
 export const WITHHELD = /^Replica (\S+) is (no longer )?withheld/;
 /** The second group matches in the line about a repair. */
-export const CORRUPT =
-  /^(?:Fetches|(?:S|Repaired s)egment ".*") of (\S+?)(?: fail with CORRUPT_| is damaged|(:) )/;
+export const CORRUPT = new RegExp(
+  String.raw`^(?:Fetches|Segment ".*"|Repaired segment ".*") of (\S+?)` +
+    "(?: fail with CORRUPT_MESSAGE| is damaged|(:) )",
+);
+/** Captures the path of the segment that a line of the scrubber is about. */
+export const SCRUBBED_SEGMENT = /^(?:Segment|Repaired segment) "(.*)" of /;
 
 const REPLICAS = [TRUNCATED, STARTED_INCOMPLETE, WITHHELD, CORRUPT];
 const KEPT = [LOST_VOTER, REFUSED_LOGIN, DENIED, ...REPLICAS];

@@ -3,7 +3,13 @@
 import { LOSS_MARK_PREFIX } from "@odradek/metadata/directories";
 import { parseLossMark, type RecordLoss } from "@odradek/metadata/elections/loss_marks";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
-import { CORRUPT, STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "../../diagnosis/facts/logged.ts";
+import {
+  CORRUPT,
+  SCRUBBED_SEGMENT,
+  STARTED_INCOMPLETE,
+  TRUNCATED,
+  WITHHELD,
+} from "../../diagnosis/facts/logged.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
 import { counted, placeName } from "../../texts.ts";
@@ -89,7 +95,8 @@ export const withheldReplicas: Rule = (facts) =>
 
 /**
  * One finding for each log with matching lines. The pattern's first group names the replica; a line
- * in which its second group matches withdraws the earlier ones about that replica.
+ * in which its second group matches withdraws the earlier ones about that replica, except those
+ * about another segment.
  */
 function findings(
   { logged }: ReportFacts,
@@ -97,17 +104,20 @@ function findings(
   describe: (replicas: string) => Pick<FindingFields, "severity" | "message" | "remedy">,
 ): FindingFields[] {
   return [...Map.groupBy(logged, ({ file }) => file)].flatMap(([file, lines]) => {
-    const since = new Map<string, number>();
+    const open = new Map<string, { name: string; sinceMs: number }>();
     for (const { msg, timeMs } of lines) {
       const [, name, ended] = pattern.exec(msg) ?? [];
       if (name === undefined) continue;
-      if (ended !== undefined) since.delete(name);
-      else if (!since.has(name)) since.set(name, timeMs);
+      const key = SCRUBBED_SEGMENT.exec(msg)?.[1] ?? name;
+      if (ended !== undefined) for (const one of [key, name]) open.delete(one);
+      else if (!open.has(key)) open.set(key, { name, sinceMs: timeMs });
     }
-    const [sinceMs] = since.values();
-    if (sinceMs === undefined) return [];
+    const [first] = open.values();
+    if (first === undefined) return [];
+    const names = [...new Set(open.values().map(({ name }) => name))];
     const node = /^nodes\/([^/]+)\//.exec(file)?.[1];
     const subject = node === undefined ? file : `node ${node}`;
-    return { ...describe(counted("replica", [...since.keys()])), subject, sinceMs, files: [file] };
+    const { sinceMs } = first;
+    return { ...describe(counted("replica", names)), subject, sinceMs, files: [file] };
   });
 }
