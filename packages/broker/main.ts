@@ -58,6 +58,7 @@ import { Reactor } from "./reactors/reactor.ts";
 import { reactorFiles } from "./reactors/reactor_files.ts";
 import type { MainThread, SharedByReactors } from "./reactors/reactor_options.ts";
 import { together } from "./reactors/together.ts";
+import type { CompactionMemory } from "./partitions/topic_configs.ts";
 import type { RegistryLink } from "./features/schemas/registry_link.ts";
 
 /** What the main thread hands to a reactor's. */
@@ -78,8 +79,9 @@ export interface ReactorThreadOptions {
   readonly loads: SharedArrayBuffer;
   /** Its share of the files that the node's logs may have open. */
   readonly descriptorsMax: number;
-  /** The heap limit of each reactor. */
+  /** The heap that the node's memory plan has for state that clients create. */
   readonly heapBytes: number;
+  readonly compactionMemory: CompactionMemory;
   /** Whether partitions may move to reactor 0 under a light load. */
   readonly mayGather: boolean;
   /** `NodeBounds` of the node. */
@@ -189,9 +191,9 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
   if (metadata !== undefined) reactor.startFrom(metadata);
 }
 
-function memoryOptions({ heapBytes, mayGather }: ReactorThreadOptions) {
+function memoryOptions({ heapBytes, compactionMemory, mayGather }: ReactorThreadOptions) {
   const balancing = mayGather ? BALANCING : { ...BALANCING, lightSamples: Infinity };
-  return { heapBytes, balancing };
+  return { heapBytes, compactionMemory, balancing };
 }
 
 /** During the import, `parentPort` has no listener, so it queues the main thread's calls. */

@@ -10,7 +10,8 @@ import { moduleBeside } from "@odradek/base/jobs";
 import { SHARING_PORTS } from "@odradek/base/transport";
 import { VERSION } from "@odradek/base/version";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
-import { memoryBytes } from "./memory_limit.ts";
+import { heapLimits } from "./memory/heap_limits.ts";
+import { memoryBytes } from "./memory/limit.ts";
 
 /** The packages with a host, which is their module `main`. */
 export type HostPackage = "broker" | "controller";
@@ -25,11 +26,9 @@ export function threadLimits(host: HostPackage, heapBytes = defaultHeapBytes()):
 }
 
 const MIB = 2 ** 20;
-/** One reactor may hold the state of all. With the rest, V8 fails before the kernel does. */
-const HEAP_SHARE = 3 / 4;
 
 function defaultHeapBytes(): number {
-  return Math.floor((memoryBytes() * HEAP_SHARE) / MIB) * MIB;
+  return heapLimits(memoryBytes()).thread;
 }
 
 /** The heap limit of each reactor and of the quorum thread. V8's flag overrides all others. */

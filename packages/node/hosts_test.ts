@@ -4,7 +4,7 @@ import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { heapBytes, Hosts, initialReactorCount, mayGather, reactorCount } from "./hosts.ts";
-import { memoryBytes } from "./memory_limit.ts";
+import { memoryBytes } from "./memory/limit.ts";
 
 const test = suite("node/hosts");
 

@@ -49,6 +49,9 @@ import { reserveSharedPorts } from "./shared_ports.ts";
 import type { AuditFile } from "./logging/audit_file.ts";
 import { followLevelsFile } from "./logging/levels_file.ts";
 import { LogWriters } from "./logging/log_writers.ts";
+import { heapLimits } from "./memory/heap_limits.ts";
+import { memoryBytes } from "./memory/limit.ts";
+import { describePlan, type MemoryPlan, planMemory } from "./memory/plan.ts";
 import { standstills } from "./metrics/health.ts";
 import { listenForMetrics } from "./metrics/listener.ts";
 import { listenForState } from "./state/state_listener.ts";
@@ -115,12 +118,19 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   ];
   await checkKeytabs(node);
   const reactors = reactorCount(node);
+  const memory = planMemory(memoryBytes(), {
+    ...node,
+    reactors,
+    isTiered: readObjectStore(node.config) !== undefined,
+    services: configuredServices(node).map(({ name }) => name),
+  });
   await options.hosts.limitHeaps(heapBytes(node));
   options.hosts.expectReactors(initialReactorCount(node, reactors));
   const { logging, writers } = loggingOf(node, { isTerminal: options.isTerminal, reactors });
   const logger = createLogger({ ...logging, thread: "main" });
   for (const warning of [...warnings, ...doubts]) logger.warn(warning);
   for (const note of notes) logger.debug(note);
+  logger.info(describePlan(memory));
   const fallbacks = describeFallbacks();
   if (fallbacks !== undefined) logger.info(fallbacks);
   const obstacle = addonObstacle();
@@ -131,7 +141,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   }
   const uncaught = keepUncaught(logging);
   try {
-    const configuredOptions = { ...options, reactors, logging, writers, logger };
+    const configuredOptions = { ...options, reactors, memory, logging, writers, logger };
     const { stop, ...running } = await startConfigured(node, configuredOptions);
     const stopped = async (): Promise<void> => {
       keepStop(logging);
@@ -149,6 +159,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
 
 interface Configured extends NodeOptions {
   readonly reactors: number;
+  readonly memory: MemoryPlan;
   readonly logging: Omit<LoggingOptions, "thread"> & { readonly kept: KeptLogState };
   readonly writers: LogWriters;
   readonly logger: Logger;
@@ -170,7 +181,7 @@ async function startConfigured(
   options.writers.audit = audit?.writer;
   const { brokers, controllers } = prepared.places;
   const reservation = await reserveSharedPorts(brokers);
-  const told = toldOf(node, prepared, { hosts: options.hosts, reactors });
+  const told = toldOf(node, prepared, options);
   told.metrics.audit = audit;
   const taken = [...brokers, ...controllers].map(({ address }) => address.port);
   const served = node.roles.broker ? brokers : controllers;
@@ -233,13 +244,13 @@ async function bindServices(
 async function loadStorage(
   { config }: NodeConfig,
   { clusterId }: Prepared,
-  { logging, logger }: Configured,
+  { memory, logging, logger }: Configured,
 ): Promise<((threads: Threads) => NodeStorage) | undefined> {
   const store = readObjectStore(config);
   if (store === undefined) return undefined;
   const { startNodeStorage } = await import("./tiered/node_storage.ts");
   const settings = { store, clusterId, logging: { ...logging, thread: STORAGE_THREAD } };
-  return (threads) => startNodeStorage({ ...settings, config, threads, logger });
+  return (threads) => startNodeStorage({ ...settings, config, threads, memory, logger });
 }
 
 async function loadMirrorMetrics(threads: Threads) {
@@ -261,7 +272,7 @@ async function startParts(
   const { hosts, logger, metrics, counters, services, ports: { files } } = starting;
   const brokerEpoch = BrokerEpoch.none();
   const rings = reactorRings(starting.reactors);
-  const jobs = pooledJobs({ threadsMax: node.config.value("num.recovery.threads.per.data.dir") });
+  const jobs = jobPool(starting.memory);
   const startStorage = await loadStorage(node, prepared, starting);
   const isTiered = startStorage !== undefined;
   const threading = { node, prepared, starting, brokerEpoch, rings, jobs, isTiered };
@@ -314,7 +325,10 @@ async function startParts(
   };
 }
 
-/** Whether a disk has failed. Errors from other threads are no Faults any more, but have a kind. */
+function jobPool({ recoveryThreads, totalBytes }: MemoryPlan): PooledJobs {
+  return pooledJobs({ threadsMax: recoveryThreads, heapBytes: heapLimits(totalBytes).helper });
+}
+
 /** Logs lines of text to a terminal, and JSON elsewhere, unless the format is configured. */
 function loggingOf(
   node: NodeConfig,
@@ -357,6 +371,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
   const { clusterId, incarnationId, places, opened, watched } = prepared;
   const { hosts, sources, reactors, bounds, gauges, progress, counters, logging } = starting;
   const { directory: { path, directoryId }, wasClean } = opened.metadata;
+  const { parts, compactionBytesMax } = starting.memory;
   const own = { sources, clusterId, watched };
   const initialCount = progress.reactorsInUse;
   const descriptorsMax = logDescriptorsMax(reactors);
@@ -377,7 +392,8 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     },
     reactor: { ...own, incarnationId, directories, descriptorsMax, initialCount, isTiered },
     shared: {
-      heapBytes: heapBytes(threading.node),
+      heapBytes: Math.min(parts.heaps, heapBytes(threading.node)),
+      compactionMemory: { defaultBytes: parts.compaction, bytesMax: compactionBytesMax },
       mayGather: mayGather(threading.node, storedReplicas(opened)),
       progress: progress.memory,
       brokerEpoch: brokerEpoch.memory,
@@ -388,7 +404,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     counters,
     tellReport: starting.reports.tell,
     receiveMetrics: metricsReceiver(starting.metrics, {
-      bytesMax: threading.node.config.value("odradek.client.metrics.max.bytes"),
+      bytesMax: parts.clientMetrics,
       clock: systemClock,
       logger: starting.logger,
     }),

@@ -4,16 +4,20 @@ import { readFileSync } from "node:fs";
 import { Fault, systemRandom } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type RateTerms, type UsageTerms } from "@odradek/network";
-import { memoryBytes } from "./memory_limit.ts";
 
-const GIB = 2 ** 30;
 /** The reserved descriptors if the process's limit is unknown. */
 const KEPT_DESCRIPTORS_DEFAULT = 8192;
 
-/** The bounds for all connections of the node together. */
-export function nodeBounds(config: ResolvedConfig): NodeBounds {
+/** The parts of the memory plan for the connections of one role. */
+export interface NetworkMemory {
+  readonly requestBytes: number;
+  readonly responseBytes: number;
+}
+
+/** The limits for all connections of one role together. */
+export function nodeBounds(config: ResolvedConfig, memory: NetworkMemory): NodeBounds {
   return NodeBounds.of({
-    requestBytesMax: requestBytesMax(config, memoryBytes()),
+    requestBytesMax: memory.requestBytes,
     connectionsMax: connectionsMax(descriptorsMax()),
     usage: usageTerms(config),
   });
@@ -52,12 +56,6 @@ type QuotaWindow = "quota.window" | "controller.quota.window" | "replication.quo
 type SampleNumber = `${QuotaWindow}.num`;
 type SampleSeconds = `${QuotaWindow}.size.seconds`;
 
-export function requestBytesMax(config: ResolvedConfig, memory: number): number {
-  const given = config.value("queued.max.request.bytes");
-  if (given > 0) return given;
-  return Math.max(2 * config.value("socket.request.max.bytes"), Math.min(GIB, memory / 4));
-}
-
 /** The number of connections that the system's descriptors allow, without the reserved ones. */
 export function connectionsMax(descriptors: number): number {
   return Math.floor(descriptors - keptDescriptors(descriptors));
@@ -73,11 +71,6 @@ const LOGS_PART = 3 / 4;
 /** Descriptors that are reserved for log files, connections to other nodes and the rest. */
 function keptDescriptors(descriptors: number): number {
   return Number.isFinite(descriptors) ? descriptors / 4 : KEPT_DESCRIPTORS_DEFAULT;
-}
-
-/** The heap limit of a thread that must fail alone, before the kernel kills the whole process. */
-export function threadHeapMb(mostMb: number, shareOfMemory: number): number {
-  return Math.min(mostMb, Math.floor((memoryBytes() * shareOfMemory) / 2 ** 20));
 }
 
 /** The system's limit of open files for this process; Infinity where it is unknown. */

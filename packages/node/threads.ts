@@ -27,6 +27,7 @@ import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
 type Shared = Pick<
   ReactorThreadOptions,
   | "heapBytes"
+  | "compactionMemory"
   | "mayGather"
   | "progress"
   | "brokerEpoch"

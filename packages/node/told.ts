@@ -6,6 +6,7 @@ import { QuorumGauges } from "@odradek/controller";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { type NodeBounds, ThreadCounters } from "@odradek/network";
 import { type Hosts, initialReactorCount } from "./hosts.ts";
+import type { MemoryPlan } from "./memory/plan.ts";
 import { NodeMetrics } from "./metrics/node_metrics.ts";
 import { type Prepared, storedReplicas } from "./prepare.ts";
 import { nodeBounds } from "./resources.ts";
@@ -24,19 +25,26 @@ export interface Told {
 export interface ToldOptions {
   readonly hosts: Hosts;
   readonly reactors: number;
+  readonly memory: MemoryPlan;
 }
 
 export function toldOf(
   node: NodeConfig,
   { incarnationId, places, opened }: Prepared,
-  { hosts, reactors }: ToldOptions,
+  { hosts, reactors, memory: { parts } }: ToldOptions,
 ): Told {
   const { roles, config } = node;
   const initialCount = initialReactorCount(node, reactors, storedReplicas(opened));
   const progress = MetadataProgress.of(reactors, initialCount);
   const counters = new Map(threadNames(reactors).map((name) => [name, new ThreadCounters()]));
   // As in Kafka, the controller has bounds of its own, so that a flood at the broker spares it.
-  const bounds = { broker: nodeBounds(config), controller: nodeBounds(config) };
+  const bounds = {
+    broker: nodeBounds(config, { requestBytes: parts.requests, responseBytes: parts.responses }),
+    controller: nodeBounds(config, {
+      requestBytes: parts.controllerRequests,
+      responseBytes: parts.controllerResponses,
+    }),
+  };
   const gauges = new QuorumGauges();
   const metrics = new NodeMetrics({
     node,

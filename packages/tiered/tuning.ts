@@ -15,6 +15,8 @@ export interface Tuning {
   readonly chunkBytes: number;
   /** The size of all parts of a multipart upload but the last. S3 requires at least 5 MiB. */
   readonly partBytes: number;
+  /** Each upload buffers two parts. */
+  readonly concurrentUploads: number;
 }
 
 const MIB = 2 ** 20;
@@ -27,4 +29,5 @@ export const DEFAULT_TUNING: Tuning = {
   blockBytes: MIB / 4,
   chunkBytes: 4 * MIB,
   partBytes: 8 * MIB,
+  concurrentUploads: 4,
 };

@@ -77,7 +77,7 @@ test("a reactor that starts later uploads to a folder, from which clients read",
   await until(async () => (await sample(`${TOPICS}_remotefetchbytes_total`)) > 4 * VALUE.length);
   assert.is((await nodes.stop(1)).code, 0);
   assert.not.match(nodes.logOf(1), /"level":"error"|Tiered storage failed/);
-  assert.match(nodes.logOf(1), "exceeds half of the memory");
+  assert.match(nodes.logOf(1), "is too large for the node's memory");
 });
 
 test("the upload lag grows if the store was never reachable, and producers continue", async () => {

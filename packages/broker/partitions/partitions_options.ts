@@ -11,8 +11,9 @@ import type { ReplicaFeatures } from "../replica/feature.ts";
 import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { ReplicaDisk } from "./opening/replica_log.ts";
+import type { LogConfigContext } from "./topic_configs.ts";
 
-export interface PartitionsOptions {
+export interface PartitionsOptions extends Pick<LogConfigContext, "compactionMemory"> {
   readonly nodeId: NodeId;
   /** Returns the node's current configuration: the same object until something changes. */
   readonly config: () => ResolvedConfig;

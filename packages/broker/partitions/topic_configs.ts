@@ -13,14 +13,26 @@ import {
 import { type ResolvedConfig, type TopicConfig, topicConfig } from "@odradek/metadata/configs/mod";
 import { SHARE_STATE_TOPIC } from "../cluster/internal_topics/definitions.ts";
 
+/** What the node's memory plan has for the offset maps of all compactions together. */
+export interface CompactionMemory {
+  /** Applies unless `log.cleaner.dedupe.buffer.size` is set. */
+  readonly defaultBytes: number;
+  /** Limits a value that is set dynamically, and so was not checked at the start. */
+  readonly bytesMax: number;
+}
+
 export interface LogConfigContext {
   /** Returns the node's current configuration. */
   readonly config: () => ResolvedConfig;
   readonly random: Random;
+  /** Absent: only the configuration applies. */
+  readonly compactionMemory?: CompactionMemory | undefined;
+  readonly warn?: (message: string, error: unknown) => void;
 }
 
 type Overrides = ReadonlyMap<string, string>;
 
+const DEDUPE_KEY = "log.cleaner.dedupe.buffer.size";
 const NO_OVERRIDES: Overrides = new Map();
 
 export class TopicConfigs {
@@ -33,12 +45,22 @@ export class TopicConfigs {
   constructor(context: LogConfigContext) {
     this.#context = context;
     this.#node = context.config();
+    this.#warnIfLimited(this.#node);
+  }
+
+  #warnIfLimited(node: ResolvedConfig): void {
+    const { compactionMemory, warn } = this.#context;
+    const [bytes, used] = [node.value(DEDUPE_KEY), dedupeBytes(node, compactionMemory)];
+    if (!node.isSet(DEDUPE_KEY) || bytes <= used) return;
+    const problem = `${DEDUPE_KEY}=${bytes} is too large for the node's memory`;
+    warn?.(`${problem}, so ${used} is used; lower it`, undefined);
   }
 
   of({ configs }: ClusterImage, topic: string): TopicConfig {
     const overrides = configs.get(configKey(CONFIG_RESOURCE.topic, topic)) ?? NO_OVERRIDES;
     const node = this.#context.config();
     if (node !== this.#node) {
+      if (node.value(DEDUPE_KEY) !== this.#node.value(DEDUPE_KEY)) this.#warnIfLimited(node);
       this.#node = node;
       this.#topics = new WeakMap();
     }
@@ -73,7 +95,8 @@ function withTiering(config: LogConfig, tiering: TopicTiering | undefined): LogC
 }
 
 /** Draws a new jitter each time, so that partitions do not all roll at the same time. */
-function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): LogConfig {
+function logConfig(topic: TopicConfig, context: LogConfigContext): LogConfig {
+  const { config, random, compactionMemory } = context;
   const node = config();
   const keepsAll = topic.isCopying || topic.isFenced || !node.value("odradek.log.cleanup.enable");
   const cleanup = keepsAll ? { delete: false, compact: false } : topic.cleanup;
@@ -102,7 +125,7 @@ function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): Lo
           lagMinMs: topic.compactionLagMinMs,
           lagMaxMs: topic.compactionLagMaxMs,
           deleteRetentionMs: topic.deleteRetentionMs,
-          ...cleanerMemory(node),
+          ...cleanerMemory(node, compactionMemory),
         }
       : undefined,
   };
@@ -111,10 +134,16 @@ function logConfig(topic: TopicConfig, { config, random }: LogConfigContext): Lo
 /** With a smaller buffer compaction would read and write single batches. */
 const BUFFER_BYTES_MIN = 4096;
 
+function dedupeBytes(node: ResolvedConfig, memory: CompactionMemory | undefined): number {
+  const bytes = node.value(DEDUPE_KEY);
+  if (memory === undefined) return bytes;
+  return node.isSet(DEDUPE_KEY) ? Math.min(bytes, memory.bytesMax) : memory.defaultBytes;
+}
+
 /** Returns the memory for one compaction: its share of what the node has for all. */
-function cleanerMemory(node: ResolvedConfig) {
+function cleanerMemory(node: ResolvedConfig, memory: CompactionMemory | undefined) {
   const threads = Math.max(1, node.value("log.cleaner.threads"));
-  const keyBytes = node.value("log.cleaner.dedupe.buffer.size") / threads;
+  const keyBytes = dedupeBytes(node, memory) / threads;
   // One half for reading, one for writing.
   const bufferBytes = Math.floor(node.value("log.cleaner.io.buffer.size") / threads / 2);
   return {

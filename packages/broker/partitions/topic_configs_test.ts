@@ -1,6 +1,7 @@
 // What a topic's configuration means to its partitions and their logs.
 
 import { seededRandom } from "@odradek/base";
+import { EMPTY_IMAGE } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -81,6 +82,24 @@ test("compactions share the memory that the node has for them", async () => {
   assert.equal(await memory(keys), [450_000, 131_072]);
   const io = { "log.cleaner.io.buffer.load.factor": "0.5", "log.cleaner.io.buffer.size": "80000" };
   assert.equal(await memory({ ...keys, ...io }), [250_000, 20_000]);
+});
+
+test("the memory plan sets the default of the dedupe buffer, and limits a dynamic value", () => {
+  const compactionMemory = { defaultBytes: 1000, bytesMax: 5000 };
+  const warnings: string[] = [];
+  const sizes = [undefined, "3000", "9000"].map((size) => {
+    const config = configOf({
+      "log.cleanup.policy": "compact",
+      "log.cleaner.io.buffer.load.factor": "1",
+      ...(size && { "log.cleaner.dedupe.buffer.size": size }),
+    });
+    const warn = (message: string): void => void warnings.push(message);
+    const context = { config: () => config, random: seededRandom(1), compactionMemory, warn };
+    const configs = new TopicConfigs(context);
+    return configs.logOf(configs.of(EMPTY_IMAGE, "t")).compaction?.mapBytesMax;
+  });
+  assert.equal(sizes, [1000, 3000, 5000]);
+  assert.match(warnings.join("\n"), /^log.cleaner.dedupe.buffer.size=9000 .* 5000 is used.*$/);
 });
 
 test("the node's log.retention.bytes does not apply to the state of share groups", () => {

@@ -287,6 +287,7 @@ export class DataPlane {
       {
         nodeId: node.nodeId,
         config,
+        compactionMemory: reactor.compactionMemory,
         fsync: node.fsync,
         owns: (topicId, partition) => this.#guard.serves(topicId, partition),
         directories: new LogDirectories(directories),

@@ -25,6 +25,8 @@ export interface PooledJobs extends Jobs {
 
 export interface PooledJobsOptions {
   readonly threadsMax: number;
+  /** The heap limit of each thread. Beyond it, its jobs fail. Default: that of Node.js. */
+  readonly heapBytes?: number;
 }
 
 interface PoolLimits {
@@ -32,12 +34,14 @@ interface PoolLimits {
   readonly jobsPerThread: number;
 }
 
+/** Frequent collections free the buffers that a job has read. */
+const YOUNG_MB = 6;
 const INITIAL_IDLE_MS = 5000;
 /** The longest delay of a timer, about 25 days. */
 const IDLE_MS_MAX = 2 ** 31 - 1;
 const UNLIMITED = Number.MAX_SAFE_INTEGER;
 
-export function pooledJobs({ threadsMax }: PooledJobsOptions): PooledJobs {
+export function pooledJobs({ threadsMax, heapBytes }: PooledJobsOptions): PooledJobs {
   const limits: Record<JobBatch["lane"], PoolLimits> = {
     recovery: { threadsMax, jobsPerThread: 1 },
     paced: { threadsMax: 1, jobsPerThread: UNLIMITED },
@@ -46,7 +50,7 @@ export function pooledJobs({ threadsMax }: PooledJobsOptions): PooledJobs {
   const pools = new Map<string, Pool>();
   const runBatch = ({ lane, orders }: JobBatch): Promise<readonly JobOutcome[]> => {
     const key = lane === "long" ? lane : `${lane} ${orders[0]?.watched?.path}`;
-    return pools.getOrInsertComputed(key, () => new Pool(limits[lane])).run(orders);
+    return pools.getOrInsertComputed(key, () => new Pool(limits[lane], heapBytes)).run(orders);
   };
   return {
     ...jobClient([], runBatch),
@@ -66,9 +70,9 @@ class Pool {
   readonly #inFlight = new Set<readonly Order[]>();
   #started: Piscina | undefined;
 
-  constructor({ threadsMax, jobsPerThread }: PoolLimits) {
+  constructor({ threadsMax, jobsPerThread }: PoolLimits, heapBytes: number | undefined) {
     this.#threadsMax = threadsMax;
-    this.#starting = this.#start(jobsPerThread);
+    this.#starting = this.#start(jobsPerThread, heapBytes);
   }
 
   get hasThreads(): boolean {
@@ -94,7 +98,7 @@ class Pool {
     if (![...this.#inFlight].flat().some(isHung)) await pool.close();
   }
 
-  async #start(jobsPerThread: number): Promise<Piscina> {
+  async #start(jobsPerThread: number, heapBytes: number | undefined): Promise<Piscina> {
     const { Piscina } = await import("piscina");
     const pool = new Piscina({
       filename: fileURLToPath(moduleBeside(import.meta.url, "job_worker")),
@@ -103,6 +107,10 @@ class Pool {
       stricterFIFO: true,
       concurrentTasksPerWorker: jobsPerThread,
       idleTimeout: INITIAL_IDLE_MS,
+      resourceLimits: {
+        maxYoungGenerationSizeMb: YOUNG_MB,
+        ...(heapBytes === undefined ? {} : { maxOldGenerationSizeMb: heapBytes / 2 ** 20 }),
+      },
       // Its histograms take 360 kB each and are never freed.
       recordTiming: false,
     });

@@ -19,6 +19,7 @@ import type { CheckpointEntry } from "../directories/checkpoint_files.ts";
 import type { Drops, LogDirectory } from "../directories/log_directories.ts";
 import type { GatheringTerms } from "../replica/writing/write_turn.ts";
 import type { ReceiveMetrics } from "../features/telemetry/receiver.ts";
+import type { CompactionMemory } from "../partitions/topic_configs.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
 import type { ReactorLoad } from "./moves/load_board.ts";
@@ -43,6 +44,7 @@ export interface ReactorOptions {
   readonly diagnostics: ReactorDiagnostics;
   /** As `ProducerLimitOptions.heapBytes`. */
   readonly heapBytes?: number | undefined;
+  readonly compactionMemory?: CompactionMemory | undefined;
   /** As `OwnPartitionsOptions.gathering`. */
   readonly gathering?: GatheringTerms | undefined;
   /** When connections move to other reactors. Default: those of `relocation.ts`. */

@@ -9,6 +9,8 @@ import {
   readHttpListener,
 } from "@odradek/metadata/configs/mod";
 import { heapBytes } from "../hosts.ts";
+import { heapLimits } from "../memory/heap_limits.ts";
+import { memoryBytes } from "../memory/limit.ts";
 
 export interface ServiceDefinition {
   /** Also the name of its thread and its logger. */
@@ -21,7 +23,7 @@ export interface ServiceDefinition {
 
 export interface ConfiguredService extends Omit<ServiceDefinition, "listener"> {
   readonly listener: HttpListener;
-  /** The thread is restarted if its heap exceeds this, or a third of the node's memory. */
+  /** The thread is restarted if its heap exceeds this. */
   readonly heapMb: number;
 }
 
@@ -38,7 +40,7 @@ const SERVICES: readonly ServiceDefinition[] = [
 
 /** Throws Fault "configuration". */
 export function configuredServices(node: NodeConfig): ConfiguredService[] {
-  const heapMb = Math.floor(heapBytes(node) / 2 ** 20);
+  const heapMb = Math.floor(Math.min(heapBytes(node), heapLimits(memoryBytes()).helper) / 2 ** 20);
   return SERVICES.flatMap((service) => {
     const listener = service.listener(node);
     if (listener === undefined) return [];

@@ -6,7 +6,6 @@ import { type Clock, reason, systemClock, unlessAborted } from "@odradek/base";
 import type { AppMetric } from "@odradek/http";
 import { type ClusterImage, EMPTY_IMAGE } from "@odradek/metadata";
 import { type Logger, type PortCalls, portCalls } from "@odradek/network";
-import { threadHeapMb } from "../resources.ts";
 import { briefly, failureSignal, pingUntilSilent, restartUntilStopped } from "../supervision.ts";
 import { accessDelta } from "./access/access_image.ts";
 import type { ServicePort } from "./service_port.ts";
@@ -25,7 +24,6 @@ export interface ServiceSupervisorOptions {
   readonly clock?: Clock;
 }
 
-const MEMORY_SHARE = 1 / 3;
 /** By default, V8 lets the young generation of a busy thread outgrow all of its live objects. */
 const YOUNG_MB = 12;
 
@@ -97,7 +95,7 @@ export class ServiceSupervisor {
     await port.listen();
     if (service.start === "at first connection") await unlessAborted(port.firstConnection, signal);
     const resourceLimits = {
-      maxOldGenerationSizeMb: threadHeapMb(service.heapMb, MEMORY_SHARE),
+      maxOldGenerationSizeMb: service.heapMb,
       maxYoungGenerationSizeMb: YOUNG_MB,
     };
     const worker = new Worker(entry, { name: service.name, workerData: data, resourceLimits });

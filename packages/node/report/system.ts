@@ -15,7 +15,7 @@ import {
   uptime,
 } from "node:os";
 import { type Files, reason } from "@odradek/base";
-import { memoryBytes } from "../memory_limit.ts";
+import { memoryBytes } from "../memory/limit.ts";
 import { descriptorsMax } from "../resources.ts";
 import { jsonFile, type ReportPart, textFile } from "./report_file.ts";
 

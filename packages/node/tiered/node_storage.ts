@@ -6,8 +6,7 @@ import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { readBackupStore } from "@odradek/metadata/configs/node/object_store";
 import type { Logger } from "@odradek/network";
 import type { StorageMetrics, TieredPartitionStatus } from "@odradek/tiered";
-import { DEFAULT_TUNING } from "@odradek/tiered/tuning";
-import { memoryBytes } from "../memory_limit.ts";
+import type { MemoryPlan } from "../memory/plan.ts";
 import type { Family } from "../metrics/family.ts";
 import { briefly } from "../supervision.ts";
 import type { Threads } from "../threads.ts";
@@ -19,6 +18,7 @@ import { StorageSupervisor } from "./supervisor.ts";
 export interface NodeStorageOptions extends Omit<StorageSettings, "tuning"> {
   readonly config: NodeConfig["config"];
   readonly threads: Pick<Threads, "reactors" | "reactorCount" | "connectStorage">;
+  readonly memory: MemoryPlan;
   readonly logger: Logger;
 }
 
@@ -27,30 +27,25 @@ export interface NodeStorage {
   stop(): Promise<void>;
 }
 
-/** A configuration for Aiven's plugin may have the size of its cache on disk. */
-function cacheBytesOf({ config, logger }: NodeStorageOptions): number {
-  const key = "rsm.config.fetch.chunk.cache.size";
-  const [bytes, bytesMax] = [config.value(key), Math.floor(memoryBytes() / 2)];
-  if (bytes <= bytesMax) return bytes;
-  logger.warn(`${key}=${bytes} exceeds half of the memory, so ${bytesMax} is used; lower it`);
-  return bytesMax;
-}
-
-/** Up to 16 parts are buffered, and Aiven's plugin allows parts of 2 GiB. */
-function partBytesOf({ config, logger }: NodeStorageOptions): number {
-  const key = "rsm.config.storage.s3.multipart.upload.part.size";
-  const bytes = config.value(key);
-  const bytesMax = Math.max(DEFAULT_TUNING.partBytes, Math.floor(memoryBytes() / 64));
-  if (bytes <= bytesMax) return bytes;
-  logger.warn(`${key}=${bytes} exceeds 1/64 of the memory, so ${bytesMax} is used; lower it`);
-  return bytesMax;
+/** A configuration for Aiven's plugin may have sizes that were meant for a disk. */
+function warnIfLimited({ config, memory, logger }: NodeStorageOptions): void {
+  for (const [key, used] of [
+    ["rsm.config.fetch.chunk.cache.size", memory.parts.tieredCache],
+    ["rsm.config.storage.s3.multipart.upload.part.size", memory.uploadPartBytes],
+  ] as const) {
+    const bytes = config.value(key);
+    if (!config.isSet(key) || bytes <= used) continue;
+    logger.warn(`${key}=${bytes} is too large for the node's memory, so ${used} is used; lower it`);
+  }
 }
 
 export function startNodeStorage(options: NodeStorageOptions): NodeStorage {
-  const { config, threads, logger, ...settings } = options;
+  const { config, threads, memory, logger, ...settings } = options;
+  warnIfLimited(options);
   const tuning = {
-    cacheBytes: cacheBytesOf(options),
-    partBytes: partBytesOf(options),
+    cacheBytes: memory.parts.tieredCache,
+    partBytes: memory.uploadPartBytes,
+    concurrentUploads: memory.concurrentUploads,
     readAheadBytes: config.value("rsm.config.fetch.chunk.cache.prefetch.max.size"),
     deleteDelayMs: config.value("odradek.tiered.delete.delay.ms"),
   };

@@ -5,7 +5,8 @@ import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { type Clock, reason } from "@odradek/base";
 import { type Logger, type PortCalls, portCalls } from "@odradek/network";
 import type { StorageMetrics } from "@odradek/tiered";
-import { threadHeapMb } from "../resources.ts";
+import { heapLimits } from "../memory/heap_limits.ts";
+import { memoryBytes } from "../memory/limit.ts";
 import { briefly, failureSignal, pingUntilSilent, restartUntilStopped } from "../supervision.ts";
 import type { StorageSettings, StorageThreadOptions } from "./messages.ts";
 
@@ -19,8 +20,6 @@ export interface StorageSupervisorOptions {
   readonly logger: Pick<Logger, "error">;
 }
 
-const HEAP_MB_MAX = 2048;
-const MEMORY_SHARE = 1 / 2;
 /** Frequent collections free the buffers of sockets early. */
 const YOUNG_MB = 6;
 /** A thread cannot exit while one of its file operations hangs. */
@@ -66,7 +65,7 @@ export class StorageSupervisor {
     const ports = channels.map(({ port1 }) => port1);
     const workerData: StorageThreadOptions = { ...settings, ports, termCounter: this.#termCounter };
     const resourceLimits = {
-      maxOldGenerationSizeMb: threadHeapMb(HEAP_MB_MAX, MEMORY_SHARE),
+      maxOldGenerationSizeMb: heapLimits(memoryBytes()).tieredStorage / 2 ** 20,
       maxYoungGenerationSizeMb: YOUNG_MB,
     };
     const name = settings.logging.thread;

@@ -28,6 +28,7 @@ export const UNLIMITED = { copyBytesPerSecond: Infinity, fetchBytesPerSecond: In
 
 const TUNING: Tuning = {
   cacheBytes: 128_000,
+  concurrentUploads: 4,
   readAheadBytes: 64_000,
   deleteDelayMs: DELETE_DELAY_MS,
   pageEntries: 2,

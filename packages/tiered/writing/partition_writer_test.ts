@@ -221,7 +221,7 @@ test("AutoMQ 2938: failed uploads leak no buffer, descriptor or slot", async (st
   let openFiles = 0;
   const uploader = new Uploader({
     quota: new Quota(clock),
-    tuning: { blockBytes: 250, partBytes: 1024 },
+    tuning: { blockBytes: 250, partBytes: 1024, concurrentUploads: 4 },
     openSource: async () => {
       openFiles++;
       const read = async (target: Uint8Array): Promise<number> => {

@@ -20,7 +20,7 @@ import type { UploadProgress } from "./upload_progress.ts";
 export interface UploaderOptions {
   readonly openSource: (path: string) => Promise<PinnedFile>;
   readonly quota: Quota;
-  readonly tuning: Pick<Tuning, "blockBytes" | "partBytes">;
+  readonly tuning: Pick<Tuning, "blockBytes" | "partBytes" | "concurrentUploads">;
 }
 
 export type LocalSegment = Omit<UploadRequest, keyof RemoteLeadership>;
@@ -32,18 +32,18 @@ export interface UploadTarget extends StoredLog {
   readonly progress: UploadProgress;
 }
 
-const UPLOADS_MAX = 4;
 /** The blocks that are read from the disk at once. */
 const WINDOW_BLOCKS = 8;
 
 export class Uploader {
   readonly #options: UploaderOptions;
-  readonly #slots = atMost(UPLOADS_MAX);
+  readonly #slots: ReturnType<typeof atMost>;
   /** The memory of finished uploads. It is reused unless the garbage collector has freed it. */
   readonly #spare: WeakRef<Uint8Array>[] = [];
 
   constructor(options: UploaderOptions) {
     this.#options = options;
+    this.#slots = atMost(options.tuning.concurrentUploads);
   }
 
   /** After a failure, the caller must resume it, or delete the objects with the target's name. */

@@ -118,7 +118,8 @@ export const LOG = table({
   "log.cleaner.threads": int(1, { min: 0, scope: "both" },
     "Number of logs that are compacted concurrently; 0 disables compaction."),
   "log.cleaner.dedupe.buffer.size": long(134_217_728, { scope: "both" },
-    "Memory, in bytes, for the offset maps of log compaction."),
+    "Memory, in bytes, for the offset maps of log compaction. If it is unset, a small node uses " +
+      "less than the default; see docs/deploy/production.md."),
   "log.cleaner.io.buffer.size": int(524_288, { min: 0, scope: "both" },
     "Memory, in bytes, for the I/O buffers of log compaction."),
   "log.cleaner.io.buffer.load.factor": double(0.9, { scope: "both" },

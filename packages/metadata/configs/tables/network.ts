@@ -58,9 +58,8 @@ export const NETWORK = table({
   "queued.max.requests": int(500, { min: 1, importance: "high", noEffect: true },
     "Number of queued requests at which the node stops reading from sockets."),
   "queued.max.request.bytes": long(-1, {},
-    "Total bytes of in-flight requests and unread responses at which the node stops reading " +
-      "from sockets. -1: a quarter of the memory, at most 1 GiB, but at least twice the maximum " +
-      "request size."),
+    "Memory, in bytes, for requests in flight. When it is used, the node stops reading " +
+      "from sockets. -1: a part of the node's memory; see docs/deploy/production.md."),
   "fetch.max.bytes": int(57_671_680, { min: 1024 }, "Maximum size, in bytes, of a fetch response."),
   "max.incremental.fetch.session.cache.slots": int(1000, { min: 0 },
     "Maximum number of incremental fetch sessions of consumers. Followers have eight times as " +

@@ -59,12 +59,12 @@ export const OWN = table({
   "odradek.producer.states.max": int(null, { min: 1, max: 1_000_000_000, scope: "both" },
     "Limit on the producer states of a broker: one for each idempotent producer in each replica " +
       "that it has written to. Beyond it, leaders reject new producer ids with POLICY_VIOLATION. " +
-      "Defaults to one per KiB of odradek.thread.heap.max.bytes, at most 10 million. " +
+      "Defaults to one per KiB of the memory that is planned for heaps, at most 10 million. " +
       "See docs/deploy/production.md."),
   "odradek.transactional.ids.max": int(null, { min: 1, max: 1_000_000_000, scope: "both" },
     "Limit on the transactional ids that a broker coordinates. Beyond it, InitProducerId rejects " +
       "new ids with POLICY_VIOLATION. Defaults to one per 2 KiB of " +
-      "odradek.thread.heap.max.bytes, at most 10 million. See docs/deploy/production.md."),
+      "the memory that is planned for heaps, at most 10 million. See docs/deploy/production.md."),
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),

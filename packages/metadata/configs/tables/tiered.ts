@@ -47,7 +47,8 @@ export const TIERED = table({
   "rsm.config.key.prefix": string("", { internal: true },
     "Prefix of all object keys, usually ending in a slash. It must be the same on all brokers."),
   "rsm.config.fetch.chunk.cache.size": long(134_217_728, { min: 16_777_216, internal: true },
-    "Bytes of memory per broker for cached remote data. At most half of the memory is used."),
+    "Bytes of memory per broker for cached remote data. At most half of the memory is used. " +
+      "If it is unset, a small node uses less than the default."),
   "rsm.config.fetch.chunk.cache.prefetch.max.size": int(67_108_864, { min: 0, internal: true },
     "Maximum bytes that are downloaded ahead of one consumer."),
   "odradek.tiered.instance.metadata.enable": boolean(false, {},

@@ -6,7 +6,8 @@ import type { Clock, Timer } from "@odradek/base";
 import { Turns } from "@odradek/base/turns";
 import { type PortCalls, portCalls } from "@odradek/network";
 import type { RunJob } from "@odradek/registry";
-import { threadHeapMb } from "../../resources.ts";
+import { heapLimits } from "../../memory/heap_limits.ts";
+import { memoryBytes } from "../../memory/limit.ts";
 
 export interface ParserThreadOptions {
   /** A module that serves the call `run`. */
@@ -14,8 +15,6 @@ export interface ParserThreadOptions {
   readonly clock: Clock;
 }
 
-const HEAP_MB = 512;
-const MEMORY_SHARE = 1 / 6;
 /** Generous, because the machine may be busy. */
 const JOB_MS_MAX = 30_000;
 const IDLE_MS_MAX = 60_000;
@@ -42,7 +41,8 @@ export class ParserThread {
     });
 
   #start() {
-    const resourceLimits = { maxOldGenerationSizeMb: threadHeapMb(HEAP_MB, MEMORY_SHARE) };
+    const { schemaParser } = heapLimits(memoryBytes());
+    const resourceLimits = { maxOldGenerationSizeMb: schemaParser / 2 ** 20 };
     const worker = new Worker(this.#options.entry, { name: "schema-parser", resourceLimits });
     const calls = portCalls(worker);
     const stop = (cause: Error): void => {

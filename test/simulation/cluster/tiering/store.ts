@@ -51,6 +51,7 @@ export class Store {
     this.bucket.faults = HEALTHY;
     this.bucket.intercept = (request) => this.#intercept(request);
     this.tuning = {
+      concurrentUploads: 4,
       cacheBytes: oneOf(random, [2 ** 16, 2 ** 20]),
       readAheadBytes: 8192,
       deleteDelayMs: between(random, 100, 3000),

@@ -5,7 +5,7 @@ import { tmpdir, totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { memoryBytes } from "./memory_limit.ts";
+import { memoryBytes } from "./limit.ts";
 
 const test = suite("memoryBytes");
 
@@ -50,6 +50,11 @@ test("cgroup v1 has its own hierarchy for memory", () => {
     "memory/a/b/memory.limit_in_bytes": "9223372036854771712",
   };
   assert.is(memoryWith("5:cpu,cpuacct:/c\n4:memory:/a/b\n0::/", files), 1000);
+});
+
+test("cgroup v1 reports the limit of ancestors that a container cannot see", () => {
+  const files = { "memory/memory.stat": "cache 5\nhierarchical_memory_limit 3000\nrss 7" };
+  assert.is(memoryWith("4:memory:/docker/abc", files), 3000);
 });
 
 test("without cgroups, the machine's memory applies", () => {
