@@ -147,7 +147,8 @@ function cleanerMemory(node: ResolvedConfig, memory: CompactionMemory | undefine
   // One half for reading, one for writing.
   const bufferBytes = Math.floor(node.value("log.cleaner.io.buffer.size") / threads / 2);
   return {
-    mapBytesMax: Math.floor(keyBytes * node.value("log.cleaner.io.buffer.load.factor")),
+    mapBytesMax: Math.floor(keyBytes),
+    mapLoadFactor: node.value("log.cleaner.io.buffer.load.factor"),
     bufferBytes: Math.max(BUFFER_BYTES_MIN, bufferBytes),
   };
 }

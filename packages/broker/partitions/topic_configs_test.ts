@@ -75,13 +75,14 @@ test("compactions share the memory that the node has for them", async () => {
   const memory = async (config: Readonly<Record<string, string>>) => {
     const owned = ownedPartitions({ config });
     await owned.apply({ topics: [{ ...testTopic({}), configs: { "cleanup.policy": "compact" } }] });
-    const { mapBytesMax, bufferBytes } = owned.find(FIRST).log.config.compaction ?? {};
-    return [mapBytesMax, bufferBytes];
+    const { mapBytesMax, mapLoadFactor, bufferBytes } =
+      owned.find(FIRST).log.config.compaction ?? {};
+    return [mapBytesMax, mapLoadFactor, bufferBytes];
   };
   const keys = { "log.cleaner.dedupe.buffer.size": "1000000", "log.cleaner.threads": "2" };
-  assert.equal(await memory(keys), [450_000, 131_072]);
+  assert.equal(await memory(keys), [500_000, 0.9, 131_072]);
   const io = { "log.cleaner.io.buffer.load.factor": "0.5", "log.cleaner.io.buffer.size": "80000" };
-  assert.equal(await memory({ ...keys, ...io }), [250_000, 20_000]);
+  assert.equal(await memory({ ...keys, ...io }), [500_000, 0.5, 20_000]);
 });
 
 test("the memory plan sets the default of the dedupe buffer, and limits a dynamic value", () => {
@@ -90,7 +91,6 @@ test("the memory plan sets the default of the dedupe buffer, and limits a dynami
   const sizes = [undefined, "3000", "9000"].map((size) => {
     const config = configOf({
       "log.cleanup.policy": "compact",
-      "log.cleaner.io.buffer.load.factor": "1",
       ...(size && { "log.cleaner.dedupe.buffer.size": size }),
     });
     const warn = (message: string): void => void warnings.push(message);

@@ -66,12 +66,14 @@ export function pooledJobs({ threadsMax, heapBytes }: PooledJobsOptions): Pooled
 
 class Pool {
   readonly #threadsMax: number;
+  readonly #heapBytes: number | undefined;
   readonly #starting: Promise<Piscina>;
   readonly #inFlight = new Set<readonly Order[]>();
   #started: Piscina | undefined;
 
   constructor({ threadsMax, jobsPerThread }: PoolLimits, heapBytes: number | undefined) {
     this.#threadsMax = threadsMax;
+    this.#heapBytes = heapBytes;
     this.#starting = this.#start(jobsPerThread, heapBytes);
   }
 
@@ -86,6 +88,10 @@ class Pool {
     pool.options.maxThreads = Math.min(this.#threadsMax, this.#inFlight.size);
     try {
       return await pool.run(orders);
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== "ERR_WORKER_OUT_OF_MEMORY") throw cause;
+      const problem = `Job ${orders[0]?.name} exceeded its heap limit of ${this.#heapBytes} bytes`;
+      throw new Error(`${problem}; give the node more memory`, { cause });
     } finally {
       this.#inFlight.delete(orders);
     }

@@ -37,6 +37,17 @@ test("pooledJobs.run rejects with what the job threw, and the pool goes on", () 
     assert.is((await pool.run(jobs.sumOf, { numbers: [4] })).sum, 4);
   }));
 
+test("a job that exceeds the heap limit fails alone, and its error names the remedy", async () => {
+  const pool = pooledJobs({ threadsMax: 1, heapBytes: 2 ** 25 });
+  try {
+    const failed = await pool.run(jobs.leaking, undefined).catch((error: unknown) => error);
+    assert.match((failed as Error).message, /leaking .* 33554432 bytes; give the node more memory/);
+    assert.is((await pool.run(jobs.sumOf, { numbers: [4] })).sum, 4);
+  } finally {
+    await pool.close();
+  }
+});
+
 test("pooledJobs.run rejects with a Fault if the job threw one", () =>
   withPool(async (pool) => {
     for (const job of [jobs.faulty, jobs.briefFaulty]) {

@@ -29,6 +29,14 @@ export const failing: Job<string, never> = {
   },
 };
 
+export const leaking: Job<undefined, never> = {
+  module,
+  name: "leaking",
+  run: () => {
+    for (const kept: number[][] = []; ; ) kept.push(new Array(10_000).fill(0));
+  },
+};
+
 export const faulty: Job<string, never> = {
   module,
   name: "faulty",

@@ -29,7 +29,12 @@ function drafts(changes: readonly RecordDraft[] = []): RecordDraft[] {
 }
 
 function termsOf(batch: Batch, isSuperseded: (i: number) => boolean) {
-  const keys = new KeyOffsets(1 << 20, BASE);
+  const keys = new KeyOffsets({
+    mapBytesMax: 1 << 20,
+    mapLoadFactor: 0.9,
+    firstDirtyOffset: BASE,
+    upTo: batch.nextOffset,
+  });
   for (const { key, offset } of readRecords(batch)) {
     if (key !== null) keys.set(key, isSuperseded(offset - BASE) ? offset + 5000 : offset);
   }

@@ -144,6 +144,7 @@ function planOf(core: LogCore, range: CompactionRange): CompactionPlan {
     })),
     segmentBytes,
     mapBytesMax: compaction?.mapBytesMax ?? 0,
+    mapLoadFactor: compaction?.mapLoadFactor ?? 0,
     deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
     now: core.clock.now(),
   };

@@ -46,6 +46,7 @@ export interface CompactionPlan extends CompactionRange {
   readonly producers: readonly LastOfProducer[];
   readonly segmentBytes: number;
   readonly mapBytesMax: number;
+  readonly mapLoadFactor: number;
   readonly deleteRetentionMs: number;
   /** Wall clock ms. */
   readonly now: number;
@@ -103,7 +104,7 @@ class Compaction {
     this.#clock = clock;
     this.#seen = new TransactionsSeen(request.aborted);
     this.#pacer = new Pacer(new CompactionShare(request.share), clock);
-    this.#keys = new KeyOffsets(request.mapBytesMax, request.firstDirtyOffset);
+    this.#keys = new KeyOffsets(request);
     this.#producers = new Map(request.producers.map((one) => [one.producerId, one]));
   }
 
@@ -116,6 +117,8 @@ class Compaction {
       const { directory } = this.#request;
       const message = `Cannot compact "${directory}": ${reason(error)}`;
       throw new Fault("corrupt", message, { cause: error });
+    } finally {
+      this.#keys[Symbol.dispose]();
     }
   }
 
@@ -155,34 +158,33 @@ class Compaction {
     }
   }
 
-  /** Returns false if the map is full. */
+  /** Returns false if the map is full. The round then ends within the batch. */
   async #mapBatch(batch: Batch): Promise<boolean> {
-    if (this.#keys.isFull) return false;
     const records = smallRecordBytes(batch);
-    if (records !== undefined) {
-      this.#mapRecords(batch, records);
-      return true;
-    }
+    if (records !== undefined) return this.#mapRecords(batch, records);
     for await (const some of readLargeBatch(batch)) {
-      // One batch may have more keys than the map can hold.
-      if (this.#keys.isFull) return false;
-      if (some instanceof Uint8Array) this.#mapRecords(batch, some);
-      else this.#mapKey(await some.key(), batch.baseOffset + some.offsetDelta);
+      const fits =
+        some instanceof Uint8Array
+          ? this.#mapRecords(batch, some)
+          : this.#mapKey(await some.key(), batch.baseOffset + some.offsetDelta);
+      if (!fits) return false;
     }
     return true;
   }
 
-  #mapRecords({ baseOffset }: Batch, records: Uint8Array): void {
+  #mapRecords({ baseOffset }: Batch, records: Uint8Array): boolean {
     for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
       cursor.next();
-      this.#mapKey(cursor.key, baseOffset + cursor.offsetDelta);
+      if (!this.#mapKey(cursor.key, baseOffset + cursor.offsetDelta)) return false;
     }
+    return true;
   }
 
-  #mapKey(key: Uint8Array | null, offset: number): void {
-    if (offset < this.#request.firstDirtyOffset) return;
-    if (key !== null) this.#keys.set(key, offset);
+  #mapKey(key: Uint8Array | null, offset: number): boolean {
+    if (offset < this.#request.firstDirtyOffset) return true;
+    if (key !== null && !this.#keys.set(key, offset)) return false;
     this.#keys.endOffset = offset + 1;
+    return true;
   }
 
   #groupsBelow(offset: number): Group[] {

@@ -13,8 +13,10 @@ export interface CompactionConfig {
   readonly lagMaxMs: number;
   /** How long a tombstone can be read once it is the last of its key. */
   readonly deleteRetentionMs: number;
-  /** Memory for the keys of one round, in bytes, roughly. */
+  /** Memory for the keys of one round, in bytes. */
   readonly mapBytesMax: number;
+  /** The fraction of that memory's slots that may be used. */
+  readonly mapLoadFactor: number;
   /** What is read, and written, at a time, in bytes. */
   readonly bufferBytes: number;
 }

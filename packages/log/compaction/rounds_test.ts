@@ -114,7 +114,7 @@ test("a group that does not fit is skipped, and keeps the tombstones of its keys
 });
 
 test("rounds get past a group that does not fit, even if its keys fill the map", async () => {
-  const compaction = { ...CONFIG.compaction, mapBytesMax: 300 };
+  const compaction = { ...CONFIG.compaction, mapBytesMax: 96 };
   const { world, log, pass, start, letters } = await logOf("aabcde Bxx xx", {
     ...CONFIG,
     compaction,

@@ -34,6 +34,7 @@ export const SMALL_COMPACTION: CompactionConfig = {
   lagMaxMs: Number.MAX_SAFE_INTEGER,
   deleteRetentionMs: 1000,
   mapBytesMax: 1 << 20,
+  mapLoadFactor: 0.9,
   bufferBytes: 1 << 20,
 };
 

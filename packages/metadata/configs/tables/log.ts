@@ -118,12 +118,12 @@ export const LOG = table({
   "log.cleaner.threads": int(1, { min: 0, scope: "both" },
     "Number of logs that are compacted concurrently; 0 disables compaction."),
   "log.cleaner.dedupe.buffer.size": long(134_217_728, { scope: "both" },
-    "Memory, in bytes, for the offset maps of log compaction. If it is unset, a small node uses " +
-      "less than the default; see docs/deploy/production.md."),
+    "Memory, in bytes, for the offset maps of log compaction, at 16 bytes per key. " +
+      "If it is unset, a small node uses less than the default; see docs/deploy/production.md."),
   "log.cleaner.io.buffer.size": int(524_288, { min: 0, scope: "both" },
     "Memory, in bytes, for the I/O buffers of log compaction."),
   "log.cleaner.io.buffer.load.factor": double(0.9, { scope: "both" },
-    "Maximum load factor of the offset map, from 0 to 1."),
+    "Maximum load factor of the offset map. At most 0.95 is used."),
   "log.cleaner.io.max.bytes.per.second": double(Number.MAX_VALUE, { scope: "both" },
     "Throttle for compaction, in bytes per second of reads and writes combined."),
   "log.cleaner.backoff.ms": long(15_000, { min: 0, scope: "both" },
