@@ -24,6 +24,8 @@ export interface Lease {
   isZeroCopy?: boolean;
   /** Whether the bytes are in no file or cache, and so count as the memory of a response. */
   isBuffered?: boolean;
+  /** Whether that memory is reserved from a `MemoryBudget` until the lease is released. */
+  isReserved?: boolean;
   /**
    * Passes part of the bytes to a non-blocking socket without copying them. Returns the number of
    * bytes sent, which is 0 if the socket is full. Undefined: it is not possible now, so write
@@ -32,6 +34,15 @@ export interface Lease {
   sendTo?(socketFd: number, start: number, length: number): number | undefined;
   /** Ends the lease. The bytes must not be read afterwards. Calling it again does nothing. */
   release(): void;
+}
+
+/** Memory that must be reserved before it is allocated. */
+export interface MemoryBudget {
+  tryReserve(bytes: number): boolean;
+  /** Counts bytes even if they exceed the budget. */
+  charge(bytes: number): void;
+  /** Ends a reservation or a charge of exactly this size. */
+  release(bytes: number): void;
 }
 
 /** Marks the bytes of a lease as invalid, and destroys the connection that sends them, if any. */
@@ -84,6 +95,11 @@ export interface DataFile {
    * read them. Sending bytes that are not in memory blocks this thread: `warm` them first.
    */
   view(position: number, length: number): Lease;
+  /**
+   * Like `view`, but returns undefined instead of a copy. `isNeeded`: the file is mapped even if
+   * mappings are scarce. Absent: `view` never copies.
+   */
+  map?(position: number, length: number, isNeeded: boolean): Lease | undefined;
   /** Whether the thread has no mapping to spare, so that small reads are better copied. */
   readonly areMappingsScarce?: boolean;
   /**

@@ -18,6 +18,11 @@ export function addressText({ host, port }: Address): string {
 export interface Receiver {
   /** Handles input. `bytes` are valid during this call only, since their buffer is reused. */
   received(bytes: Uint8Array): void;
+  /**
+   * How many bytes an accepted socket may add to a read that has filled its small first buffer.
+   * Absent: any number.
+   */
+  extraReadBytes?(): number;
   /** Everything that `write` had to hold back has been sent. */
   drained(): void;
   /**

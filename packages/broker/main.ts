@@ -133,7 +133,7 @@ function reactorTransport(
 function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink): void {
   const { index, initialCount, directories, clusterId, nodeCounters } = data;
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
-  const links = linkAll(data.links);
+  const links = linkAll(data.links, new NodeBounds(data.bounds));
   const others = links.filter((link) => link !== undefined);
   const [clock, logger] = [systemClock, createLogger(data.logging)];
   const counters = new ThreadCounters(data.counters);
@@ -221,14 +221,18 @@ function serveRegistry({ log, validation }: RegistryLink, port: MessagePort): vo
 }
 
 /** By number; its own place is empty. */
-function linkAll(ways: ReactorThreadOptions["links"]): (ReactorLink | undefined)[] {
-  const windows = new ForeignWindows(windowShare(ways.length));
+function linkAll(
+  ways: ReactorThreadOptions["links"],
+  { pools }: NodeBounds,
+): (ReactorLink | undefined)[] {
+  const windows = new ForeignWindows(windowShare(ways.length), systemClock, pools.records);
+  const backlogMemory = pools.produce;
   const polling = new RingPolling(systemClock);
   const tails = { clock: systemClock, memory: new TailRing() };
   return ways.map((way) => {
     if (way === null) return undefined;
     const { port, ringPort, ...rings } = way;
-    const hot = portLink({ port: ringPort, ...rings, polling, windows, tails });
+    const hot = portLink({ port: ringPort, ...rings, polling, windows, tails, backlogMemory });
     return new ReactorLink(port, windows, hot);
   });
 }

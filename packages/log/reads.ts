@@ -1,7 +1,8 @@
 // Reads from one segment: finds the bytes that a request gets, and returns them as a copy or, if
 // they are only sent, as a view of the mapped file. All of it is a lookup (`reading/cold.ts`).
 
-import type { ByteRange, Lease } from "@odradek/base";
+import type { ByteRange, Lease, MemoryBudget } from "@odradek/base";
+import { ReservedLease } from "@odradek/base/reserved_lease";
 import type { BatchPlace } from "./segments/places.ts";
 import type { Segment } from "./segments/segment.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
@@ -15,6 +16,11 @@ export interface ReadRequest {
   readonly minOneBatch: boolean;
   /** The caller only passes the bytes to a socket, so they may be mapped. Default: a copy. */
   readonly isOnlySent?: boolean;
+  /**
+   * With `isOnlySent`, a copy is reserved from it until its lease is released. Without memory, only
+   * a read with `minOneBatch` returns anything.
+   */
+  readonly memory?: MemoryBudget | undefined;
   /** Sets `Lease.isZeroCopy`. */
   readonly isZeroCopy?: boolean;
   /** The result ends before a damaged batch. If that is the first, throws DamagedSegmentFault. */
@@ -29,6 +35,8 @@ export interface LogSlice {
   readonly sizeBytes: number;
   /** Sorted by first offset. Only present if there are bytes and `listsAborted` was set. */
   readonly aborted?: readonly AbortedTransaction[] | undefined;
+  /** Set if there are bytes, but `ReadRequest.memory` has no space for their copy. */
+  readonly isOutOfMemory?: true;
 }
 
 /** Up to this size a copy is cheaper than a lease and a separate part of the socket's write. */
@@ -64,14 +72,40 @@ function limitBefore(segment: Segment, first: BatchPlace, { upTo, bytesMax }: Re
   return segment.locateNext(near, upTo)?.position ?? segment.sizeBytes;
 }
 
-/** The bytes of a range that `findRange` has returned in the same lookup. */
-export function leaseOf(
+/** All bytes of a range that `findRange` has returned in the same lookup. */
+export function leaseOf(segment: Segment, range: ByteRange, request: ReadRequest): Lease {
+  if (!hasBudget(request)) return unreservedLease(segment, range, request);
+  return reservedLease(segment, range, request) ?? neededLease(segment, range, request);
+}
+
+/** Like `leaseOf`, but if memory is short it may return less: nothing, or the first batch. */
+export function affordableLeaseOf(
+  segment: Segment,
+  range: ByteRange,
+  request: ReadRequest,
+): Lease | undefined {
+  if (!hasBudget(request)) return unreservedLease(segment, range, request);
+  const lease = reservedLease(segment, range, request);
+  if (lease !== undefined || !request.minOneBatch) return lease;
+  // A mapping needs no memory, so every fetch makes progress without waiting for others.
+  const whole = segment.map(range.position, range.length, true);
+  if (whole !== undefined) return marked(whole, request);
+  const length = segment.locate(request.offset)?.sizeBytes ?? range.length;
+  return neededLease(segment, { ...range, length }, request);
+}
+
+type BudgetedRequest = ReadRequest & { readonly memory: MemoryBudget };
+
+function hasBudget(request: ReadRequest): request is BudgetedRequest {
+  return request.memory !== undefined;
+}
+
+function unreservedLease(
   segment: Segment,
   { position, length }: ByteRange,
   { isOnlySent = false, isZeroCopy = false }: ReadRequest,
 ): Lease {
-  const copiedMax = segment.file.areMappingsScarce ? SCARCE_COPIED_BYTES_MAX : COPIED_BYTES_MAX;
-  if (isOnlySent && length > copiedMax) {
+  if (isOnlySent && !isCopyCheaper(segment, length)) {
     const lease = segment.view(position, length);
     lease.isZeroCopy = isZeroCopy;
     return lease;
@@ -79,6 +113,49 @@ export function leaseOf(
   const bytes = isOnlySent ? allocate(length) : new Uint8Array(length);
   segment.copyLocated(bytes, position);
   return { bytes, isBuffered: true, release };
+}
+
+function reservedLease(
+  segment: Segment,
+  range: ByteRange,
+  request: BudgetedRequest,
+): Lease | undefined {
+  const { position, length } = range;
+  const lease = isCopyCheaper(segment, length) ? undefined : segment.map(position, length, false);
+  if (lease !== undefined) return marked(lease, request);
+  return request.memory.tryReserve(length) ? copyInto(segment, range, request.memory) : undefined;
+}
+
+/** Exceeds the budget only if the file cannot be mapped. */
+function neededLease(segment: Segment, range: ByteRange, request: BudgetedRequest): Lease {
+  const lease = segment.map(range.position, range.length, true);
+  if (lease !== undefined) return marked(lease, request);
+  request.memory.charge(range.length);
+  return copyInto(segment, range, request.memory);
+}
+
+function isCopyCheaper({ file }: Segment, length: number): boolean {
+  return length <= (file.areMappingsScarce ? SCARCE_COPIED_BYTES_MAX : COPIED_BYTES_MAX);
+}
+
+function marked(lease: Lease, { isZeroCopy = false }: ReadRequest): Lease {
+  lease.isZeroCopy = isZeroCopy;
+  return lease;
+}
+
+/** Takes over the reservation of the range's size. */
+function copyInto(segment: Segment, { position, length }: ByteRange, memory: MemoryBudget): Lease {
+  try {
+    const isSmall = isCopyCheaper(segment, length);
+    const bytes = isSmall ? allocate(length) : new Uint8Array(length);
+    // `Segment.map` has found a larger range in memory.
+    if (isSmall) segment.copyLocated(bytes, position);
+    else segment.file.readSync(bytes, position);
+    return new ReservedLease(bytes, memory);
+  } catch (error) {
+    memory.release(length);
+    throw error;
+  }
 }
 
 function release(): void {

@@ -4,8 +4,7 @@
 // A request starts when the one before it is answered. Only requests of an API that overlaps
 // (Produce) start earlier.
 //
-// The bytes of unanswered requests are bounded, for a connection and for the node. So are answers
-// that the client does not read. Beyond a bound no further request is taken, and reading pauses.
+// A large request stays in the socket until its memory is reserved (`memory/held_bytes.ts`).
 //
 // Requests that came in one read are answered by one write, if the answers are small.
 //
@@ -16,19 +15,21 @@ import { type AnswerQueue, LARGE_BYTES } from "./answers/answer_queue.ts";
 import { AnswerWriter } from "./answers/answer_writer.ts";
 import { Slot } from "./answers/slot.ts";
 import { boundMet, type ConnectionLimits, requestBytesMax } from "./bounds/connection_limits.ts";
-import { HeldBytes, NoRoom, REQUEST_OVERHEAD_BYTES } from "./bounds/held_bytes.ts";
 import type { ThreadBounds } from "./bounds/thread_bounds.ts";
 import type { ConnectionFacts } from "./context.ts";
 import type { CountedConnection } from "./counters/client_usage.ts";
 import { Departure } from "./moving/departure.ts";
 import type { MovingState } from "./moving/relocation.ts";
 import { type Dispatch, keptOf, type Opened, type RequestOutcome } from "./dispatch.ts";
-import type { SpareBuffers } from "./frames.ts";
+import { NeverFits, SMALL_REQUEST_BYTES, type SpareBuffers } from "./frames.ts";
 import { Pacing } from "./incoming/pacing.ts";
 import { RemovedVersion } from "./incoming/removed_version.ts";
 import { RequestFrames } from "./incoming/request_frames.ts";
 import { RequestSignal } from "./incoming/request_signal.ts";
 import type { Logger } from "./logging.ts";
+import { HeldBytes, REQUEST_OVERHEAD_BYTES } from "./memory/held_bytes.ts";
+import { kindOf, type RequestKind } from "./memory/request_pool.ts";
+import type { Reservation } from "./memory/reservation.ts";
 import { openFrame, runAdmitted } from "./security/gate.ts";
 
 export interface ConnectionOptions {
@@ -45,16 +46,19 @@ export interface ConnectionOptions {
   /** Called once instead, when the connection moves to another thread. */
   readonly left: (connection: Connection, state: MovingState) => void;
   /** What the connection brings from another thread. Absent: it is new. */
-  readonly before?: Pick<MovingState, "received" | "sendsMuch"> | undefined;
+  readonly before?: Pick<MovingState, "received"> | undefined;
 }
 
 const NOTHING = new Uint8Array(0);
 /** Queues a microtask without the async resource that `queueMicrotask` creates. */
 const RESOLVED = Promise.resolve();
+/** APIs whose responses can be far larger than their requests, and are not reserved. */
+const LISTING = /^(Metadata|OffsetFetch|List|\w*Describe)/;
 
 interface WaitingRequest {
   readonly opened: Opened;
   readonly sizeBytes: number;
+  readonly reservation: Reservation | undefined;
 }
 
 export class Connection implements Receiver {
@@ -93,14 +97,17 @@ export class Connection implements Receiver {
     this.#dispatch = dispatch;
     this.#bounds = bounds;
     this.#clock = clock;
-    const held = new HeldBytes(bounds, limits.inFlightBytesMax);
+    const goOn = (): void => this.#goOn();
+    const { inFlightBytesMax, unreadBytesMax } = limits;
+    const { clientAddress } = facts;
+    const held = new HeldBytes({ bounds, inFlightBytesMax, clientAddress, granted: goOn });
     const frames = new RequestFrames({
       bytesMax: requestBytesMax(facts, limits),
       spares: options.spares,
       take: (frame, isShared) => this.#take(frame, isShared),
+      admit: (sizeBytes, head) => this.#admit(sizeBytes, head),
       released: () => this.#planFlush(),
     });
-    const { unreadBytesMax } = limits;
     const answering = { socket, dispatch, unreadBytesMax, held, turns, clock, logger };
     const answers = new AnswerWriter(answering);
     this.#held = held;
@@ -108,15 +115,16 @@ export class Connection implements Receiver {
     this.#writer = answers;
     this.#answers = answers.queue;
     this.#signal = new RequestSignal(clock);
-    const parts = { socket, frames, answers, held, turns, clock, facts, goOn: () => this.#goOn() };
-    const { counters } = dispatch;
-    this.#pacing = new Pacing({ ...parts, counters, readLeft: () => this.#cut(undefined) });
+    const parts = { socket, frames, answers, held, turns, clock, facts, goOn };
+    this.#pacing = new Pacing({
+      ...parts,
+      counters: dispatch.counters,
+      couldStart: (kind) => this.#couldStart(kind),
+      readLeft: () => this.#cut(undefined),
+    });
     this.#departure = new Departure(parts);
     const { before } = options;
-    if (before !== undefined) {
-      held.sendsMuch = before.sendsMuch;
-      frames.goOnWith(before.received);
-    }
+    if (before !== undefined) frames.goOnWith(before.received);
     socket.receive(this);
     // What the other thread has read may be all that comes.
     if (before !== undefined) this.received(NOTHING);
@@ -134,26 +142,31 @@ export class Connection implements Receiver {
     return this.#answers.length + this.#waiting.length === 0;
   }
 
-  /** Monotonic ms; Infinity while the client waits for a response or for the end of a throttle. */
+  /** Monotonic ms; Infinity while the client waits for a response, a throttle or memory. */
   get idleSinceMs(): number {
-    const isWaiting = this.#pacing.isThrottled || !(this.#isIdle || this.#hasInputEnded);
-    return isWaiting ? Number.POSITIVE_INFINITY : Math.max(this.lastActiveMs, this.#workedUntilMs);
+    const isDelayed = this.#pacing.isThrottled || this.#held.isQueued;
+    if (isDelayed || !(this.#isIdle || this.#hasInputEnded)) return Number.POSITIVE_INFINITY;
+    return Math.max(this.lastActiveMs, this.#workedUntilMs, this.#pacing.admittedAtMs);
   }
 
-  /** KiB of requests, also incomplete ones, and of responses that the client has not read. */
-  get heldKib(): number {
-    return this.#held.kib;
+  /** Whether memory that other clients need is released only when this one reads its responses. */
+  get holdsWantedMemory(): boolean {
+    const { unread } = this.#held;
+    const bounds = this.#bounds;
+    if (unread.bytes(this.#socket) > SMALL_REQUEST_BYTES && bounds.hasResponseBacklog) return true;
+    if (unread.hasReserved && bounds.areRecordsShort) return true;
+    return this.#waiting.some(({ reservation }) => reservation?.isWanted);
   }
 
-  /** Since when the connection has held the oldest of these bytes, in monotonic ms. */
-  get heldSinceMs(): number {
-    const request = this.#answers.oldest?.receivedAtMs ?? this.lastActiveMs;
-    return Math.min(request, this.unfinishedSinceMs);
+  /** Makes a waiting fetch respond now, if other requests wait for its reservation. */
+  endBlockingFetch(): void {
+    const slot = this.#answers.newest;
+    if (slot?.outcome === undefined && slot?.reservation?.isWanted) this.#signal.endLongPoll(slot);
   }
 
-  /** When the first part of an incomplete request has come, in monotonic ms; Infinity: none has. */
-  get unfinishedSinceMs(): number {
-    return this.#pacing.unfinishedSinceMs;
+  /** As `Pacing.checkStoppedSending`. */
+  checkStoppedSending(): boolean {
+    return this.#pacing.checkStoppedSending();
   }
 
   /** Since when the client has read nothing of its responses, in monotonic ms. */
@@ -172,6 +185,12 @@ export class Connection implements Receiver {
     }
     this.#cut(bytes);
     this.#pacing.adjust();
+  }
+
+  extraReadBytes(): number {
+    const held = this.#held;
+    if (held.mayReadAhead) return Number.POSITIVE_INFINITY;
+    return held.incoming === undefined ? 0 : this.#frames.missingBytes;
   }
 
   drained(): void {
@@ -213,23 +232,13 @@ export class Connection implements Receiver {
     this.#socket.destroy(cause);
   }
 
-  /** Called when the node's budget has changed. Returns whether that has resumed reading. */
-  pace(): boolean {
-    if (this.#isCutting) return false;
-    const wasReading = this.#pacing.isReading;
-    this.#bounds.turns.begin(this.#clock.monotonic());
-    this.#pacing.adjust();
-    return this.#pacing.isReading && !wasReading;
-  }
-
   /** Takes as many requests as may be taken now, from bytes that were left and from `bytes`. */
   #cut(bytes: Uint8Array | undefined): void {
     const readBytes = this.#frames.leftBytes + (bytes?.length ?? 0);
     this.#isCutting = true;
     try {
-      if (bytes === undefined) this.#frames.readLeft(this.lastActiveMs);
-      else this.#frames.read(bytes, this.lastActiveMs);
-      this.#held.checkUnfinished(this.#frames.unfinishedBytes);
+      if (bytes === undefined) this.#frames.readLeft();
+      else this.#frames.read(bytes);
     } catch (error) {
       this.#refuse(error);
     } finally {
@@ -249,6 +258,25 @@ export class Connection implements Receiver {
     this.#pacing.adjust();
   }
 
+  #admit(sizeBytes: number, head: Uint8Array): boolean {
+    const memoryBytes = this.#bounds.node.memory.requestBytesMax;
+    if (sizeBytes > memoryBytes) {
+      throw new NeverFits(
+        `Its request of ${sizeBytes} bytes exceeds the ${memoryBytes} bytes that this node has ` +
+          "for requests. Send smaller requests, or give the node more memory for them " +
+          "(queued.max.request.bytes)",
+      );
+    }
+    const kind = kindOf(sizeBytes, head, { facts: this.facts, hooks: this.#dispatch.hooks });
+    return this.#pacing.admit(kind, sizeBytes);
+  }
+
+  #couldStart({ isProduce }: RequestKind): boolean {
+    if (this.#waiting.length > 0) return false;
+    const isAfterProduce = this.#answers.newest?.opened.endpoint.overlaps === true;
+    return this.#running === 0 || (isProduce && isAfterProduce);
+  }
+
   /** Starts a request or lets it wait. Returns whether another one may be taken now. */
   #take(frame: Uint8Array, isShared: boolean): boolean {
     if (this.#answers.isFull) this.#flush();
@@ -264,14 +292,20 @@ export class Connection implements Receiver {
     const mayStart = this.#waiting.length === 0 && this.#mayStart(opened);
     // The next read overwrites a shared frame, so a request that lasts longer needs a copy.
     const kept = isShared && !(mayStart && opened.endpoint.readsInPlace) ? keptOf(opened) : opened;
-    if (mayStart) return this.#start(kept, sizeBytes);
-    this.#waiting.push({ opened: kept, sizeBytes });
-    this.#held.inFlight += sizeBytes;
+    const reservation = this.#held.arrived(sizeBytes);
+    if (!mayStart) return void this.#waiting.push({ opened: kept, sizeBytes, reservation });
+    const slot = this.#start(kept, sizeBytes, reservation);
+    // A copy stays allocated until the response.
+    if (kept === opened && slot?.isRequestReleased)
+      reservation?.releaseAfterWrites(opened.body.bytes);
   }
 
   #mayStart({ endpoint }: Opened): boolean {
     if (!this.#pacing.mayStart) return false;
-    return this.#running === 0 || (endpoint.overlaps && this.#answers.isAllOf(endpoint));
+    if (this.#running > 0) return endpoint.overlaps && this.#answers.isAllOf(endpoint);
+    if (!this.#bounds.hasResponseBacklog || !LISTING.test(endpoint.api.name)) return true;
+    this.#pacing.retryLater();
+    return false;
   }
 
   #startWaiting(): void {
@@ -279,23 +313,23 @@ export class Connection implements Receiver {
     while (next !== undefined && this.#mayStart(next.opened)) {
       if (this.#bounds.turns.isOver) return this.#pacing.rest();
       this.#waiting.shift();
-      this.#held.inFlight -= next.sizeBytes;
-      this.#start(next.opened, next.sizeBytes);
+      this.#start(next.opened, next.sizeBytes, next.reservation);
       this.#flush();
       next = this.#waiting[0];
     }
   }
 
-  #start(opened: Opened, sizeBytes: number): void {
+  /** Returns undefined if the request is rejected. */
+  #start(opened: Opened, sizeBytes: number, reservation?: Reservation): Slot | undefined {
     const { queueMs, resumedAtMs } = this.#pacing;
     const slot = new Slot(opened, sizeBytes, {
       connection: this.facts,
       receivedAtMs: queueMs > 0 ? resumedAtMs - queueMs : this.lastActiveMs,
       signal: this.#signal.current,
     });
+    slot.reservation = reservation;
     this.#answers.push(slot);
     this.#running++;
-    this.#held.inFlight += sizeBytes;
     let outcome: RequestOutcome | Promise<RequestOutcome>;
     try {
       const { login } = this.facts;
@@ -307,9 +341,9 @@ export class Connection implements Receiver {
       // The body is malformed, or the client has to log in. Earlier requests are still answered.
       this.#answers.pop();
       this.#running--;
-      this.#held.inFlight -= sizeBytes;
+      this.#held.finished(sizeBytes, reservation);
       this.#stop();
-      return this.#refuse(error);
+      return void this.#refuse(error);
     }
     const nowMs = this.#clock.monotonic();
     slot.queueMs = queueMs;
@@ -319,12 +353,13 @@ export class Connection implements Receiver {
     if (outcome instanceof Promise) {
       void outcome.then((settled) => this.#settle(slot, settled));
     } else this.#settle(slot, outcome);
+    return slot;
   }
 
   #settle(slot: Slot, outcome: RequestOutcome): void {
     this.#answers.settle(slot, outcome);
     this.#running--;
-    this.#held.served(slot.sizeBytes);
+    this.#held.finished(slot.sizeBytes, slot.reservation);
     this.#pacing.throttle(outcome.throttleMs);
     if (this.#hasEnded) {
       slot.release();
@@ -363,8 +398,6 @@ export class Connection implements Receiver {
   #refuse(error: unknown): void {
     const { clientAddress, id } = this.facts;
     this.#frames.end();
-    // Most of the request is still to come: TLS would decrypt it in vain.
-    if (error instanceof NoRoom) this.#socket.pause();
     const text = `Closing connection from ${clientAddress}: ${reason(error)}`;
     const fields = { connection: id, client: clientAddress };
     if (error instanceof RemovedVersion) this.#bounds.metOldClient(text, fields);
@@ -375,7 +408,7 @@ export class Connection implements Receiver {
   /** Drops the requests that have not started, and takes no further ones. */
   #stop(): void {
     this.#frames.close();
-    for (const { sizeBytes } of this.#waiting) this.#held.inFlight -= sizeBytes;
+    for (const one of this.#waiting) this.#held.finished(one.sizeBytes, one.reservation);
     this.#waiting.length = 0;
   }
 

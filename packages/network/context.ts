@@ -76,6 +76,11 @@ export interface RequestContext {
   unsentResponse?: object;
   /** Keeps a lease on bytes of the response until that is sent or the connection ends. */
   hold(lease: Lease): void;
+  /**
+   * Releases the request's memory before its response, as soon as none of its bytes are retained.
+   * Only for an endpoint that reads in place, and only before its handler first awaits.
+   */
+  releaseRequest?(): void;
   /** Closes the connection after this request's response. */
   closeConnection(): void;
 }

@@ -3,7 +3,8 @@
 //
 // A frame that arrives whole is passed on as a view of the received bytes. One that arrives in
 // pieces is assembled in a buffer that grows with it, so that a declared size alone costs nothing.
-// The connections of a server reuse these buffers (`incoming/spare_buffers.ts`).
+// The connections of a server reuse these buffers (`incoming/spare_buffers.ts`), and reserve the
+// memory of a large frame before it is allocated (`FrameCutter.admit`).
 
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import {
@@ -27,6 +28,15 @@ const DOUBLED_BYTES_MAX = 64 * 1024;
  * that have not been written yet take no memory.
  */
 const GROWTH = 16;
+/**
+ * A server buffers this much of a frame without a reservation. It covers a TLS record, and a
+ * Produce request with one batch of the Java client's default size.
+ */
+export const SMALL_REQUEST_BYTES = 20 * 1024;
+/** A spare buffer exceeds the reservation of its frame by at most this factor. */
+const RESERVED_FACTOR_MAX = 1.5;
+/** Enough of a request header to recognize the client id of a node. */
+const HEAD_BYTES = 32;
 
 /**
  * Takes a frame without its size. `isShared`: the bytes are good during the call only. False: no
@@ -37,7 +47,15 @@ export type FrameTaker = (frame: Uint8Array, isShared: boolean) => unknown;
 /** Thrown for a frame that is larger than `bytesMax`. */
 export class TooLarge extends Malformed {}
 
+/** Thrown for a frame that is larger than all the memory for requests. */
+export class NeverFits extends TooLarge {}
+
 export class FrameCutter {
+  /**
+   * Decides whether a frame above `SMALL_REQUEST_BYTES` may be read now. It is first called when
+   * that much has arrived, so that a declared size alone reserves nothing. Absent: all frames may.
+   */
+  admit: ((sizeBytes: number, head: Uint8Array) => boolean) | undefined;
   /** Limits the size of the next frames. */
   bytesMax: number;
   /** The size of the assembled frames whose bytes a handler still retains. */
@@ -57,6 +75,7 @@ export class FrameCutter {
   /** Whether `#gathered` was used before, so that all its pages may be resident. */
   #isSpare = false;
   #hasStopped = false;
+  #isAdmitted = false;
 
   /**
    * Frames of more than `bytesMax` are refused. Frames in pieces are whoever's takes them, unless
@@ -87,14 +106,15 @@ export class FrameCutter {
   }
 
   /**
-   * How many of the bytes were used: all, unless `take` has said no. Malformed for a size below 0,
-   * TooLarge for one above the limit; what came before it has been handed on.
+   * How many of the bytes were used: all, unless `take` or `admit` has returned false. Malformed
+   * for a size below 0, TooLarge for one above the limit; earlier frames have been passed on.
    */
   feed(bytes: Uint8Array, take: FrameTaker): number {
     let at = 0;
     while (at < bytes.length) {
       at = this.#frameBytes < 0 ? this.#readSize(bytes, at) : at;
       if (this.#frameBytes < 0) return at;
+      if (this.#frameBytes > SMALL_REQUEST_BYTES && !this.#mayRead(bytes, at)) return at;
       at = this.#readFrame(bytes, at, take);
       if (this.#hasStopped) {
         this.#hasStopped = false;
@@ -149,7 +169,17 @@ export class FrameCutter {
       throw new TooLarge(`Cannot read frame: ${size} bytes exceed the limit of ${this.bytesMax}`);
     }
     this.#frameBytes = size;
+    this.#isAdmitted = false;
     return at;
+  }
+
+  #mayRead(bytes: Uint8Array, at: number): boolean {
+    if (this.#isAdmitted || this.admit === undefined) return true;
+    if (this.#gatheredLength + bytes.length - at < SMALL_REQUEST_BYTES) return true;
+    const before = this.#gathered.subarray(0, Math.min(HEAD_BYTES, this.#gatheredLength));
+    const head = joined(before, bytes.subarray(at, at + HEAD_BYTES - before.length));
+    this.#isAdmitted = this.admit(this.#frameBytes, head);
+    return this.#isAdmitted;
   }
 
   #readFrame(bytes: Uint8Array, at: number, take: FrameTaker): number {
@@ -191,19 +221,27 @@ export class FrameCutter {
   #grow(needed: number, size: number): void {
     const old = this.#gathered;
     const spares = this.#spares;
+    const planned = this.#plannedBytes(needed, size);
+    const spare = spares?.take(planned, this.#isAdmitted ? RESERVED_FACTOR_MAX : undefined);
+    this.#isSpare = spare !== undefined;
+    if (spare !== undefined) this.#gathered = spare;
+    else if (this.#isAdmitted ? size < DOUBLED_BYTES_MAX : needed < DOUBLED_BYTES_MAX) {
+      const doubled = Math.max(needed, GATHER_BYTES_MIN, 2 * old.length);
+      this.#gathered = allocate(this.admit === undefined ? Math.min(size, doubled) : planned);
+    } else this.#gathered = spares === undefined ? allocate(planned) : allocateReusable(planned);
+    this.#gathered.set(old.subarray(0, this.#gatheredLength));
+    this.#discard(old);
+  }
+
+  #plannedBytes(needed: number, size: number): number {
+    if (this.#isAdmitted) return size;
+    if (this.admit !== undefined) return Math.min(size, SMALL_REQUEST_BYTES);
     // The frame's size, or the smallest of 1/16, 1/256 and so on of it that suffices.
     let planned = size;
     while (planned >= GROWTH * Math.max(needed, DOUBLED_BYTES_MAX)) {
       planned = Math.ceil(planned / GROWTH);
     }
-    const spare = spares?.take(planned);
-    this.#isSpare = spare !== undefined;
-    if (spare !== undefined) this.#gathered = spare;
-    else if (needed < DOUBLED_BYTES_MAX) {
-      this.#gathered = allocate(Math.min(size, Math.max(needed, GATHER_BYTES_MIN, 2 * old.length)));
-    } else this.#gathered = spares === undefined ? allocate(planned) : allocateReusable(planned);
-    this.#gathered.set(old.subarray(0, this.#gatheredLength));
-    this.#discard(old);
+    return planned;
   }
 
   #discard(buffer: Uint8Array): void {

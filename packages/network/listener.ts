@@ -1,5 +1,5 @@
 // A listener accepts sockets within the limits of the node, and makes connections of them. It
-// closes those whose clients are idle, do not read their answers, or hold memory that others need.
+// closes those whose clients are idle, or have stopped sending a request or reading responses.
 
 import {
   type Address,
@@ -15,9 +15,8 @@ import {
 import { REVOKED_CODE, type TlsError } from "@odradek/base/tls_engine";
 import { auditAuthentication } from "./audit/event.ts";
 import type { Admission, Entrance } from "./bounds/admission.ts";
-import type { Level } from "./bounds/byte_budget.ts";
 import { RareLines } from "./bounds/rare_lines.ts";
-import { sweepHeld, sweepSilent } from "./bounds/sweep.ts";
+import { sweepBlocking, sweepSilent } from "./bounds/sweep.ts";
 import { ThreadBounds } from "./bounds/thread_bounds.ts";
 import { type ConnectionLimits, DEFAULT_LIMITS } from "./bounds/connection_limits.ts";
 import type { Logger } from "./logging.ts";
@@ -26,7 +25,8 @@ import { ANONYMOUS, type ConnectionFacts, type Principal } from "./context.ts";
 import { type ClientTotals, ClientUsage } from "./counters/client_usage.ts";
 import type { LoginResult } from "./counters/thread_counters.ts";
 import type { Dispatch } from "./dispatch.ts";
-import { SpareBuffers } from "./frames.ts";
+import type { SpareBuffers } from "./frames.ts";
+import { SPARE_SHARE } from "./memory/pools.ts";
 import { withListenerRemedy } from "./sockets/listen_failure.ts";
 import { Affinity } from "./moving/affinity.ts";
 import type { MovedConnection, MovingState, Relocation } from "./moving/relocation.ts";
@@ -73,8 +73,6 @@ export interface ListenerShare {
 
 const CHECK_MS = 1000;
 const LOGGED_LENGTH_MAX = 500;
-/** The number of connections that resume at once when there is memory again. */
-const TOGETHER = 8;
 /** Time between two searches for idle and stalled connections. */
 const SILENCE_CHECK_MS = 10_000;
 
@@ -87,7 +85,6 @@ export class Listener implements Entrance {
   readonly #bounds: ThreadBounds;
   readonly #handshakes: Handshakes | undefined;
   readonly #lines: RareLines;
-  #unwatch: (() => void) | undefined;
   #listening: Listening | undefined;
   #check: Timer | undefined;
   #isClosed = false;
@@ -95,7 +92,6 @@ export class Listener implements Entrance {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
-    this.#spares = new SpareBuffers(options.clock);
     const { name, securityProtocol, limits, clock, logger, shared, tls, login } = options;
     // Without them it would be open to everybody.
     const hasTls = tls !== undefined || !securityProtocol.endsWith("SSL");
@@ -104,6 +100,8 @@ export class Listener implements Entrance {
     assert(hasTls && hasLogin, "A listener has what its protocol needs", state);
     this.#limits = { ...DEFAULT_LIMITS, ...limits };
     this.#bounds = shared?.bounds ?? new ThreadBounds(clock, logger);
+    const spareBytes = this.#bounds.node.memory.requestBytesMax * SPARE_SHARE;
+    this.#spares = this.#bounds.spares(spareBytes / (shared?.relocation?.threads ?? 1));
     this.#lines = new RareLines(clock, logger);
     this.#handshakes = tls && new Handshakes({
       tls,
@@ -141,10 +139,6 @@ export class Listener implements Entrance {
       .catch((error: unknown): never => {
         throw withListenerRemedy(error, this.#options.name);
       });
-    this.#unwatch = this.#bounds.bytes.watch((isRoom) => {
-      if (isRoom) return this.#resumeSome(this.#connections.values(), this.#bounds.bytes.level);
-      for (const connection of this.#connections) connection.pace();
-    });
     return this.#listening.address;
   }
 
@@ -305,7 +299,6 @@ export class Listener implements Entrance {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#check?.cancel();
-    this.#unwatch?.();
     this.#options.shared?.admission.close(this);
     this.#handshakes?.destroy();
     await this.#listening?.close();
@@ -316,16 +309,6 @@ export class Listener implements Entrance {
   destroy(): void {
     this.#handshakes?.destroy();
     for (const connection of this.#connections) connection.destroy();
-  }
-
-  /** Resumes a few connections per turn, oldest first, since all together would need too much. */
-  #resumeSome(waiting: Iterator<Connection>, level: Level): void {
-    for (let resumed = 0; resumed < TOGETHER;) {
-      const next = waiting.next();
-      if (next.done === true || this.#bounds.bytes.level !== level) return;
-      if (next.value.pace()) resumed++;
-    }
-    this.#options.clock.soon(() => this.#resumeSome(waiting, level));
   }
 
   /**
@@ -346,7 +329,7 @@ export class Listener implements Entrance {
         nowMs: clock.monotonic(),
       };
       this.#options.shared?.admission.trim(this);
-      if (this.#bounds.bytes.level !== "free") sweepHeld(swept);
+      sweepBlocking(swept);
       const isDue = sinceMs + waitMs >= silenceMs;
       if (isDue) sweepSilent(swept, { idleMsMax, stalledMsMax });
       this.#checkAgain(isDue ? 0 : sinceMs + waitMs);

@@ -28,6 +28,7 @@ export * from "./listener.ts";
 export { localSockets } from "./local/sockets.ts";
 export * from "./log_levels.ts";
 export * from "./logging.ts";
+export type { MemoryPool } from "./memory/pool.ts";
 export * from "./message_ports.ts";
 export * from "./moving/affinity.ts";
 export * from "./moving/relocation.ts";

@@ -18,6 +18,7 @@ export interface NetworkMemory {
 export function nodeBounds(config: ResolvedConfig, memory: NetworkMemory): NodeBounds {
   return NodeBounds.of({
     requestBytesMax: memory.requestBytes,
+    responseBytesMax: memory.responseBytes,
     connectionsMax: connectionsMax(descriptorsMax()),
     usage: usageTerms(config),
   });

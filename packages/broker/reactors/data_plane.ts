@@ -5,6 +5,7 @@ import { offsetsKey } from "@odradek/log";
 import { type ClusterImage, EMPTY_IMAGE, shareVersion } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type NodeRoute, PER_RESOURCE, RareLines } from "@odradek/network";
+import { ThreadBounds } from "@odradek/network/bounds/thread_bounds";
 import type { TieredStorage } from "@odradek/tiered/contract";
 import type { BrokerLinks } from "../cluster/broker_links.ts";
 import type { ControllerLink } from "../cluster/controller_link.ts";
@@ -18,6 +19,7 @@ import { shareGroupConfig } from "../groups/share/config.ts";
 import { ReplicaGuard } from "../identity/replica_guard.ts";
 import { LogDirectories } from "../directories/log_directories.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
+import { RecordMemory } from "../partitions/serving/record_memory.ts";
 import { ProducerLimit } from "../partitions/serving/producer_limit.ts";
 import { Partitions } from "../partitions/partitions.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
@@ -64,6 +66,7 @@ export class DataPlane {
   readonly shares: SharePartitions;
   /** Undefined on a broker without tiered storage. */
   remoteReader: RemoteReader | undefined;
+  readonly #recordMemory: RecordMemory;
   readonly #options: DataPlaneOptions;
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
@@ -101,7 +104,12 @@ export class DataPlane {
     const throttle = this.#replication.leaderThrottle;
     const { transactions } = options;
     const producerLimit = this.#limitProducers();
-    const more = { throttle, gathering, transactions, producerLimit };
+    const recordMemory = new RecordMemory(
+      new ThreadBounds(clock, diagnostics.logger, shared.bounds),
+    );
+    this.#recordMemory = recordMemory;
+    const unwritten = shared.bounds?.pools.produce;
+    const more = { throttle, gathering, transactions, producerLimit, recordMemory, unwritten };
     this.service = new OwnPartitions(partitions, { clock, appendCopy: appendCopyLazily, ...more });
     this.shares = new SharePartitions(partitions, {
       clock,
@@ -111,6 +119,7 @@ export class DataPlane {
       supportsDeadLetters: () => shareVersion(this.#image) >= 2,
       damaged: (partition, offset) => this.#scrubber.suspectOffset(partition, offset),
       counts: new ShareCounts(),
+      memory: recordMemory,
       log: new RareLines(clock, diagnostics.logger, PER_RESOURCE),
     });
     this.#attachFeatures();
@@ -182,7 +191,8 @@ export class DataPlane {
     const { reactor, config, links } = this.#options;
     const loaded = await loadTiering();
     const { clock } = reactor.ports;
-    this.remoteReader = new loaded.RemoteReader({ storage, clock, config });
+    const memory = this.#recordMemory;
+    this.remoteReader = new loaded.RemoteReader({ storage, clock, config, memory });
     this.partitions.reader.attach(this.remoteReader);
     return new loaded.Tiering({
       nodeId: reactor.broker.node.nodeId,

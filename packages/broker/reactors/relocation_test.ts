@@ -209,7 +209,7 @@ for (const [name, start] of [
     );
     for (const peer of peers) peer.close();
     while (node.connections > 0) await new Promise((done) => setImmediate(done));
-    assert.is(node.requestKib, 0);
+    assert.is(node.heldBytes, 0);
     assert.equal(
       counters.map((one) => one.openCount(0)),
       [0, 0, 0],
@@ -223,7 +223,7 @@ test("A connection leaves when its client has read what it was sent before", asy
   sockets[0]?.pause();
   const asked: Promise<unknown>[] = [];
   // Until the system takes no more for the client.
-  while (node.requestKib === 0) {
+  while (node.pools.unread.usedBytes === 0) {
     asked.push(ask(peer, `0 ${"x".repeat(30_000)}`));
     await new Promise((done) => setImmediate(done));
   }

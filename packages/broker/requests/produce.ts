@@ -95,8 +95,10 @@ function handleProduce(produce: IncomingProduce) {
   }
   if (request.transactionalId !== null) checkProducer(parts);
   countOwner(services, context, parts);
-  if (services.schemas?.isActive !== true) return append(produce, parts, calls);
-  return appendValidated(produce, parts, services.schemas);
+  // Validation may copy the batches, and the request keeps those copies until its response.
+  if (services.schemas?.isActive === true) return appendValidated(produce, parts, services.schemas);
+  context.releaseRequest?.();
+  return append(produce, parts, calls);
 }
 
 function appendValidated(produce: IncomingProduce, parts: Part[], schemas: SchemaValidation) {

@@ -211,12 +211,16 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   view(position: number, length: number): Lease {
+    return this.map(position, length, false) ?? this.#copied(position, length);
+  }
+
+  map(position: number, length: number, isNeeded: boolean): Lease | undefined {
     const { path, size } = this;
     const isWithin = position >= 0 && position + length <= size;
     assert(isWithin, "A view lies within the file", { path, position, length, size });
     const window = this.#window(position, length, length >= DISPLACING_READ_BYTES);
-    if (window === undefined) return this.#copied(position, length);
-    return window.lease(position, length, this);
+    const isForced = window === undefined && isNeeded && !this.#context.windows.isOverfull;
+    return (isForced ? this.#newWindow(position, length) : window)?.lease(position, length, this);
   }
 
   readSync(target: Uint8Array, position: number): void {
@@ -455,14 +459,18 @@ export class DiskFile implements DataFile, Reopenable {
       this.#context.windows.used(known);
       return known;
     }
-    const extent = windowFor(position, length);
-    if (extent === undefined) return undefined;
     const { windows, replacements } = this.#context;
     if (windows.isFull && !(mayDisplace && replacements.take())) return undefined;
+    return this.#newWindow(position, length);
+  }
+
+  #newWindow(position: number, length: number): Window | undefined {
+    const extent = windowFor(position, length);
+    if (extent === undefined) return undefined;
     const window = Window.open(this.#descriptor(), extent, this.#context.beforeUnmap);
     if (window === undefined) return undefined;
     this.#windows = [...this.#windows.filter((one) => !one.retired), window];
-    windows.add(window, this);
+    this.#context.windows.add(window, this);
     return window;
   }
 

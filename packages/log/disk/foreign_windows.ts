@@ -1,12 +1,12 @@
 // Maps the windows of other threads a second time, and unmaps each before its owner does. Their
 // number is limited, and those without readers are evicted first. While evictions would be too
-// frequent, the bytes are copied instead.
+// frequent, the bytes are copied instead, if there is memory for that.
 
-import { type Clock, type MappedPlace, systemClock } from "@odradek/base";
+import { type Clock, type MappedPlace, type MemoryBudget, systemClock } from "@odradek/base";
 import { tryCopyAddress } from "@odradek/native/files/copy";
 import { mapAgain, type Mapping, unmap } from "@odradek/native/files/mapping";
 import { ReplacementRate } from "./replacement_rate.ts";
-import { WINDOWS_MAX } from "./windows.ts";
+import { EXCESS_FACTOR, WINDOWS_MAX } from "./windows.ts";
 
 interface Foreign {
   readonly mapping: Mapping;
@@ -14,28 +14,29 @@ interface Foreign {
 }
 
 export class ForeignWindows {
+  /** Copies are reserved from it. */
+  readonly memory: MemoryBudget | undefined;
   /** By the address of the window, the least recently used first. */
   readonly #windows = new Map<number, Foreign>();
   readonly #countMax: number;
   readonly #replacements: ReplacementRate;
-  /** The number of copies by window for which `end` is still to be called. */
-  readonly #copies = new Map<number, number>();
 
-  constructor(countMax = WINDOWS_MAX, clock: Clock = systemClock) {
+  constructor(countMax = WINDOWS_MAX, clock: Clock = systemClock, memory?: MemoryBudget) {
+    this.memory = memory;
     this.#countMax = countMax;
     this.#replacements = new ReplacementRate(clock);
   }
 
-  /** The view is valid until `end` is called or the owner's lease ends. */
-  view({ window, windowLength, start, length }: MappedPlace): Uint8Array {
+  /**
+   * A mapped view is valid until `end` is called or the owner's lease ends. Otherwise it is a copy,
+   * and the caller must release its size to `memory`.
+   */
+  view(place: MappedPlace): Uint8Array {
+    const { window, windowLength, start, length } = place;
     let found = this.#windows.get(window);
     if (found === undefined && this.#windows.size >= this.#countMax && !this.#replacements.take()) {
-      const copy = new Uint8Array(length);
-      // After a failure, the socket reports the disk's error from the mapping.
-      if (tryCopyAddress(window + start, copy)) {
-        this.#copies.set(window, (this.#copies.get(window) ?? 0) + 1);
-        return copy;
-      }
+      const copy = this.#copy(place);
+      if (copy !== undefined) return copy;
     }
     // At the same address another window may lie by now, if this one never was let go.
     if (found === undefined || found.mapping.buffer.byteLength !== windowLength) {
@@ -48,12 +49,19 @@ export class ForeignWindows {
     return new Uint8Array(found.mapping.buffer, start, length);
   }
 
-  /** A view of a window is not read any more. */
+  #copy({ window, start, length }: MappedPlace): Uint8Array | undefined {
+    const { memory } = this;
+    if (this.#windows.size >= EXCESS_FACTOR * this.#countMax) memory?.charge(length);
+    else if (memory?.tryReserve(length) === false) return undefined;
+    const copy = new Uint8Array(length);
+    if (tryCopyAddress(window + start, copy)) return copy;
+    // The socket reports the disk's error from the mapping.
+    memory?.release(length);
+    return undefined;
+  }
+
+  /** Ends a mapped view. */
   end(window: number): void {
-    // Copies are counted down first, so a mapping stays for at least as long as its views.
-    const copies = this.#copies.get(window) ?? 0;
-    if (copies > 1) return void this.#copies.set(window, copies - 1);
-    if (this.#copies.delete(window)) return;
     const found = this.#windows.get(window);
     if (found !== undefined && found.views > 0) found.views--;
   }

@@ -59,6 +59,33 @@ function windowsUsed(files: readonly DataFile[], rounds: number, length: number)
 test("small reads of more files than windows replace no window", () =>
   withFiles({ windowsMax: 2 }, (files) => assert.is(windowsUsed(files, 10, 8192), 2)));
 
+test("a read that needs a mapping gets one, up to twice the limit", () =>
+  withFiles({ windowsMax: 2 }, (files) => {
+    const leases = files.map((file) => file.map?.(0, 8192, true));
+    assert.is(leases.filter((lease) => lease?.place !== undefined).length, 4);
+    for (const lease of leases) lease?.release();
+  }));
+
+linuxTest("ForeignWindows maps instead of copying while it has no memory", () =>
+  withFiles({}, (files, clock) => {
+    const memory = {
+      tryReserve: () => false,
+      charge: assert.unreachable,
+      release: () => undefined,
+    };
+    const foreign = new ForeignWindows(2, clock, memory as never);
+    const leases = files.map((file) => file.view(0, 10));
+    const places = leases.map(({ place }) => place as MappedPlace);
+    for (let i = 0; i < 2 * REPLACEMENTS_PER_SECOND; i++) {
+      const place = places[i % places.length] as MappedPlace;
+      assert.instance(foreign.view(place).buffer, SharedArrayBuffer);
+      foreign.end(place.window);
+    }
+    for (const { window } of places) foreign.letGo(window);
+    for (const lease of leases) lease.release();
+  }),
+);
+
 test("large reads of more files than windows replace windows at a limited rate", () =>
   withFiles({ windowsMax: 2 }, async (files, clock) => {
     assert.is(windowsUsed(files, 100, FILE_BYTES), 2 + REPLACEMENTS_PER_SECOND);
@@ -81,7 +108,8 @@ linuxTest("ForeignWindows copies instead of replacing a window for each read", (
       for (const [i, place] of places.entries()) {
         const view = foreign.view(place);
         assert.is(view[9], i);
-        if (view.buffer instanceof SharedArrayBuffer) buffers.add(view.buffer);
+        if (!(view.buffer instanceof SharedArrayBuffer)) continue;
+        buffers.add(view.buffer);
         foreign.end(place.window);
       }
     }

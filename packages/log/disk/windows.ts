@@ -27,6 +27,9 @@ export const WINDOWS_MAX = 1024;
  */
 const WINDOWS_MAX_OF_ALL = 16_384;
 
+/** While memory for copies is short, a thread may have this many times its windows. */
+export const EXCESS_FACTOR = 2;
+
 /** How many windows of its own, and as many of others, each of so many threads may keep. */
 export function windowShare(threads: number): number {
   return Math.min(WINDOWS_MAX, Math.floor(WINDOWS_MAX_OF_ALL / 2 / threads));
@@ -210,6 +213,11 @@ export class WindowPool {
   /** Whether another window would displace one. */
   get isFull(): boolean {
     return this.#windows.size >= this.#countMax;
+  }
+
+  /** Whether leases keep so many windows that even a read without memory for a copy gets none. */
+  get isOverfull(): boolean {
+    return this.#windows.size >= EXCESS_FACTOR * this.#countMax;
   }
 
   /** More than it may keep are there for as long as all of them are leased. */

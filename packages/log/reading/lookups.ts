@@ -4,12 +4,13 @@
 import { assert, type ByteRange, Fault } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { LogCore } from "../core.ts";
-import { findRange, leaseOf, type LogSlice, type ReadRequest } from "../reads.ts";
+import { affordableLeaseOf, findRange, type LogSlice, type ReadRequest } from "../reads.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
 import { DamagedSegmentFault, verifiedRange, verifyGap } from "./verified_range.ts";
 
 const NOTHING: LogSlice = { lease: undefined, sizeBytes: 0, aborted: undefined };
+const OUT_OF_MEMORY: LogSlice = { ...NOTHING, isOutOfMemory: true };
 const NONE_ABORTED: readonly AbortedTransaction[] = [];
 
 /**
@@ -52,8 +53,8 @@ export function readSlice(core: LogCore, request: ReadRequest): LogSlice {
   const aborted = request.listsAborted
     ? abortedBetween(core, offset, () => Math.min(upTo, offsetAfter(segment, range) ?? end))
     : undefined;
-  const lease = leaseOf(segment, range, request);
-  return { lease, sizeBytes: range.length, aborted };
+  const lease = affordableLeaseOf(segment, range, request);
+  return lease === undefined ? OUT_OF_MEMORY : { lease, sizeBytes: lease.bytes.length, aborted };
 }
 
 function findVerifiedRange(

@@ -257,6 +257,13 @@ export class Segment extends SegmentParts {
     return this.file.view(position, length);
   }
 
+  /** Like `view`, but returns undefined instead of a copy: see `DataFile.map`. */
+  map(position: number, length: number, isNeeded: boolean): Lease | undefined {
+    const { file } = this;
+    requireWarm(file, position, length);
+    return file.map ? file.map(position, length, isNeeded) : file.view(position, length);
+  }
+
   /** Bytes that the caller may inspect. */
   copy(position: number, length: number): Uint8Array {
     requireWarm(this.file, position, length);

@@ -73,6 +73,12 @@ export class WatchedFile implements DataFile {
     return this.#file.view(position, length);
   }
 
+  map(position: number, length: number, isNeeded: boolean): Lease | undefined {
+    this.#watch.guard.check();
+    const file = this.#file;
+    return file.map ? file.map(position, length, isNeeded) : file.view(position, length);
+  }
+
   readSync(target: Uint8Array, position: number): void {
     this.#watch.guard.check();
     this.#file.readSync(target, position);

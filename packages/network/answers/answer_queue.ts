@@ -39,10 +39,6 @@ export class AnswerQueue {
     return this.#slots.length;
   }
 
-  get oldest(): Slot | undefined {
-    return this.#slots[0];
-  }
-
   get newest(): Slot | undefined {
     return this.#slots.at(-1);
   }

@@ -3,10 +3,11 @@
 
 import type { Clock, Socket } from "@odradek/base";
 import { Slab } from "@odradek/protocol/wire/writer";
-import { type HeldBytes, Stall } from "../bounds/held_bytes.ts";
 import type { TimeSlices } from "../bounds/time_slices.ts";
 import { type Dispatch, writeFrame } from "../dispatch.ts";
 import type { Logger } from "../logging.ts";
+import type { HeldBytes } from "../memory/held_bytes.ts";
+import { Stall } from "../memory/unread_responses.ts";
 import { AnswerQueue, type Encode, LARGE_BYTES } from "./answer_queue.ts";
 import { writeRequestLine } from "./request_line.ts";
 

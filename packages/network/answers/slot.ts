@@ -3,9 +3,10 @@
 
 import type { Lease } from "@odradek/base";
 import type { ConnectionFacts, RequestContext } from "../context.ts";
-import { REQUEST_OVERHEAD_BYTES } from "../bounds/held_bytes.ts";
 import type { AnsweredRequest } from "../counters/request_counters.ts";
 import type { Opened, RequestOutcome } from "../dispatch.ts";
+import { REQUEST_OVERHEAD_BYTES } from "../memory/held_bytes.ts";
+import type { Reservation } from "../memory/reservation.ts";
 
 export interface SlotStart {
   readonly connection: ConnectionFacts;
@@ -25,6 +26,10 @@ export class Slot implements RequestContext, AnsweredRequest {
   /** Together. */
   leasedBytes = 0;
   closes = false;
+  /** Undefined for a small request. */
+  reservation: Reservation | undefined;
+  /** Set by `releaseRequest`. */
+  isRequestReleased = false;
   /** See `AnsweredRequest`. */
   localMs = 0;
   queueMs = 0;
@@ -67,6 +72,10 @@ export class Slot implements RequestContext, AnsweredRequest {
     if (this.leases === undefined) this.leases = [lease];
     else this.leases.push(lease);
     this.leasedBytes += lease.bytes.length;
+  }
+
+  releaseRequest(): void {
+    this.isRequestReleased = true;
   }
 
   closeConnection(): void {

@@ -174,62 +174,6 @@ function begun(bytes: number): Uint8Array {
   return frame;
 }
 
-const budget = (kib: number): NodeBounds =>
-  NodeBounds.of({ requestBytesMax: kib * KIB, connectionsMax: 1000 });
-
-test("A node holds no more of its clients' requests than its budget, whoever sends", async () => {
-  const bench = await Bench.listening(budget(256));
-  const large = Array.from({ length: 8 }, () => bench.connect());
-  for (const client of large) await client.send(begun(50 * KIB));
-  for (const client of large) await client.send(new Uint8Array(50 * KIB));
-  assert.ok(bench.node.requestKib <= 256 + 50, `${bench.node.requestKib} KiB`);
-  assert.ok(large.filter(({ isPaused }) => isPaused).length >= 4);
-});
-
-test("A client that asks for little is served while others keep the budget tight", async () => {
-  const bench = await Bench.listening(budget(256));
-  const large = bench.connect();
-  await large.send(begun(230 * KIB));
-  assert.ok(large.isPaused);
-  const small = bench.connect();
-  await small.send(echo("hello"));
-  assert.equal(bench.echoes.started, ["hello"]);
-  assert.ok(small.answerBytes > 0);
-});
-
-test("Halves of requests make way after a while, and the others go on", async () => {
-  const bench = await Bench.listening(budget(256));
-  const clients = [bench.connect(), bench.connect(), bench.connect()];
-  for (const client of clients) await client.send(begun(100 * KIB));
-  await bench.pass(15_000);
-  assert.ok(clients.some(({ hasEnded }) => hasEnded));
-  assert.ok(bench.node.requestKib < 224);
-  assert.ok(bench.node.count("queued.max.request.bytes") > 0);
-  assert.ok(clients.every(({ hasEnded, isPaused }) => hasEnded || !isPaused));
-});
-
-test("The budget of bytes is one for all threads of a node", async () => {
-  const node = budget(256);
-  const one = await Bench.listening(node);
-  const other = await Bench.listening(new NodeBounds(node.memory));
-  await one.connect().send(begun(240 * KIB));
-  const client = other.connect();
-  await client.send(begun(40 * KIB));
-  await client.send(new Uint8Array(10 * KIB));
-  assert.ok(client.isPaused);
-});
-
-test("What a connection held is given back when it ends", async () => {
-  const bench = await Bench.listening(budget(256));
-  const client = bench.connect();
-  await client.send(begun(100 * KIB));
-  assert.ok(bench.node.requestKib >= 100);
-  client.far.destroy();
-  await turn();
-  assert.is(bench.node.requestKib, 0);
-  assert.is(bench.node.connections, 0);
-});
-
 test("A client that reads nothing is asked no more, and has to go", async () => {
   const bench = await Bench.listening(undefined, {
     limits: { requestBytesMax: 1e6, unreadBytesMax: KIB, stalledMsMax: 5000 },
@@ -246,24 +190,6 @@ test("A client that reads nothing is asked no more, and has to go", async () => 
   await bench.pass(20_000);
   assert.ok(client.hasEnded);
   assert.is(bench.node.count("odradek.connection.stalled.max.ms"), 1);
-});
-
-test("Answers that nobody reads count for the node's budget", async () => {
-  const bench = await Bench.listening(budget(256));
-  const [slow, other] = [bench.connect(), bench.connect()];
-  let pendingBytes = 0;
-  Object.defineProperty(slow.far, "pendingBytes", { get: () => pendingBytes });
-  slow.far.write = (parts) => {
-    pendingBytes += parts.reduce((sum, part) => sum + part.length, 0);
-    return false;
-  };
-  await slow.send(echo("x".repeat(30_000)));
-  assert.ok(bench.node.requestKib >= 29, `${bench.node.requestKib} KiB`);
-  await other.send(begun(205 * KIB));
-  assert.ok(other.isPaused, "both together are too much");
-  pendingBytes = 10_000;
-  await bench.pass(10_100);
-  assert.ok(bench.node.requestKib <= 205 + 11, "a part was read");
 });
 
 test("A connection without requests ends after connections.max.idle.ms, no other", async () => {
@@ -319,54 +245,6 @@ test("A request above socket.request.max.bytes is counted as that, and said once
   for (let i = 0; i < 3; i++) await bench.connect().send(Uint8Array.fromHex("7fffffff"));
   assert.is(bench.node.count("socket.request.max.bytes"), 3);
   assert.is(bench.lines.texts.length, 1);
-});
-
-test("Who begins to send much has to go while room is short, not who did before", async () => {
-  const bench = await Bench.listening(budget(256));
-  const [large, small, regular] = [bench.connect(), bench.connect(), bench.connect()];
-  await small.send(echo("hello"));
-  await regular.send(echo("x".repeat(32 * KIB - 1)));
-  await large.send(begun(230 * KIB));
-  const late = bench.connect();
-  for (const client of [late, small, regular]) await client.send(begun(10 * KIB));
-  await turn();
-  assert.ok(late.hasEnded && small.hasEnded);
-  assert.not(large.hasEnded || regular.hasEnded || regular.isPaused);
-  assert.is(bench.node.count("queued.max.request.bytes"), 2);
-});
-
-test("Parts of requests make way within two seconds when nobody is read any more", async () => {
-  const bench = await Bench.listening(budget(256));
-  const friend = bench.connect();
-  await friend.send(echo("hello"));
-  await bench.pass(10);
-  const parts = Array.from({ length: 20 }, () => bench.connect());
-  for (const client of parts) await client.send(echo("x".repeat(32 * KIB - 1)));
-  for (const client of parts) await client.send(begun(10 * KIB));
-  assert.ok(friend.isPaused);
-  await bench.pass(2000);
-  assert.not(friend.isPaused);
-  assert.not(friend.hasEnded);
-  assert.ok(parts.some(({ hasEnded }) => hasEnded));
-});
-
-test("Those who wait for room go on a few at a time", async () => {
-  const clock = new SimulatedClock();
-  const bench = await Bench.listening(budget(256), undefined, clock);
-  const waiting = Array.from({ length: 20 }, () => bench.connect());
-  const large = bench.connect();
-  await large.send(begun(260 * KIB));
-  assert.ok(waiting.every(({ isPaused }) => isPaused));
-  const together: number[] = [];
-  const { soon } = clock;
-  clock.soon = (task) => {
-    together.push(waiting.filter(({ isPaused }) => !isPaused).length);
-    soon.call(clock, task);
-  };
-  large.far.destroy();
-  await bench.pass(100);
-  assert.equal(together, [8, 16]);
-  assert.not(waiting.some(({ isPaused }) => isPaused));
 });
 
 test("A client that sends thousands of requests at once lets others have their turns", async () => {

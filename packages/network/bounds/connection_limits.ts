@@ -2,8 +2,7 @@
 
 import { RequestTooLarge } from "@odradek/protocol/request_limits";
 import type { ConnectionFacts } from "../context.ts";
-import { TooLarge } from "../frames.ts";
-import { NoRoom } from "./held_bytes.ts";
+import { NeverFits, TooLarge } from "../frames.ts";
 import type { Bound } from "./node_bounds.ts";
 
 export interface ConnectionLimits {
@@ -39,7 +38,7 @@ export function requestBytesMax(facts: ConnectionFacts, limits: ConnectionLimits
 
 /** Returns the limit that a connection has reached, from the error that closed it. */
 export function boundMet(error: unknown, facts: ConnectionFacts): Bound {
-  if (error instanceof NoRoom) return "queued.max.request.bytes";
+  if (error instanceof NeverFits) return "queued.max.request.bytes";
   if (error instanceof RequestTooLarge) return "request_elements";
   if (!(error instanceof TooLarge)) return "malformed";
   return isUnknown(facts) ? "sasl.server.max.receive.size" : "socket.request.max.bytes";

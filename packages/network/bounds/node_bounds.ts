@@ -3,6 +3,7 @@
 // reactor has them.
 
 import { assert } from "@odradek/base";
+import { allocatePools, type MemoryPools, openPools, type PoolsMemory } from "../memory/pools.ts";
 import { type UsageMemory, UsageTable, type UsageTerms } from "../quotas/usage_table.ts";
 
 /** The limits, by configuration key, as metrics and log lines name them. */
@@ -28,14 +29,17 @@ export const BOUNDS = [
   "connection_creation_rate",
   "request_elements",
   "large_requests",
+  "response_memory",
   "malformed",
 ] as const;
-/** The last three are fixed, and have no configuration key. */
+/** The last four have no configuration key. */
 export type Bound = (typeof BOUNDS)[number];
 
 export interface NodeAllowance {
-  /** Limits the bytes of incoming and in-flight requests and of unread responses. */
+  /** The memory for requests. */
   readonly requestBytesMax: number;
+  /** The memory for responses. Default: unlimited. */
+  readonly responseBytesMax?: number;
   /** The most connections that the OS allows the process, regardless of `max.connections`. */
   readonly connectionsMax: number;
   /** How quota usage is measured. Default: Kafka's windows, with capacity for few clients. */
@@ -46,6 +50,9 @@ export interface NodeAllowance {
 export interface NodeBoundsMemory {
   readonly counts: SharedArrayBuffer;
   readonly usage: UsageMemory;
+  readonly pools: PoolsMemory;
+  /** As `NodeAllowance.requestBytesMax`. */
+  readonly requestBytesMax: number;
 }
 
 const UNLIMITED: NodeAllowance = {
@@ -53,12 +60,11 @@ const UNLIMITED: NodeAllowance = {
   connectionsMax: Number.MAX_SAFE_INTEGER,
 };
 
-const KIB = 1024;
 const INT_MAX = 2 ** 31 - 1;
 
 // The memory: int32 gauges, then int64 counters, then the rows of addresses.
-const [REQUEST_KIB, REQUEST_KIB_MAX, CONNECTIONS, CONNECTIONS_MAX] = [0, 1, 2, 3];
-const [FETCH_SESSIONS, FOLLOWER_SESSIONS, ELEMENTS, LISTENERS] = [4, 5, 6, 7];
+const [CONNECTIONS, CONNECTIONS_MAX] = [0, 1];
+const [FETCH_SESSIONS, FOLLOWER_SESSIONS, ELEMENTS, LISTENERS] = [2, 3, 4, 5];
 const LISTENERS_MAX = 60;
 const PRODUCER_STATES = LISTENERS + LISTENERS_MAX;
 const PRODUCER_STATES_MAX = PRODUCER_STATES + 1;
@@ -78,6 +84,7 @@ export class NodeBounds {
   readonly memory: NodeBoundsMemory;
   /** The quota usage of clients. */
   readonly usage: UsageTable;
+  readonly pools: MemoryPools;
   readonly #gauges: Int32Array<SharedArrayBuffer>;
   readonly #counters: BigInt64Array<SharedArrayBuffer>;
   readonly #cells: Int32Array<SharedArrayBuffer>;
@@ -86,15 +93,20 @@ export class NodeBounds {
     const { counts, usage } = memory;
     this.memory = memory;
     this.usage = new UsageTable(usage);
+    this.pools = openPools(memory.pools);
     this.#gauges = new Int32Array(counts, 0, GAUGES);
     this.#counters = new BigInt64Array(counts, COUNTERS_AT, COUNTERS);
     this.#cells = new Int32Array(counts, ROWS_AT, ROWS * CELLS);
   }
 
-  static of({ requestBytesMax, connectionsMax, usage }: NodeAllowance = UNLIMITED): NodeBounds {
-    const { memory } = UsageTable.of(usage);
-    const bounds = new NodeBounds({ counts: new SharedArrayBuffer(BYTES), usage: memory });
-    bounds.#gauges[REQUEST_KIB_MAX] = Math.min(Math.ceil(requestBytesMax / KIB), INT_MAX);
+  static of(allowance: NodeAllowance = UNLIMITED): NodeBounds {
+    const { requestBytesMax, responseBytesMax = Infinity, connectionsMax, usage } = allowance;
+    const bounds = new NodeBounds({
+      counts: new SharedArrayBuffer(BYTES),
+      usage: UsageTable.of(usage).memory,
+      pools: allocatePools(requestBytesMax, responseBytesMax),
+      requestBytesMax,
+    });
     bounds.#gauges[CONNECTIONS_MAX] = Math.min(connectionsMax, INT_MAX);
     return bounds;
   }
@@ -116,17 +128,9 @@ export class NodeBounds {
     return Number(Atomics.load(this.#counters, BOUNDS.indexOf(bound)));
   }
 
-  get requestKibMax(): number {
-    return this.#gauge(REQUEST_KIB_MAX);
-  }
-
-  get requestKib(): number {
-    return this.#gauge(REQUEST_KIB);
-  }
-
-  /** Adjusts the held KiB by `kib`, and returns the new total. */
-  hold(kib: number): number {
-    return Atomics.add(this.#gauges, REQUEST_KIB, kib) + kib;
+  /** The used bytes of all pools. */
+  get heldBytes(): number {
+    return Object.values(this.pools).reduce((sum, pool) => sum + pool.usedBytes, 0);
   }
 
   /** Pairs of a producer id and a replica. */

@@ -15,9 +15,8 @@ test("NodeBounds are the same over one memory", () => {
   other.connected(3, 1);
   other.connected(0, 1);
   assert.equal([one.connections, one.connectionsOf(3), one.connectionsOf(0)], [3, 2, 1]);
-  assert.is(one.hold(4), 4);
-  assert.is(other.hold(-1), 3);
-  assert.equal([other.requestKib, other.requestKibMax, other.connectionsMax], [3, 5, 7]);
+  one.pools.produce.charge(1024);
+  assert.equal([other.heldBytes, other.connectionsMax], [1024, 7]);
   for (const bound of BOUNDS) one.met(bound);
   one.met("malformed");
   assert.equal(BOUNDS.map((bound) => other.count(bound)), [...BOUNDS.slice(1).map(() => 1), 2]);

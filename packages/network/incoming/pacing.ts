@@ -1,15 +1,18 @@
 // Decides when `connection.ts` reads from its socket. Reading pauses while the client leaves
 // responses unread, a quota holds it back, other connections have their turn, its batches wait for
-// the disk, or requests take too much memory.
+// the disk, or its next request waits for memory. An admitted request is read to its end.
 
 import type { Clock, Socket, Timer } from "@odradek/base";
 import { LARGE_BYTES } from "../answers/answer_queue.ts";
 import type { AnswerWriter } from "../answers/answer_writer.ts";
-import type { HeldBytes } from "../bounds/held_bytes.ts";
 import type { TimeSlices } from "../bounds/time_slices.ts";
 import type { ConnectionFacts } from "../context.ts";
 import type { ThreadCounters } from "../counters/thread_counters.ts";
+import type { HeldBytes } from "../memory/held_bytes.ts";
+import type { RequestKind } from "../memory/request_pool.ts";
 import type { RequestFrames } from "./request_frames.ts";
+
+const RETRY_MS = 20;
 
 /** What pacing needs of a connection. */
 export interface PacedConnection {
@@ -21,6 +24,8 @@ export interface PacedConnection {
   readonly clock: Clock;
   readonly facts: ConnectionFacts;
   readonly counters: Pick<ThreadCounters, "queued">;
+  /** Whether a request of this kind could start at once, if it were complete. */
+  readonly couldStart: (kind: RequestKind) => boolean;
   /** Takes requests out of what was left when reading paused. */
   readonly readLeft: () => void;
   /** Goes on after a rest: writes answers, starts requests and reads. */
@@ -32,6 +37,8 @@ export class Pacing {
   queueMs = 0;
   /** When the last rest ended, in monotonic ms. */
   resumedAtMs = 0;
+  /** When the last large request was admitted, in monotonic ms. */
+  admittedAtMs = 0;
   readonly #connection: PacedConnection;
   readonly #socket: Socket;
   readonly #frames: RequestFrames;
@@ -41,10 +48,11 @@ export class Pacing {
   /** Monotonic ms. */
   #throttledUntilMs = 0;
   #throttle: Timer | undefined;
+  #retry: Timer | undefined;
   #isResting = false;
   #awaitsWrites = false;
-  /** When the last wait for writes ended, in monotonic ms. */
-  #writtenAtMs = 0;
+  /** The next request, while it waits for earlier ones before it queues for memory. */
+  #deferred: RequestKind | undefined;
   #hasEnded = false;
 
   constructor(connection: PacedConnection) {
@@ -64,10 +72,34 @@ export class Pacing {
     return this.#isReading;
   }
 
-  /** As that of `RequestFrames`, but a client is not blamed for the wait for its writes. */
-  get unfinishedSinceMs(): number {
-    if (this.#awaitsWrites) return Number.POSITIVE_INFINITY;
-    return Math.max(this.#frames.unfinishedSinceMs, this.#writtenAtMs);
+  /**
+   * Reserves the memory of the next request, or pauses reading. A request that could not start
+   * reserves nothing: its client would decide for how long others wait.
+   */
+  admit(kind: RequestKind, sizeBytes: number): boolean {
+    const held = this.#held;
+    if (held.incoming === undefined && !held.isQueued) {
+      this.#deferred = kind;
+      this.account();
+      if (this.#mayRead()) {
+        this.#deferred = undefined;
+        held.reserve(kind.pool, sizeBytes);
+      }
+    }
+    if (held.incoming !== undefined) {
+      this.admittedAtMs = this.#connection.clock.monotonic();
+      return true;
+    }
+    this.#isReading = false;
+    this.#socket.pause();
+    return false;
+  }
+
+  /** Call it once per second. Returns whether a stalled request holds memory that others need. */
+  checkStoppedSending(): boolean {
+    const { incoming } = this.#held;
+    if (incoming === undefined || this.#isResting) return false;
+    return incoming.checkStalled(this.#frames.missingBytes) && incoming.isWanted;
   }
 
   /** Whether a request may start. */
@@ -104,6 +136,15 @@ export class Pacing {
     });
   }
 
+  /** For a request that waits for memory which other connections release. */
+  retryLater(): void {
+    if (this.#hasEnded) return;
+    this.#retry ??= this.#connection.clock.schedule(RETRY_MS, () => {
+      this.#retry = undefined;
+      this.#connection.goOn();
+    });
+  }
+
   /** Rests if there is more to do than the turn held: so many bytes were read at last. */
   restAfter(readBytes: number): void {
     // After a large read more is likely to come. TLS reads 16 KB at a time, but 2 MB in one turn.
@@ -128,6 +169,7 @@ export class Pacing {
     turns.rest(leftBytes, () => {
       counters.queued(-1);
       this.#isResting = false;
+      this.#held.incoming?.excuse();
       this.resumedAtMs = clock.monotonic();
       this.queueMs = this.resumedAtMs - sinceMs;
       this.#connection.goOn();
@@ -135,28 +177,31 @@ export class Pacing {
     });
   }
 
-  /** Tells the node's budget what the connection holds now. */
+  /** Updates the node's pools with what the connection holds now. */
   account(): void {
-    this.#held.account(this.#frames.heldBytes, this.#socket);
-    const awaitsWrites = this.#held.hasWriteBacklog(this.#frames.retainedBytes);
-    if (this.#awaitsWrites && !awaitsWrites) this.#writtenAtMs = this.#connection.clock.monotonic();
-    this.#awaitsWrites = awaitsWrites;
+    const frames = this.#frames;
+    const held = this.#held;
+    if (frames.isClosed) held.cancel();
+    held.account(held.incoming === undefined ? frames.heldBytes : frames.leftBytes, this.#socket);
+    this.#awaitsWrites = held.hasWriteBacklog(frames.retainedBytes);
   }
 
   /** Leaves the socket alone from now on. */
   end(): void {
     this.#hasEnded = true;
     this.#throttle?.cancel();
+    this.#retry?.cancel();
     this.account();
   }
 
   #mayRead(): boolean {
+    if (this.#isResting || this.#held.isQueued) return false;
+    if (this.#held.incoming !== undefined) return true;
     // A connection that is about to leave the thread is read there.
     const { affinity, login } = this.#connection.facts;
     if (affinity?.destination !== undefined || login?.isBusy === true) return false;
-    if (this.#awaitsWrites) return false;
-    return (
-      !this.#answers.isBacklogged && !this.isThrottled && !this.#isResting && this.#held.mayRead()
-    );
+    if (this.#awaitsWrites || this.#answers.isBacklogged || this.isThrottled) return false;
+    if (this.#deferred !== undefined && !this.#connection.couldStart(this.#deferred)) return false;
+    return this.#held.mayTakeMore();
   }
 }

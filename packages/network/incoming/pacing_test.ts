@@ -6,11 +6,11 @@ import pino from "pino";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { DEFAULT_LIMITS } from "../bounds/connection_limits.ts";
-import { UNWRITTEN_SHARE } from "../bounds/held_bytes.ts";
 import { allowAll } from "../context.ts";
 import { Dispatch } from "../dispatch.ts";
 import { endpoint } from "../endpoint.ts";
 import { Listener } from "../listener.ts";
+import { UNWRITTEN_SHARE } from "../memory/held_bytes.ts";
 import { socketPair } from "../testing/memory_sockets.ts";
 import { retain } from "./spare_buffers.ts";
 

@@ -1,7 +1,8 @@
 // Cuts what a connection reads into the frames of requests. Keeps the bytes after the last frame
 // that could be taken, until `connection.ts` takes more.
 
-import { FrameCutter, joined, type SpareBuffers } from "../frames.ts";
+import { FrameCutter, joined, SMALL_REQUEST_BYTES, type SpareBuffers } from "../frames.ts";
+import { free } from "./spare_buffers.ts";
 
 export interface RequestFramesOptions {
   /** The largest frame that is taken. */
@@ -13,6 +14,8 @@ export interface RequestFramesOptions {
    * `isShared`: the bytes are valid only during the call.
    */
   readonly take: (frame: Uint8Array, isShared: boolean) => boolean;
+  /** As `FrameCutter.admit`. */
+  readonly admit: (sizeBytes: number, head: Uint8Array) => boolean;
   /** Called when `retainedBytes` has fallen, in the middle of a handler's work. */
   readonly released: () => void;
 }
@@ -22,12 +25,11 @@ export class RequestFrames {
   readonly #take: RequestFramesOptions["take"];
   #isClosed = false;
   #left: Uint8Array | undefined;
-  /** When the first part of an incomplete frame came, in monotonic ms; 0: there is none. */
-  #unfinishedSinceMs = 0;
 
-  constructor({ bytesMax, spares, take, released }: RequestFramesOptions) {
+  constructor({ bytesMax, spares, take, admit, released }: RequestFramesOptions) {
     this.#cutter = new FrameCutter(bytesMax, spares);
     this.#cutter.released = released;
+    this.#cutter.admit = (sizeBytes, head) => !this.#isClosed && admit(sizeBytes, head);
     this.#take = take;
   }
 
@@ -51,19 +53,9 @@ export class RequestFrames {
     return this.#cutter.retainedBytes;
   }
 
-  /** Size that an incomplete frame will have; 0: there is none. */
-  get unfinishedBytes(): number {
-    return this.#cutter.unfinishedBytes;
-  }
-
-  /** What has not come yet of that frame. */
+  /** The bytes that an incomplete frame still needs. */
   get missingBytes(): number {
     return this.#cutter.missingBytes;
-  }
-
-  /** When the first part of an incomplete frame came, in monotonic ms; Infinity: there is none. */
-  get unfinishedSinceMs(): number {
-    return this.#unfinishedSinceMs || Number.POSITIVE_INFINITY;
   }
 
   /** Sets the size limit for the next frames. */
@@ -72,26 +64,34 @@ export class RequestFrames {
   }
 
   /**
-   * Hands on the frames in what was left and in `bytes`, which came at `nowMs` (monotonic), until
-   * `take` says no. Malformed for a size that no frame has.
+   * Passes on the frames in what was left and in `bytes`, until `take` or `admit` returns false.
+   * Malformed for an invalid size.
    */
-  read(bytes: Uint8Array, nowMs: number): void {
+  read(bytes: Uint8Array): void {
     const left = this.#left;
-    if (left === undefined) return this.#cut(bytes, nowMs, true);
-    this.#left = undefined;
-    this.#cut(joined(left, bytes), nowMs, false);
+    if (left !== undefined) {
+      this.#left = joined(left, bytes);
+      return this.readLeft();
+    }
+    const usedBytes = this.#cutter.feed(bytes, this.#hand);
+    // The socket will overwrite its buffer.
+    if (usedBytes < bytes.length && !this.#isClosed) this.#left = bytes.slice(usedBytes);
   }
 
-  /** Goes on with the bytes that were left. */
-  readLeft(nowMs: number): void {
+  /** Continues with the bytes that were left. */
+  readLeft(): void {
     const left = this.#left;
+    if (left === undefined) return;
     this.#left = undefined;
-    if (left !== undefined) this.#cut(left, nowMs, false);
+    const usedBytes = this.#cutter.feed(left, this.#hand);
+    if (usedBytes < left.length && !this.#isClosed) this.#left = left.subarray(usedBytes);
+    // Requests in flight still have views of the buffer, which would keep all of it allocated.
+    else if (left.buffer.byteLength > 2 * SMALL_REQUEST_BYTES) free(left);
   }
 
   /** Begins with bytes that another thread has read. */
   goOnWith(received: Uint8Array): void {
-    this.#left = received;
+    this.#left = new Uint8Array(received);
   }
 
   /** Closes, and returns all that has come and was not taken. */
@@ -112,22 +112,10 @@ export class RequestFrames {
   end(): void {
     this.close();
     this.#cutter.end();
-    this.#unfinishedSinceMs = 0;
-  }
-
-  /** `isShared`: the socket will overwrite these bytes, so the rest of them has to be copied. */
-  #cut(bytes: Uint8Array, nowMs: number, isShared: boolean): void {
-    const usedBytes = this.#cutter.feed(bytes, this.#hand);
-    if (usedBytes < bytes.length && !this.#isClosed) {
-      this.#left = isShared ? bytes.slice(usedBytes) : bytes.subarray(usedBytes);
-    }
-    if (this.#cutter.heldBytes === 0) this.#unfinishedSinceMs = 0;
-    else this.#unfinishedSinceMs ||= nowMs;
   }
 
   readonly #hand = (frame: Uint8Array, isShared: boolean): boolean => {
     if (this.#isClosed) return false;
-    this.#unfinishedSinceMs = 0;
     return this.#take(frame, isShared);
   };
 }

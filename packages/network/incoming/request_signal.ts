@@ -33,6 +33,11 @@ export class RequestSignal {
     else this.#timer = this.#clock.schedule(EOF_GRACE_MS, () => this.#interrupt());
   }
 
+  /** Ends the wait of the running request, if an early response to it is valid. */
+  endLongPoll({ api }: RunningRequest): void {
+    if (LONG_POLLS.has(api)) this.#interrupt();
+  }
+
   abort(cause?: Error): void {
     this.#timer?.cancel();
     this.#controller.abort(cause ?? new DOMException("The connection has ended", "AbortError"));

@@ -22,6 +22,8 @@ interface Loan {
   pins: number;
   /** Set if the buffer was given back while it was pinned. */
   giveBack: (() => void) | undefined;
+  /** Set by `afterPins`. */
+  unpinned: (() => void) | undefined;
 }
 
 /** The buffers that return to a `SpareBuffers` after use. */
@@ -31,18 +33,21 @@ export class SpareBuffers {
   readonly #clock: Clock | undefined;
   /** Oldest first. */
   readonly #spares: Uint8Array[] = [];
+  readonly #bytesMax: number;
   #bytes = 0;
   #isTrimScheduled = false;
 
-  constructor(clock?: Clock) {
+  /** `bytesMax` lowers the total size of the kept buffers. */
+  constructor(clock?: Clock, bytesMax = Number.POSITIVE_INFINITY) {
     this.#clock = clock;
+    this.#bytesMax = Math.min(bytesMax, clock === undefined ? KEPT_BYTES_MAX : BUSY_BYTES_MAX);
   }
 
   /** The smallest that is large enough; undefined if there is none, or it is far too large. */
-  take(bytesMin: number): Uint8Array | undefined {
+  take(bytesMin: number, factorMax = SPARE_FACTOR_MAX): Uint8Array | undefined {
     let best: Uint8Array | undefined;
     for (const spare of this.#spares) {
-      const fits = spare.length >= bytesMin && spare.length <= bytesMin * SPARE_FACTOR_MAX;
+      const fits = spare.length >= bytesMin && spare.length <= bytesMin * factorMax;
       if (fits && spare.length <= (best?.length ?? Number.POSITIVE_INFINITY)) best = spare;
     }
     if (best === undefined) return undefined;
@@ -53,7 +58,8 @@ export class SpareBuffers {
 
   /** Allows `pin` on a buffer that will be passed to `give`. */
   lend({ buffer }: Uint8Array): void {
-    if (!loans.has(buffer)) loans.set(buffer, { pins: 0, giveBack: undefined });
+    if (loans.has(buffer)) return;
+    loans.set(buffer, { pins: 0, giveBack: undefined, unpinned: undefined });
   }
 
   /** Takes a whole buffer back, as soon as it is not pinned. */
@@ -63,11 +69,10 @@ export class SpareBuffers {
       loan.giveBack = () => this.give(buffer);
       return;
     }
-    const bytesMax = this.#clock === undefined ? KEPT_BYTES_MAX : BUSY_BYTES_MAX;
-    if (buffer.length > bytesMax) return free(buffer);
+    if (buffer.length > this.#bytesMax) return free(buffer);
     this.#spares.push(buffer);
     this.#bytes += buffer.length;
-    this.#trim(bytesMax);
+    this.#trim(this.#bytesMax);
     if (this.#bytes <= KEPT_BYTES_MAX || this.#isTrimScheduled) return;
     this.#isTrimScheduled = true;
     this.#clock?.schedule(TRIM_MS, () => {
@@ -112,10 +117,24 @@ export function pin({ buffer }: Uint8Array): (() => void) | undefined {
   loan.pins++;
   return () => {
     if (--loan.pins > 0) return;
-    const { giveBack } = loan;
+    const { giveBack, unpinned } = loan;
     loan.giveBack = undefined;
+    loan.unpinned = undefined;
     giveBack?.();
+    unpinned?.();
   };
+}
+
+export function isPinned({ buffer }: Uint8Array): boolean {
+  return (loans.get(buffer)?.pins ?? 0) > 0;
+}
+
+/** Calls `unpinned` when the last pin on the buffer of the bytes ends. False: there is none. */
+export function afterPins({ buffer }: Uint8Array, unpinned: () => void): boolean {
+  const loan = loans.get(buffer);
+  if (loan === undefined || loan.pins === 0) return false;
+  loan.unpinned = unpinned;
+  return true;
 }
 
 /** Calls `unpinned` when the last pin of a given-back buffer ends. False: it is not pinned. */

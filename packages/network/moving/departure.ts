@@ -1,13 +1,11 @@
 // Detaches an idle connection from its thread when its affinity names another one.
 
 import type { Clock, Socket } from "@odradek/base";
-import type { HeldBytes } from "../bounds/held_bytes.ts";
 import type { ConnectionFacts } from "../context.ts";
 import type { RequestFrames } from "../incoming/request_frames.ts";
+import type { HeldBytes } from "../memory/held_bytes.ts";
 import type { MovingState } from "./relocation.ts";
 
-/** A connection with more unprocessed bytes stays, because a move copies them twice. */
-const MOVED_BYTES_MAX = 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 
 export interface DepartingConnection {
@@ -33,11 +31,13 @@ export class Departure {
     const { socket, frames, held, facts, clock } = this.#connection;
     const thread = facts.affinity?.destination;
     if (thread === undefined || this.#isDraining) return undefined;
+    // An admitted request finishes on the thread that has its reservation.
+    if (held.incoming !== undefined) return undefined;
     if (socket.pendingBytes > 0) return void this.#drain();
-    const mayMove = facts.login?.isOver !== false && frames.heldBytes <= MOVED_BYTES_MAX;
+    const mayMove = facts.login?.isOver !== false;
     const handle = mayMove ? socket.handOver?.() : undefined;
     if (handle === undefined) return void facts.affinity?.stay(clock.monotonic());
-    return { thread, handle, received: frames.takeOut(), sendsMuch: held.sendsMuch };
+    return { thread, handle, received: frames.takeOut() };
   }
 
   /** The socket releases a lease when all earlier writes have been sent. */

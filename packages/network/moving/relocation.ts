@@ -14,8 +14,6 @@ export interface MovingState {
   readonly handle: SocketHandle;
   /** Bytes that the previous thread has read but not processed. */
   readonly received: Uint8Array;
-  /** See `HeldBytes`. */
-  readonly sendsMuch: boolean;
 }
 
 /** A connection between two threads. It can be cloned. */

@@ -6,6 +6,7 @@ import type net from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type Address, assert, type Lease, type Receiver, type Socket } from "@odradek/base";
 import type { TlsEngines } from "@odradek/base/tls_engine";
+import { SMALL_REQUEST_BYTES } from "../frames.ts";
 import type { TlsStream, TlsStreamOptions } from "../security/tls/tls_stream.ts";
 import { SlicedStream, withLeases } from "./sliced_stream.ts";
 
@@ -83,7 +84,7 @@ export function adopt(
   const made = new TcpSocket(buffer, calls);
   const options = {
     ...open,
-    onread: made.onread,
+    onread: made.limitedOnread,
     // Node starts reading by itself only what `net.connect` made.
     manualStart: true,
     allowHalfOpen: true,
@@ -125,6 +126,31 @@ export class TcpSocket implements Socket {
   get onread(): TlsStreamOptions["onread"] {
     const buffer = this.#buffer ?? NOTHING;
     return { buffer, callback: (length) => this.#read(buffer.subarray(0, length)) };
+  }
+
+  /**
+   * Like `onread`, but the stream reads little, and the receiver decides how much is added. A
+   * server could otherwise be left with a full buffer for each waiting connection.
+   */
+  get limitedOnread(): TlsStreamOptions["onread"] {
+    const buffer = this.#buffer ?? NOTHING;
+    const callback = (length: number): boolean => {
+      const extraBytes = length === SMALL_REQUEST_BYTES ? this.#readExtra(buffer, length) : 0;
+      return this.#read(buffer.subarray(0, length + extraBytes));
+    };
+    return { buffer: buffer.subarray(0, SMALL_REQUEST_BYTES), callback };
+  }
+
+  /** Returns the number of bytes that it has read into `buffer` at `offset`. */
+  #readExtra(buffer: Uint8Array, offset: number): number {
+    if (this.#receiver === undefined) return 0;
+    const length = Math.min(buffer.length - offset, this.#receiver.extraReadBytes?.() ?? Infinity);
+    try {
+      return length === 0 ? 0 : readSync(this.#fd, buffer, offset, length, null);
+    } catch {
+      // Nothing more has arrived, or the stream will report that the connection has ended.
+      return 0;
+    }
   }
 
   attach(socket: net.Socket, remote: Address): this {

@@ -49,6 +49,7 @@ export class TlsSocket implements Socket {
     tcp.pause();
     tcp.receive({
       received: (bytes) => this.#decrypt(bytes),
+      extraReadBytes: () => (this.#receiver ? (this.#receiver.extraReadBytes?.() ?? Infinity) : 0),
       drained: () => undefined,
       inputEnded: () => this.#endInput(),
       ended: (cause) => this.#end(cause),

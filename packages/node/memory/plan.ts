@@ -131,7 +131,7 @@ function networkClaims({ config, roles }: MemoryDemand): Claims {
   const max = Math.max(GIB, 2 * config.value("socket.request.max.bytes"));
   const given = config.value(key);
   const requests = given > 0 ? { min: given, key } : { min: 16 * MIB, max, weight: 0.28 };
-  const responses = { min: 8 * MIB, max: GIB, weight: 0.1 };
+  const responses = { min: 8 * MIB, max: given > 0 ? Math.min(given, GIB) : GIB, weight: 0.1 };
   if (!roles.broker) return { controllerRequests: requests, controllerResponses: responses };
   if (!roles.controller) return { requests, responses };
   return {

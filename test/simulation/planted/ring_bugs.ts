@@ -44,8 +44,8 @@ export const RING_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "lease_given_back_twice",
-    file: ASKED,
-    text: "        if (!this.#borrowed.delete(lent)) return;\n",
+    file: "packages/broker/reactors/link/borrowed_lease.ts",
+    text: "    if (isReleased) return;\n",
     instead: "",
     more: [
       {

@@ -1,7 +1,8 @@
 // Responds to the appends of Produce requests: with acks=all when the in-sync replicas confirm the
 // batch, and with acks=1 when the leader's log does. `replica/writing/append.ts` appends it.
 
-import type { Clock } from "@odradek/base";
+import type { Clock, MemoryBudget } from "@odradek/base";
+import { isPinned } from "@odradek/network/incoming/spare_buffers";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
 import { RejectedFirstBatches } from "../../replica/batches/first_batches.ts";
@@ -70,6 +71,8 @@ export interface AppendsOptions {
   readonly transactions?: TransactionEntryOptions | undefined;
   /** As `OwnPartitionsOptions.producerLimit`. */
   readonly producerLimit?: ProducerLimit | undefined;
+  /** As `OwnPartitionsOptions.unwritten`. */
+  readonly unwritten?: MemoryBudget | undefined;
 }
 
 export class Appends {
@@ -78,6 +81,7 @@ export class Appends {
   readonly #turn: WriteTurn;
   readonly #entry: TransactionEntry | undefined;
   readonly #producerLimit: ProducerLimit | undefined;
+  readonly #unwritten: MemoryBudget | undefined;
   readonly #rejected = new RejectedFirstBatches();
   /** How many appends wait for the in-sync replicas. */
   waiting = 0;
@@ -85,6 +89,7 @@ export class Appends {
   constructor(access: PartitionAccess, options: AppendsOptions) {
     const { clock, gathering, transactions } = options;
     this.#producerLimit = options.producerLimit;
+    this.#unwritten = options.unwritten;
     this.#access = access;
     this.#clock = clock;
     this.#turn = new WriteTurn(clock, gathering);
@@ -139,13 +144,24 @@ export class Appends {
       const confirming = call.transaction && this.#confirm(partition, call, call.transaction);
       if (confirming === undefined) return this.#append(partition, call, terms);
       const kept = { ...call, batch: call.batch.slice() };
-      return this.#access.attempt(partition, async () => {
+      const appending = this.#access.attempt(partition, async () => {
         await confirming;
         return await this.#appendLater(partition, kept, terms);
       });
+      this.#chargeUntil(appending, kept.batch.length);
+      return appending;
     } catch (error) {
       return this.#remembered(call, refusedBy(error));
     }
+  }
+
+  /** Counts a batch that is kept in memory, since its request may have released its own. */
+  #chargeUntil(done: Promise<unknown>, sizeBytes: number): void {
+    const unwritten = this.#unwritten;
+    if (unwritten === undefined) return;
+    unwritten.charge(sizeBytes);
+    const release = (): void => unwritten.release(sizeBytes);
+    done.then(release, release);
   }
 
   #remembered({ topicId: topic, partition, batch }: AppendCall, outcome: Refused): Refused {
@@ -197,6 +213,8 @@ export class Appends {
       });
       const { recordCount } = batch;
       if (appended instanceof Promise) {
+        // The reservation of a request covers a pinned batch.
+        if (!isPinned(call.batch)) this.#chargeUntil(appended, sizeBytes);
         return this.#finish(wanted, counted(wanted, appended, recordCount));
       }
       countAccepted(wanted, recordCount);

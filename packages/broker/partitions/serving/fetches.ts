@@ -3,23 +3,25 @@
 
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
-import { type Fetched, type FetchTerms, fetchFrom } from "../../replica/reading/fetch.ts";
+import {
+  type Fetched,
+  type FetchTerms,
+  fetchFrom,
+  type RemainingLimits,
+} from "../../replica/reading/fetch.ts";
 import { type CallOutcome, isReadRefused, refusedBy } from "../../calls/refused.ts";
 import type { FetchAnswer, FetchCall, FetchLimits, MaybePromise, Outcomes } from "../service.ts";
 import type { PartitionAccess } from "./partition_access.ts";
-
-/** What the calls of a fetch that have no answer yet may still use. */
-interface RemainingLimits extends FetchTerms {
-  bytesLeft: number;
-  minOneBatch: boolean;
-}
+import type { RecordMemory } from "./record_memory.ts";
 
 export class Fetches {
   readonly #access: PartitionAccess;
   readonly #throttle: Throttle | undefined;
+  readonly #memory: RecordMemory | undefined;
 
   /** `throttle` limits what followers fetch. */
-  constructor(access: PartitionAccess, throttle: Throttle | undefined) {
+  constructor(access: PartitionAccess, throttle: Throttle | undefined, memory?: RecordMemory) {
+    this.#memory = memory;
     this.#access = access;
     this.#throttle = throttle;
   }
@@ -36,6 +38,7 @@ export class Fetches {
       throttle: this.#throttle,
       bytesLeft: limits.bytesMax,
       minOneBatch: true,
+      memory: limits.replicaId < 0 ? this.#memory : this.#memory?.forFollowers,
     };
     return this.#answerRest(calls, left, []);
   }

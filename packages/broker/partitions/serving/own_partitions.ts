@@ -2,7 +2,7 @@
 // `PartitionService`, also from other reactors. Appends, fetches, waits and deletions have files of
 // their own beside this one.
 
-import type { Clock, PartitionRef } from "@odradek/base";
+import type { Clock, MemoryBudget, PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
@@ -51,6 +51,7 @@ import { Fetches } from "./fetches.ts";
 import { PartitionAccess } from "./partition_access.ts";
 import type { ProducerLimit } from "./producer_limit.ts";
 import { RecordDeletions } from "./record_deletions.ts";
+import type { RecordMemory } from "./record_memory.ts";
 import { TransactionEnds } from "./transaction_ends.ts";
 import type { TransactionEntryOptions } from "./transaction_entry.ts";
 
@@ -65,6 +66,10 @@ export interface OwnPartitionsOptions {
   readonly transactions?: TransactionEntryOptions | undefined;
   /** Absent: every new producer id is accepted. */
   readonly producerLimit?: ProducerLimit | undefined;
+  /** Absent: fetches copy records without a limit. */
+  readonly recordMemory?: RecordMemory | undefined;
+  /** Is charged for the copies of batches that wait for their write. */
+  readonly unwritten?: MemoryBudget | undefined;
 }
 
 export class OwnPartitions implements PartitionService {
@@ -85,7 +90,7 @@ export class OwnPartitions implements PartitionService {
     this.#clock = clock;
     this.#access = new PartitionAccess(partitions);
     this.#appends = new Appends(this.#access, options);
-    this.#fetches = new Fetches(this.#access, throttle);
+    this.#fetches = new Fetches(this.#access, throttle, options.recordMemory);
     this.#dataWaits = new DataWaits({ partitions, clock, throttle });
     this.#deletions = new RecordDeletions(this.#access, clock);
     this.#ends = new TransactionEnds(this.#access, clock);

@@ -1,10 +1,9 @@
 // Lends fetched bytes to another reactor, which reads them where they are until it releases them.
 
-import { assert, Fault, type Lease, type MappedPlace, revokeLease } from "@odradek/base";
-import { isMapped } from "@odradek/base/mapped_memory";
+import { Fault, type Lease, type MappedPlace, revokeLease } from "@odradek/base";
 import { type CallOutcome, isRefused, refusedBy, unlessRevoked } from "../../calls/refused.ts";
 import type { FetchAnswer } from "../../partitions/service.ts";
-import type { PlaceViews } from "../ring/asked_calls.ts";
+import { borrowedLease, type PlaceViews } from "./borrowed_lease.ts";
 import type { LeaseMessage, MessageWay } from "./way.ts";
 
 /** Views of files that another reactor has mapped: `ForeignWindows`. */
@@ -40,14 +39,14 @@ export class CrossingLeases {
     if (isRefused(outcome) || outcome.lease === undefined) return outcome;
     const { lease } = outcome;
     const lent = this.#nextId++;
-    if (this.#lent === undefined) lease.release();
-    else this.#lent.set(lent, lease);
     // Bytes that are cut off while a connection sends them end that connection.
     lease.holder = {
       destroy: ({ message: why }) => this.#way.post({ kind: "revoke", lease: lent, why }),
     };
     const { place } = lease;
     const bytes = place === undefined ? this.#way.keep(lease.bytes) : undefined;
+    if (this.#lent === undefined) lease.release();
+    else this.#lent.set(lent, lease);
     return { ...outcome, lease: { lent, place, bytes } satisfies LentBytes };
   }
 
@@ -63,18 +62,12 @@ export class CrossingLeases {
     }
   }
 
-  #leaseOf({ lent, place, bytes }: LentBytes): Lease {
-    const view = place === undefined ? bytes : this.#windows.view(place);
-    assert(view !== undefined, "A leased range has an address or bytes");
-    const lease: Lease = {
-      bytes: view,
-      isBuffered: !isMapped(view),
-      release: () => {
-        if (!this.#borrowed.delete(lent)) return;
-        if (place !== undefined) this.#windows.end(place.window);
-        this.#way.post({ kind: "release", lease: lent });
-      },
-    };
+  #leaseOf(records: LentBytes): Lease {
+    const { lent } = records;
+    const lease = borrowedLease(records, this.#windows, () => {
+      this.#borrowed.delete(lent);
+      this.#way.post({ kind: "release", lease: lent });
+    });
     this.#borrowed.set(lent, lease);
     return lease;
   }

@@ -1,8 +1,7 @@
 // The hot calls on another reactor's partitions: what was asked and is not answered, and what was
 // borrowed and is not given back.
 
-import { assert, Bug, Fault, type Lease, type MappedPlace, revokeLease } from "@odradek/base";
-import { isMapped } from "@odradek/base/mapped_memory";
+import { Bug, Fault, type Lease, revokeLease } from "@odradek/base";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
 import type {
   AppendAnswer,
@@ -18,6 +17,7 @@ import type {
 } from "../../partitions/service.ts";
 import { trimmed } from "../../partitions/serving/fetch_limit.ts";
 import type { Resting, RestWish } from "../../replica/reading/rest.ts";
+import { borrowedLease, type PlaceViews } from "../link/borrowed_lease.ts";
 import { type RemoteTails, usesTails } from "../tails/remote_tails.ts";
 import { writeAppend } from "./append_frames.ts";
 import { writeFetch, writeWait } from "./fetch_frames.ts";
@@ -32,12 +32,6 @@ export type HotCalls = Pick<
   PartitionService,
   "append" | "fetch" | "waitForData" | "rest" | "catchUp"
 >;
-
-/** As `ForeignWindows`. */
-export interface PlaceViews {
-  view(place: MappedPlace): Uint8Array;
-  end(window: number): void;
-}
 
 export interface AskingOptions {
   readonly output: FrameSender;
@@ -199,19 +193,13 @@ export class AskedCalls implements HotCalls {
     }
   }
 
-  #borrow({ lent, place, bytes }: LentPlace): Lease {
+  #borrow(records: LentPlace): Lease {
     const { output, windows } = this.#options;
-    const view = place === undefined ? bytes : windows.view(place);
-    assert(view !== undefined, "A leased range has an address or bytes");
-    const lease: Lease = {
-      bytes: view,
-      isBuffered: !isMapped(view),
-      release: () => {
-        if (!this.#borrowed.delete(lent)) return;
-        if (place !== undefined) windows.end(place.window);
-        if (!this.#isEnded) writeNumber(output, FRAME.release, lent);
-      },
-    };
+    const { lent } = records;
+    const lease = borrowedLease(records, windows, () => {
+      this.#borrowed.delete(lent);
+      if (!this.#isEnded) writeNumber(output, FRAME.release, lent);
+    });
     this.#borrowed.set(lent, lease);
     return lease;
   }

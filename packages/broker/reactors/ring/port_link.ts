@@ -6,7 +6,8 @@ import { RingLink, type RingLinkOptions } from "./ring_link.ts";
 import type { RingMessage } from "./sender.ts";
 import { AtomicWords } from "./shared_words.ts";
 
-export interface PortLinkOptions extends Pick<RingLinkOptions, "polling" | "windows" | "tails"> {
+export interface PortLinkOptions
+  extends Pick<RingLinkOptions, "polling" | "windows" | "tails" | "backlogMemory"> {
   readonly port: LinkPort<RingMessage>;
   /** A ring (`ringBuffer`) for what goes over; the other side's incoming one. */
   readonly outgoing: SharedArrayBuffer;

@@ -1,9 +1,11 @@
 // Both ends of the way between two reactors over two rings, one for each direction.
 
+import type { MemoryBudget } from "@odradek/base";
+import type { PlaceViews } from "../link/borrowed_lease.ts";
 import { RemoteTails, type RemoteTailsOptions } from "../tails/remote_tails.ts";
 import { TailSubscriptions } from "../tails/subscriptions.ts";
 import { readSubscribed, readTailUpdate } from "../tails/tail_frames.ts";
-import { AskedCalls, type HotCalls, type PlaceViews } from "./asked_calls.ts";
+import { AskedCalls, type HotCalls } from "./asked_calls.ts";
 import { readAppended } from "./append_frames.ts";
 import { readRead } from "./fetch_frames.ts";
 import { type FetchedParts, readFetched } from "./fetched_frames.ts";
@@ -26,6 +28,8 @@ export interface RingLinkOptions {
   readonly polling: RingPolling;
   readonly windows: PlaceViews;
   readonly tails: RemoteTailsOptions;
+  /** Is charged for the frames that wait for space in the outgoing ring. */
+  readonly backlogMemory?: MemoryBudget | undefined;
   /** Takes what the other side has sent by `send`. */
   readonly take: (value: unknown) => void;
 }
@@ -48,7 +52,7 @@ export class RingLink {
   constructor(options: RingLinkOptions) {
     const { outgoing, incoming, post, windows } = options;
     this.#options = options;
-    this.#output = new FrameSender(outgoing, post);
+    this.#output = new FrameSender(outgoing, post, options.backlogMemory);
     this.#input = new FrameReceiver(incoming, { post, take: (fields) => this.#take(fields) });
     this.#tails = new RemoteTails(this.#output, options.tails);
     this.#subscriptions = new TailSubscriptions(this.#output);

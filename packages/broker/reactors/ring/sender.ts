@@ -5,6 +5,7 @@
 // by a message, and an empty frame in the ring says where in the order it belongs. Cut in pieces it
 // would be copied twice and hold up the ring; now nothing is copied more than once.
 
+import type { MemoryBudget } from "@odradek/base";
 import { FlatWriter } from "./flat_fields.ts";
 import type { FrameOutput } from "./frames.ts";
 import { frameBytesMax, RingWriter } from "./ring.ts";
@@ -31,6 +32,7 @@ export class FrameSender implements FrameOutput {
   readonly #memory: SharedMemory;
   readonly #ring: RingWriter;
   readonly #post: PostMessage;
+  readonly #backlogMemory: MemoryBudget | undefined;
   readonly #frameBytesMax: number;
   readonly #fields = new FlatWriter();
   /** Where the frame that is being filled begins. */
@@ -43,7 +45,9 @@ export class FrameSender implements FrameOutput {
   readonly #beside: { readonly end: number; readonly bytes: number }[] = [];
   #besideBytes = 0;
 
-  constructor(memory: SharedMemory, post: PostMessage) {
+  /** `backlogMemory` is charged for waiting frames, which slows producers before `isBehind`. */
+  constructor(memory: SharedMemory, post: PostMessage, backlogMemory?: MemoryBudget) {
+    this.#backlogMemory = backlogMemory;
     this.#memory = memory;
     this.#ring = new RingWriter(memory.words, memory.buffer);
     this.#post = post;
@@ -73,6 +77,7 @@ export class FrameSender implements FrameOutput {
     }
     this.#waiting.push({ buffer: this.#own, length });
     this.#waitingBytes += length;
+    this.#backlogMemory?.charge(length);
     this.#own = undefined;
     // Else it is the first one's turn, and that waits already.
     if (this.#waiting.length === 1) this.sendWaiting();
@@ -105,6 +110,7 @@ export class FrameSender implements FrameOutput {
 
   /** The receiver has stopped reading. */
   clear(): void {
+    for (const { length } of this.#waiting) this.#backlogMemory?.release(length);
     this.#waiting = [];
     this.#waitingBytes = 0;
     this.#ring.setBacklog(false);
@@ -118,6 +124,7 @@ export class FrameSender implements FrameOutput {
       const isLarge = frame.length > this.#frameBytesMax;
       if (!(isLarge ? this.#sendBeside(frame) : this.#copy(frame))) break;
       this.#waitingBytes -= frame.length;
+      this.#backlogMemory?.release(frame.length);
     }
     return at;
   }

@@ -1,7 +1,7 @@
 // Reads from one partition for a fetch of a consumer or a follower, and tells how many bytes there
 // are for it. `serving/fetches.ts` and `serving/data_waits.ts` call this.
 
-import { type Lease, type NodeId, nodeId } from "@odradek/base";
+import { type Lease, type MemoryBudget, type NodeId, nodeId } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd, LogSlice, PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { RemotePartition } from "@odradek/tiered/contract";
@@ -40,6 +40,15 @@ export interface FetchTerms {
   readonly listener?: string;
   /** Limits what followers get. Absent: nothing does. */
   readonly throttle?: Throttle | undefined;
+}
+
+/** What the remaining partitions of a fetch may still use. */
+export interface RemainingLimits extends FetchTerms {
+  /** `fetchFrom` sets it to 0 when there is no memory for a copy. */
+  bytesLeft: number;
+  minOneBatch: boolean;
+  /** As `ReadRequest.memory`. */
+  readonly memory?: MemoryBudget | undefined;
 }
 
 /** Records from the fetch offset on that are only in tiered storage. */
@@ -83,7 +92,7 @@ export function hasLeftLocalLog(log: PartitionLog, offset: number, error: unknow
 export function fetchFrom(
   partition: Replica,
   wish: FetchWish,
-  terms: FetchTerms & { readonly bytesLeft: number; readonly minOneBatch: boolean },
+  terms: RemainingLimits,
 ): Fetched | Promise<Fetched> {
   const { log } = partition;
   partition.check(operationOf(terms), wish.leaderEpoch);
@@ -115,11 +124,13 @@ export function fetchFrom(
     bytesMax,
     minOneBatch: terms.minOneBatch,
     isOnlySent: true,
+    memory: terms.memory,
     isZeroCopy: true,
     isVerified: true,
     listsAborted: terms.isReadCommitted,
   });
-  const withRecords = ({ lease, sizeBytes, aborted }: LogSlice): Fetched => {
+  const withRecords = ({ lease, sizeBytes, aborted, isOutOfMemory }: LogSlice): Fetched => {
+    if (isOutOfMemory) terms.bytesLeft = 0;
     if (terms.replicaId >= 0) terms.throttle?.moved(partition, sizeBytes);
     fetched.lease = lease;
     fetched.sizeBytes = sizeBytes;

@@ -58,8 +58,9 @@ export const NETWORK = table({
   "queued.max.requests": int(500, { min: 1, importance: "high", noEffect: true },
     "Number of queued requests at which the node stops reading from sockets."),
   "queued.max.request.bytes": long(-1, {},
-    "Memory, in bytes, for requests in flight. When it is used, the node stops reading " +
-      "from sockets. -1: a part of the node's memory; see docs/deploy/production.md."),
+    "Memory, in bytes, for requests. A large request stays in its socket until it fits. " +
+      "If set, it also caps the separate memory for responses. " +
+      "-1: a part of the node's memory; see docs/deploy/production.md."),
   "fetch.max.bytes": int(57_671_680, { min: 1024 }, "Maximum size, in bytes, of a fetch response."),
   "max.incremental.fetch.session.cache.slots": int(1000, { min: 0 },
     "Maximum number of incremental fetch sessions of consumers. Followers have eight times as " +

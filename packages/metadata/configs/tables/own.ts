@@ -219,7 +219,8 @@ export const OWN = table({
   "odradek.connection.queued.max.response.bytes": int(65_536, { min: 1024 },
     "Bytes of unread responses at which a node stops processing a connection's requests."),
   "odradek.connection.stalled.max.ms": long(600_000, { min: 1 },
-    "Time, in ms, after which a connection is closed if its client reads no responses."),
+    "Time, in ms, after which a connection is closed if its client reads no responses. " +
+      "It is closed after a few seconds if it holds memory that other clients need."),
   "odradek.audit.log.dir": string(null, {},
     "Directory for numbered JSON audit files, outside the log directories. Without it, changes " +
       "are recorded only in the server log."),

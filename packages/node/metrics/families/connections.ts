@@ -4,6 +4,7 @@ import {
   type Bound,
   BOUNDS,
   type LoginResult,
+  type MemoryPool,
   type NodeBounds,
   type ThreadCounters,
 } from "@odradek/network";
@@ -153,6 +154,10 @@ export function boundFamilies(bounds: ReadonlyMap<string, NodeBounds>): Family[]
   const all = [...bounds];
   const each = (of: (one: NodeBounds) => number): Sample[] =>
     all.map(([role, one]) => ({ labels: { role }, value: of(one) }));
+  const byPool = (of: (pool: MemoryPool) => number): Sample[] =>
+    all.flatMap(([role, { pools }]) =>
+      Object.entries(pools).map(([pool, one]) => ({ labels: { role, pool }, value: of(one) }))
+    );
   const counts = (names: readonly Bound[], label: string): Sample[] =>
     all.flatMap(([role, one]) =>
       names.map((name) => ({ labels: { role, [label]: name }, value: one.count(name) }))
@@ -184,15 +189,15 @@ export function boundFamilies(bounds: ReadonlyMap<string, NodeBounds>): Family[]
     },
     {
       name: "odradek_held_bytes",
-      help: "Bytes held for in-flight requests and unread responses.",
+      help: "Memory used for requests and responses, by pool.",
       type: "gauge",
-      samples: each((one) => one.requestKib * 1024),
+      samples: byPool((pool) => pool.usedBytes),
     },
     {
       name: "odradek_held_bytes_limit",
-      help: "Limit on the bytes held: queued.max.request.bytes.",
+      help: "Size of each pool of memory for requests and responses.",
       type: "gauge",
-      samples: each((one) => one.requestKibMax * 1024),
+      samples: byPool((pool) => pool.bytesMax),
     },
   ];
 }

@@ -3,6 +3,7 @@
 import type { Clock } from "@odradek/base";
 import type { RareLines } from "@odradek/network";
 import type { ShareGroupConfig } from "../../../groups/share/config.ts";
+import type { RecordMemory } from "../../../partitions/serving/record_memory.ts";
 import type { Replica } from "../../../replica/replica.ts";
 import type { DeadLetterQueue } from "../dead_letters.ts";
 import type { ShareStateClient } from "../../../coordinators/share_state.ts";
@@ -32,5 +33,7 @@ export interface ShareContext {
   /** Has the scrubber verify and repair the segment that contains an offset. */
   readonly damaged: (partition: Replica, offset: number) => void;
   readonly counts: ShareCounts;
+  /** Absent: share fetches copy records without a limit. */
+  readonly memory?: RecordMemory | undefined;
   readonly log: Pick<RareLines, "warn">;
 }

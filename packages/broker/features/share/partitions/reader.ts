@@ -1,7 +1,7 @@
 // Acquires records of a loaded share partition: plans with the state machine, finds the batches in
 // the log, and locks the offsets only once their bytes are leased.
 
-import { type Clock, Fault, type Lease } from "@odradek/base";
+import { type Clock, Fault, type Lease, type MemoryBudget } from "@odradek/base";
 import type { BatchList, PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { ShareGroupConfig } from "../../../groups/share/config.ts";
@@ -42,6 +42,7 @@ export interface Demand {
 interface ReaderOptions {
   readonly clock: Clock;
   readonly trimmer: BatchTrimmer;
+  readonly memory: MemoryBudget | undefined;
   readonly logReader: LogReader;
   /** Called when a download from tiered storage has ended. */
   readonly downloaded: () => void;
@@ -140,6 +141,7 @@ export class ShareReader {
         bytesMax: options.bytesMax,
         minOneBatch: options.minOneBatch,
         isOnlySent: true,
+        memory: this.#options.memory,
         listsAborted: config.isReadCommitted,
       };
       const source = this.#sourceOf(offset);

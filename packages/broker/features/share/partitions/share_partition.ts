@@ -262,6 +262,7 @@ export class SharePartition implements Watcher, Waitable {
     this.#reader = new ShareReader(partition, this.#driver, {
       clock: context.clock,
       trimmer,
+      memory: context.memory,
       logReader,
       downloaded: () => this.waiters.wake(),
       damaged: (offset, fault) => this.#damaged(offset, fault),

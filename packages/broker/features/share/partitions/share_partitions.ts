@@ -46,7 +46,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
   readonly #context: ShareContext;
   /** By partition and group id. */
   readonly #table = new Map<Replica, Map<string, SharePartition>>();
-  readonly #trimmer = new BatchTrimmer();
+  readonly #trimmer: BatchTrimmer;
   readonly #pauses: PauseDetector;
   readonly #idleChecks: IdleChecks;
   #sweep: Timer | undefined;
@@ -58,6 +58,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
     this.#partitions = partitions;
     this.#access = new PartitionAccess(partitions);
     this.#context = context;
+    this.#trimmer = new BatchTrimmer(context.memory);
     this.#pauses = new PauseDetector(context.clock);
     this.#idleChecks = new IdleChecks(context.clock);
   }
@@ -151,6 +152,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
   ): MaybePromise<Outcomes<Acquisition>> {
     let options: AcquireOptions | undefined = first;
     while (options !== undefined && results.length < calls.length) {
+      if (!options.minOneBatch && this.#context.memory?.isShort === true) break;
       const result = this.#acquire(calls[results.length] as PartitionRef, options);
       if (result instanceof Promise) {
         const same = options;

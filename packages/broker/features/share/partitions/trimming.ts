@@ -1,7 +1,8 @@
 // Removes the records that a share fetch has not acquired from the batches of its response.
 // Otherwise a worker that takes one record at a time receives the whole batch for each.
 
-import type { Lease } from "@odradek/base";
+import type { Lease, MemoryBudget } from "@odradek/base";
+import { ReservedLease } from "@odradek/base/reserved_lease";
 import type { BatchList, ListedBatch } from "@odradek/log";
 import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { IndexedBatch } from "./indexed_batch.ts";
@@ -30,6 +31,12 @@ export class BatchTrimmer {
   readonly #cache = new Map<string, IndexedBatch | undefined>();
   #cachedBytes = 0;
   #scopeCount = 0;
+  readonly #memory: MemoryBudget | undefined;
+
+  /** Batches are sent whole while `memory` has no space for a trimmed copy. */
+  constructor(memory?: MemoryBudget) {
+    this.#memory = memory;
+  }
 
   /** Identifies a log for as long as it cannot be truncated. */
   newScope(): number {
@@ -58,13 +65,17 @@ export class BatchTrimmer {
     });
     const sizeBytes = pieces.reduce((sum, piece) => sum + piece.sizeBytes, 0);
     if (sizeBytes > 2 * COPIED_BYTES_MAX) return batches.lease(firstOffset, lastOffset);
+    // A read may abandon the lookup, so all reads come before the reservation.
+    const sources = pieces.map((piece) => ("bytes" in piece ? piece.bytes : batches.copy(piece)));
+    const memory = this.#memory;
+    if (memory?.tryReserve(sizeBytes) === false) return batches.lease(firstOffset, lastOffset);
     const bytes = new Uint8Array(sizeBytes);
     let at = 0;
-    for (const piece of pieces) {
-      bytes.set("bytes" in piece ? piece.bytes : batches.copy(piece), at);
-      at += piece.sizeBytes;
+    for (const source of sources) {
+      bytes.set(source, at);
+      at += source.length;
     }
-    return { bytes, release: () => undefined };
+    return memory ? new ReservedLease(bytes, memory) : { bytes, release: () => undefined };
   }
 
   #indexed(key: string, read: () => Uint8Array): IndexedBatch | undefined {

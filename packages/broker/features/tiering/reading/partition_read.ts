@@ -1,7 +1,13 @@
 // The remote read of one partition for a Fetch request. It can outlive that request.
 
-import { type Clock, sleep } from "@odradek/base";
-import type { StorageFailure, RemoteReadRequest, TieredStorage } from "@odradek/tiered/contract";
+import { type Clock, type Lease, sleep } from "@odradek/base";
+import type {
+  RemoteReadRequest,
+  RemoteSlice,
+  StorageFailure,
+  StorageOutcome,
+  TieredStorage,
+} from "@odradek/tiered/contract";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../../calls/refused.ts";
 import type {
   FetchAnswer,
@@ -9,6 +15,7 @@ import type {
   FetchLimits,
   PartitionService,
 } from "../../../partitions/service.ts";
+import type { RecordMemory } from "../../../partitions/serving/record_memory.ts";
 import { type Waitable, Waiters } from "../../../calls/waiters.ts";
 import { ReactorStopped } from "../../../calls/reactor_stopped.ts";
 import { damageOf, readSlice } from "./slices.ts";
@@ -18,7 +25,11 @@ export interface PartitionReadContext {
   readonly clock: Clock;
   readonly partitions: PartitionService;
   readonly limits: FetchLimits;
+  readonly memory?: RecordMemory | undefined;
 }
+
+/** The size of a read while memory is short: a batch of the default maximum size. */
+const SHORT_READ_BYTES = 1024 * 1024;
 
 type ReadResult = CallOutcome<Pick<FetchAnswer, "lease" | "sizeBytes" | "aborted">>;
 
@@ -61,22 +72,53 @@ export class PartitionRead implements Waitable {
   }
 
   async #read(call: FetchCall): Promise<ReadResult | undefined> {
-    const { storage, partitions, limits } = this.#context;
+    const { partitions, limits } = this.#context;
     const { upTo, bytesMax } = this.request;
-    const outcome = await readSlice(storage, this.request);
+    const outcome = await this.#readReserved();
+    if (outcome === undefined) return await this.#backOff(undefined);
     if (!outcome.ok) return await this.#backOff(errorOf(outcome));
     const { lease, sizeBytes, aborted, nextOffset } = outcome.value;
-    if (lease !== undefined) {
-      // While sockets hold most of the cache, the storage thread returns copies.
-      lease.isBuffered = !(lease.bytes.buffer instanceof SharedArrayBuffer);
-      return { lease, sizeBytes, aborted };
-    }
+    if (lease !== undefined) return { lease: this.#counted(lease), sizeBytes, aborted };
     if (nextOffset < upTo) return undefined;
     // Compaction has left no record up to the local log (KAFKA-15388).
     const next = { ...call, fetchOffset: upTo, lastFetchedEpoch: -1, bytesMax };
     const [local] = await partitions.fetch([next], limits);
     const hasRecords = local !== undefined && !isRefused(local) && local.lease !== undefined;
     return hasRecords ? local : await this.#backOff(undefined);
+  }
+
+  /**
+   * While sockets hold most of its cache, the storage thread returns copies, so every read reserves
+   * its size. Without memory it reads less, and returns undefined once the pool is overdrawn.
+   */
+  async #readReserved(): Promise<StorageOutcome<RemoteSlice> | undefined> {
+    const { storage, memory } = this.#context;
+    const { request } = this;
+    if (memory === undefined) return await readSlice(storage, request);
+    const isReserved = memory.tryReserve(request.bytesMax);
+    if (!isReserved && (!request.minOneBatch || memory.isOverdrawn)) return undefined;
+    const bytesMax = isReserved ? request.bytesMax : Math.min(request.bytesMax, SHORT_READ_BYTES);
+    if (!isReserved) memory.charge(bytesMax);
+    try {
+      return await readSlice(storage, { ...request, bytesMax });
+    } finally {
+      memory.release(bytesMax);
+    }
+  }
+
+  #counted(lease: Lease): Lease {
+    const { memory } = this.#context;
+    const { bytes } = lease;
+    lease.isBuffered = !(bytes.buffer instanceof SharedArrayBuffer);
+    if (!lease.isBuffered || memory === undefined) return lease;
+    memory.charge(bytes.length);
+    let isReleased = false;
+    const release = (): void => {
+      if (!isReleased) memory.release(bytes.length);
+      isReleased = true;
+      lease.release();
+    };
+    return { bytes, isBuffered: true, isReserved: true, release };
   }
 
   async #backOff(result: Refused | undefined): Promise<Refused | undefined> {

@@ -40,14 +40,15 @@ export class RemoteFetch {
 
   /** Reads the remote partitions that fit into the response. Resolves within the grace time. */
   async start(parts: readonly Part[]): Promise<void> {
-    const { limits, clock, waitMs } = this.#context;
+    const { limits, clock, waitMs, memory } = this.#context;
     let bytesLeft = limits.bytesMax;
     let minOneBatch = true;
     for (const { call, outcome } of parts) {
       if (call === undefined || isRefused(outcome)) continue;
       const { remote, sizeBytes } = outcome;
       const bytesMax = remote === undefined ? sizeBytes : Math.min(call.bytesMax, bytesLeft);
-      if (remote !== undefined && (bytesMax > 0 || minOneBatch)) {
+      const mayRead = minOneBatch || (bytesMax > 0 && memory?.isShort !== true);
+      if (remote !== undefined && mayRead) {
         this.#read(call, remote, { bytesMax, minOneBatch });
         if (this.#reads.size === READS_MAX) break;
       }

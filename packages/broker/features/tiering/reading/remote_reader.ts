@@ -32,11 +32,11 @@ export class RemoteReader implements RemoteReads {
 
   /** The remote part of one Fetch request. `partitions` reaches those of all reactors. */
   fetch(limits: FetchLimits, partitions: PartitionService): RemoteFetch {
-    const { storage, clock, config } = this.#context;
+    const { storage, clock, config, memory } = this.#context;
     const sent = (this.#sent ??= new SentBytes(partitions, clock));
     const waitMs = config().value("remote.fetch.max.wait.ms");
     const parked = this.#parked;
-    return new RemoteFetch({ storage, clock, partitions, limits, waitMs, parked, sent });
+    return new RemoteFetch({ storage, clock, partitions, limits, waitMs, parked, sent, memory });
   }
 
   async lookUp(partition: Replica, request: ReadRequest): Promise<RemoteSlice> {

@@ -10,11 +10,14 @@ import type {
   RemoteSlice,
   TieredStorage,
 } from "@odradek/tiered/contract";
+import type { RecordMemory } from "../../../partitions/serving/record_memory.ts";
 
 export interface RemoteReadContext {
   readonly storage: TieredStorage;
   readonly clock: Clock;
   readonly config: () => ResolvedConfig;
+  /** Absent: fetches get copies of records without a limit. */
+  readonly memory?: RecordMemory | undefined;
 }
 
 /** A slice without batches has reached `upTo`, unless the first batch did not fit. */
