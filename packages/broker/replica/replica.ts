@@ -469,6 +469,13 @@ export class Replica implements ConfirmationListener {
     this.wake();
   }
 
+  /** Adopts another replica's log start offset without a leader. Only committed records go. */
+  adoptStart(offset: number): void {
+    this.#highWatermark = Math.max(this.#highWatermark, offset);
+    this.log.committed(this.#highWatermark);
+    this.log.advanceStart(offset);
+  }
+
   /** Lowers the high watermark before the log is truncated, so that fetches skip those records. */
   beforeTruncation(offset: number): void {
     this.activity.isTruncating = true;

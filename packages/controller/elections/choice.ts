@@ -24,6 +24,8 @@ export interface ReportedLog {
   readonly leaderEpoch: number;
   readonly directoryId: Uuid;
   readonly startOffset: number;
+  readonly startEpoch: number;
+  readonly appliedStartOffset: number;
   readonly endOffset: number;
   readonly committedOffset: number;
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[];
@@ -61,9 +63,7 @@ export function chooseLeader(
   });
   const intact = logs.filter(({ isIncomplete }) => !isIncomplete);
   const intactFormer = intact.filter(({ id }) => former.includes(id));
-  const flushed = intactFormer.filter(({ id }) => wasFlushed(image.brokers.get(id)));
-  const competing = logs.filter((one) => !isOverruled(one, flushed, former));
-  const log = bestOf(competing, intactFormer);
+  const log = bestOf(logs, intactFormer);
   if (log === undefined) return { missing };
   const isLoss = logs.some(({ committedOffset }) => committedOffset > log.endOffset);
   const chosen = { log, isUnclean: isLoss || log.isIncomplete };
@@ -101,21 +101,15 @@ function currentLogs(
 }
 
 /**
- * Whether a stale replica has missed a deletion, and flushed disks make it unnecessary. One disk
- * may be a snapshot, so that takes two, unless there is only one former replica.
+ * The intact logs that have deleted more than the chosen one. It must adopt their start offsets
+ * before it leads, or records would return after a confirmed DeleteRecords.
  */
-function isOverruled(
-  log: ReportedLog,
-  flushed: readonly ReportedLog[],
-  former: readonly NodeId[],
-): boolean {
-  if (former.includes(log.id)) return false;
-  const overrules = ({ startOffset, endOffset }: ReportedLog): boolean =>
-    startOffset > log.startOffset && endOffset >= log.committedOffset;
-  return flushed.filter(overrules).length >= (new Set(former).size === 1 ? 1 : 2);
+export function laterStarts(chosen: ReportedLog, logs: readonly ReportedLog[]): ReportedLog[] {
+  const applied = Math.max(chosen.startOffset, chosen.appliedStartOffset);
+  return logs.filter(({ startOffset, isIncomplete }) => startOffset > applied && !isIncomplete);
 }
 
-/** A log that is incomplete or stale, or has missed a deletion, wins only if it has more. */
+/** An incomplete or stale log wins only if it has more. */
 function bestOf(
   logs: readonly ReportedLog[],
   intactFormer: readonly ReportedLog[],
@@ -124,7 +118,7 @@ function bestOf(
     intactFormer.includes(log) ? 0 : 1 + Number(log.isIncomplete);
   const compared = logs
     .filter((log) => intactFormer.includes(log) || !intactFormer.some((f) => hasDiverged(log, f)))
-    .sort((a, b) => rankOf(a) - rankOf(b) || b.startOffset - a.startOffset)
+    .sort((a, b) => rankOf(a) - rankOf(b))
     .map((log) => ({ log, endOffset: log.endOffset, lastEpoch: log.epochs.at(-1)?.epoch ?? null }));
   return mostComplete(compared)?.log;
 }

@@ -6,14 +6,17 @@ import { type Clock, idKeyOf, NO_NODE, type NodeId, safeInteger } from "@odradek
 import { WorkMeter } from "@odradek/base/steps";
 import type { ClusterImage, PartitionImage, TopicImage } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
-import type { AlterPartitionRequest } from "@odradek/protocol/messages/alter_partition";
+import type {
+  AlterPartitionRequest,
+  AlterPartitionResponse,
+} from "@odradek/protocol/messages/alter_partition";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Controller } from "../controller.ts";
 import type { Circumstances, SlicedDecision } from "../decide/decision.ts";
 import { type ElectionGround, electionRules, keepsEligible } from "../decide/election_rules.ts";
 import { partitionChange } from "../decide/partition_change.ts";
 import { checkBrokerEpoch } from "../decide/register_broker.ts";
-import { type ChosenLeader, chooseLeader, type ReportedLog } from "./choice.ts";
+import { type ChosenLeader, chooseLeader, laterStarts, type ReportedLog } from "./choice.ts";
 
 export interface LogComparisonsOptions {
   readonly controller: Pick<Controller, "decide">;
@@ -22,6 +25,8 @@ export interface LogComparisonsOptions {
 }
 
 export type LogReport = Pick<AlterPartitionRequest, "brokerId" | "brokerEpoch" | "replicaLogs">;
+
+type ReplicaStarts = NonNullable<AlterPartitionResponse["replicaStarts"]>[number];
 
 /** The reports of one partition in one leader epoch. Times are monotonic ms. */
 interface Comparison {
@@ -32,8 +37,9 @@ interface Comparison {
   isLogged: boolean;
 }
 
-/** The names of the partitions of one report, by what is logged about them. */
 interface Outcome {
+  readonly starts: ReplicaStarts[];
+  /** The names of the partitions of one report, by what is logged about them. */
   readonly elected: string[];
   readonly waiting: Map<string, string[]>;
 }
@@ -54,10 +60,13 @@ export class LogComparisons {
     this.#options = options;
   }
 
-  /** Resolves when the resulting elections are committed. Rejects with Refusal. */
-  async report(report: LogReport): Promise<void> {
+  /**
+   * Resolves when the resulting elections are committed, with the start offsets that the broker
+   * must apply before its other elections. Rejects with Refusal.
+   */
+  async report(report: LogReport): Promise<ReplicaStarts[]> {
     const { controller, logger } = this.#options;
-    const { elected, waiting } = await controller.decide((next, given) =>
+    const { starts, elected, waiting } = await controller.decide((next, given) =>
       this.#decide(next, report, given),
     );
     if (elected.length > 0) logger.info(`Elected the most complete replica of ${listed(elected)}`);
@@ -67,6 +76,7 @@ export class LogComparisons {
           "instead, run `odradek leader-election --election-type most-complete`",
       );
     }
+    return starts;
   }
 
   *#decide(
@@ -78,7 +88,7 @@ export class LogComparisons {
     const nowMs = this.#options.clock.monotonic();
     this.#sweep(nowMs);
     const records: MetadataRecordDraft[] = [];
-    const reply: Outcome = { elected: [], waiting: new Map() };
+    const reply: Outcome = { starts: [], elected: [], waiting: new Map() };
     const broker = { id: brokerId as NodeId, brokerEpoch: safeInteger(brokerEpoch) };
     const meter = new WorkMeter();
     const unique = new Map(replicaLogs.map((one) => [idKeyOf(one), one]));
@@ -93,6 +103,11 @@ export class LogComparisons {
       const choice = chooseLeader(image, partition, { logs: comparison.logs, hasWaited });
       const name = `${topic.name}-${one.partition}`;
       if ("log" in choice) {
+        const later = laterStarts(choice.log, comparison.logs);
+        if (later.length > 0) {
+          if (choice.log.id === broker.id) reply.starts.push(startsOf(one, later));
+          continue;
+        }
         records.push(...electionOf({ image, config }, { topic, partition }, choice));
         reply.elected.push(`${name} (leader ${choice.log.id}, end offset ${choice.log.endOffset})`);
         this.#open.delete(key);
@@ -134,13 +149,15 @@ function hasExpired({ logs }: Comparison, nowMs: number): boolean {
 }
 
 function logOf(one: LogReport["replicaLogs"][number]): Omit<ReportedLog, "id" | "brokerEpoch"> {
-  const { leaderEpoch, directoryId, isIncomplete, mayReturn } = one;
+  const { leaderEpoch, directoryId, startEpoch, isIncomplete, mayReturn } = one;
   return {
     leaderEpoch,
+    startEpoch,
     directoryId,
     isIncomplete,
     mayReturn,
     startOffset: safeInteger(one.startOffset),
+    appliedStartOffset: safeInteger(one.appliedStartOffset),
     endOffset: safeInteger(one.endOffset),
     committedOffset: safeInteger(one.committedOffset),
     epochs: one.epochs.map(({ epoch, startOffset }) => ({
@@ -148,6 +165,17 @@ function logOf(one: LogReport["replicaLogs"][number]): Omit<ReportedLog, "id" | 
       startOffset: safeInteger(startOffset),
     })),
   };
+}
+
+function startsOf(
+  { topicId, partition, leaderEpoch }: LogReport["replicaLogs"][number],
+  logs: readonly ReportedLog[],
+): ReplicaStarts {
+  const starts = logs.map(({ startOffset, startEpoch }) => ({
+    startOffset: BigInt(startOffset),
+    startEpoch,
+  }));
+  return { topicId, partition, leaderEpoch, starts };
 }
 
 /** It also assigns a withheld replica to its directory again. */

@@ -32,6 +32,7 @@ const FEATURES = [
 
 interface LogDraft {
   readonly start?: number;
+  readonly applied?: number;
   readonly end: number;
   readonly committed?: number;
   /** Epoch and start offset. Default: epoch 0 from offset 0. */
@@ -47,6 +48,8 @@ type Logs = Readonly<Record<number, LogDraft>>;
 class Bench {
   readonly clock = new SimulatedClock();
   readonly warnings: string[] = [];
+  /** The start offsets in the responses, with the broker that has received them. */
+  readonly starts: [number, bigint[]][] = [];
   image: ClusterImage;
   comparisons = this.newController();
   #nextOffset = 1000;
@@ -128,13 +131,15 @@ class Bench {
   /** Returns the leader after the reports. */
   async report(logs: Logs): Promise<number> {
     for (const [id, log] of Object.entries(logs)) {
-      const { start = 0, end, committed = 0, epochs = [[0, 0]], ...rest } = log;
+      const { start = 0, applied = 0, end, committed = 0, epochs = [[0, 0]], ...rest } = log;
       const replicaLog = {
         topicId: TOPIC_ID,
         partition: 0,
         leaderEpoch: this.partition.leaderEpoch,
         directoryId: uuidOf(1000 + Number(id)),
         startOffset: BigInt(start),
+        startEpoch: 0,
+        appliedStartOffset: BigInt(applied),
         endOffset: BigInt(end),
         committedOffset: BigInt(committed),
         epochs: epochs.map(([epoch, from]) => ({ epoch, startOffset: BigInt(from) })),
@@ -142,7 +147,10 @@ class Bench {
         mayReturn: false,
         ...rest,
       };
-      await this.comparisons.report({ ...this.#key(Number(id)), replicaLogs: [replicaLog] });
+      const report = { ...this.#key(Number(id)), replicaLogs: [replicaLog] };
+      for (const { starts = [] } of await this.comparisons.report(report)) {
+        this.starts.push([Number(id), starts.map(({ startOffset = 0n }) => startOffset)]);
+      }
     }
     return this.partition.leader;
   }
@@ -309,20 +317,17 @@ test("an election that restores min.insync.replicas ends the eligibility of the 
   assert.equal([bench.partition.leader, bench.partition.eligibleLeaderReplicas], [1, []]);
 });
 
-test("a longer stale log does not bring back deleted records", async () => {
-  const logs = { 1: at(9), 2: at(7, { start: 5 }), 3: at(7, { start: 5 }) };
-  assert.equal(await new Bench({ isFlushing: true }).crash().recover(logs), [2, 2]);
+test("the most complete log leads only after it has applied the highest start offset", async () => {
+  const bench = new Bench({ isFlushing: true }).crash();
+  const logs = { 1: at(9), 2: at(7, { start: 5 }), 3: at(7, { start: 3 }) };
+  assert.equal(await bench.recover(logs), [NO_NODE, NO_NODE]);
+  assert.equal(bench.starts, [[1, [5n, 3n]]]);
+  assert.is(await bench.report({ 1: at(9, { applied: 5 }) }), 1);
 });
 
-test("among equal logs, one that has missed a deletion does not win", async () => {
-  const logs = { 1: at(7), 2: at(7), 3: at(7, { start: 5 }) };
-  assert.equal(await new Bench({ isFlushing: true }).crash().recover(logs), [3, 3]);
-});
-
-test("the only former replica overrules a longer log that has missed a deletion", async () => {
-  const bench = new Bench({ isFlushing: true, inSyncMin: 1, replicas: [2, 3] }).crash();
-  const logs = { 2: at(9, { committed: 7 }), 3: at(7, { start: 5, committed: 7 }) };
-  assert.equal(await bench.recover(logs), [3, 3]);
+test("the start offset of a withheld log deletes nothing", async () => {
+  const logs = { 1: at(7), 2: at(7), 3: at(7, { start: 5, isIncomplete: true }) };
+  assert.equal(await new Bench().crash().recover(logs), [2, 2]);
 });
 
 test("an older controller never finds a stale replica as the only last known one", () => {

@@ -19,11 +19,11 @@ export function alterPartitionEndpoint(
       if (!hooks.authorize(context, "ClusterAction", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      if (request.replicaLogs.length > 0) await comparisons.report(request);
+      const replicaStarts = request.replicaLogs.length > 0 ? await comparisons.report(request) : [];
       const topics = await controller.decide((next, { config }) =>
         decideAlterPartition(next, request, config)
       );
-      return { errorCode: errors.NONE.code, topics };
+      return { errorCode: errors.NONE.code, topics, replicaStarts };
     },
     refuse: (_, { code: errorCode }) => ({ errorCode, topics: [] }),
   });

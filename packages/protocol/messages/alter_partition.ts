@@ -11,7 +11,7 @@ import {
   type ResponseDraft,
   uuid,
 } from "../schema/mod.ts";
-import { RECOVERY_TAG, replicaLogs } from "./odradek/unclean_recovery.ts";
+import { RECOVERY_TAG, replicaLogs, replicaStarts } from "./odradek/unclean_recovery.ts";
 
 const alteredPartition = {
   partitionIndex: int32,
@@ -60,6 +60,7 @@ export const AlterPartition = api({
     throttleTimeMs: int32.default(0),
     errorCode: int16,
     topics: array({ topicId: uuid.ignorable(), partitions: array(partitionState) }),
+    replicaStarts: replicaStarts.tag(RECOVERY_TAG).ignorable(),
   },
 });
 export type AlterPartitionRequest = Request<typeof AlterPartition>;

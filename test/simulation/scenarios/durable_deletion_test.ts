@@ -4,28 +4,35 @@
 import { Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import type { Properties } from "../node/properties.ts";
 import { BROKERS, CONTROLLER, ScriptedCluster } from "./scripted_cluster.ts";
 
 const test = suite("durable deletion of records");
 
 const TOPIC = "orders";
+const SEGMENT = "/data/orders-0/00000000000000000000.log";
 const DELETION = { topic: TOPIC, partition: 0, offset: 8 };
 
-async function started(): Promise<ScriptedCluster> {
-  const nodes = new ScriptedCluster(1, { "min.insync.replicas": 2 });
+async function started(settings: Properties = {}): Promise<ScriptedCluster> {
+  const nodes = new ScriptedCluster(1, { "min.insync.replicas": 2, ...settings });
   nodes.machine(CONTROLLER).powerOn();
   for (const id of BROKERS) await nodes.start(id);
   const topic = { name: TOPIC, replicas: [[3, 2, 1]] };
   unwrap((await nodes.within(nodes.connect("admin").admin.createTopics([topic])))?.get(topic));
-  const producer = new Producer(nodes.connect("producer"));
-  const send = () => producer.send({ topic: TOPIC, partition: 0, value: "v" });
-  assert.ok(await nodes.within(Promise.all(Array.from({ length: 10 }, send))));
+  await produce(nodes);
   return nodes;
 }
 
-async function deleteRecords(nodes: ScriptedCluster): Promise<void> {
-  const deleting = nodes.connect("deleter").admin.deleteRecords([DELETION]);
-  unwrap((await nodes.within(deleting, 200_000))?.get(DELETION));
+/** Appends ten records. */
+async function produce(nodes: ScriptedCluster): Promise<void> {
+  const producer = new Producer(nodes.connect("producer"));
+  const send = () => producer.send({ topic: TOPIC, partition: 0, value: "v" });
+  assert.ok(await nodes.within(Promise.all(Array.from({ length: 10 }, send))));
+}
+
+async function deleteRecords(nodes: ScriptedCluster, deletion = DELETION): Promise<void> {
+  const deleting = nodes.connect("deleter").admin.deleteRecords([deletion]);
+  unwrap((await nodes.within(deleting, 200_000))?.get(deletion));
 }
 
 async function startAfterPowerLoss(nodes: ScriptedCluster): Promise<number | undefined> {
@@ -59,6 +66,40 @@ test("a follower that cannot write its checkpoint does not confirm the deletion"
   nodes.world.clock.schedule(1000, free);
   await deleteRecords(nodes);
   assert.is(nodes.replica(2, TOPIC)?.log.checkpointedStart, 8);
+});
+
+test("a longer log that has missed the deletion leads without the deleted records", async () => {
+  const nodes = await started({ "odradek.fsync": "kafka" });
+  const segmentOf = (id: number) => nodes.machine(id).disk.tree.file(SEGMENT, "damage");
+  const { size } = segmentOf(2);
+  await produce(nodes);
+  await nodes.within(Promise.resolve(nodes.replica(3, TOPIC)?.log.flush()));
+  nodes.crash(3, { isLost: true });
+  await nodes.until("broker 2 leads", () => nodes.replica(2, TOPIC)?.isLeader === true);
+  await deleteRecords(nodes);
+  for (const id of [1, 2]) {
+    nodes.machine(id).unsupervise();
+    nodes.machine(id).crash("kill");
+    segmentOf(id).size = size;
+  }
+  assert.is(await startAfterPowerLoss(nodes), 8);
+  const { isLeader, log } = nodes.replica(3, TOPIC) ?? {};
+  assert.equal([isLeader, log?.checkpointedStart, log?.endOffset], [true, 8, 20]);
+});
+
+test("a deletion from before an unclean election spares the records after it", async () => {
+  const nodes = await started({ "min.insync.replicas": 1 });
+  nodes.crash(1, { isLost: true });
+  await produce(nodes);
+  await deleteRecords(nodes, { ...DELETION, offset: 15 });
+  for (const id of [2, 3]) nodes.crash(id, { isLost: true });
+  await nodes.start(1);
+  await nodes.until("broker 1 leads", async () => {
+    await nodes.connect("operator").admin.electLeaders("unclean", "all");
+    return nodes.replica(1, TOPIC)?.isLeader === true;
+  });
+  await produce(nodes);
+  assert.is(await startAfterPowerLoss(nodes), 10);
 });
 
 test.run();

@@ -2,7 +2,15 @@
 // and an empty ISR, so that it can elect the most complete one. Such a log cannot change within the
 // leader epoch. Reports are repeated, because the controller keeps them only in memory.
 
-import { type Clock, Fault, type NodeId, reason, type Timer } from "@odradek/base";
+import {
+  type Clock,
+  Fault,
+  idKeyOf,
+  type NodeId,
+  reason,
+  safeInteger,
+  type Timer,
+} from "@odradek/base";
 import { offsetsKey } from "@odradek/log";
 import { type ClusterImage, EMPTY_IMAGE, isActive } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
@@ -12,11 +20,14 @@ import {
   type AlterPartitionRequest,
 } from "@odradek/protocol/messages/alter_partition";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { Response } from "@odradek/protocol/schema/mod";
 import type { ControllerLink } from "../../cluster/controller_link.ts";
 import type { ReplicaFeature } from "../../replica/feature.ts";
 import type { Replica } from "../../replica/replica.ts";
+import { adoptStarts } from "./start_adoption.ts";
 
 type ReplicaLog = AlterPartitionRequest["replicaLogs"][number];
+type ReplicaStarts = Response<typeof AlterPartition>["replicaStarts"][number];
 
 export type Completeness = Pick<ReplicaLog, "isIncomplete" | "mayReturn">;
 
@@ -27,7 +38,7 @@ export interface LogReportsOptions {
   readonly completenessOf: (replica: Replica) => Completeness;
   readonly controller: Pick<ControllerLink, "ask">;
   readonly clock: Clock;
-  readonly logger: Pick<Logger, "debug">;
+  readonly logger: Pick<Logger, "debug" | "warn">;
 }
 
 const VERSION = 2;
@@ -41,6 +52,8 @@ export class LogReports implements ReplicaFeature<number | undefined> {
   readonly #leaderless = new Set<Replica>();
   /** The checkpointed high watermarks that are beyond their logs, until those are in sync again. */
   readonly #checkpoints = new Map<Replica, number>();
+  /** The highest start offset of another replica that each has applied, and in which epoch. */
+  readonly #applied = new WeakMap<Replica, { leaderEpoch: number; offset: number }>();
   #image = EMPTY_IMAGE;
   #timer: Timer | undefined;
   /** The delay of the next report; 0 after a change. */
@@ -133,8 +146,29 @@ export class LogReports implements ReplicaFeature<number | undefined> {
     const replicaLogs = replicas.flatMap((replica) => this.#logOf(replica) ?? []);
     if (replicaLogs.length === 0) return;
     const request = { brokerId, brokerEpoch: BigInt(brokerEpoch()), topics: [], replicaLogs };
-    const { errorCode } = await controller.ask(AlterPartition, VERSION, request);
+    const { errorCode, replicaStarts } = await controller.ask(AlterPartition, VERSION, request);
     if (errorCode !== 0) throw new Refusal(errorName(errorCode));
+    if (replicaStarts.length === 0) return;
+    const sent = new Map(replicas.map((replica) => [idKeyOf(replica), replica]));
+    await Promise.all(replicaStarts.map((one) => this.#apply(sent.get(idKeyOf(one)), one)));
+  }
+
+  async #apply(replica: Replica | undefined, { leaderEpoch, starts }: ReplicaStarts) {
+    if (replica?.leaderEpoch !== leaderEpoch || !this.#leaderless.has(replica)) return;
+    if (this.#isClosed) return;
+    const others = starts.map((one) => ({ ...one, startOffset: safeInteger(one.startOffset) }));
+    try {
+      await adoptStarts(replica, others);
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      // A full disk must not prevent the election, because only a leader can free space.
+      const name = `${replica.topic}-${replica.partition}`;
+      const what = `Cannot store the log start offset of ${name}, so deleted records may return`;
+      this.#options.logger.warn(`${what}: ${error.message}`);
+    }
+    const offset = Math.max(...others.map(({ startOffset }) => startOffset));
+    this.#applied.set(replica, { leaderEpoch, offset });
+    this.#backoffMs = 0;
   }
 
   #logOf(replica: Replica): ReplicaLog | undefined {
@@ -145,12 +179,15 @@ export class LogReports implements ReplicaFeature<number | undefined> {
     // A leader records its epoch before it has any record of it.
     const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < log.endOffset);
     const lastCommitted = epochs.findLastIndex(({ startOffset }) => startOffset < committedOffset);
+    const applied = this.#applied.get(replica);
     return {
       topicId,
       partition,
       leaderEpoch,
       directoryId: directory.id,
       startOffset: BigInt(log.logStartOffset),
+      startEpoch: log.epochs.entries[0]?.epoch ?? -1,
+      appliedStartOffset: BigInt(applied?.leaderEpoch === leaderEpoch ? applied.offset : 0),
       endOffset: BigInt(log.endOffset),
       committedOffset: BigInt(committedOffset),
       epochs: epochs

@@ -21,7 +21,7 @@ export const logEnd = struct({
   endOffset: int64,
 });
 
-/** In an AlterPartition request: the broker's logs of partitions without a leader and an ISR. */
+/** In an AlterPartition request: the broker's logs of partitions without a leader. */
 export const replicaLogs = array({
   topicId: uuid,
   partition: int32,
@@ -29,6 +29,10 @@ export const replicaLogs = array({
   leaderEpoch: int32,
   directoryId: uuid,
   startOffset: int64,
+  /** No record below `startOffset` had a later leader epoch; -1 if the log has no epochs. */
+  startEpoch: int32,
+  /** The highest offset of `replicaStarts` that the broker has applied in this leader epoch. */
+  appliedStartOffset: int64,
   endOffset: int64,
   /** The highest high watermark that it knows. It is beyond a log that has lost records. */
   committedOffset: int64,
@@ -38,6 +42,17 @@ export const replicaLogs = array({
   isIncomplete: boolean,
   /** Its records are in a missing log directory, which an operator may bring back. */
   mayReturn: boolean,
+});
+
+/**
+ * In an AlterPartition response: other replicas' log start offsets, which the broker must apply
+ * before it is elected. The fields are those of their `replicaLogs`.
+ */
+export const replicaStarts = array({
+  topicId: uuid,
+  partition: int32,
+  leaderEpoch: int32,
+  starts: array({ startOffset: int64, startEpoch: int32 }),
 });
 
 /** In a topic of an ElectLeaders request. */
