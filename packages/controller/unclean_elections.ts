@@ -21,7 +21,7 @@ export function uncleanElectionsIn(
     const { topicId, partitionId: partition = 0, leader = NO_NODE, leaderRecoveryState } = draft;
     const topic = before.topics.get(topicId);
     const isUnclean =
-      leaderRecoveryState === RECOVERING ||
+      (leaderRecoveryState === RECOVERING && leader !== NO_NODE) ||
       (leaderRecoveryState !== RECOVERED && isRepeated(topic?.partitions[partition], leader));
     if (isUnclean) elections.push({ topic: topic?.name ?? topicId, partition, leader });
   }

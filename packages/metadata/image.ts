@@ -24,7 +24,10 @@ export interface PartitionImage {
   readonly leaderEpoch: Epoch;
   /** Grows by one with every change. */
   readonly partitionEpoch: number;
-  /** Whether the leader was elected uncleanly and has not confirmed its log yet. */
+  /**
+   * Whether the leader was elected uncleanly and has not confirmed its log yet. Without a leader
+   * and an ELR, it also marks that the last in-sync replica has crashed.
+   */
   readonly isRecovering: boolean;
   /** The log directory of each replica, in the order of `replicas` (KIP-858). */
   readonly directories: readonly Uuid[];

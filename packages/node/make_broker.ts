@@ -13,6 +13,7 @@ import type { ClusterImage } from "@odradek/metadata";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { flushingFeatures } from "@odradek/metadata/elections/flushing";
+import { LOG_REPORTS_FEATURE } from "@odradek/metadata/elections/reporting";
 import { compactionFeatures } from "@odradek/metadata/extensions/former_compaction";
 import { minIsrFeature } from "@odradek/metadata/redundancy";
 import { storeFeatures } from "@odradek/metadata/tiering/registered_store";
@@ -35,6 +36,7 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
       ...storeFeatures(config),
       ...compactionFeatures(config),
       ...flushingFeatures(config),
+      LOG_REPORTS_FEATURE,
       minIsrFeature(config),
     ],
     listeners: places.advertised.map(({ name, host, port, protocol }) => ({

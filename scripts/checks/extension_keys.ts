@@ -20,6 +20,7 @@ const NOT_STORED = [
   "odradek.default.compaction",
   "odradek.flushing",
   "odradek.flushed",
+  "odradek.log.reports",
   "odradek.min.insync.replicas",
   "odradek.principals",
   "odradek.extension.role.fenced",

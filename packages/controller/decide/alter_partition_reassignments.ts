@@ -51,7 +51,9 @@ export function* decideAlterPartitionReassignments(
         const target = replicas === null
           ? cancelled(ground, found)
           : reassigned(ground, found, { replicas, mayChangeCount });
-        const rules = electionRules(ground, topic, partition);
+        // A cancellation that empties the ISR may leave one replica, whose log is never compared.
+        const election = target.isr?.length === 0 ? ({ election: "unclean" } as const) : {};
+        const rules = electionRules({ ...ground, ...election }, topic, partition);
         const record = partitionChange(topic.id, partition, { target, rules });
         if (record !== undefined) records.push(record);
         return { partitionIndex, errorCode: errors.NONE.code, errorMessage: null };

@@ -16,6 +16,7 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import { isComparable } from "@odradek/metadata/elections/reporting";
 import { leaderCandidates, maintenanceBrokers } from "@odradek/metadata/maintenance";
 import { directoryOf } from "./new_partitions.ts";
 import type { Election, ElectionRules } from "./partition_change.ts";
@@ -27,7 +28,7 @@ export interface ElectionGround {
   readonly config: ResolvedConfig;
   /** Absent: whoever is alive and not about to leave. */
   readonly isAcceptable?: (id: NodeId, partition: PartitionImage) => boolean;
-  /** Absent: unclean where the topic allows it. */
+  /** Absent: unclean where the topic allows it, unless a comparison of logs will elect. */
   readonly election?: Election;
 }
 
@@ -48,12 +49,13 @@ export function topicElectionRules(
 ): (partition: PartitionImage) => ElectionRules {
   const overrides = image.configs.get(configKey(CONFIG_RESOURCE.topic, topic.name)) ?? NONE;
   const inSyncMin = topicSetting("min.insync.replicas", overrides, config);
-  const kind = election ?? (mayBeUnclean(overrides, config) ? "unclean" : "online");
+  const isUnclean = mayBeUnclean(overrides, config);
   const inMaintenance = maintenanceBrokers(image);
   const hasEligible = keepsEligible(image);
   const directory = hasDirectories(image) ? (id: NodeId) => directoryOf(image, id) : undefined;
   return (partition) => ({
-    election: kind,
+    election: election ?? (isUnclean && !isComparable(image, partition) ? "unclean" : "online"),
+    isComparable: isComparable(image, partition),
     isAcceptable: (id) => isAcceptable?.(id, partition) ?? canLead(image, id, partition),
     inMaintenance,
     inSyncMin: inSyncMinOf(partition, inSyncMin),

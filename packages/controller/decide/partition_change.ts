@@ -4,6 +4,9 @@
 // Nothing is committed while the ISR is below min.insync.replicas. A replica that leaves it then
 // has all committed records, and is in the ELR until the ISR has recovered. An unclean shutdown
 // moves it to the last known ELR, from which only a comparison elects it: `elections/choice.ts`.
+//
+// Without an ELR, the last replica stays in the ISR. Its unclean shutdown sets the leader recovery
+// state instead, with the same effect. Kafka's controller then elects it as usual.
 
 import { NO_NODE, type NodeId, type Uuid } from "@odradek/base";
 import { type PartitionImage, RECOVERED, RECOVERING } from "@odradek/metadata";
@@ -22,6 +25,8 @@ export interface ElectionRules {
   readonly inSyncMin: number;
   /** Whether the cluster keeps eligible leaders. */
   readonly keepsEligible: boolean;
+  /** Whether the replicas report their logs while there is no leader. Default: false. */
+  readonly isComparable?: boolean;
   /** Of a new replica; undefined: the cluster does not keep directories. */
   readonly directoryOf: ((id: NodeId) => Uuid) | undefined;
 }
@@ -35,7 +40,7 @@ export interface PartitionTarget {
   readonly isRecovering?: boolean;
   /** Has come back, and may lack what it had. */
   readonly unclean?: NodeId;
-  /** The leader that a comparison of logs has chosen for a partition with an empty ISR. */
+  /** The leader that a comparison of logs has chosen for a partition without one. */
   readonly compared?: Elected;
   /** Of the replicas as they were, in their order. */
   readonly directories?: readonly Uuid[];
@@ -81,7 +86,7 @@ export function partitionChange(
   const fields = Object.assign(
     leadership(before, { wanted, elected, rules }),
     assignment(before, { wanted, current: target.directories ?? before.directories }, rules),
-    recovery(before, target, elected),
+    recovery(before, { target, elected }, rules),
   );
   if (Object.keys(fields).length === 0) return undefined;
   return { type: "PartitionChangeRecord", partitionId: before.partition, topicId, ...fields };
@@ -122,13 +127,20 @@ function eligibleOf(
     .sort((a, b) => a - b);
 }
 
+/** Whether the replica that has stayed in the ISR may have lost records. */
+export function awaitsComparison({ leader, isr, isRecovering }: PartitionImage): boolean {
+  return leader === NO_NODE && isRecovering && isr.length > 0;
+}
+
 function elect(
-  { leader, lastKnownElr, replicas: assigned }: PartitionImage,
+  before: PartitionImage,
   { isr, replicas, eligible }: Wanted,
-  { election, isAcceptable, keepsEligible, inMaintenance = [] }: ElectionRules,
+  { election, isAcceptable, keepsEligible, isComparable, inMaintenance = [] }: ElectionRules,
 ): Elected {
+  const { leader, lastKnownElr, replicas: assigned } = before;
+  const trusted = isComparable && awaitsComparison(before) ? [] : isr;
   const isClean = (id: NodeId): boolean =>
-    (isr.includes(id) || (isr.length === 0 && eligible.includes(id))) && isAcceptable(id);
+    (trusted.includes(id) || (isr.length === 0 && eligible.includes(id))) && isAcceptable(id);
   const candidates = leaderCandidates(replicas, inMaintenance);
   const [preferred] = candidates;
   if (election === "preferred" && preferred !== undefined && isClean(preferred)) {
@@ -141,7 +153,8 @@ function elect(
   const only = keepsEligible && assigned.length === 1 ? assigned.find(isAcceptable) : undefined;
   if (only !== undefined) return { leader: only, isUnclean: false };
   const available = election === "unclean" ? candidates.filter(isAcceptable) : [];
-  const living = available.find((id) => lastKnownElr.includes(id)) ?? available[0];
+  const wasInSync = (id: NodeId): boolean => lastKnownElr.includes(id) || isr.includes(id);
+  const living = available.find(wasInSync) ?? available[0];
   return { leader: living ?? NO_NODE, isUnclean: living !== undefined };
 }
 
@@ -218,9 +231,16 @@ function assignment(
 
 function recovery(
   before: PartitionImage,
-  { isRecovering = before.isRecovering }: PartitionTarget,
-  { leader, isUnclean }: Elected,
+  { target, elected }: { readonly target: PartitionTarget; readonly elected: Elected },
+  { keepsEligible, isComparable }: ElectionRules,
 ): Fields {
+  const { leader, isUnclean } = elected;
+  if (target.compared !== undefined && awaitsComparison(before)) {
+    return { leaderRecoveryState: isUnclean ? RECOVERING : RECOVERED };
+  }
+  const hasLastCrashed = leader === NO_NODE && before.isr.every((id) => id === target.unclean);
+  const mustCompare = hasLastCrashed && before.isr.length > 0 && !keepsEligible && isComparable;
+  const { isRecovering = before.isRecovering || mustCompare === true } = target;
   if (isRecovering !== before.isRecovering) {
     return { leaderRecoveryState: isRecovering ? RECOVERING : RECOVERED };
   }

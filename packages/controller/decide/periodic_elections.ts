@@ -1,6 +1,6 @@
 // Elections that no request triggers. Leaderships return to the preferred replicas, so that the
-// load does not stay where failures have moved it. An offline partition gets any live replica as
-// its leader if its topic enables unclean elections.
+// load does not stay where failures have moved it. An offline partition whose logs cannot be
+// compared gets any live replica as its leader if its topic enables unclean elections.
 
 import { NO_NODE, type NodeId } from "@odradek/base";
 import { type Steps, WorkMeter } from "@odradek/base/steps";
@@ -48,7 +48,7 @@ export function* decideUncleanElections(
   image: ClusterImage,
   { config }: Pick<Circumstances, "config">,
 ): SlicedDecision<number> {
-  const ground: ElectionGround = { image, config, election: "unclean" };
+  const ground: ElectionGround = { image, config };
   const isDue = ({ leader }: PartitionImage, topic: TopicImage): boolean =>
     leader === NO_NODE && allowsUnclean(ground, topic);
   return yield* elections(ground, yield* offlineTopics(image), isDue);

@@ -112,8 +112,8 @@ function* endOfOldLife(
 ): Steps<MetadataRecordDraft[]> {
   const id = brokerId as NodeId;
   const isClean = known !== undefined && safeInteger(previousBrokerEpoch) === known.epoch;
-  if (keepsEligible(ground.image) && !isClean) return yield* recordsWithoutContent(ground, id);
-  return known === undefined ? [] : yield* recordsWithoutBroker(ground, id);
+  if (known === undefined && !keepsEligible(ground.image)) return [];
+  return yield* isClean ? recordsWithoutBroker(ground, id) : recordsWithoutContent(ground, id);
 }
 
 /**

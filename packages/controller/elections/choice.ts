@@ -4,11 +4,13 @@
 // Nothing is committed while the ISR is below its minimum. So each *former* replica, one in the ELR
 // or the last known ELR, had all committed records until it crashed. Any other replica may have
 // left the ISR a moment earlier, and kept more through the crash, so all logs are compared.
+// In a cluster without an ELR, the only former replica is the one that has stayed in the ISR.
 //
 // | reports                                              | election                               |
 // |------------------------------------------------------|----------------------------------------|
 // | from all replicas                                    | at once                                |
 // | from a former replica that had flushed, but not all  | after a wait, in case its disk is old  |
+// | from any replica, if the topic allows unclean ones   | after the same wait, and unclean       |
 // | otherwise                                            | none: a missing replica may have more  |
 
 import type { NodeId, Uuid } from "@odradek/base";
@@ -16,6 +18,7 @@ import { type ClusterImage, isActive, isOnDisk, type PartitionImage } from "@odr
 import { wasFlushed } from "@odradek/metadata/elections/flushing";
 import { mostComplete } from "@odradek/metadata/elections/most_complete";
 import { leaderCandidates, maintenanceBrokers } from "@odradek/metadata/maintenance";
+import { keepsEligible } from "../decide/election_rules.ts";
 
 /** `replicaLogs` of the protocol describes the fields. */
 export interface ReportedLog {
@@ -48,14 +51,18 @@ interface Evidence {
   readonly logs: readonly ReportedLog[];
   /** Whether the missing replicas have had their time to report. */
   readonly hasWaited: boolean;
+  /** The topic has `unclean.leader.election.enable=true`. */
+  readonly allowsUnclean: boolean;
 }
 
 export function chooseLeader(
   image: ClusterImage,
   partition: PartitionImage,
-  { logs: reported, hasWaited }: Evidence,
+  { logs: reported, hasWaited, allowsUnclean }: Evidence,
 ): ChosenLeader | AwaitedReplicas {
-  const former = [...partition.eligibleLeaderReplicas, ...partition.lastKnownElr];
+  const { isr, eligibleLeaderReplicas, lastKnownElr } = partition;
+  const hasElr = isr.length === 0 && keepsEligible(image);
+  const former = hasElr ? [...eligibleLeaderReplicas, ...lastKnownElr] : isr;
   const logs = currentLogs(image, partition, reported);
   const missing = partition.replicas.filter((id) => {
     const log = logs.find((one) => one.id === id);
@@ -67,19 +74,21 @@ export function chooseLeader(
   if (log === undefined) return { missing };
   const isLoss = logs.some(({ committedOffset }) => committedOffset > log.endOffset);
   const chosen = { log, isUnclean: isLoss || log.isIncomplete };
+  const isDue = allowsUnclean && (hasWaited || missing.length === 0);
+  const unsafe = isDue ? { log, isUnclean: true } : { missing };
   if (missing.length > 0) {
     const hasAll = ({ id, endOffset, committedOffset }: ReportedLog): boolean =>
       wasFlushed(image.brokers.get(id)) && endOffset >= committedOffset;
     // One disk, which may be a snapshot, does not overrule another former replica.
     const isConfirmed = intact.length > 1 || !missing.some((id) => former.includes(id));
-    return hasWaited && isConfirmed && !isLoss && intactFormer.some(hasAll) ? chosen : { missing };
+    return hasWaited && isConfirmed && !isLoss && intactFormer.some(hasAll) ? chosen : unsafe;
   }
   if (intactFormer.length > 0) return chosen;
   // A change of min.insync.replicas clears both lists.
   if (former.length === 0 && intact.length === partition.replicas.length) return chosen;
   // All were restored from copies. Otherwise an operator may still have the intact directory.
   const areAllCopies = intact.length === 0 && !logs.some(({ mayReturn }) => mayReturn);
-  return areAllCopies && logs.length === partition.replicas.length ? chosen : { missing };
+  return areAllCopies && logs.length === partition.replicas.length ? chosen : unsafe;
 }
 
 /** The logs that cannot have changed since their reports, in the order of leader preference. */

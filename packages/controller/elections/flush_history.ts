@@ -9,6 +9,7 @@ import {
   wasFlushed,
 } from "@odradek/metadata/elections/flushing";
 import type { BrokerRegistrationRequest } from "@odradek/protocol/messages/broker_registration";
+import { awaitsComparison } from "../decide/partition_change.ts";
 
 /** The features to register. `image` has the previous registration and its partitions. */
 export function* withFlushHistory(
@@ -31,8 +32,11 @@ export function* withFlushHistory(
 function* hasLostEligibility({ topics }: ClusterImage, id: NodeId): Steps<boolean> {
   const meter = new WorkMeter();
   for (const { partitions } of topics.values()) {
-    for (const { replicas, lastKnownElr, eligibleLeaderReplicas } of partitions) {
-      const isFormer = lastKnownElr.includes(id) && !eligibleLeaderReplicas.includes(id);
+    for (const partition of partitions) {
+      const { replicas, isr, lastKnownElr, eligibleLeaderReplicas } = partition;
+      const isFormer = awaitsComparison(partition)
+        ? isr.includes(id)
+        : lastKnownElr.includes(id) && !eligibleLeaderReplicas.includes(id);
       if (isFormer && replicas.length > 1) return true;
     }
     if (meter.isDue(partitions.length)) yield;

@@ -13,8 +13,8 @@ import type {
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Controller } from "../controller.ts";
 import type { Circumstances, SlicedDecision } from "../decide/decision.ts";
-import { type ElectionGround, electionRules, keepsEligible } from "../decide/election_rules.ts";
-import { partitionChange } from "../decide/partition_change.ts";
+import { allowsUnclean, type ElectionGround, electionRules } from "../decide/election_rules.ts";
+import { awaitsComparison, partitionChange } from "../decide/partition_change.ts";
 import { checkBrokerEpoch } from "../decide/register_broker.ts";
 import { type ChosenLeader, chooseLeader, laterStarts, type ReportedLog } from "./choice.ts";
 
@@ -92,15 +92,19 @@ export class LogComparisons {
     const broker = { id: brokerId as NodeId, brokerEpoch: safeInteger(brokerEpoch) };
     const meter = new WorkMeter();
     const unique = new Map(replicaLogs.map((one) => [idKeyOf(one), one]));
-    for (const [key, one] of keepsEligible(image) ? unique : []) {
+    for (const [key, one] of unique) {
       if (meter.isDue(COMPARISON_UNITS)) yield;
       const topic = image.topics.get(one.topicId);
       const partition = topic?.partitions[one.partition];
       if (topic === undefined || partition?.leader !== NO_NODE) continue;
-      if (partition.leaderEpoch !== one.leaderEpoch || partition.isr.length > 0) continue;
+      if (partition.leaderEpoch !== one.leaderEpoch) continue;
+      const isAllowed = allowsUnclean({ image, config }, topic);
+      // Otherwise the partition waits for the replica that has stayed in its ISR.
+      if (partition.isr.length > 0 && !awaitsComparison(partition) && !isAllowed) continue;
       const comparison = this.#add(key, { ...logOf(one), ...broker }, nowMs);
       const hasWaited = nowMs - comparison.sinceMs >= config.value("broker.session.timeout.ms");
-      const choice = chooseLeader(image, partition, { logs: comparison.logs, hasWaited });
+      const evidence = { logs: comparison.logs, hasWaited, allowsUnclean: isAllowed };
+      const choice = chooseLeader(image, partition, evidence);
       const name = `${topic.name}-${one.partition}`;
       if ("log" in choice) {
         const later = laterStarts(choice.log, comparison.logs);

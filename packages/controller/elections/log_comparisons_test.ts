@@ -5,6 +5,7 @@ import { runSteps } from "@odradek/base/steps";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { type ClusterImage, LOST_DIRECTORY, type PartitionImage } from "@odradek/metadata";
 import { FLUSHING_FEATURE } from "@odradek/metadata/elections/flushing";
+import { LOG_REPORTS_FEATURE } from "@odradek/metadata/elections/reporting";
 import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
@@ -16,6 +17,7 @@ import {
   decideAssignReplicasToDirs,
   decideBrokerHeartbeat,
   decideRegisterBroker,
+  decideUncleanElections,
   decideUnregisterBroker,
 } from "../testing/decisions.ts";
 import { KEEPS_ELIGIBLE, topicSetting } from "../testing/eligible.ts";
@@ -28,6 +30,7 @@ const SESSION_MS = 9000;
 const FEATURES = [
   { name: "metadata.version", minSupportedVersion: 7, maxSupportedVersion: 30 },
   { name: "eligible.leader.replicas.version", minSupportedVersion: 0, maxSupportedVersion: 1 },
+  LOG_REPORTS_FEATURE,
 ];
 
 interface LogDraft {
@@ -55,14 +58,22 @@ class Bench {
   #nextOffset = 1000;
   readonly #isFlushing: boolean;
 
-  constructor({ isFlushing = false, inSyncMin = 2, replicas = [1, 2, 3] } = {}) {
+  constructor({
+    isFlushing = false,
+    inSyncMin = 2,
+    replicas = [1, 2, 3],
+    hasElr = true,
+    allowsUnclean = false,
+  } = {}) {
     this.#isFlushing = isFlushing;
-    const features = isFlushing ? { [FLUSHING_FEATURE.name]: 1 } : {};
+    const flushing = isFlushing ? { [FLUSHING_FEATURE.name]: 1 } : {};
+    const features = { ...flushing, [LOG_REPORTS_FEATURE.name]: 1 };
     this.image = imageOf([
-      ...KEEPS_ELIGIBLE,
+      ...KEEPS_ELIGIBLE.slice(0, hasElr ? undefined : -1),
       ...[1, 2, 3].map((id) => brokerRecord({ id, features })),
       ...topicRecords("t", 1, [{ replicas, leader: 3 }]),
       topicSetting("t", "min.insync.replicas", `${inSyncMin}`),
+      topicSetting("t", "unclean.leader.election.enable", `${allowsUnclean}`),
     ]);
   }
 
@@ -336,6 +347,55 @@ test("an older controller never finds a stale replica as the only last known one
   bench.fence(2);
   bench.start(2);
   assert.equal([bench.partition.leader, bench.partition.lastKnownElr], [3, [3, 2]]);
+});
+
+const NO_ELR = { hasElr: false };
+const UNCLEAN = { allowsUnclean: true };
+const NO_ELR_UNCLEAN = { ...NO_ELR, ...UNCLEAN };
+type Options = ConstructorParameters<typeof Bench>[0];
+
+const OTHER_SETTINGS: readonly (readonly [Options, Logs, leaders: number[], isUnclean?: true])[] = [
+  [UNCLEAN, { 1: at(6), 2: at(9), 3: at(6) }, [2, 2]],
+  [UNCLEAN, { 1: at(6), 2: at(9) }, [NO_NODE, 2], true],
+  [{ ...UNCLEAN, isFlushing: true }, { 1: at(6), 2: at(9) }, [NO_NODE, 2]],
+  [UNCLEAN, { 1: at(3), 2: withheld(0), 3: withheld(0) }, [1, 1], true],
+  [NO_ELR, { 1: at(6), 2: at(9), 3: at(6) }, [2, 2]],
+  [NO_ELR, { 1: at(6), 2: at(6), 3: at(6) }, [3, 3]],
+  [NO_ELR, { 1: at(6), 2: at(6), 3: at(6, { committed: 8 }) }, [3, 3], true],
+  [NO_ELR, { 1: at(9), 3: at(6) }, [NO_NODE, NO_NODE]],
+  [{ ...NO_ELR, isFlushing: true }, { 3: at(6) }, [NO_NODE, 3]],
+  [{ ...NO_ELR, isFlushing: true }, { 1: at(6), 2: at(9) }, [NO_NODE, NO_NODE]],
+  [NO_ELR_UNCLEAN, { 1: at(6), 2: at(9) }, [NO_NODE, 2], true],
+  [NO_ELR_UNCLEAN, { 1: at(6), 2: at(9), 3: at(6) }, [2, 2]],
+];
+
+test("logs are also compared without an ELR, and before an unclean election", async () => {
+  for (const [options, logs, leaders, isUnclean = false] of OTHER_SETTINGS) {
+    const bench = new Bench(options).crash();
+    const what = JSON.stringify([options, logs]);
+    assert.equal(await bench.recover(logs), leaders, what);
+    const { leader, isr, isRecovering } = bench.partition;
+    if (leader !== NO_NODE) assert.equal([isr, isRecovering], [[leader], isUnclean], what);
+  }
+});
+
+test("without an ELR, a clean shutdown needs no comparison, but hides no earlier crash", () => {
+  const bench = new Bench(NO_ELR).crash();
+  const restart = (): void => {
+    bench.fence(3);
+    bench.start(3, { previousBrokerEpoch: BigInt(bench.image.brokers.get(nodeId(3))?.epoch ?? 0) });
+  };
+  restart();
+  assert.is(bench.partition.leader, 3);
+  bench.start(3);
+  restart();
+  assert.is(bench.partition.leader, NO_NODE);
+});
+
+test("a periodic unclean election does not preempt a comparison", () => {
+  const bench = new Bench(UNCLEAN).crash();
+  bench.start(1);
+  assert.is(bench.apply(decideUncleanElections(bench.image, circumstances())), 0);
 });
 
 test.run();

@@ -4,9 +4,11 @@
 import { Producer, unwrap } from "@odradek/client";
 import { parseLossMark } from "@odradek/metadata/elections/loss_marks";
 import { ElectLeaders } from "@odradek/protocol/messages/elect_leaders";
+import { UpdateFeatures } from "@odradek/protocol/messages/update_features";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { backUp, rollBack } from "../cluster/outages/backups.ts";
+import type { Properties } from "../node/properties.ts";
 import { BROKERS, ScriptedCluster } from "./scripted_cluster.ts";
 
 const test = suite("log comparison");
@@ -16,8 +18,12 @@ const DATA = "/data";
 const CONTROLLERS = [7, 8, 9];
 const UNCLEAN_ELECTION = 1;
 
-async function started(fsync: "always" | "kafka", controllers = [9]): Promise<ScriptedCluster> {
-  const settings = { "min.insync.replicas": 2, "odradek.fsync": fsync };
+async function started(
+  fsync: "always" | "kafka",
+  controllers = [9],
+  more: Properties = {},
+): Promise<ScriptedCluster> {
+  const settings = { "min.insync.replicas": 2, "odradek.fsync": fsync, ...more };
   const nodes = new ScriptedCluster(1, settings, { controllers });
   for (const id of controllers) nodes.machine(id).powerOn();
   for (const id of BROKERS) await nodes.start(id);
@@ -133,5 +139,32 @@ test("an unclean election records the lost offsets", async () => {
     [3, 10, 20],
   ]);
 });
+
+async function disableElr(nodes: ScriptedCluster): Promise<void> {
+  const update = {
+    feature: "eligible.leader.replicas.version",
+    maxVersionLevel: 0,
+    upgradeType: 2,
+  };
+  const request = { featureUpdates: [update] };
+  const response = await nodes.within(nodes.connect("admin").ask("any", UpdateFeatures, request));
+  assert.is(response?.errorCode, 0);
+}
+
+for (const isUnclean of [true, false]) {
+  const setting = isUnclean ? "with unclean elections" : "without an ELR";
+  test(`${setting}, a snapshot that returns first truncates nothing`, async () => {
+    const nodes = await started("kafka", [9], { "unclean.leader.election.enable": isUnclean });
+    if (!isUnclean) await disableElr(nodes);
+    const snapshot = backUp(nodes.machine(3).disk, DATA);
+    await produce(nodes);
+    await killAll(nodes);
+    rollBack(nodes.machine(3).disk, DATA, snapshot);
+    for (const id of [3, 2, 1]) await nodes.start(id);
+    await untilInSync(nodes, BROKERS, 20);
+    assert.equal(losses(nodes), []);
+    assert.not.match(nodes.lines.join("\n"), "Unclean leader election");
+  });
+}
 
 test.run();

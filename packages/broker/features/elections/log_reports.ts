@@ -1,6 +1,6 @@
-// Reports the logs of a reactor's replicas to the controller while their partitions have no leader
-// and an empty ISR, so that it can elect the most complete one. Such a log cannot change within the
-// leader epoch. Reports are repeated, because the controller keeps them only in memory.
+// Reports the logs of a reactor's replicas to the controller while their partitions have no leader,
+// so that it can elect the most complete one. The end of such a log cannot change within the leader
+// epoch. Reports are repeated, because the controller keeps them only in memory.
 
 import {
   type Clock,
@@ -87,7 +87,7 @@ export class LogReports implements ReplicaFeature<number | undefined> {
     const { role, image, isGone, isInSync } = replica;
     const isServing = role === "leader" || (role === "follower" && isInSync);
     if (isGone || isServing) this.#checkpoints.delete(replica);
-    if (role === "leaderless" && image?.isr.length === 0 && image.replicas.length > 1) {
+    if (role === "leaderless" && image !== undefined && image.replicas.length > 1) {
       this.#leaderless.add(replica);
       this.#reportSoon();
     } else this.#leaderless.delete(replica);
