@@ -44,6 +44,14 @@ export const START_BUGS: readonly PlantedBug[] = [
     caughtBy: ["liveness", "records_return"],
   },
   {
+    name: "stale_volume_leads",
+    seed: 75,
+    file: "packages/broker/directories/recovery_table.ts",
+    text: "is.isElsewhere && is.mayLeadUnverified",
+    instead: "false",
+    caughtBy: ["records_return"],
+  },
+  {
     name: "old_stray_restored",
     seed: 3,
     file: "packages/broker/identity/stray_restoration.ts",

@@ -75,7 +75,10 @@ export class ReturningReplicas {
     await this.#write("meanwhile");
     await shutDown(nodes, OTHER);
     await swap();
-    await nodes.start(VICTIM, OTHER);
+    await nodes.start(VICTIM);
+    // A comparison with the other log would hide that the stale one can be elected without it.
+    await nodes.pass(oneOf(this.#random, [0, 20_000, 20_000]));
+    await nodes.start(OTHER);
     await nodes.pass(8000);
     if (this.#partitions().every(({ leader }) => leader >= 0)) return;
     // The remedy in the manual: start on the mount points again, and mount while the other leads.
