@@ -4,6 +4,7 @@
 import { Fault, type FileLock, type Files } from "@odradek/base";
 import type { FoundCopy, FoundDirectory } from "@odradek/broker/identity/found_directory";
 import { directoryState } from "@odradek/broker/directories/log_directories";
+import { withoutInheritedOffsets } from "@odradek/log/directories/inherited_offsets";
 import {
   type LastIncarnation,
   lockDirectory,
@@ -138,9 +139,10 @@ export async function openDirectories(
     if (path === metadataLogDir) metadata = { directory, wasClean };
     if (!logDirs.includes(path)) continue;
     epochs.add(brokerEpoch);
-    const checkpoints = await readCheckpoints(files, path);
     const closedLogs = await readClosedLogs(files, path, { brokerEpoch, wasClean });
     const entries = (await files.list(path)) ?? [];
+    const stored = await readCheckpoints(files, path);
+    const checkpoints = await withoutInheritedOffsets(files, { path, entries }, stored);
     const replicas = replicaNames(entries);
     const strays = entries.map(({ name }) => name).filter((name) => name.endsWith("-stray"));
     const copy = isCopy ? { brokerEpoch } : undefined;

@@ -1,7 +1,7 @@
 // What log directories say at a start of the incarnation before: the controller believes it.
 
-import type { Uuid } from "@odradek/base";
-import { renewCopyMark, writeCleanShutdown } from "@odradek/log";
+import { sleep, type Uuid } from "@odradek/base";
+import { renewCopyMark, writeCleanShutdown, writeTopicId } from "@odradek/log";
 import { SimulatedLog } from "@odradek/log/testing/simulated_log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -79,6 +79,36 @@ test("openDirectories reports no epoch after a kill, and removes the mark of 0.5
   log.crash();
   assert.is(await previousEpoch(log), -1);
   assert.not.ok(log.disk.tree.find("/a/.odradek_incarnation"));
+});
+
+test("the high watermark of a deleted topic does not count for its successor", async () => {
+  const [own, other] = ["AAAAAAAAAAAAAAAAAAAAAw", "AAAAAAAAAAAAAAAAAAAABA"] as [Uuid, Uuid];
+  const table = [
+    [other, "checkpoint first", undefined],
+    [other, "replica first", 9],
+    [own, "checkpoint first", 9],
+  ] as const;
+  for (const [deletedId, order, expected] of table) {
+    const log = await machine({});
+    const { files, clock } = log;
+    const create = async (path: string, id: Uuid): Promise<void> => {
+      await files.makeDirectory(path);
+      await writeTopicId(files, path, id);
+    };
+    const lines = new TextEncoder().encode("0\n1\nt 0 9\n");
+    const steps = [
+      () => files.writeWhole("/a/replication-offset-checkpoint", lines),
+      () => sleep(clock, 1000),
+      () => create("/a/t-0", own),
+    ];
+    await log.settle(create(`/a/t-0.${"a".repeat(32)}-delete`, deletedId));
+    if (order === "replica first") steps.reverse();
+    for (const step of steps) await log.settle(step());
+    const formatted = [{ path: "/a", clusterId: "c", nodeId: 1, directoryId: own }];
+    const node = { logDirs: ["/a"], metadataLogDir: "/a" };
+    const { logs } = await log.settle(openDirectories(files, formatted, node));
+    assert.is(logs[0]?.checkpoints.highWatermarks.get("t 0"), expected);
+  }
 });
 
 test.run();
