@@ -169,6 +169,7 @@ export class Confirmation implements GenerationEvents {
     syncing.then(
       () => {
         this.#isSyncing = false;
+        this.#generation?.synced();
         this.changed();
       },
       (error: unknown) => this.failed(error),

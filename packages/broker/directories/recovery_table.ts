@@ -19,6 +19,8 @@ export interface FoundLog {
   readonly endOffset: number;
   /** False if the log may never have been synced, so that a power loss can remove its topic id. */
   readonly wasSynced: boolean;
+  /** The journal shows that the log was on disk up to this offset. Default: 0. */
+  readonly syncedOffset?: number;
 }
 
 export interface Evidence {
@@ -80,6 +82,7 @@ type Facts = Evidence & {
   readonly keepOffset: number | undefined;
   /** Undefined unless the log was read. */
   readonly topicId: FoundLog["topicId"] | undefined;
+  readonly syncedOffset: number;
   readonly isAbsent: boolean;
   /** A directory exists, but the metadata names a log directory that the broker does not have. */
   readonly isElsewhere: boolean;
@@ -161,6 +164,14 @@ export const RECOVERY_TABLE: readonly Row[] = [
     cause: shortenedText,
   },
   {
+    name: "damaged since the checkpoint",
+    when: (is) => is.keepOffset !== undefined && is.keepOffset < is.syncedOffset,
+    verdicts: NEEDS_REPAIR,
+    starts: "shortened",
+    cause: (is) =>
+      `its log is damaged at offset ${is.keepOffset}, but was synced up to ${is.syncedOffset}`,
+  },
+  {
     name: "used in an offline directory",
     when: (is) => is.isElsewhere && is.hasOfflineDirectory,
     verdicts: NEEDS_REPAIR,
@@ -208,6 +219,7 @@ export function judgeReplica(evidence: Evidence): Judgement {
     ...evidence,
     keepOffset: keepOffsetOf(log),
     topicId: typeof log === "string" ? undefined : log.topicId,
+    syncedOffset: typeof log === "string" ? 0 : (log.syncedOffset ?? 0),
     isAbsent: log === "absent",
     isElsewhere: missingDirectory !== undefined && log !== "absent" && log !== "hidden",
   };

@@ -4,6 +4,9 @@
 // The log syncs its segments and removes that file before it truncates or rewrites them. The file
 // also goes when the directory is deleted or moved, and when any broker opens the log, Kafka
 // included. So an entry is never applied to a log with a different history.
+//
+// An entry without batches is a *sync note*: the segments are synced up to its base offset. Without
+// it, a replay could not tell whether the bytes between two entries were ever on disk.
 
 import { Fault, type Files } from "@odradek/base";
 import { type Durability, throwLostWrite } from "../durability.ts";
@@ -47,6 +50,10 @@ export class Generation implements JournalWriter {
   #committedOffset = 0;
   /** The journal lacks records below this offset, so the recovery point has to reach it first. */
   #gapEndOffset = 0;
+  /** The offset of the last sync note. */
+  #notedOffset = 0;
+  /** Whether the journal has rejected an entry since the last commit, and would reject a note. */
+  #isRejected = false;
   #hasEnded = false;
 
   constructor(core: JournaledLog, { journal, events, id }: GenerationOptions) {
@@ -90,14 +97,34 @@ export class Generation implements JournalWriter {
     if (this.#addedOffset < startOffset) this.#gapEndOffset = startOffset;
     this.#addedOffset = this.#core.endOffset;
     this.#journal.add(this, append, this.#addedOffset);
+    this.#noteSync();
+  }
+
+  /** Called after a sync. Entries behind a gap justify a commit that has only the note. */
+  synced(): void {
+    if (this.#notedOffset < this.#gapEndOffset && this.#core.closing === undefined)
+      this.#noteSync();
+  }
+
+  #noteSync(): void {
+    const { recoveryPoint } = this.#core.durability;
+    if (recoveryPoint <= this.#notedOffset || this.needsNames || this.#isRejected) return;
+    this.#notedOffset = recoveryPoint;
+    const note = { baseOffset: recoveryPoint, position: 0, batches: [], sizeBytes: 0 };
+    this.#journal.add(this, note, this.#addedOffset);
   }
 
   committed(endOffset: number): void {
     this.#committedOffset = endOffset;
+    if (this.#isRejected) {
+      this.#isRejected = false;
+      this.synced();
+    }
     this.#events.changed();
   }
 
   rejected(endOffset: number): void {
+    this.#isRejected = true;
     this.#gapEndOffset = Math.max(this.#gapEndOffset, endOffset);
     this.#events.changed();
   }

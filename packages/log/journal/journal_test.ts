@@ -7,6 +7,7 @@ import * as assert from "uvu/assert";
 import { PartitionLog } from "../log.ts";
 import { resumedState } from "../opening/handover.ts";
 import { makeLog, openLog } from "../opening/open.ts";
+import { syncedMarksAmong } from "../opening/synced_mark.ts";
 import { textBatch } from "../testing/batches.ts";
 import { testJournal } from "../testing/journal.ts";
 import { SimulatedLog, SMALL_LOG } from "../testing/simulated_log.ts";
@@ -316,6 +317,23 @@ test("damage is reported unless it is in the last frame, and the rest is replaye
     assert.equal(incomplete, frame === 6 ? [] : ["t-0", "t-1"]);
     assert.ok(ends.every((end) => end >= frame));
   }
+});
+
+test("a replay marks a large batch as synced only if a power loss cannot tear it", async () => {
+  const marked = new Set<number>();
+  for (let seed = 0; seed < 30; seed++) {
+    const { world, log, wait } = await bench(1, {}, seed);
+    for (const text of ["v".repeat(140_000), "v"]) void append(log, text).catch(() => undefined);
+    await wait(seed === 0 ? 1000 : seed / 5);
+    world.crash({ losesPower: true });
+    await world.settle(replayJournals(world.files, "/data"));
+    const marks = () => syncedMarksAmong(world.disk.tree.list(log.directory) ?? []);
+    const offset = Math.max(0, ...marks());
+    marked.add(offset);
+    assert.ok((await world.open({ directory: log.directory, config })).endOffset >= offset);
+    assert.equal(marks(), []);
+  }
+  assert.ok([...marked].some((offset) => offset < 2) && [...marked].some((offset) => offset >= 2));
 });
 
 test.run();

@@ -6,7 +6,10 @@
 
 import type { DataFile, DirectoryEntry, Files } from "@odradek/base";
 import { runAtMost } from "@odradek/base/async/at_most";
-import { replicaNames } from "../directories/partition_directory.ts";
+import { offsetsKey } from "../directories/checkpoints.ts";
+import { readCheckpoints } from "../directories/directory.ts";
+import { parsePartitionDirectory, replicaNames } from "../directories/partition_directory.ts";
+import { writeSyncedMark } from "../opening/synced_mark.ts";
 import { segmentFileName } from "../segments/parts.ts";
 import { entriesOf, findFrames, FRAME_BYTES_MAX, type StoredFrame } from "./frames.ts";
 import { generationFileName, generationIdOf, journalFileName, journalIdOf } from "./names.ts";
@@ -51,6 +54,7 @@ export async function replayJournals(files: Files, directory: string): Promise<J
       }
     }
     await segments.sync();
+    await markSynced(files, directory, segments.logs.values());
   } finally {
     await segments.close();
   }
@@ -63,6 +67,23 @@ export async function removeJournals(files: Files, directory: string): Promise<v
     if (journalIdOf(name) !== undefined) await files.remove(`${directory}/${name}`);
   }
   await files.syncDirectory(directory);
+}
+
+/** Keeps the sync notes that say more than the checkpoint files. */
+async function markSynced(
+  files: Files,
+  directory: string,
+  logs: Iterable<ReplayedLog>,
+): Promise<void> {
+  const { recoveryPoints, highWatermarks } = await readCheckpoints(files, directory);
+  const writes = [...logs].flatMap(({ name, entries, syncedOffset }) => {
+    const { topic = "", partition = 0 } = parsePartitionDirectory(name) ?? {};
+    const key = offsetsKey(topic, partition);
+    const known = Math.min(recoveryPoints.get(key) ?? 0, highWatermarks.get(key) ?? 0);
+    if (entries.length === 0 || syncedOffset <= known) return [];
+    return () => writeSyncedMark(files, `${directory}/${name}`, syncedOffset);
+  });
+  await runAtMost(SYNCS_MAX, writes);
 }
 
 /** Returns the last lap, after the previous one if that was not released. */
@@ -99,7 +120,8 @@ async function replayLap({ file, frames }: Lap, segments: ReplayedSegments): Pro
     }
     for (const entry of entriesOf(chunk.subarray(position - chunkAt))) {
       const log = segments.logs.get(entry.label) ?? (await segments.find(entry.label));
-      segments.segmentOf(log, entry.baseOffset)?.add(entry.position, entry.bytes);
+      if (entry.bytes.length === 0) log.syncedOffset = Math.max(log.syncedOffset, entry.baseOffset);
+      else segments.segmentOf(log, entry.baseOffset)?.add(entry.position, entry.bytes);
     }
   }
   segments.write();
@@ -138,6 +160,8 @@ interface ReplayedLog {
   readonly entries: readonly DirectoryEntry[];
   /** By base offset. Undefined: the segment was removed, or its name never reached the disk. */
   readonly segments: Map<number, ReplayedSegment | undefined>;
+  /** The highest sync note: see `generation.ts`. */
+  syncedOffset: number;
 }
 
 /** The segments of a log directory that entries belong to. */
@@ -165,7 +189,12 @@ class ReplayedSegments {
     const [name = "", id = ""] = label.split("/");
     const entries = this.#replicas.has(name) ? await this.#entriesOf(name) : [];
     const isCurrent = entries.some((entry) => entry.name === generationFileName(id));
-    const log: ReplayedLog = { name, entries: isCurrent ? entries : [], segments: new Map() };
+    const log: ReplayedLog = {
+      name,
+      entries: isCurrent ? entries : [],
+      segments: new Map(),
+      syncedOffset: 0,
+    };
     this.logs.set(label, log);
     return log;
   }

@@ -19,6 +19,7 @@ import {
   surveySmallLog,
   surveyWholeLog,
 } from "./survey.ts";
+import { removeSyncedMarks } from "./synced_mark.ts";
 
 export interface OpenRequest {
   readonly directory: string;
@@ -140,6 +141,7 @@ export async function openLog(
   if (Math.max(recoveryPoint, highWatermark, compactedTo ?? 0) > endOffset) {
     await lowerCheckpoints?.(endOffset);
   }
+  if (found?.syncedMarks) await removeSyncedMarks(files, directory, found.syncedMarks);
   const known = found?.producers ?? [];
   const producers = known.length === 0 ? undefined : new ProducerStates(known);
   producers?.expire(clock.now(), config.producerIdleMsMax, firstRecentOffset(known));

@@ -15,6 +15,7 @@ import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts"
 import { completeEmptying } from "./emptying_mark.ts";
 import { removeGaplessMarks } from "./gapless_mark.ts";
 import { removeRollMarks, rollMarksAmong } from "./roll_marks.ts";
+import { syncedMarksAmong } from "./synced_mark.ts";
 import { repairIndexes } from "../segments/index_repair.ts";
 import { segmentFileName } from "../segments/parts.ts";
 import type { SegmentState } from "../segments/segment.ts";
@@ -44,6 +45,8 @@ export interface Survey {
   readonly producers: readonly ProducerState[];
   /** Undefined if the log needed no recovery. */
   readonly recovered: Pick<Recovered, "fromOffset" | "bytesTruncated"> | undefined;
+  /** The offsets of `synced_mark.ts`; undefined if there are none. */
+  readonly syncedMarks?: readonly number[] | undefined;
 }
 
 export const surveyLog: Job<SurveyRequest, Survey | undefined> = {
@@ -199,7 +202,9 @@ async function complete(
     offset: endOffset,
     epochs,
   })).all();
+  const syncedMarks = syncedMarksAmong(entries);
   return {
+    ...(syncedMarks.length > 0 && { syncedMarks }),
     topicId: undefined,
     segments: segments.map((state) => ({
       ...state,

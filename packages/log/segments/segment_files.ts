@@ -2,6 +2,7 @@
 // or compaction has left.
 
 import type { DirectoryEntry, Files } from "@odradek/base";
+import { isSyncedMark } from "../opening/synced_mark.ts";
 import { readLastEntry } from "./last_entry.ts";
 import { decodeOffsetEntry, OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import { scan } from "./scan.ts";
@@ -176,7 +177,8 @@ export async function removeLeftovers(
   await remove(swaps.filter((name) => !finished.includes(name)));
   // Only the `.cleaned` files show the next recovery that those swaps were unfinished. And after a
   // kill, a power loss could still undo the renames on which these removals and recovery rely.
-  const obsolete = [...cleaned, ...names.filter((name) => name.endsWith(DELETED))];
+  const deleted = names.filter((name) => name.endsWith(DELETED) && !isSyncedMark(name));
+  const obsolete = [...cleaned, ...deleted];
   if (swaps.length + obsolete.length + orphans.length > 0) await files.syncDirectory(directory);
   await remove(obsolete);
   const covered = await coveredBy(files, directory, finished);

@@ -55,7 +55,8 @@ class Lap {
       at = fields + 16 + frame.readUInt32BE(fields + 12);
       const position = frame.readUInt32BE(fields + 8);
       const entry = { position, bytes: frame.subarray(fields + 16, at) };
-      this.entries.getOrInsert(key, []).push(entry);
+      // A sync note has no bytes.
+      if (entry.bytes.length > 0) this.entries.getOrInsert(key, []).push(entry);
     }
   }
 }

@@ -118,10 +118,11 @@ export async function openReplicaLog(
 /** A directory that has vanished since the start counts as an empty log. */
 function foundLog(survey: Survey | undefined, request: OpenRequest): FoundLog {
   if (survey === undefined) return { topicId: "own", endOffset: 0, wasSynced: false };
-  const { topicId: id, endOffset, segments } = survey;
+  const { topicId: id, endOffset, segments, syncedMarks = [] } = survey;
   const wasSynced = request.wasClean || request.recoveryPoint > 0 || segments.length > 1;
   const foreign = id === undefined ? "missing" : id === ZERO_UUID ? "torn" : "other";
-  return { topicId: id === request.topicId ? "own" : foreign, endOffset, wasSynced };
+  const syncedOffset = Math.max(0, ...syncedMarks);
+  return { topicId: id === request.topicId ? "own" : foreign, endOffset, wasSynced, syncedOffset };
 }
 
 /** The mark would make a returning source replace this replica, which is about to be written. */
