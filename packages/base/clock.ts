@@ -1,6 +1,8 @@
 // The port of time. Nothing else in the project reads a clock or sets a timer, so that a simulation
 // can control time.
 
+import { type ClockHistory, ClockWatch } from "./clock_steps.ts";
+
 /** A scheduled task. Cancelling it again, or after it has run, does nothing. */
 export interface Timer {
   cancel(): void;
@@ -10,6 +12,8 @@ export interface Timer {
 export interface Clock {
   /** Wall clock, ms since 1970. May jump in both directions: for timestamps only. */
   now(): number;
+  /** The steps of the wall clock so far, for `ageOf`. Absent: it is assumed to have none. */
+  history?(): ClockHistory | undefined;
   /** Monotonic ms with a fraction, from an origin that all threads share: for every duration. */
   monotonic(): number;
   /** Runs `task` once, `ms` from now. */
@@ -44,10 +48,15 @@ export function scheduleBy<Handle>(timers: SystemTimers<Handle>): Clock["schedul
 /** Read once: `performance` is a getter in Node.js, and fake timers replace both. */
 const { performance, setImmediate } = globalThis;
 
+const SYSTEM_TIME = { now: () => Date.now(), monotonic: () => performance.now() };
+
+/** Each thread has its own. */
+export const systemClockWatch: ClockWatch = new ClockWatch(SYSTEM_TIME);
+
 /** The machine's clock. */
 export const systemClock: Clock = {
-  now: () => Date.now(),
-  monotonic: () => performance.now(),
+  ...SYSTEM_TIME,
+  history: () => systemClockWatch.check(),
   schedule: scheduleBy({ setTimeout, clearTimeout }),
   // Not a timer: timers that fall due while others run would delay all input.
   soon: (task) => void setImmediate(task),

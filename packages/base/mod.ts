@@ -2,6 +2,7 @@
 
 export * from "./assert.ts";
 export * from "./clock.ts";
+export * from "./clock_steps.ts";
 export * from "./linked_signal.ts";
 export * from "./fault.ts";
 export * from "./files.ts";

@@ -3,7 +3,15 @@
 
 import { omitRefusalStackTraces } from "@odradek/protocol/refusal";
 import { type MessagePort, parentPort } from "node:worker_threads";
-import { assert, type Bug, systemClock, systemRandom, type Uuid } from "@odradek/base";
+import {
+  assert,
+  type Bug,
+  type ClockWatchState,
+  systemClock,
+  systemClockWatch,
+  systemRandom,
+  type Uuid,
+} from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
@@ -84,6 +92,8 @@ export interface ReactorThreadOptions {
   readonly compactionMemory: CompactionMemory;
   /** Whether partitions may move to reactor 0 under a light load. */
   readonly mayGather: boolean;
+  /** The main thread's, which has the clock steps from before this thread started. */
+  readonly clockWatch: ClockWatchState;
   /** `NodeBounds` of the node. */
   readonly bounds: NodeBoundsMemory;
   /** `CompactionShare` of the node. */
@@ -115,7 +125,8 @@ export interface ReactorWay {
 }
 
 /** `warn` reports each codec that falls back to slower code on this thread. */
-function tuneThread(warn: (message: string) => void): void {
+function prepareThread(clockWatch: ClockWatchState, warn: (message: string) => void): void {
+  systemClockWatch.state = clockWatch;
   useDecompressor(new Decompressor(systemClock, nativeDecoders(warn)));
   useZstdEncoder(new NativeZstdEncoder(systemClock, warn));
   useKernelWarnings(warn);
@@ -137,7 +148,7 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
   const others = links.filter((link) => link !== undefined);
   const [clock, logger] = [systemClock, createLogger(data.logging)];
   const counters = new ThreadCounters(data.counters);
-  tuneThread((message) => logger.warn(message));
+  prepareThread(data.clockWatch, (message) => logger.warn(message));
   const loads = new LoadBoard(data.loads, clock);
   const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };
   const timeSync = syncTimer(directories, counters, usage);

@@ -13,6 +13,7 @@ import {
   type NodeId,
   type Random,
   sleep,
+  wallTime,
 } from "@odradek/base";
 import { runInSlices } from "@odradek/base/async/slices";
 import type { Steps } from "@odradek/base/steps";
@@ -197,12 +198,12 @@ export class Controller implements Committed {
     while (quorum.rolling !== undefined) await quorum.rolling;
     signal.throwIfAborted();
     const { clusterId, clock, random } = this.#options;
-    const now = clock.now();
+    const time = wallTime(clock);
     const nextOffset = quorum.endOffset;
     this.#config.follow(this.#next.image);
     const config = this.#config.current;
     const isVoter = this.#isVoter;
-    const given: Circumstances = { now, random, config, clusterId, isVoter, nextOffset };
+    const given: Circumstances = { ...time, random, config, clusterId, isVoter, nextOffset };
     const steps = inSteps(decision(this.#next.image, given));
     const { reply, records, violations = [] } = await runInSlices(steps, clock, signal);
     for (const violation of violations) this.#options.onViolation?.(violation);
@@ -217,7 +218,7 @@ export class Controller implements Committed {
       while (quorum.rolling !== undefined) await quorum.rolling;
       checkLeadership(quorum, nextOffset + at, signal);
       const unclean = uncleanElectionsIn(drafts, this.#next.image);
-      committed = this.#append(quorum, batch, now);
+      committed = this.#append(quorum, batch, time.now);
       this.uncleanElections += unclean.length;
       if (unclean.length > 0) this.#options.onUncleanElections?.(unclean);
     }

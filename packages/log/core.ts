@@ -2,7 +2,7 @@
 // in files of their own and change it: appending (log.ts), rolling, removal, truncation and
 // compaction. Nothing outside of the package uses the core.
 
-import { assert, type Clock, type Files } from "@odradek/base";
+import { assert, type Clock, type Files, wallTime } from "@odradek/base";
 import type { CompactionConfig, TombstoneExpiry } from "./compaction/range.ts";
 import {
   Confirmation,
@@ -271,7 +271,7 @@ export class LogCore {
     const { clock, endOffset } = this;
     this.#recentWriters ??= new RecentWriters(this.#producers.all());
     const keptOffset = this.#recentWriters.firstOffset(endOffset, clock.monotonic(), idleMsMax);
-    this.#producers.expire(clock.now(), idleMsMax, keptOffset);
+    this.#producers.expire(wallTime(clock), idleMsMax, keptOffset);
   }
 
   get segments(): readonly Segment[] {

@@ -67,7 +67,7 @@ function check(log: PartitionLog, expected: Expected, name: string): void {
 
 function checkProducers(log: PartitionLog, expected: Expected, name: string): void {
   // Kafka expires the producers of old timestamps at once, and Odradek after their time to retry.
-  log.producers.expire(sinceMs, log.config.producerIdleMsMax);
+  log.producers.expire({ now: sinceMs }, log.config.producerIdleMsMax);
   const ours = log.producers.all().map((state) => ({
     producerId: state.producerId,
     producerEpoch: state.epoch,

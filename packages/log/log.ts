@@ -2,7 +2,7 @@
 // appending, rolling and reading. A log belongs to one thread. Leadership and the high watermark
 // are kept by the partition that owns the log.
 
-import { assert, type Clock, type DataFile, type Files } from "@odradek/base";
+import { assert, type Clock, type DataFile, type Files, wallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import {
@@ -368,7 +368,7 @@ export class PartitionLog {
   async isOverdue(): Promise<boolean> {
     const { config: { compaction }, list, clock } = this.#core;
     if (compaction === undefined) return false;
-    return await isOverdue(list.active, { lagMaxMs: compaction.lagMaxMs, now: clock.now() });
+    return await isOverdue(list.active, { lagMaxMs: compaction.lagMaxMs, ...wallTime(clock) });
   }
 
   /** The segments that are due for compaction; undefined: there are none. */

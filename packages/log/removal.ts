@@ -1,6 +1,7 @@
 // Whole segments leave a log. For readers they are gone at once; their files are renamed when no
 // sync needs them, and removed after a while.
 
+import { wallTime } from "@odradek/base";
 import type { LogCore } from "./core.ts";
 import {
   expiredSegments,
@@ -48,7 +49,7 @@ function termsOf(
     startOffset: core.localStartOffset,
     endOffset: core.endOffset,
     highWatermark,
-    now: clock.now(),
+    ...wallTime(clock),
     modifiedMs: ({ baseOffset }) => times.get(baseOffset) ?? clock.now(),
   };
 }

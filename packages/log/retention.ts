@@ -1,6 +1,7 @@
 // Selects the oldest segments for deletion: by log start offset, by size and by age. Each replica
 // decides independently.
 
+import { ageOf, type WallTime } from "@odradek/base";
 import type { Segment } from "./segments/segment.ts";
 
 /** Below zero: no limit. */
@@ -9,15 +10,13 @@ export interface RetentionLimits {
   readonly bytes: number;
 }
 
-export interface RetentionTerms {
+export interface RetentionTerms extends WallTime {
   /** Undefined: only what lies below the log's start goes. */
   readonly limits: RetentionLimits | undefined;
   readonly startOffset: number;
   readonly endOffset: number;
   /** Nothing at or above it goes. */
   readonly highWatermark: number;
-  /** Wall clock ms. */
-  readonly now: number;
   /** When a segment was written last, ms: what counts for one without timestamps. */
   readonly modifiedMs: (segment: Segment) => number;
   /** Whether `modifiedMs` also counts for a segment whose timestamp is in the future. */
@@ -91,10 +90,11 @@ function tooMuch(segments: readonly Segment[], bytesMax: number): Rule {
 }
 
 /** By the newest record. */
-function tooOld({ now, modifiedMs, ignoresFutureTimestamps }: RetentionTerms, msMax: number): Rule {
+function tooOld(terms: RetentionTerms, msMax: number): Rule {
+  const { now, modifiedMs, ignoresFutureTimestamps } = terms;
   return (segment) => {
     const { timestamp } = segment.largestTimestamp;
     const isUsable = timestamp >= 0 && !(ignoresFutureTimestamps && timestamp > now);
-    return now - (isUsable ? timestamp : modifiedMs(segment)) > msMax;
+    return ageOf(isUsable ? timestamp : modifiedMs(segment), terms) > msMax;
   };
 }

@@ -2,7 +2,7 @@
 // them. Only this file and threads.ts know how many threads there are.
 
 import { resolve } from "node:path";
-import { addressText, type Fault, systemClock } from "@odradek/base";
+import { addressText, type Fault, systemClock, systemClockWatch } from "@odradek/base";
 import { BrokerEpoch } from "@odradek/broker";
 import { type PooledJobs, pooledJobs } from "@odradek/broker/reactors/jobs";
 import { CompactionShare } from "@odradek/log/compaction/share";
@@ -139,6 +139,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     const why = "on this platform only one thread can listen on a port";
     logger.warn(`Using one reactor instead of ${node.reactors}: ${why}`);
   }
+  systemClockWatch.stepped = (ms) => logger.warn(describeStep(ms));
   const uncaught = keepUncaught(logging);
   try {
     const configuredOptions = { ...options, reactors, memory, logging, writers, logger };
@@ -155,6 +156,14 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     uncaught[Symbol.dispose]();
     throw cause;
   }
+}
+
+function describeStep(ms: number): string {
+  const step = `${ms > 0 ? "forward" : "back"} by ${Math.round(Math.abs(ms) / 1000)} s`;
+  return (
+    `The wall clock stepped ${step}. Retention and expiry follow the elapsed time, but a start ` +
+    "trusts the clock: if it is wrong, correct it before you restart the node"
+  );
 }
 
 interface Configured extends NodeOptions {

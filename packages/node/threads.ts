@@ -2,7 +2,7 @@
 // them.
 
 import { MessageChannel, type MessagePort } from "node:worker_threads";
-import { assert } from "@odradek/base";
+import { assert, systemClockWatch } from "@odradek/base";
 import type { CheckpointEntry, ReactorHandle, ToldReactor } from "@odradek/broker";
 import type { FeedMessage } from "@odradek/broker/cluster/metadata_feed";
 import type { ReactorThreadOptions } from "@odradek/broker/main";
@@ -35,7 +35,7 @@ type Shared = Pick<
   | "compactionShare"
 >;
 /** The options in which the reactors differ. */
-type Own = "index" | "links" | "ends" | "controller" | "feed" | "logging" | "counters";
+type Own = "clockWatch" | "index" | "links" | "controller" | "feed" | "logging" | "counters";
 
 export interface ThreadsOptions {
   readonly hosts: Hosts;
@@ -192,7 +192,7 @@ function reactorStarter(
   return (index, metadata) => {
     const links = allLinks[index] ?? [];
     const [controller, feed] = [ways[index]?.port1, feeds[index]?.port1] as MessagePort[];
-    const own = { index, links, controller, feed, metadata };
+    const own = { index, links, controller, feed, metadata, clockWatch: systemClockWatch.state };
     const data = { ...options.reactor, ...options.shared, ...own, fed, loads };
     const linkPorts = links.flatMap((way) => (way === null ? [] : [way.port, way.ringPort]));
     const ports = [...linkPorts, controller, feed] as MessagePort[];

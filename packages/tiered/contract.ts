@@ -1,7 +1,7 @@
 // The calls from reactors to the storage thread. This module has only types, so importing it loads
 // nothing. Arguments and results can be cloned, and end offsets are exclusive.
 
-import type { Lease } from "@odradek/base";
+import type { Lease, WallTime } from "@odradek/base";
 import type { AbortedTransaction, EpochEntry, TimestampedOffset } from "@odradek/log";
 import type { BatchFingerprint } from "@odradek/log/history/fingerprint";
 import type { BackupCall } from "./backup/contract.ts";
@@ -127,9 +127,9 @@ export interface UploadRequest extends RemoteLeadership {
   readonly producerSnapshot: Uint8Array;
 }
 
-export interface RetentionRequest extends RemoteLeadership {
-  /** Segments whose largest timestamp is below this have expired. -Infinity: no limit. */
-  readonly timestampMin: number;
+export interface RetentionRequest extends RemoteLeadership, WallTime {
+  /** Segments whose largest timestamp is older than this have expired. Infinity: no limit. */
+  readonly retentionMs: number;
   /** `retention.bytes` minus the bytes not yet uploaded, so possibly negative; or Infinity. */
   readonly retainedBytes: number;
 }

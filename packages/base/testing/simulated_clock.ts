@@ -2,6 +2,7 @@
 // schedule the same tasks run them in the same order at the same times.
 
 import type { Clock, Timer } from "../clock.ts";
+import { type ClockHistory, ClockWatch } from "../clock_steps.ts";
 
 interface Task {
   readonly atMs: number;
@@ -19,6 +20,7 @@ const CANCELLED_MIN = 64;
 export class SimulatedClock implements Clock {
   #monotonicMs = 0;
   #wallMs: number;
+  readonly #watch: ClockWatch;
   #order = 0;
   /** A binary heap, earliest first. */
   #tasks: Task[] = [];
@@ -27,6 +29,14 @@ export class SimulatedClock implements Clock {
 
   constructor(wallMs = Date.UTC(2030, 0, 1)) {
     this.#wallMs = wallMs;
+    this.#watch = new ClockWatch({
+      now: () => this.now(),
+      monotonic: () => Math.floor(this.#monotonicMs),
+    });
+  }
+
+  history(): ClockHistory {
+    return this.#watch.state.history;
   }
 
   now(): number {
@@ -39,7 +49,9 @@ export class SimulatedClock implements Clock {
 
   /** Sets the wall clock forward or back, as an operator or a time server does. */
   jump(ms: number): void {
+    this.#watch.check();
     this.#wallMs += ms;
+    this.#watch.check();
   }
 
   schedule(ms: number, run: () => void): Timer {

@@ -10,6 +10,7 @@
 // lost when the state is loaded again, so that it must contain nothing that clients rely on after a
 // restart.
 
+import type { WallTime } from "@odradek/base";
 import type { ClusterImage, Delta, Edit } from "@odradek/metadata";
 import type { KeyValue } from "@odradek/protocol/schemas/key_value";
 import type { TransactionOutcome } from "../replica/writing/transaction_marker.ts";
@@ -43,9 +44,7 @@ export interface ProducerTransaction {
 }
 
 /** The input of a decision, apart from the state and the command. */
-export interface DecisionContext<Settings> {
-  /** Wall clock, ms. */
-  readonly now: number;
+export interface DecisionContext<Settings> extends WallTime {
   /**
    * The number of the caller, who waits until this or a later decision replies to it; 0: nobody
    * waits.

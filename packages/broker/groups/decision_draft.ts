@@ -1,6 +1,6 @@
 // A decision in progress: the state so far, and its records, replies, timers and effects.
 
-import { assert } from "@odradek/base";
+import { assert, type ClockHistory } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type {
@@ -24,6 +24,7 @@ export class DecisionDraft {
   readonly image: ClusterImage;
   /** Wall clock ms. */
   readonly now: number;
+  readonly clockHistory: ClockHistory | undefined;
   /** The number of the caller; 0: no caller waits. */
   readonly call: number;
   readonly records: GroupRecord[] = [];
@@ -40,6 +41,7 @@ export class DecisionDraft {
     this.settings = given.settings;
     this.image = given.image;
     this.now = given.now;
+    this.clockHistory = given.clockHistory;
     this.call = given.call;
     this.#nextOffset = given.nextOffset;
   }

@@ -1,6 +1,7 @@
 // The result of a decision about one transactional id, from which the fold makes records, timers
 // and effects.
 
+import type { WallTime } from "@odradek/base";
 import type { TransactionReply } from "./commands.ts";
 import type { Transaction } from "./state.ts";
 
@@ -11,9 +12,7 @@ export interface Change {
 }
 
 /** The input of a decision, apart from the transactional id and the command. */
-export interface ChangeContext {
-  /** Wall clock, ms. */
-  readonly now: number;
+export interface ChangeContext extends WallTime {
   /** The transaction.version of the cluster. */
   readonly clusterVersion: number;
 }

@@ -2,6 +2,7 @@
 // Each command is about one transactional id. Its records, timers and effects follow from what that
 // id is before and after the decision.
 
+import { ageOf } from "@odradek/base";
 import { transactionVersion } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import { decodeTransactionRecord } from "@odradek/protocol/schemas/transaction/mod";
@@ -26,9 +27,6 @@ import {
   withTransaction,
 } from "./state.ts";
 import type { TransactionSettings, TransactionTypes } from "./types.ts";
-
-/** The longest that a timer can take. One that runs too early is set again. */
-const TIMER_MS_MAX = 2_147_483_647;
 
 export const transactionsFold: Fold<TransactionTypes> = {
   empty: NO_TRANSACTIONS,
@@ -59,7 +57,7 @@ function decide(
   command: TransactionCommand,
   context: DecisionContext<TransactionSettings>,
 ): Decision<TransactionTypes> {
-  const { now, call, image, settings } = context;
+  const { now, clockHistory, call, image, settings } = context;
   const clusterVersion = transactionVersion(image);
   const { transactionalId: id } = command;
   const known = state.transactions.get(id);
@@ -67,7 +65,8 @@ function decide(
     const { idsMax = Number.POSITIVE_INFINITY } = command;
     if (state.weight >= idsMax) throw new Refusal("POLICY_VIOLATION");
   }
-  const { next, reply } = decideTransaction(known, command, { now, clusterVersion, settings });
+  const given = { now, clockHistory, clusterVersion, settings };
+  const { next, reply } = decideTransaction(known, command, given);
   const replies = reply === undefined ? [] : [{ call, body: reply }];
   if (next === null) {
     const records = [transactionTombstone(id)];
@@ -76,8 +75,6 @@ function decide(
   }
   const after = next ?? known;
   const isLoaded = command.type === "resume";
-  // A timer that has run is gone.
-  const hasTimer = !isLoaded && command.type !== "timeOut";
   return {
     replies,
     mayBeSplit: false,
@@ -85,7 +82,7 @@ function decide(
     state: next === undefined ? state : withTransaction(state, next),
     records: next === undefined ? [] : [transactionRecord(next, clusterVersion === 0 ? 0 : 1)],
     effects: after !== undefined && (isLoaded || next !== undefined) ? effectsOf(after) : [],
-    timers: timersOf(hasTimer ? known : undefined, after, context),
+    timers: timersOf(isLoaded ? undefined : known, after, context),
   };
 }
 
@@ -109,16 +106,19 @@ function effectsOf(transaction: Transaction): readonly WriteMarkers[] {
 function timersOf(
   before: Transaction | undefined,
   after: Transaction | undefined,
-  { now, settings }: Pick<DecisionContext<TransactionSettings>, "now" | "settings">,
+  context: DecisionContext<TransactionSettings>,
 ): readonly TimerChange<TransactionCommand>[] {
   const dueMs = after && dueOf(after);
   const wasDueMs = before && dueOf(before);
   if (after === undefined || dueMs === wasDueMs) return [];
   const { id: transactionalId } = after;
   if (dueMs === undefined) return [{ key: transactionalId, due: undefined }];
+  const { now, settings } = context;
   const { timeoutCheckMs } = settings;
-  const lookMs = (Math.floor(dueMs / timeoutCheckMs) + 1) * timeoutCheckMs;
-  const afterMs = Math.min(Math.max(0, lookMs - now), TIMER_MS_MAX);
+  // A start in the future is the reading of a clock that was ahead, here or on another broker.
+  const leftMs = after.timeoutMs - Math.max(0, ageOf(after.startedMs, context));
+  const lookMs = (Math.floor((now + leftMs) / timeoutCheckMs) + 1) * timeoutCheckMs;
+  const afterMs = Math.max(0, lookMs - now);
   const command: TransactionCommand = { type: "timeOut", transactionalId };
   return [{ key: transactionalId, due: { afterMs, command } }];
 }

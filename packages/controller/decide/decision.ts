@@ -2,7 +2,7 @@
 // same image, command and circumstances give the same records. The controller appends them and
 // answers when they are committed.
 
-import type { NodeId, Random } from "@odradek/base";
+import type { NodeId, Random, WallTime } from "@odradek/base";
 import type { Steps } from "@odradek/base/steps";
 import type { ClusterImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -44,9 +44,7 @@ export function* inSteps<Reply>(decided: Decided<Reply>): SlicedDecision<Reply> 
 }
 
 /** What a decision may look at beside the image. */
-export interface Circumstances {
-  /** Wall clock ms. */
-  readonly now: number;
+export interface Circumstances extends WallTime {
   readonly random: Random;
   /** Of the controller's own node. */
   readonly config: ResolvedConfig;

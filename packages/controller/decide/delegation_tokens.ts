@@ -1,6 +1,6 @@
 // Delegation tokens are created, renewed and ended (KIP-48).
 
-import { randomUuid } from "@odradek/base";
+import { ageOf, randomUuid, type WallTime } from "@odradek/base";
 import { type ClusterImage, hasDelegationTokens, isExpired, ownsOrRenews } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import type {
@@ -78,12 +78,16 @@ export function decideExpireToken(
   return endingAt(token, BigInt(now) + periodMs);
 }
 
-/** Removes tokens that have ended. The reply: how many. */
+/** Removes tokens whose lifetime has elapsed, and replies with their number. */
 export function decideRemoveExpiredTokens(
   next: ClusterImage,
-  { now }: Pick<Circumstances, "now">,
+  time: WallTime,
 ): MetadataDecision<number> {
-  const expired = [...next.delegationTokens.values()].filter((token) => isExpired(token, now));
+  // A token that only a clock step has expired works again when the clock is corrected.
+  const expired = [...next.delegationTokens.values()].filter((token) => {
+    const issuedMs = Number(token.issueTimestamp);
+    return isExpired(token, Math.min(time.now, issuedMs + ageOf(issuedMs, time)));
+  });
   const records = expired.slice(0, BATCH_RECORDS_MAX).map(removalOf);
   return { records, reply: records.length };
 }

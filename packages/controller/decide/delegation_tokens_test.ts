@@ -10,6 +10,7 @@ import { circumstances, refuses } from "../testing/circumstances.ts";
 import {
   decideCreateToken,
   decideExpireToken,
+  decideRemoveExpiredTokens,
   decideRenewToken,
   type TokenChange,
 } from "./delegation_tokens.ts";
@@ -111,6 +112,13 @@ test("the timestamps of an unlimited token saturate at the largest int64", () =>
   for (const decide of [decideRenewToken, decideExpireToken]) {
     assert.is(decide(image, unlimited, change(image, { periodMs: max })).reply, max);
   }
+});
+
+test("a token is removed when its lifetime has elapsed, not when the clock steps past it", () => {
+  const clockHistory = [{ firstMs: 0, lastMs: given.now, shiftMs: Number(100n * H) }];
+  const removed = (hours: bigint): number =>
+    decideRemoveExpiredTokens(created().image, { ...later(hours * H), clockHistory }).reply;
+  assert.equal([removed(123n), removed(125n)], [0, 1]);
 });
 
 test.run();

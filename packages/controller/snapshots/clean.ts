@@ -2,7 +2,7 @@
 // log together, but never the newest. With a snapshot goes the part of the log that only it needed:
 // what lies below the next one.
 
-import type { Clock, Files } from "@odradek/base";
+import { ageOf, type Clock, type Files, type WallTime, wallTime } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
 import { readCheckpointTimestamp } from "../checkpoint_file.ts";
 import { storedSnapshots } from "./stored.ts";
@@ -26,12 +26,10 @@ export interface LogSegment {
   readonly sizeBytes: number;
 }
 
-export interface CleaningTerms {
+export interface CleaningTerms extends WallTime {
   readonly limits: CleaningLimits;
   /** Oldest first. */
   readonly segments: readonly LogSegment[];
-  /** Wall clock ms. */
-  readonly now: number;
 }
 
 export interface CleaningContext {
@@ -51,7 +49,7 @@ export async function clean({ files, clock, log, limits }: CleaningContext): Pro
     ...snapshot,
     lastTimestamp: await readCheckpointTimestamp(files, snapshot.path),
   })));
-  const count = expiredSnapshots(aged, { limits, segments: log.segments, now: clock.now() });
+  const count = expiredSnapshots(aged, { limits, segments: log.segments, ...wallTime(clock) });
   // Snapshots first: what the log loses, the newest of them holds.
   for (const { path } of stored.slice(0, count)) await files.remove(path);
   const oldest = stored[count];
@@ -64,12 +62,12 @@ export async function clean({ files, clock, log, limits }: CleaningContext): Pro
 /** How many go. `snapshots`: oldest first. */
 export function expiredSnapshots(
   snapshots: readonly AgedSnapshot[],
-  { limits, segments, now }: CleaningTerms,
+  { limits, segments, ...time }: CleaningTerms,
 ): number {
   let count = 0;
   while (count < snapshots.length - 1) {
     const [oldest] = snapshots.slice(count) as [AgedSnapshot];
-    const isOld = limits.retentionMs >= 0 && now - oldest.lastTimestamp > limits.retentionMs;
+    const isOld = limits.retentionMs >= 0 && ageOf(oldest.lastTimestamp, time) > limits.retentionMs;
     const size = sizeFrom(snapshots.slice(count), segments);
     const isTooMuch = limits.retentionBytes >= 0 && size > limits.retentionBytes;
     if (!isOld && !isTooMuch) break;

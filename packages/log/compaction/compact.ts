@@ -1,6 +1,6 @@
 // A round of compaction, as a task of its log: decides what is due, and has a job rewrite it.
 
-import { type DataFile, Fault, unlessAborted } from "@odradek/base";
+import { type DataFile, Fault, unlessAborted, wallTime } from "@odradek/base";
 import type { LogConfig, LogCore } from "../core.ts";
 import { whenWarm } from "../reading/cold.ts";
 import { abortedBetween } from "../reading/lookups.ts";
@@ -34,8 +34,8 @@ export async function findRange(
   if (config.lagMaxMs < Number.MAX_SAFE_INTEGER) {
     for (const segment of core.segments) times.set(segment, await segment.readFirstTimestamp());
   }
-  const now = core.clock.now();
-  core.tombstones ??= { checkedMs: now, horizonMs: 0 };
+  const time = wallTime(core.clock);
+  core.tombstones ??= { checkedMs: time.now, horizonMs: 0 };
   return compactionRange(core.segments, {
     config,
     startOffset: core.localStartOffset,
@@ -43,7 +43,7 @@ export async function findRange(
     compactedTo: core.compactedTo,
     tombstones: core.tombstones,
     lastStableOffset,
-    now,
+    ...time,
     firstTimestamp: (segment) => times.get(segment) ?? -1,
   });
 }
@@ -54,7 +54,7 @@ export function findDirtyPart(core: LogCore, lastStableOffset: number): DirtyPar
   if (config === undefined || core.segments.length < 2) return undefined;
   const { segments, localStartOffset: startOffset, endOffset, compactedTo } = core;
   const offsets = { startOffset, endOffset, compactedTo, lastStableOffset };
-  return dirtyPart(segments, { config, now: core.clock.now(), ...offsets });
+  return dirtyPart(segments, { config, ...wallTime(core.clock), ...offsets });
 }
 
 /** Whether a round that began under one configuration may continue under the other. */
@@ -146,6 +146,6 @@ function planOf(core: LogCore, range: CompactionRange): CompactionPlan {
     mapBytesMax: compaction?.mapBytesMax ?? 0,
     mapLoadFactor: compaction?.mapLoadFactor ?? 0,
     deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
-    now: core.clock.now(),
+    ...wallTime(core.clock),
   };
 }

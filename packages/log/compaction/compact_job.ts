@@ -2,7 +2,7 @@
 // Then it rewrites the log from its start, one group of small segments at a time, and has the log
 // swap in each before it begins the next. A segment that would not change is only read.
 
-import { type Clock, Fault, type Files, type Job, reason } from "@odradek/base";
+import { type Clock, Fault, type Files, type Job, reason, type WallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
@@ -37,7 +37,7 @@ interface SourceSegment {
   readonly sizeBytes: number;
 }
 
-export interface CompactionPlan extends CompactionRange {
+export interface CompactionPlan extends CompactionRange, WallTime {
   /** Whether records below `firstDirtyOffset` are dirty too, since a group did not fit. */
   readonly isPartial: boolean;
   /** All segments below `upTo`, ascending. */
@@ -48,8 +48,6 @@ export interface CompactionPlan extends CompactionRange {
   readonly mapBytesMax: number;
   readonly mapLoadFactor: number;
   readonly deleteRetentionMs: number;
-  /** Wall clock ms. */
-  readonly now: number;
 }
 
 export interface CompactRequest extends CompactionPlan, RewriteRequest {
@@ -251,7 +249,8 @@ class Compaction {
   }
 
   async #keep(batch: Batch, aborted: AbortedTransaction[]): Promise<Batch | undefined> {
-    const { now, deleteRetentionMs, upTo, isExpiryOnly, suspendsExpiry = false } = this.#request;
+    const { now, clockHistory, deleteRetentionMs, upTo, isExpiryOnly } = this.#request;
+    const { suspendsExpiry = false } = this.#request;
     const end = batch.isControl ? this.#seen.end(batch) : undefined;
     if (end?.kept !== undefined) aborted.push(end.kept);
     const isDiscarded = end === undefined ? this.#seen.isAborted(batch) : end.isEmpty;
@@ -260,7 +259,8 @@ class Compaction {
     const keepsHeader = this.#isLastOfProducer(batch) || batch.nextOffset === upTo;
     const fate: BatchFate = { isDiscarded, keepsHeader };
     const keepsTombstones = this.#isPartial;
-    const options = { keys: this.#keys, now, deleteRetentionMs, keepsTombstones, suspendsExpiry };
+    const expiry = { now, clockHistory, deleteRetentionMs, keepsTombstones, suspendsExpiry };
+    const options = { keys: this.#keys, ...expiry };
     const cleaned = cleanBatch(batch, fate, options);
     const kept = cleaned === "large" ? await cleanLargeBatch(batch, fate, options) : cleaned;
     // A batch keeps its horizon after its tombstones are gone.

@@ -236,7 +236,7 @@ test("compaction leaves alone what is too young, and takes what is overdue", asy
   const { world, log } = await open(1, config);
   for (let i = 0; i < 4; i++) await put(world, log, [["same", "y".repeat(1500)]]);
   assert.not(await world.compact(log));
-  world.clock.jump(2 * DAY_MS);
+  await world.clock.runUntil(world.clock.monotonic() + 2 * DAY_MS);
   const overdue = { ...SMALL_COMPACTION, dirtyRatioMin: 1, lagMaxMs: DAY_MS };
   void log.configure({ ...CONFIG, compaction: { ...overdue, lagMaxMs: 3 * DAY_MS } });
   assert.not(await world.compact(log), "neither dirty enough nor overdue");

@@ -1,6 +1,7 @@
 // Selects the next range of a log to compact, and decides whether it is worth compacting: whole,
 // committed segments, starting at the first dirty offset.
 
+import { ageOf, type WallTime } from "@odradek/base";
 import type { Segment } from "../segments/segment.ts";
 
 /** As far as compaction follows the topic's configuration. */
@@ -32,7 +33,7 @@ export interface TombstoneExpiry {
 /** Expiry reads the whole compacted part, so it waits this long for an ordinary round instead. */
 const EXPIRY_DELAY_MS_MAX = 3_600_000;
 
-export interface RangeTerms {
+export interface RangeTerms extends WallTime {
   readonly tombstones: TombstoneExpiry;
   readonly config: CompactionConfig;
   readonly startOffset: number;
@@ -40,8 +41,6 @@ export interface RangeTerms {
   /** Where the last round ended; undefined: there was none. */
   readonly compactedTo: number | undefined;
   readonly lastStableOffset: number;
-  /** Wall clock ms. */
-  readonly now: number;
   /** Of a segment's first batch; what is below 0 is none. */
   readonly firstTimestamp: (segment: Segment) => number;
 }
@@ -80,7 +79,7 @@ export function dirtyPart(
   const dirty = closed.filter((_, i) => endsAt(i) > firstDirtyOffset);
   const young = config.lagMinMs <= 0
     ? undefined
-    : dirty.find((one) => one.largestTimestamp.timestamp > terms.now - config.lagMinMs);
+    : dirty.find((one) => ageOf(one.largestTimestamp.timestamp, terms) < config.lagMinMs);
   const bound = Math.min(terms.lastStableOffset, young?.baseOffset ?? endOffset);
   const upTo = closed.find((_, i) => endsAt(i) > bound)?.baseOffset ??
     segments.at(-1)?.baseOffset ?? 0;
@@ -111,15 +110,21 @@ export function compactionRange(
   return { firstDirtyOffset, upTo: cleanEnd, dirtyRatio: 0, isExpiryOnly: true, overdueMs };
 }
 
-function isExpiryDue({ tombstones, config, now }: RangeTerms): boolean {
-  const delayMs = Math.min(config.deleteRetentionMs, EXPIRY_DELAY_MS_MAX);
-  return now >= tombstones.horizonMs && Math.abs(now - tombstones.checkedMs) >= delayMs;
+/** A horizon is the clock's reading plus the retention, and only the reading has an age. */
+export function hasHorizonPassed(horizonMs: number, retentionMs: number, time: WallTime): boolean {
+  if (!time.clockHistory?.length) return horizonMs <= time.now;
+  return ageOf(horizonMs - retentionMs, time) >= retentionMs;
 }
 
-function overdueMsOf(
-  dirty: readonly Segment[],
-  { config, now, firstTimestamp }: RangeTerms,
-): number {
+function isExpiryDue(terms: RangeTerms): boolean {
+  const { tombstones, config, now } = terms;
+  const delayMs = Math.min(config.deleteRetentionMs, EXPIRY_DELAY_MS_MAX);
+  const hasPassed = hasHorizonPassed(tombstones.horizonMs, config.deleteRetentionMs, terms);
+  return hasPassed && Math.abs(now - tombstones.checkedMs) >= delayMs;
+}
+
+function overdueMsOf(dirty: readonly Segment[], terms: RangeTerms): number {
+  const { config, firstTimestamp } = terms;
   const times = dirty.map(firstTimestamp).filter((timestamp) => timestamp > 0);
-  return times.reduce((most, time) => Math.max(most, now - config.lagMaxMs - time), 0);
+  return times.reduce((most, time) => Math.max(most, ageOf(time, terms) - config.lagMaxMs), 0);
 }

@@ -1,14 +1,14 @@
 // Records as compaction handles them: their headers stay as they are encoded. Which of them stay.
 
+import type { WallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { RecordCursor } from "@odradek/protocol/records/record";
 import { Writer } from "@odradek/protocol/wire/writer";
 import type { KeyOffsets } from "./key_offsets.ts";
+import { hasHorizonPassed } from "./range.ts";
 
-export interface CleanTerms {
+export interface CleanTerms extends WallTime {
   readonly keys: KeyOffsets;
-  /** Wall clock ms. */
-  readonly now: number;
   readonly deleteRetentionMs: number;
   /** Set if earlier segments were skipped, so the values that tombstones delete may still exist. */
   readonly keepsTombstones?: boolean;
@@ -18,7 +18,8 @@ export interface CleanTerms {
 
 /** Whether a batch's tombstones, or its marker, may be removed. */
 export function isExpired({ deleteHorizonMs }: Batch, terms: CleanTerms): boolean {
-  return !terms.suspendsExpiry && deleteHorizonMs !== undefined && deleteHorizonMs <= terms.now;
+  if (terms.suspendsExpiry || deleteHorizonMs === undefined) return false;
+  return hasHorizonPassed(deleteHorizonMs, terms.deleteRetentionMs, terms);
 }
 
 export interface RawRecord {

@@ -169,4 +169,21 @@ for (const isRestarted of [false, true]) {
   });
 }
 
+for (const [before, after] of [
+  [0, 1e10],
+  [1e10, -1e10],
+] as const) {
+  test(`tombstones expire by the elapsed time if the clock steps by ${after} ms`, async () => {
+    const { world, pass, start, letters } = await logOf("xy ab Ac");
+    world.clock.jump(before);
+    await world.settle(start());
+    world.clock.jump(after);
+    await world.settle(start());
+    assert.is(await letters(), "xybAc");
+    await pass(1100);
+    await world.settle(start());
+    assert.is(await letters(), "xybc");
+  });
+}
+
 test.run();

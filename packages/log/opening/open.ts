@@ -1,7 +1,7 @@
 // Opens a partition's log from its directory, or makes an empty one: from what a survey of the
 // directory has found.
 
-import type { Clock, Files, Jobs, Uuid } from "@odradek/base";
+import { type Clock, type Files, type Jobs, type Uuid, wallTime } from "@odradek/base";
 import type { JournalOf } from "../confirmation.ts";
 import type { LowerCheckpoints } from "../core.ts";
 import { LeaderEpochs } from "../epochs.ts";
@@ -144,7 +144,7 @@ export async function openLog(
   if (found?.syncedMarks) await removeSyncedMarks(files, directory, found.syncedMarks);
   const known = found?.producers ?? [];
   const producers = known.length === 0 ? undefined : new ProducerStates(known);
-  producers?.expire(clock.now(), config.producerIdleMsMax, firstRecentOffset(known));
+  producers?.expire(wallTime(clock), config.producerIdleMsMax, firstRecentOffset(known));
   const localStartOffset = Math.max(logStartOffset, segments[0]?.baseOffset ?? 0);
   return new PartitionLog(
     {

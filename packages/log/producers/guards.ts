@@ -2,6 +2,7 @@
 // coordinator whether the partition is in the transaction. It takes the batch only if no marker has
 // come meanwhile: a late response cannot open a transaction that would hang.
 
+import { ageOf, type WallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 
@@ -93,9 +94,9 @@ export class TransactionGuards {
   }
 
   /** Forgets those of producers that did not try again. */
-  expire(now: number, idleMsMax: number): void {
+  expire(time: WallTime, idleMsMax: number): void {
     for (const producerId of this.#guards.keys()) {
-      this.#keep(producerId, ({ sinceMs }) => now - sinceMs < idleMsMax);
+      this.#keep(producerId, ({ sinceMs }) => ageOf(sinceMs, time) < idleMsMax);
     }
   }
 

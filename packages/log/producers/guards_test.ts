@@ -162,9 +162,9 @@ test("ProducerStates.check has transactions of raised epochs begin with sequence
 test("ProducerStates.expire forgets guards whose producers did not come again", () => {
   const states = new ProducerStates();
   const guard = states.guard(batch(0), V1);
-  states.expire(1099, 1000);
+  states.expire({ now: 1099 }, 1000);
   assert.is(states.guard(batch(0), V1), guard);
-  states.expire(1100, 1000);
+  states.expire({ now: 1100 }, 1000);
   assert.is.not(states.guard(batch(0), V1), guard);
 });
 

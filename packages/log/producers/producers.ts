@@ -5,6 +5,7 @@
 // an older epoch is refused; a newer epoch begins with sequence 0; the same epoch goes on with the
 // next sequence. An id that is not known may begin anywhere: its records may have been deleted.
 
+import { ageOf, type WallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
@@ -281,13 +282,13 @@ export class ProducerStates {
    * Removes producer ids that have been idle for `idleMsMax`, unless they have an open transaction
    * or a record from `keptOffset` on.
    */
-  expire(now: number, idleMsMax: number, keptOffset = Number.POSITIVE_INFINITY): void {
-    this.#guards?.expire(now, idleMsMax);
+  expire(time: WallTime, idleMsMax: number, keptOffset = Number.POSITIVE_INFINITY): void {
+    this.#guards?.expire(time, idleMsMax);
     for (const state of this.#states.values()) {
       // A marker has the broker's time, so a transactional producer needs no exemption.
       const isRecent = state.coordinatorEpoch < 0 && lastDataOffset(state) >= keptOffset;
       const isKept = isRecent || state.transactionFirstOffset >= 0;
-      if (!isKept && now - state.lastTimestamp >= idleMsMax) {
+      if (!isKept && ageOf(state.lastTimestamp, time) >= idleMsMax) {
         this.#states.delete(state.producerId);
       }
     }

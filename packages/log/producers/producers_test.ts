@@ -254,9 +254,9 @@ test("ProducerStates.expire forgets who was idle for so long, but no open transa
     { id: 3, sequence: 0, timestamp: 50, isTransactional: true },
     { id: 4, sequence: 0, timestamp: 500 },
   ]);
-  states.expire(200, 100);
+  states.expire({ now: 200 }, 100);
   assert.equal(states.all().map(({ producerId }) => producerId), [2, 3, 4]);
-  states.expire(10_000, 100);
+  states.expire({ now: 10_000 }, 100);
   assert.equal(states.all().map(({ producerId }) => producerId), [3]);
 });
 

@@ -1,6 +1,7 @@
 // When a new segment begins: the active one would become too large or too old, an index is full, or
 // an offset no longer fits into 31 bits beside the base offset.
 
+import { ageOf, type WallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import type { Segment } from "./segment.ts";
@@ -56,12 +57,12 @@ const OVERDUE_MS = 3_600_000;
  */
 export async function isOverdue(
   active: Segment,
-  { lagMaxMs, now }: { readonly lagMaxMs: number; readonly now: number },
+  { lagMaxMs, ...time }: WallTime & { readonly lagMaxMs: number },
 ): Promise<boolean> {
   if (active.sizeBytes === 0 || lagMaxMs >= Number.MAX_SAFE_INTEGER) return false;
-  if (now - active.createdMs <= Math.min(lagMaxMs, OVERDUE_MS)) return false;
+  if (ageOf(active.createdMs, time) <= Math.min(lagMaxMs, OVERDUE_MS)) return false;
   const first = await active.readFirstTimestamp();
-  return now - (first > 0 ? first : active.createdMs) > lagMaxMs;
+  return ageOf(first > 0 ? first : active.createdMs, time) > lagMaxMs;
 }
 
 /** By the timestamps of the records, so that a replica rolls where its leader did. */

@@ -1,6 +1,6 @@
 // The local records of a tiered log that are not uploaded, and since when they have been due.
 
-import { Fault } from "@odradek/base";
+import { ageOf, Fault, wallTime } from "@odradek/base";
 import type { LogCore } from "../core.ts";
 import { whenWarm } from "../reading/cold.ts";
 import { segmentFileName } from "../segments/parts.ts";
@@ -76,7 +76,7 @@ export class UploadBacklog {
     // A missing or future timestamp must not postpone the upload.
     const { timestamp } = first.largestTimestamp;
     const writtenMs = timestamp < 0 ? next.createdMs : Math.min(timestamp, next.createdMs);
-    const isOld = copyLagMs > 0 && this.#core.clock.now() - writtenMs >= copyLagMs;
+    const isOld = copyLagMs > 0 && ageOf(writtenMs, wallTime(this.#core.clock)) >= copyLagMs;
     const laterBytes = later.reduce((sum, one) => sum + one.sizeBytes, 0);
     return isOld || (copyLagBytes >= 0 && laterBytes >= copyLagBytes) ? first : undefined;
   }

@@ -2,7 +2,7 @@
 // has, and deletes local segments. No task here waits for the store, so a slow store delays no
 // truncation, move or shutdown. Tasks may reject with TaskCancelled, or with Fault of the disk.
 
-import { assert } from "@odradek/base";
+import { assert, wallTime } from "@odradek/base";
 import type { LogCore } from "../core.ts";
 import type { EpochEntry } from "../directories/checkpoints.ts";
 import { loadProducers } from "../producers/load.ts";
@@ -174,7 +174,7 @@ export class TieredLog {
     const { localStartOffset: startOffset, endOffset, clock } = this.#core;
     const { highWatermark } = owner;
     const modifiedMs = (segment: Segment): number => this.#modifiedMs(segment);
-    return { limits, startOffset, endOffset, highWatermark, now: clock.now(), modifiedMs };
+    return { limits, startOffset, endOffset, highWatermark, ...wallTime(clock), modifiedMs };
   }
 
   #modifiedMs({ baseOffset }: Segment): number {

@@ -27,6 +27,8 @@ export function startPulse(
     }
     const nowMs = clock.monotonic();
     counters.beat(nowMs, Math.max(0, nowMs - dueMs));
+    // Checking at each beat dates a step of the wall clock.
+    clock.history?.();
     beaten();
     dueMs = nowMs + BEAT_MS;
     timer = clock.schedule(BEAT_MS, beat);

@@ -2,7 +2,7 @@
 // threads write, so that a scrape does not disturb those.
 
 import type { Worker } from "node:worker_threads";
-import { systemClock, type Timer, type Uuid } from "@odradek/base";
+import { systemClock, systemClockWatch, type Timer, type Uuid } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import type { GroupCount } from "@odradek/broker";
 import type { QuorumGauges } from "@odradek/controller";
@@ -262,6 +262,12 @@ export class NodeMetrics {
       },
       ...requestFamilies(requestCounts(counters.values()), this.#requests, nowMs),
       ...connectionFamilies(this.#listening(), { rates: this.#rates, nowMs }),
+      {
+        name: "odradek_clock_steps_total",
+        help: "Steps of the wall clock by a second or more, including suspensions of the machine.",
+        type: "counter",
+        samples: [{ labels: {}, value: systemClockWatch.stepCount }],
+      },
       ...boundFamilies(bounds),
       ...quotaFamilies(bounds.values(), systemClock.monotonic()),
       ...certificateFamilies(this.#tlsStatuses()),

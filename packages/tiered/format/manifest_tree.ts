@@ -4,6 +4,7 @@
 //
 //   segment segment | page₁ page₁ | page₂ page₂ page₂ | page₁ | segment segment segment
 
+import { ageOf } from "@odradek/base";
 import type { EpochEntry } from "@odradek/log";
 import { LeaderEpochs } from "@odradek/log/epochs";
 import type { RetentionRequest } from "../contract.ts";
@@ -145,7 +146,7 @@ export function withEndOffset(manifest: LogManifest, endOffset: number): LogMani
 /** The log start offset after dropping whole segments from the front, by Kafka's rules. */
 export async function retentionStart(
   manifest: LogManifest,
-  { timestampMin, retainedBytes }: Pick<RetentionRequest, "timestampMin" | "retainedBytes">,
+  { retentionMs, retainedBytes, ...time }: RetentionRequest,
   loadPage: LoadPage,
 ): Promise<number> {
   let { startOffset } = manifest;
@@ -153,7 +154,7 @@ export async function retentionStart(
   for await (const segment of walkSegments(manifest, loadPage, () => true)) {
     const timestamp = segment.maxTimestamp >= 0 ? segment.maxTimestamp : segment.modifiedMs;
     remainingBytes -= segment.sizeBytes;
-    if (timestamp >= timestampMin && remainingBytes < retainedBytes) break;
+    if (ageOf(timestamp, time) <= retentionMs && remainingBytes < retainedBytes) break;
     startOffset = segment.endOffset;
   }
   return startOffset;

@@ -77,8 +77,10 @@ test("damage below the log start does not block an upload", async (store) => {
 
 test("retention drops whole segments, whose objects outlive the delay", async (store) => {
   const leader = await store.broker().fill(12, 2);
-  const start = (timestampMin: number, retainedBytes: number) =>
-    valueIn(leader.client.retentionStart({ ...leader.leadership, timestampMin, retainedBytes }));
+  const start = (now: number, retainedBytes: number) => {
+    const request = { ...leader.leadership, now, retentionMs: 0, retainedBytes };
+    return valueIn(leader.client.retentionStart(request));
+  };
   assert.equal([await start(70, Infinity), await start(71, Infinity)], [6, 8]);
   assert.equal([await start(0, 401), await start(0, 400), await start(0, -1)], [18, 20, 24]);
   const { segments } = store.inspect();
@@ -109,7 +111,8 @@ test("an idle partition sends no request", async (store) => {
   await assertSwept(store);
   const before = store.requestCount;
   await leader.lead();
-  await leader.client.retentionStart({ ...leader.leadership, timestampMin: 0, retainedBytes: 1e9 });
+  const limits = { now: 0, retentionMs: 0, retainedBytes: 1e9 };
+  await leader.client.retentionStart({ ...leader.leadership, ...limits });
   await leader.advanceStart(2);
   await sleep(store.clock, 86_400_000);
   assert.is(store.requestCount, before);

@@ -35,6 +35,10 @@ test("a node stays live and ready while its wall clock steps forward", async () 
       const response = await fetch(`http://127.0.0.1:${port + 1}/${path}`);
       assert.is(response.status, 200, await response.text());
     }
+    await until("the steps are counted", async () => {
+      const metrics = await (await fetch(`http://127.0.0.1:${port + 1}/metrics`)).text();
+      return /^odradek_clock_steps_total\S* [1-9]/m.test(metrics);
+    });
   } finally {
     await node.kill();
     await removeFolder(dataDir);

@@ -115,7 +115,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: REPLICA,
     text: "this.log.assignEpoch(image.leaderEpoch, startOffset);\n",
     instead: `this.log.assignEpoch(image.leaderEpoch, startOffset);
-    this.log.producers.expire(Number.MAX_SAFE_INTEGER, 0);
+    this.log.producers.expire({ now: Number.MAX_SAFE_INTEGER }, 0);
 `,
     caughtBy: ["history"],
   },

@@ -221,6 +221,8 @@ export class Machine<P extends Program> {
 
   /** Sets the machine's wall clock forward or back. */
   jump(ms: number): void {
+    // A real node's pulse checks the clock twice a second.
+    this.#process?.clock.history?.();
     this.#wallOffsetMs += ms;
     this.wallOffsetMsMax = Math.max(this.wallOffsetMsMax, this.#wallOffsetMs);
   }

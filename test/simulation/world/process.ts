@@ -2,7 +2,16 @@
 // but only while it lives: afterwards its timers do not fire, its files do not answer, and nobody
 // hears from it. What its code still has to do in the turn in which it ends has no effect.
 
-import type { Address, Clock, Files, Random, Socket, Timer, Transport } from "@odradek/base";
+import {
+  type Address,
+  type Clock,
+  ClockWatch,
+  type Files,
+  type Random,
+  type Socket,
+  type Timer,
+  type Transport,
+} from "@odradek/base";
 import type { World } from "./world.ts";
 
 export interface ProcessOptions {
@@ -35,9 +44,14 @@ export class Process {
     this.name = name;
     this.files = files;
     this.random = random;
-    this.clock = {
+    const time = {
       now: () => world.clock.now() + wallOffsetMs(),
       monotonic: () => world.clock.monotonic(),
+    };
+    const watch = new ClockWatch(time);
+    this.clock = {
+      ...time,
+      history: () => watch.check(),
       soon: (task) => void this.#schedule(0, task),
       schedule: (ms, task) => this.#schedule(ms, task),
     };

@@ -1,7 +1,7 @@
 // The state of a coordinator from loading until it is dropped. Commands and timers are decided on
 // the newest version; queries are answered from the committed one.
 
-import { type Clock, reason } from "@odradek/base";
+import { type Clock, reason, wallTime } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Replica } from "../../replica/replica.ts";
 import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
@@ -88,9 +88,10 @@ export class LiveState<T extends FoldTypes> {
   decide(command: T["command"], call = NOBODY): void {
     const { fold, clock, metadata, settings } = this.#options;
     const writer = this.#writer;
-    const now = clock.now();
+    const { now, clockHistory } = wallTime(clock);
     const decision = fold.decide(this.#next, command, {
       now,
+      clockHistory,
       call,
       nextOffset: writer.endOffset,
       image: metadata.newest,

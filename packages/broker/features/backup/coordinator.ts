@@ -3,7 +3,7 @@
 // one. Two coordinators may therefore overlap: both take the same point, and the first one counts.
 
 import { isDeepStrictEqual } from "node:util";
-import { sleep } from "@odradek/base";
+import { sleep, wallTime } from "@odradek/base";
 import { atMost } from "@odradek/base/async/at_most";
 import { withTimeout } from "@odradek/base/async/deadline";
 import type {
@@ -101,12 +101,15 @@ export class BackupCoordinator {
 
   #withoutExpired(catalog: BackupCatalog): BackupCatalog {
     const config = this.#context.config();
+    const time = wallTime(this.#context.clock);
     const current = withRetention(catalog, {
       retentionMs: config.value("odradek.backup.retention.ms"),
       graceMs: config.value("odradek.backup.retention.grace.ms"),
-      nowMs: this.#context.clock.now(),
+      nowMs: time.now,
+      clockHistory: time.clockHistory,
     });
     return withoutExpired(current, {
+      time,
       intervalMs: config.value("odradek.backup.interval.ms"),
       verifies: config.value("odradek.backup.verify.interval.ms") > 0,
       verifyingId: (this.#verifier.position ?? catalog.verification)?.pointId,

@@ -1,6 +1,7 @@
 // Which points of the catalog expire. The functions are pure, and return the same object if there
 // is nothing to change.
 
+import { ageOf, type ClockHistory, type WallTime } from "@odradek/base";
 import {
   type BackupCatalog,
   type CatalogEntry,
@@ -13,10 +14,13 @@ export interface RetentionSettings {
   readonly retentionMs: number;
   readonly graceMs: number;
   readonly nowMs: number;
+  readonly clockHistory?: ClockHistory | undefined;
 }
 
 export interface ExpiryOptions {
   readonly intervalMs: number;
+  /** Absent: the clock has not stepped. */
+  readonly time?: WallTime;
   /** Whether points are verified in the background. */
   readonly verifies: boolean;
   /** The point whose background verification is in progress. */
@@ -29,14 +33,14 @@ const GAP_SHARE_MAX = 0.25;
 /** A shorter retention applies only after it has stayed unchanged for the grace period. */
 export function withRetention(
   catalog: BackupCatalog,
-  { retentionMs, graceMs, nowMs }: RetentionSettings,
+  { retentionMs, graceMs, nowMs, clockHistory }: RetentionSettings,
 ): BackupCatalog {
   const { retentionMs: appliedMs, shorterRetention: shorter } = catalog;
   if (retentionMs === appliedMs && shorter === null) return catalog;
   const isShorter = retentionMs >= 0 && (appliedMs === -1 || retentionMs < appliedMs);
   const sinceMs = shorter?.ms === retentionMs ? shorter.sinceMs : Math.floor(nowMs);
   const hasPoints = catalog.points.length > 0 && appliedMs !== UNKNOWN_RETENTION;
-  if (!isShorter || !hasPoints || nowMs - sinceMs >= graceMs) {
+  if (!isShorter || !hasPoints || ageOf(sinceMs, { now: nowMs, clockHistory }) >= graceMs) {
     return { ...catalog, retentionMs, shorterRetention: null };
   }
   if (shorter?.ms === retentionMs) return catalog;
@@ -51,9 +55,10 @@ export function withoutExpired(catalog: BackupCatalog, options: ExpiryOptions): 
   const { retentionMs, points } = catalog;
   if (retentionMs < 0) return catalog;
   const gapMsMax = Math.max(1, options.intervalMs, GAP_SHARE_MAX * retentionMs);
+  const { time = { now: 0 } } = options;
   let ageMs = 0;
   const expired = points.findLast(({ completedMs }, i) => {
-    const gapMs = (points[i + 1]?.completedMs ?? completedMs) - completedMs;
+    const gapMs = ageOf(completedMs, time) - ageOf(points[i + 1]?.completedMs ?? completedMs, time);
     ageMs += Math.max(-gapMsMax, Math.min(gapMsMax, gapMs));
     return ageMs > retentionMs;
   });

@@ -2,6 +2,7 @@
 // the log, and only then moves its start and uploaded offsets. `leader.ts` schedules the calls.
 // They reject with StoreFault, with TaskCancelled, or with Fault of the disk.
 
+import { wallTime } from "@odradek/base";
 import { partitionDirectoryName, TaskCancelled } from "@odradek/log";
 import type { TieredLog } from "@odradek/log/tier/tiered_log";
 import type {
@@ -179,9 +180,9 @@ export class ManifestWriter {
     if (state === undefined || this.#isUnconfirmed || (ms < 0 && bytes < 0)) return;
     // Segments below the log start offset still expire, which ends that conflict.
     if (this.conflict !== undefined && state.endOffset >= partition.log.logStartOffset) return;
-    const timestampMin = ms < 0 ? Number.NEGATIVE_INFINITY : clock.now() - ms;
+    const retentionMs = ms < 0 ? Number.POSITIVE_INFINITY : ms;
     const retainedBytes = bytes < 0 ? Number.POSITIVE_INFINITY : bytes - localOnlyBytes;
-    const request = { ...leadership, timestampMin, retainedBytes };
+    const request = { ...leadership, ...wallTime(clock), retentionMs, retainedBytes };
     let start = resultOf(await storage.retentionStart(request), this.#signal);
     if (start >= state.endOffset && this.conflict === undefined) {
       start = Math.max(start, tier.expiredEnd(partition));

@@ -31,7 +31,8 @@ export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">)
   if (group.type === "share") return maintainShareGroup(draft, group);
   const { retentionMs } = draft.settings;
   const stored = offsetsOf(draft.state, groupId);
-  const offsets = expiredOffsets(group, stored, { now: draft.now, retentionMs });
+  const { now, clockHistory } = draft;
+  const offsets = expiredOffsets(group, stored, { now, clockHistory, retentionMs });
   for (const one of offsets) draft.write(offsetTombstone(groupId, one));
   if (offsets.length > 0) {
     draft.effects.push({ type: "offsetsExpired", groupId, retentionMs, offsets });

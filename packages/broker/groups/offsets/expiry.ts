@@ -1,13 +1,12 @@
 // Finds the offsets of a group whose retention has passed (KIP-211).
 
+import { ageOf, type WallTime } from "@odradek/base";
 import { typeOf } from "../group_types.ts";
 import type { Group } from "../state.ts";
 import { type GroupOffsets, isUnstable } from "./group_offsets.ts";
 import type { StoredOffset } from "./offset_table.ts";
 
-export interface Retention {
-  /** Wall clock ms. */
-  readonly now: number;
+export interface Retention extends WallTime {
   readonly retentionMs: number;
 }
 
@@ -18,7 +17,7 @@ export interface Retention {
 export function expiredOffsets(
   group: Group,
   offsets: GroupOffsets,
-  { now, retentionMs }: Retention,
+  { retentionMs, ...time }: Retention,
 ): StoredOffset[] {
   const type = typeOf(group);
   const sinceMs = type.retentionStart(group);
@@ -26,8 +25,11 @@ export function expiredOffsets(
   return [...offsets.committed].filter((one) => {
     if (type.isSubscribed(group, one.topic)) return false;
     // A link renews its offsets, also in a group whose last member has left long ago.
-    const startMs = Math.max(sinceMs(one), one.mark ? one.committedMs : -Infinity);
-    const isOld = one.expiresMs >= 0 ? now >= one.expiresMs : now - startMs >= retentionMs;
+    const isRenewed = one.mark && ageOf(one.committedMs, time) < retentionMs;
+    const isOld =
+      one.expiresMs >= 0
+        ? ageOf(one.committedMs, time) >= one.expiresMs - one.committedMs
+        : ageOf(sinceMs(one), time) >= retentionMs && !isRenewed;
     return isOld && !isUnstable(offsets, one);
   });
 }

@@ -1,5 +1,6 @@
 // Decisions that no client asks for: about markers, about time, and after loading.
 
+import { ageOf } from "@odradek/base";
 import type { Change, ChangeContext } from "../change.ts";
 import type { MarkersWritten } from "../commands.ts";
 import { isEnding, NO_PARTITIONS, type Transaction } from "../state.ts";
@@ -32,15 +33,10 @@ export function decideMarkersWritten(
   };
 }
 
-/** Aborts a transaction whose time is over. */
+/** Aborts a transaction whose timer has run. The wall clock may have stepped since it began. */
 export function decideTimeOut(known: Transaction | undefined, context: ChangeContext): Change {
-  const isLate = known !== undefined && isTimedOut(known, context.now);
+  const isLate = known !== undefined && dueOf(known) !== undefined;
   return isLate ? { next: fenced(known, context) } : NOTHING;
-}
-
-function isTimedOut(transaction: Transaction, now: number): boolean {
-  const dueMs = dueOf(transaction);
-  return dueMs !== undefined && dueMs < now;
 }
 
 /** The time, wall clock ms, after which a transaction is aborted; undefined: it never is. */
@@ -51,11 +47,11 @@ export function dueOf({ state, startedMs, timeoutMs }: Transaction): number | un
 /** Forgets a transactional id that no producer has used for long. */
 export function decideExpire(
   known: Transaction | undefined,
-  { now }: ChangeContext,
+  context: ChangeContext,
   expirationMs: number,
 ): Change {
   const isExpired =
-    known !== undefined && mayExpire(known) && known.updatedMs <= now - expirationMs;
+    known !== undefined && mayExpire(known) && ageOf(known.updatedMs, context) >= expirationMs;
   return isExpired ? { next: null } : NOTHING;
 }
 

@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { TEST_TRANSACTION, TransactionBench } from "../../testing/transaction_bench.ts";
+import { TransactionBench } from "../../testing/transaction_bench.ts";
 
 const test = suite("transactions/decide/chores");
 
@@ -68,13 +68,12 @@ test("decideTimeOut leaves transactions open that have no timeout", () => {
   assert.is(bench.due.size, 0);
 });
 
-test("a timer that runs too early is set again", () => {
+test("the timer aborts a transaction, although the wall clock has not reached its timeout", () => {
   const bench = opened();
   const [due] = bench.due.values();
   assert.ok(due);
-  bench.due.clear();
   bench.ask(due.command);
-  assert.is(bench.due.get(TEST_TRANSACTION)?.atMs, due.atMs);
+  assert.is(bench.transaction.state, "PrepareAbort");
 });
 
 test("another coordinator aborts in time what is open", () => {
