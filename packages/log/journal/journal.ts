@@ -2,10 +2,11 @@
 // durable with one sync (group commit). The segments are written as usual, so the journal is read
 // only after a crash: see `replay.ts`.
 //
-// A commit begins at the end of the turn of the event loop, or when the previous one has ended. If
+// One commit is in progress at a time, and `commit_window.ts` decides when the next one begins. If
 // the journal cannot take an append, the log syncs its own segment, which is slower but as safe.
 
 import { type Clock, Fault, reason, type Timer } from "@odradek/base";
+import { CommitWindow } from "./commit_window.ts";
 import { FrameBuilder, type SegmentAppend } from "./frames.ts";
 import { type LapMember, Laps, type LapsOptions } from "./laps.ts";
 import { randomId } from "./names.ts";
@@ -38,6 +39,7 @@ export interface JournalOptions extends LapsOptions {
 
 export class Journal {
   readonly #options: JournalOptions;
+  readonly #window: CommitWindow;
   /** Undefined while the journal is not in use, as is `#laps`. */
   #frame: FrameBuilder | undefined;
   #laps: Laps | undefined;
@@ -57,6 +59,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options;
+    this.#window = new CommitWindow(options.clock);
   }
 
   /** Returns the id for a log's next generation. */
@@ -72,6 +75,7 @@ export class Journal {
       return this.#reject(writer, endOffset);
     }
     this.#waiting.set(writer, endOffset);
+    this.#window.noteAppend();
     this.#committing ??= this.#commitAll();
   }
 
@@ -90,9 +94,8 @@ export class Journal {
   }
 
   async #commitAll(): Promise<void> {
-    const { clock } = this.#options;
     do {
-      await new Promise<void>((resolve) => clock.soon(resolve));
+      await new Promise<void>((resolve) => this.#window.whenDue(resolve));
       if (this.#laps === undefined) await this.#createFiles();
       await this.#commit();
     } while (this.#waiting.size > 0);
@@ -112,6 +115,7 @@ export class Journal {
     const writers = this.#waiting;
     this.#waiting = new Map();
     this.#hasRecentCommit = true;
+    this.#window.commitBegan();
     let isOnDisk = false;
     try {
       const syncing = this.#write(writers.keys());
@@ -120,6 +124,7 @@ export class Journal {
     } catch (error) {
       this.#report(error);
     }
+    this.#window.commitEnded();
     for (const [writer, endOffset] of writers) {
       if (this.#failure !== undefined) writer.failed(this.#failure);
       else if (isOnDisk) writer.committed(endOffset);

@@ -1,0 +1,85 @@
+import { sleep } from "@odradek/base";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { CommitWindow, WINDOW_MS } from "./commit_window.ts";
+
+const test = suite("commit window");
+
+/** Commits as a journal does, on a disk with syncs of a fixed duration. */
+function bench(syncMs: number) {
+  const clock = new SimulatedClock();
+  const window = new CommitWindow(clock);
+  const commits: number[] = [];
+  let waiting: (() => void)[] = [];
+  let isCommitting = false;
+  const commitAll = async () => {
+    isCommitting = true;
+    while (waiting.length > 0) {
+      await new Promise<void>((resolve) => window.whenDue(resolve));
+      const confirmed = waiting;
+      waiting = [];
+      window.commitBegan();
+      await sleep(clock, syncMs);
+      window.commitEnded();
+      commits.push(confirmed.length);
+      for (const confirm of confirmed) confirm();
+    }
+    isCommitting = false;
+  };
+  /** Returns the latency. */
+  const request = async (appends = 1) => {
+    const beganMs = clock.monotonic();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    waiting.push(resolve);
+    for (let i = 0; i < appends; i++) window.noteAppend();
+    if (!isCommitting) void commitAll();
+    await promise;
+    return clock.monotonic() - beganMs;
+  };
+  return { clock, commits, request };
+}
+
+async function repeat<T>(count: number, step: (i: number) => Promise<T>): Promise<T[]> {
+  const results: T[] = [];
+  for (let i = 0; i < count; i++) results.push(await step(i));
+  return results;
+}
+
+test("a lone sender never waits, however many partitions its requests have", async () => {
+  const { clock, request } = bench(0.25);
+  const latencies = await clock.runFor(repeat(50, (i) => request(1 + (i % 7))));
+  assert.equal(latencies, new Array(50).fill(0.25));
+});
+
+test("two senders that began in turn share their commits", async () => {
+  const { clock, commits, request } = bench(10);
+  const send = async (delayMs: number) => {
+    await sleep(clock, delayMs);
+    return await repeat(20, () => sleep(clock, 0.5).then(() => request()));
+  };
+  const [first] = await clock.runFor(Promise.all([send(0), send(5)]));
+  assert.equal(commits, [1, ...new Array(19).fill(2), 1]);
+  assert.equal(first, new Array(20).fill(10));
+});
+
+test("independent requests share commits on a fast disk, and wait for a limited time", async () => {
+  const { clock, commits, request } = bench(0.5);
+  const arrivals = Array.from({ length: 400 }, (_, i) => i + (i % 5 === 0 ? 0.75 : 0));
+  const sending = arrivals.map((ms) => sleep(clock, ms).then(() => request()));
+  const latencies = await clock.runFor(Promise.all(sending));
+  assert.ok(commits.length <= 200, `${commits.length} commits`);
+  assert.ok(Math.max(...latencies) <= WINDOW_MS.afterBegin + 0.5);
+});
+
+test("a sender whose steps overlap, as in a transaction, rarely waits", async () => {
+  const { clock, request } = bench(0.25);
+  const transaction = async () => {
+    await Promise.all([request(), sleep(clock, 0.125).then(() => request())]);
+    await repeat(4, () => request());
+  };
+  await clock.runFor(repeat(100, transaction));
+  assert.ok(clock.monotonic() < 100 * (1.5 + WINDOW_MS.afterBegin / 4), `${clock.monotonic()} ms`);
+});
+
+test.run();
