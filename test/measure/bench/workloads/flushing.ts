@@ -17,8 +17,9 @@ import type { Target } from "./scenario.ts";
 
 const HELP = `npm run bench -- flushing [--sync-ms MS] [flag …]
 
-Compares the default settings with odradek.fsync=kafka. With --saturate, and KAFKA_VERSION or
-KAFKA_HOME, it also compares them with a Kafka that flushes every write.
+Compares the default settings with odradek.fsync=kafka. With --saturate, or a --scale above 1, it
+compares throughput, and with KAFKA_VERSION or KAFKA_HOME also that of a Kafka that flushes every
+write.
 
   --sync-ms MS           delays every sync by that much; needs strace
 
@@ -50,11 +51,16 @@ const metric = (name: string) => (series: Series) =>
   median(series.rounds.map((window) => metricsOf(window)[name] ?? Number.NaN));
 const medianLatency = ({ rounds }: Series): number => latencyOf(rounds, 0.5).ms ?? Number.NaN;
 
-function goalsOf({ copies }: Plan, flushed: Series, { syncMs }: Setup): Goal[] {
-  if (flushed.rounds[0]?.targetRate === undefined) {
-    const written = { measure: "written MB/s", valueOf: metric("written MB/s") };
+const writtenRate = ({ rounds }: Series): number =>
+  median(rounds.map((one) => metricsOf({ ...one, targetRate: undefined })["written MB/s"] ?? 0));
+
+const isSaturating = ({ copies, scale }: Plan): boolean => copies !== undefined || scale > 1;
+
+function goalsOf(plan: Plan, flushed: Series, { syncMs }: Setup): Goal[] {
+  if (isSaturating(plan) || flushed.rounds[0]?.targetRate === undefined) {
+    const written = { measure: "written MB/s", valueOf: writtenRate };
     return [
-      { ...written, baseline: UNFLUSHED, atLeast: copies === undefined ? 0.8 : 0.85 },
+      { ...written, baseline: UNFLUSHED, atLeast: isSaturating(plan) ? 0.85 : 0.8 },
       { ...written, baseline: KAFKA, atLeast: 3 },
     ];
   }
@@ -70,7 +76,7 @@ function goalsOf({ copies }: Plan, flushed: Series, { syncMs }: Setup): Goal[] {
 function rowsOf(plan: Plan, all: readonly Series[], setup: Setup): Cells[] {
   const own = all.filter(({ workload }) => workload === plan.workload);
   const flushed = own.find(({ subject }) => subject === FLUSHED) as Series;
-  const load = `${plan.workload}${plan.copies === undefined ? "" : ", saturated"}`;
+  const load = `${plan.workload}${isSaturating(plan) ? ", saturated" : ""}`;
   return goalsOf(plan, flushed, setup).flatMap((goal) => {
     const baseline = own.find(({ subject }) => subject === goal.baseline);
     if (baseline === undefined) return [];
@@ -79,7 +85,8 @@ function rowsOf(plan: Plan, all: readonly Series[], setup: Setup): Cells[] {
     const { atMost = Number.POSITIVE_INFINITY, atLeast } = goal;
     const isMet = atLeast ? result >= atLeast / TOLERANCE : result <= atMost * TOLERANCE;
     if (!passesTarget(`${load}: ${goal.measure}`, isMet)) process.exitCode = 1;
-    const hasKeptRate = [...flushed.rounds, ...baseline.rounds].every(keptRate);
+    const hasKeptRate =
+      isSaturating(plan) || [...flushed.rounds, ...baseline.rounds].every(keptRate);
     const text = goal.isDifference ? `+${numberText(result)}` : result.toFixed(2);
     return {
       nodes: `${setup.nodes}`,
@@ -134,7 +141,7 @@ async function main(args: readonly string[]): Promise<void> {
   await buildDriver();
   await using cleanup = new AsyncDisposableStack();
   // On few cores, Kafka's CPU time and latency at a fixed rate need minutes to settle.
-  const hasKafka = IS_KAFKA_SELECTED && plans.some(({ copies }) => copies !== undefined);
+  const hasKafka = IS_KAFKA_SELECTED && plans.some(isSaturating);
   const setup = { nodes, syncMs, hasKafka };
   const targets = await startTargets(setup, cleanup);
   const series: Series[] = [];
