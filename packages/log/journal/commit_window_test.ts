@@ -1,3 +1,5 @@
+// When a commit waits for more requests, and when it does not.
+
 import { sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
