@@ -7,7 +7,7 @@ import { listenOn } from "@odradek/network/transport";
 import type { HttpApp } from "../app.ts";
 import { type ErrorLogger, respond } from "../respond.ts";
 import { RequestBudget, ResponseBudget } from "./budgets.ts";
-import { type HttpTls, limitConnections, requireTls } from "./connections.ts";
+import { type HttpTls, limitConnections, requireTls, respondToParseErrors } from "./connections.ts";
 import { IncomingRequest, overloaded } from "./request.ts";
 import { send } from "./response.ts";
 
@@ -154,6 +154,7 @@ function createServer({ requestMsMax, idleMsMax }: HttpLimits, tls: HttpTls | un
   };
   // An import would also load Node's HTTP client, which takes 50 ms.
   const server = process.getBuiltinModule("node:http").createServer(options);
+  respondToParseErrors(server, HEADER_BYTES_MAX);
   if (tls !== undefined) requireTls(server, tls, requestMsMax);
   return server.setTimeout(idleMsMax);
 }

@@ -43,6 +43,19 @@ test("serveApp limits a body with and without a content length", async () => {
   assert.not.match(await malformed.text(), "hunter2");
 });
 
+test("serveApp names the limit to a client whose URL is too long", async () => {
+  await using server = await serve(echo);
+  for (const length of [100_000, 8_000_000]) {
+    const response = await fetch(`${server.url}/${"x".repeat(length)}`);
+    assert.is(response.status, 431);
+    assert.match(await response.text(), "exceed the limit of 32768 bytes");
+  }
+  const socket = await server.open(`GET /${"x".repeat(8_000_000)} HTTP/1.1\r\n\r\n`);
+  assert.match(Buffer.concat(await socket.toArray()).toString(), /^HTTP\/1.1 431 /);
+  const [malformed] = await once(await server.open("nonsense\r\n"), "data");
+  assert.match(`${malformed}`, /^HTTP\/1.1 400 /);
+});
+
 test("serveApp hides an unexpected error from the client and logs it", async () => {
   await using server = await serve(({ path }) => {
     throw path === "/bug" ? new TypeError("secret") : new HttpError(418, "no", { "x-a": "b" });

@@ -4,7 +4,12 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import { type Address, addressText, Fault, reason } from "@odradek/base";
-import { type HttpTls, limitConnections, requireTls } from "@odradek/http/server/connections";
+import {
+  type HttpTls,
+  limitConnections,
+  requireTls,
+  respondToParseErrors,
+} from "@odradek/http/server/connections";
 import { listenOn } from "@odradek/network/transport";
 
 /** An import would load Node's HTTP client as well, which adds 50 ms to each start. */
@@ -64,6 +69,7 @@ export async function serveHttp(
   const respond = (request: IncomingMessage, response: ServerResponse): void =>
     void answer(request, response, { pages, admits });
   const server = createServer(options, respond);
+  respondToParseErrors(server, HEADER_BYTES_MAX);
   if (tls !== undefined) requireTls(server, tls, SILENCE_MS_MAX);
   const sockets = limitConnections(server, CONNECTIONS_MAX);
   server.timeout = SILENCE_MS_MAX;
