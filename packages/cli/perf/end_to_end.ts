@@ -17,7 +17,7 @@ import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
 import { Histogram } from "./histogram.ts";
-import { letters } from "./payload.ts";
+import { checkRecordSize, letters } from "./payload.ts";
 
 interface EndToEndFlags {
   readonly topic: string;
@@ -62,7 +62,7 @@ async function run(flags: EndToEndFlags, terminal: Terminal): Promise<void> {
   if (!["1", "all"].includes(flags.producerAcks)) {
     throw new Failure(`--producer-acks must be 1 or all, not "${flags.producerAcks}"`);
   }
-  if (flags.recordSize <= 0) throw new Failure("--record-size must be larger than 0");
+  checkRecordSize(flags.recordSize);
   const envelope = envelopeOf(flags);
   const clientId = "e2e-latency";
   const defaults = { terminal, clientId, autoCreateTopics: true };

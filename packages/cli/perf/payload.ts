@@ -28,11 +28,18 @@ export async function payloadOf(flags: PayloadFlags): Promise<PayloadSource> {
   const random = seededRandom(flags.randomSeed ?? randomSeed());
   if (payloadFile !== undefined) return await fromFile(payloadFile, flags.payloadDelimiter, random);
   if (payloadMonotonic === true) return (index) => new TextEncoder().encode(String(index));
-  if (recordSize === undefined || recordSize <= 0) {
-    throw new Failure(`--record-size must be larger than 0, not ${recordSize}`);
-  }
-  const value = letters(recordSize, random);
+  const value = letters(checkRecordSize(recordSize ?? 0), random);
   return () => value;
+}
+
+/** A broker closes the connection of a larger request, unless its default limit was raised. */
+const RECORD_BYTES_MAX = 100 * 1024 * 1024;
+
+/** Returns the value of --record-size, or throws Failure. */
+export function checkRecordSize(bytes: number): number {
+  if (bytes <= 0) throw new Failure(`--record-size must be larger than 0, not ${bytes}`);
+  if (bytes <= RECORD_BYTES_MAX) return bytes;
+  throw new Failure(`--record-size must be at most ${RECORD_BYTES_MAX}, not ${bytes}`);
 }
 
 /** Without --random-seed, producers that run in parallel must not send the same sequence. */
@@ -44,7 +51,9 @@ const UNSEEDED = { below: (limit: number): number => Math.floor(Math.random() * 
 
 /** Random capital letters. */
 export function letters(length: number, random: Pick<Random, "below"> = UNSEEDED): Uint8Array {
-  return Uint8Array.from({ length }, () => 65 + random.below(26));
+  const bytes = new Uint8Array(length);
+  for (let i = 0; i < length; i++) bytes[i] = 65 + random.below(26);
+  return bytes;
 }
 
 async function fromFile(path: string, delimiter: string, random: Random): Promise<PayloadSource> {

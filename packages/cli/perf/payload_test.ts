@@ -26,6 +26,11 @@ test("payloadOf converts UTF-16, keeps other bytes, and limits the file", () =>
     assert.match(await payloadOf(flags).then(String, reason), "the limit is 536870912 bytes");
   }));
 
+test("payloadOf rejects a record size that no broker accepts, before it allocates", async () => {
+  const failure = await payloadOf({ recordSize: 2e9, payloadDelimiter: "\n" }).then(String, reason);
+  assert.is(failure, "--record-size must be at most 104857600, not 2000000000");
+});
+
 test("payloadOf repeats its values only with a seed", async () => {
   const value = async (seed: { randomSeed?: number }): Promise<string> =>
     (await payloadOf({ recordSize: 32, payloadDelimiter: "\n", ...seed }))(0).toHex();
