@@ -60,6 +60,11 @@ export function safeInteger(value: bigint): number {
   return high === low >> 31 ? low : high * WORD + (low >>> 0);
 }
 
+/** Converts any integer to an int64. The largest int64 rounds to 2^63, which would wrap around. */
+export function saturatedInt64(value: number): bigint {
+  return value >= 2 ** 63 ? 2n ** 63n - 1n : BigInt(value);
+}
+
 /** Converts a safe integer to an int64 of the protocol. */
 export function int64Of(value: number): bigint {
   int64Bytes.setInt32(0, Math.floor(value / WORD));

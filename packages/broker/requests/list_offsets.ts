@@ -1,6 +1,6 @@
 // ListOffsets: offsets by time, and the ends of logs.
 
-import { int64Of, safeInteger } from "@odradek/base";
+import { int64Of, saturatedInt64 } from "@odradek/base";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -60,7 +60,8 @@ async function handleListOffsets(
       return {
         topicId: topic.id,
         partition: item.partitionIndex,
-        timestamp: safeInteger(item.timestamp),
+        // It is rounded above 2^53, as the timestamps of records are.
+        timestamp: Number(item.timestamp),
         leaderEpoch: item.currentLeaderEpoch,
         replicaId: request.replicaId,
         isReadCommitted,
@@ -119,7 +120,7 @@ function partitionAnswer(
   return {
     partitionIndex,
     errorCode: errors.NONE.code,
-    timestamp: timestamp === -1 ? undefined : BigInt(timestamp),
+    timestamp: timestamp === -1 ? undefined : saturatedInt64(timestamp),
     offset: int64Of(offset),
     leaderEpoch: version >= EPOCH_SINCE ? leaderEpoch : undefined,
   };

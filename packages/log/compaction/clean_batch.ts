@@ -10,15 +10,8 @@ import {
   writeHeader,
 } from "@odradek/protocol/records/batch";
 import { compress } from "@odradek/protocol/records/compression";
-import { recordBytes, smallRecordBytes } from "@odradek/protocol/records/record";
-import {
-  type CleanTerms,
-  isExpired,
-  encodeRecords,
-  type RawRecord,
-  rawRecords,
-  Sieve,
-} from "./raw_records.ts";
+import { readRecords, recordBytes, smallRecordBytes } from "@odradek/protocol/records/record";
+import { type CleanTerms, copyRecords, isExpired, Sieve, timestampShift } from "./raw_records.ts";
 
 export interface BatchFate {
   /** Of an aborted transaction, or a marker without one: its records go, a marker's in time. */
@@ -43,12 +36,12 @@ export function cleanBatch(
   const records = smallRecordBytes(batch);
   if (records === undefined) return "large";
   const sieve = new Sieve(batch, terms);
-  const kept = rawRecords(batch, records).filter((record) => sieve.keeps(record));
-  if (kept.length === 0) return bare();
+  const positions = sieve.keptPositions(records);
+  if (positions.length === 0) return bare();
   const horizonMs = horizonOf(batch, sieve, terms);
-  const isWhole = kept.length === batch.recordCount && batch.magic === MAGIC;
+  const isWhole = positions.length === batch.recordCount && batch.magic === MAGIC;
   if (isWhole && horizonMs === batch.deleteHorizonMs) return batch;
-  return rebuilt(batch, kept, { sieve, horizonMs });
+  return rebuilt(batch, { records, positions }, { sieve, horizonMs });
 }
 
 /** A marker whose records are removed gets a delete horizon, and expires like a tombstone. */
@@ -60,9 +53,12 @@ function cleanMarker(
   const { now, deleteRetentionMs } = terms;
   if (!isDiscarded) return batch;
   if (batch.deleteHorizonMs !== undefined) return isExpired(batch, terms) ? undefined : batch;
-  const records = rawRecords(batch, recordBytes(batch));
-  const sieve = { maxTimestamp: records[0]?.timestamp ?? NO_TIMESTAMP, keptCount: records.length };
-  return rebuilt(batch, records, { sieve, horizonMs: now + deleteRetentionMs });
+  // A control batch has one record.
+  const records = recordBytes(batch);
+  const [marker] = readRecords(batch, records);
+  const timestamp = marker?.timestamp ?? NO_TIMESTAMP;
+  const sieve = { firstTimestamp: timestamp, maxTimestamp: timestamp, keptCount: 1 };
+  return rebuilt(batch, { records, positions: [0] }, { sieve, horizonMs: now + deleteRetentionMs });
 }
 
 /** When a batch's tombstones expire. The first round that retains them sets it. */
@@ -76,14 +72,18 @@ export function horizonOf(
 }
 
 export interface Kept {
-  readonly sieve: Pick<Sieve, "maxTimestamp" | "keptCount">;
+  readonly sieve: Pick<Sieve, "maxTimestamp" | "keptCount" | "firstTimestamp">;
   readonly horizonMs: number | undefined;
 }
 
 /** With a delete horizon, timestamps count from it. */
-function rebuilt(batch: Batch, records: readonly RawRecord[], kept: Kept): Batch {
-  const baseTimestamp = kept.horizonMs ?? records[0]?.timestamp ?? NO_TIMESTAMP;
-  const payload = encodeRecords(records, baseTimestamp);
+function rebuilt(
+  batch: Batch,
+  { records, positions }: { readonly records: Uint8Array; readonly positions: readonly number[] },
+  kept: Kept,
+): Batch {
+  const baseTimestamp = kept.horizonMs ?? kept.sieve.firstTimestamp ?? NO_TIMESTAMP;
+  const payload = copyRecords(records, positions, timestampShift(batch, baseTimestamp));
   const stored = batch.codec === 0 ? payload : compress(batch.codec, payload);
   return withRecords(batch, stored, { ...kept, baseTimestamp });
 }

@@ -6,7 +6,7 @@ import { DECOMPRESSED_BYTES_MAX } from "@odradek/protocol/records/compression";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import { Packer } from "@odradek/protocol/records/unpacking";
 import { type BatchFate, emptied, horizonOf, withRecords } from "./clean_batch.ts";
-import { type CleanTerms, encodeRecords, rawRecords, Sieve } from "./raw_records.ts";
+import { type CleanTerms, copyRecords, Sieve, timestampShift } from "./raw_records.ts";
 
 const SOME = new Uint8Array(0);
 
@@ -20,12 +20,12 @@ export async function cleanLargeBatch(
   /** For each record too large to buffer, whether it is retained. */
   const large: boolean[] = [];
   for await (const some of readLargeBatch(batch)) {
-    if (some instanceof Uint8Array) for (const one of rawRecords(batch, some)) sieve.keeps(one);
+    if (some instanceof Uint8Array) sieve.keptPositions(some);
     else {
-      const timestamp = batch.baseTimestamp + some.timestampDelta;
+      const { offsetDelta, timestampDelta } = some;
       const key = await some.key();
       const value = (await some.hasValue()) ? SOME : null;
-      large.push(sieve.keeps({ offsetDelta: some.offsetDelta, timestamp, key, value }));
+      large.push(sieve.keeps({ offsetDelta, timestampDelta, key, value }));
     }
   }
   if (sieve.keptCount === 0) return keepsHeader ? emptied(batch) : undefined;
@@ -34,13 +34,13 @@ export async function cleanLargeBatch(
   if (isWhole && horizonMs === batch.deleteHorizonMs) return batch;
   const baseTimestamp = horizonMs ?? sieve.firstTimestamp ?? batch.baseTimestamp;
   const packer = new Packer(batch.codec, { bytesMax: DECOMPRESSED_BYTES_MAX });
+  const shift = timestampShift(batch, baseTimestamp);
   const again = new Sieve(batch, terms);
   for await (const some of readLargeBatch(batch)) {
     if (some instanceof Uint8Array) {
-      const kept = rawRecords(batch, some).filter((record) => again.keeps(record));
-      await packer.write(encodeRecords(kept, baseTimestamp));
+      await packer.write(copyRecords(some, again.keptPositions(some), shift));
     } else if (large.shift() === true) {
-      const timestampDelta = batch.baseTimestamp + some.timestampDelta - baseTimestamp;
+      const timestampDelta = BigInt.asIntN(64, some.exactTimestampDelta + shift);
       for await (const part of some.parts(timestampDelta)) await packer.write(part);
     }
   }

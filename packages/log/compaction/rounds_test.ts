@@ -3,6 +3,7 @@
 import { Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { readRecords } from "@odradek/protocol/records/record";
+import { Reader } from "@odradek/protocol/wire/reader";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionLog } from "../log.ts";
@@ -185,5 +186,35 @@ for (const [before, after] of [
     assert.is(await letters(), "xybc");
   });
 }
+
+test("timestamps above 2^53 stay exact, in records and in the time index", async () => {
+  const { world, log, start } = await logOf("x");
+  const records = ["a", "a", "B", "c"].map((letter, i) => {
+    const value = letter === "B" ? null : new Uint8Array(VALUE_BYTES);
+    return { key: Buffer.from(letter), value, timestamp: i };
+  });
+  const batch = new Batch(buildBatch(records, { baseOffset: log.endOffset, leaderEpoch: 1 }));
+  const [header, max] = [new DataView(batch.bytes.buffer, batch.bytes.byteOffset), 2n ** 63n - 1n];
+  header.setBigInt64(27, max - 3n);
+  header.setBigInt64(35, max);
+  batch.updateCrc();
+  log.append([batch]);
+  await world.settle(log.roll());
+  assert.is(await world.settle(start()), true);
+  const logs = [...(await world.contents())].filter(([name]) => name.endsWith(".log"));
+  const batches = logs.flatMap(([, bytes]) => [...readBatches(bytes)]);
+  const cleaned = batches.find(({ recordCount }) => recordCount === 3) as Batch;
+  const timestamps: bigint[] = [];
+  for (const reader = new Reader(cleaned.payload); reader.remaining > 0;) {
+    const size = reader.varint();
+    const body = new Reader(reader.bytes, reader.position + 1);
+    timestamps.push(cleaned.exactBaseTimestamp + body.varlong());
+    reader.skip(size);
+  }
+  assert.equal(timestamps, [max - 2n, max - 1n, max]);
+  assert.is(cleaned.maxTimestamp, 2 ** 63);
+  const indexes = [...(await world.contents())].filter(([name]) => name.endsWith(".timeindex"));
+  assert.ok(indexes.some(([, bytes]) => bytes.toHex().includes("7fffffffffffffff")));
+});
 
 test.run();

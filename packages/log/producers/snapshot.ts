@@ -6,6 +6,7 @@
 //   epoch int16, lastSequence int32, lastOffset int64, offsetDelta int32, timestamp int64,
 //   coordinatorEpoch int32, currentTxnFirstOffset int64 (-1 none)
 
+import { saturatedInt64 } from "@odradek/base";
 import { addToSequence, NO_SEQUENCE } from "@odradek/protocol/records/batch";
 import { crc32c } from "@odradek/protocol/wire/crc32c";
 import { Malformed } from "@odradek/protocol/wire/malformed";
@@ -38,7 +39,7 @@ function writeState(writer: Writer, state: ProducerState): void {
   writer.int32(last?.lastSequence ?? NO_SEQUENCE);
   writer.int64(BigInt(last?.lastOffset ?? -1));
   writer.int32(last === undefined ? 0 : last.lastOffset - last.firstOffset);
-  writer.int64(BigInt(state.lastTimestamp));
+  writer.int64(saturatedInt64(state.lastTimestamp));
   writer.int32(state.coordinatorEpoch);
   writer.int64(BigInt(state.transactionFirstOffset));
 }

@@ -1,6 +1,6 @@
 // Makes the two indexes of a segment from its batches: after a crash, or when one is missing.
 
-import type { Files } from "@odradek/base";
+import { type Files, saturatedInt64 } from "@odradek/base";
 import { type Batch, NO_TIMESTAMP } from "@odradek/protocol/records/batch";
 import { OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import { TIME_ENTRY_BYTES } from "./time_index.ts";
@@ -70,7 +70,7 @@ export class IndexBuilder {
     const bytes = new Uint8Array(ascending.length * TIME_ENTRY_BYTES);
     const view = new DataView(bytes.buffer);
     ascending.forEach(({ timestamp, timestampOffset }, i) => {
-      view.setBigInt64(i * TIME_ENTRY_BYTES, BigInt(timestamp));
+      view.setBigInt64(i * TIME_ENTRY_BYTES, saturatedInt64(timestamp));
       view.setInt32(
         i * TIME_ENTRY_BYTES + 8,
         timestampOffset - this.#baseOffset,

@@ -1,7 +1,7 @@
 // From a timestamp to an offset: entries of timestamp int64 and relative offset int32. No record at
 // or before the entry's offset has a larger timestamp; strictly ascending in timestamp.
 
-import type { DataFile } from "@odradek/base";
+import { type DataFile, saturatedInt64 } from "@odradek/base";
 import { NO_TIMESTAMP } from "@odradek/protocol/records/batch";
 import { EntryFile, type EntryFormat } from "./entry_file.ts";
 
@@ -36,7 +36,7 @@ export class TimeIndex {
   append({ timestamp, offset }: TimeEntry): void {
     if (timestamp <= (this.#entries.last?.timestamp ?? NO_TIMESTAMP)) return;
     this.#entries.append((view) => {
-      view.setBigInt64(0, BigInt(timestamp));
+      view.setBigInt64(0, saturatedInt64(timestamp));
       view.setInt32(8, offset - this.#baseOffset);
     });
   }

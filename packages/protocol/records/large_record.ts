@@ -10,6 +10,8 @@ const VARINT_BYTES_MAX = 5;
 
 export class LargeRecord {
   readonly timestampDelta: number;
+  /** Not rounded above 2^53. */
+  readonly exactTimestampDelta: bigint;
   readonly offsetDelta: number;
   /** As in `RecordCursor`; final once the whole record has been read. */
   hasInvalidLength = false;
@@ -25,7 +27,8 @@ export class LargeRecord {
   private constructor(pieces: Pieces, end: number, head: Reader) {
     this.#pieces = pieces;
     this.#end = end;
-    this.timestampDelta = head.safeVarlong();
+    this.exactTimestampDelta = head.varlong();
+    this.timestampDelta = Number(this.exactTimestampDelta);
     this.offsetDelta = head.varint();
     this.#keyLength = head.varint();
   }
@@ -56,12 +59,12 @@ export class LargeRecord {
 
   /** All of it, with its length, unless something of it was read. Malformed if it is no record. */
   async *parts(
-    timestampDelta: number = this.timestampDelta,
+    timestampDelta: bigint = this.exactTimestampDelta,
     offsetDelta: number = this.offsetDelta,
   ): AsyncGenerator<Uint8Array> {
     const head = new Writer(64);
     head.int8(0);
-    head.varlong(BigInt(timestampDelta));
+    head.varlong(timestampDelta);
     head.varint(offsetDelta);
     head.varint(this.#keyLength);
     const size = new Writer(16);

@@ -8,6 +8,7 @@
 //
 // Attributes: bits 0-2 codec, 3 LogAppendTime. In format 1 offsets count from 0 in a wrapper.
 
+import { saturatedInt64 } from "@odradek/base";
 import { crc32 } from "../wire/crc32.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
@@ -99,6 +100,10 @@ export class Message extends Batch {
   override get recordCount(): number {
     return this.messages.length;
   }
+  override get exactBaseTimestamp(): bigint {
+    return saturatedInt64(this.baseTimestamp);
+  }
+
   override get baseTimestamp(): number {
     return this.#timestampOf(this.messages[0] ?? this);
   }

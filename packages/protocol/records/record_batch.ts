@@ -10,6 +10,7 @@
 //
 // Attributes: bits 0-2 codec, 3 LogAppendTime, 4 transactional, 5 control, 6 delete horizon.
 
+import { saturatedInt64 } from "@odradek/base";
 import { int16At, int32At, int64At, setInt32At, setInt64At } from "../wire/big_endian.ts";
 import { crc32c } from "../wire/crc32c.ts";
 
@@ -81,6 +82,10 @@ export class Batch {
   /** The timestamp of the first record, or the delete horizon if there is one. */
   get baseTimestamp(): number {
     return int64At(this.bytes, 27);
+  }
+  /** Not rounded above 2^53. */
+  get exactBaseTimestamp(): bigint {
+    return new DataView(this.bytes.buffer, this.bytes.byteOffset).getBigInt64(27);
   }
   get maxTimestamp(): number {
     return int64At(this.bytes, 35);
@@ -264,8 +269,8 @@ export function writeHeader(bytes: Uint8Array, header: BatchHeader): void {
   view.setInt8(16, MAGIC);
   view.setInt16(21, attributesOf(header));
   view.setInt32(23, header.lastOffsetDelta);
-  view.setBigInt64(27, BigInt(header.baseTimestamp));
-  view.setBigInt64(35, BigInt(header.maxTimestamp));
+  view.setBigInt64(27, saturatedInt64(header.baseTimestamp));
+  view.setBigInt64(35, saturatedInt64(header.maxTimestamp));
   view.setBigInt64(43, BigInt(header.producerId));
   view.setInt16(51, header.producerEpoch);
   view.setInt32(53, header.baseSequence);

@@ -2,6 +2,7 @@
 // or batch costs more than all its reads. The caller checks the bounds.
 
 const WORD = 2 ** 32;
+const INT32_MAX = 0x7fff_ffff;
 
 export function int16At(bytes: Uint8Array, at: number): number {
   return (((bytes[at] as number) << 24) >> 16) | (bytes[at + 1] as number);
@@ -31,8 +32,10 @@ export function setInt32At(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-/** `value` must be an integer. */
+/** `value` must be an integer. From 2^63 on, to which the largest int64 rounds, it saturates. */
 export function setInt64At(bytes: Uint8Array, at: number, value: number): void {
-  setInt32At(bytes, at, Math.floor(value / WORD));
-  setInt32At(bytes, at + 4, value);
+  const high = Math.floor(value / WORD);
+  const fits = high <= INT32_MAX;
+  setInt32At(bytes, at, fits ? high : INT32_MAX);
+  setInt32At(bytes, at + 4, fits ? value : -1);
 }

@@ -15,7 +15,7 @@ export async function* renumbered(records: AsyncIterable<SomeRecords>): AsyncGen
       const [reader, writer] = [new Reader(some), new Writer(some.length)];
       while (reader.remaining > 0) writeRecord(writer, reader.view(reader.varint()), next++);
       yield writer.finishWhole();
-    } else yield* some.parts(some.timestampDelta, next++);
+    } else yield* some.parts(some.exactTimestampDelta, next++);
   }
 }
 
