@@ -5,6 +5,7 @@ import { runCancellable } from "@odradek/base/job_scope";
 import { blockingFiles } from "@odradek/log/disk/blocking_files";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
+import { withGarbageLimit } from "./jobs/read_garbage.ts";
 import { JobState } from "./jobs/state.ts";
 
 export interface Order {
@@ -25,7 +26,7 @@ export interface Failed {
   readonly kind?: FaultKind;
 }
 
-const files = blockingFiles({ clock: systemClock });
+const files = withGarbageLimit(blockingFiles({ clock: systemClock }));
 
 /** Those that have run: an import costs more than a brief job. */
 const known = new Map<string, Job<unknown, unknown>>();

@@ -1,8 +1,10 @@
 // Jobs on threads of the pool: found by module and name, their arguments and results cloned.
 
+import { writeFile } from "node:fs/promises";
 import { mock } from "node:test";
 import { threadId } from "node:worker_threads";
 import { Fault, type Job } from "@odradek/base";
+import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { pooledJobs } from "./jobs.ts";
@@ -47,6 +49,15 @@ test("a job that exceeds the heap limit fails alone, and its error names the rem
     await pool.close();
   }
 });
+
+test("the buffers that a job has read do not accumulate", () =>
+  withPool(async (pool) => {
+    const peakBytes = await inTemporaryDirectory(async (folder) => {
+      await writeFile(`${folder}/file`, new Uint8Array(2 ** 21));
+      return await pool.run(jobs.readingSlowly, `${folder}/file`);
+    });
+    assert.ok(peakBytes < 32 * 2 ** 20, `${peakBytes} bytes`);
+  }));
 
 test("pooledJobs.run rejects with a Fault if the job threw one", () =>
   withPool(async (pool) => {

@@ -1,7 +1,9 @@
 // Jobs that tests hand to a pool of threads.
 
+import { getHeapStatistics } from "node:v8";
 import { threadId } from "node:worker_threads";
 import { Fault, type Files, type Job, sleep } from "@odradek/base";
+import { ownCollect } from "@odradek/network/bounds/at_rest";
 
 const module = import.meta.url;
 
@@ -34,6 +36,24 @@ export const leaking: Job<undefined, never> = {
   name: "leaking",
   run: () => {
     for (const kept: number[][] = []; ; ) kept.push(new Array(10_000).fill(0));
+  },
+};
+
+/** Reads 128 MiB, and returns the most memory that buffers took. Each lives for two scavenges. */
+export const readingSlowly: Job<string, number> = {
+  module,
+  name: "readingSlowly",
+  run: async (path, files) => {
+    const [file, collect] = [await files.open(path), ownCollect()];
+    let peakBytes = 0;
+    for (let i = 0; i < 64; i++) {
+      const chunk = await file.read(0, 2 ** 21);
+      collect("young");
+      collect("young");
+      peakBytes = Math.max(peakBytes, getHeapStatistics().external_memory - chunk.length);
+    }
+    await file.close();
+    return peakBytes;
   },
 };
 
