@@ -85,7 +85,7 @@ async function measure(run: CaseRun, isSmall: boolean): Promise<CaseReport[]> {
     ODRADEK_TEST_SMOKE: isSmall ? "1" : undefined,
     // The default depends on the machine. A case that sets the number overrides this.
     KAFKA_ODRADEK_REACTORS: "1",
-    KAFKA_VERSION: needs?.includes("Kafka") ? await kafkaVersion() : undefined,
+    ...(needs?.includes("Kafka") ? { KAFKA_VERSION: await kafkaVersion() } : {}),
   };
   const reports = await runCase(module, args, { env, signal });
   return reports.map((report) => ({ ...report, caseName: run.name }));
