@@ -7,13 +7,15 @@
 
 import type { Clock, Timer } from "@odradek/base";
 
-/** A commit waits at most until the later of these times, counted from the previous commit. */
-export const WINDOW_MS = { afterBegin: 4, afterEnd: 1 } as const;
+/** A wait ends one period after a fast commit began, or shortly after a slow one has ended. */
+export const WINDOW_MS = { period: 4, afterSlow: 1 } as const;
+const SLOW_COMMIT_MS = 2;
 /** With each commit, so many requests fewer are expected. */
 const EXPECTATION_DECAY = 1 / 8;
 /**
  * After so many consecutive waits that no request has joined, so many commits do not wait. The
  * other senders probably depend on the one that is waiting, as the steps of a transaction do.
+ * A slow disk has no pause, since a sync that is not shared costs more than a useless wait.
  */
 const PAUSE = { afterWaits: 3, commits: 32 } as const;
 
@@ -34,6 +36,7 @@ export class CommitWindow {
   #expectedRequests = 0;
   #isInRequest = false;
   /** Monotonic. */
+  #beganMs = 0;
   #closesMs = 0;
   #wait: Wait | undefined;
   #uselessWaits = 0;
@@ -63,14 +66,16 @@ export class CommitWindow {
   commitBegan(): void {
     this.#committedRequests = this.#requests;
     this.#requests = 0;
-    this.#closesMs = this.#clock.monotonic() + WINDOW_MS.afterBegin;
+    this.#beganMs = this.#clock.monotonic();
   }
 
   commitEnded(): void {
     const pending = this.#committedRequests + this.#requests;
     this.#expectedRequests = Math.max(pending, this.#expectedRequests - EXPECTATION_DECAY);
-    this.#closesMs = Math.max(this.#closesMs, this.#clock.monotonic() + WINDOW_MS.afterEnd);
-    if (this.#pausedCommits > 0) this.#pausedCommits--;
+    const nowMs = this.#clock.monotonic();
+    const isSlow = nowMs - this.#beganMs >= SLOW_COMMIT_MS;
+    this.#closesMs = isSlow ? nowMs + WINDOW_MS.afterSlow : this.#beganMs + WINDOW_MS.period;
+    this.#pausedCommits = isSlow ? 0 : Math.max(0, this.#pausedCommits - 1);
   }
 
   readonly #close = (): void => {

@@ -65,13 +65,26 @@ test("two senders that began in turn share their commits", async () => {
   assert.equal(first, new Array(20).fill(10));
 });
 
+test("useless waits do not keep senders from sharing the commits of a slow disk", async () => {
+  const { clock, commits, request } = bench(10);
+  const send = async (delayMs: number) => {
+    await sleep(clock, delayMs);
+    await repeat(10, () => sleep(clock, 0.5).then(() => request()));
+  };
+  await clock.runFor(Promise.all([send(0), send(5)]));
+  await clock.runFor(send(0));
+  commits.length = 0;
+  await clock.runFor(Promise.all([send(0), send(5)]));
+  assert.equal(commits, [1, ...new Array(9).fill(2), 1]);
+});
+
 test("independent requests share commits on a fast disk, and wait for a limited time", async () => {
   const { clock, commits, request } = bench(0.5);
   const arrivals = Array.from({ length: 400 }, (_, i) => i + (i % 5 === 0 ? 0.75 : 0));
   const sending = arrivals.map((ms) => sleep(clock, ms).then(() => request()));
   const latencies = await clock.runFor(Promise.all(sending));
   assert.ok(commits.length <= 200, `${commits.length} commits`);
-  assert.ok(Math.max(...latencies) <= WINDOW_MS.afterBegin + 0.5);
+  assert.ok(Math.max(...latencies) <= WINDOW_MS.period + 0.5);
 });
 
 test("a sender whose steps overlap, as in a transaction, rarely waits", async () => {
@@ -81,7 +94,7 @@ test("a sender whose steps overlap, as in a transaction, rarely waits", async ()
     await repeat(4, () => request());
   };
   await clock.runFor(repeat(100, transaction));
-  assert.ok(clock.monotonic() < 100 * (1.5 + WINDOW_MS.afterBegin / 4), `${clock.monotonic()} ms`);
+  assert.ok(clock.monotonic() < 100 * (1.5 + WINDOW_MS.period / 4), `${clock.monotonic()} ms`);
 });
 
 test.run();
