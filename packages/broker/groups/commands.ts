@@ -9,6 +9,7 @@ import type { ListGroupsResponse } from "@odradek/protocol/messages/list_groups"
 import type { SyncGroupResponse } from "@odradek/protocol/messages/sync_group";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { MirrorMark } from "@odradek/protocol/schemas/group/offset_commit";
+import type { LogStarts } from "./offsets/log_starts.ts";
 import type { StoredOffset } from "./offsets/offset_table.ts";
 import type { ProducerTransaction } from "../coordinators/fold.ts";
 import type { ClassicRequestCommand, ClassicTimerCommand } from "./classic/commands.ts";
@@ -152,7 +153,8 @@ export interface DeletedTopic {
 /** What is asked of each group after loading, now and then, and when topics were deleted. */
 export type GroupChore =
   | { readonly type: "resume"; readonly groupId: string }
-  | { readonly type: "expire"; readonly groupId: string }
+  /** `logStarts` is the result of the effect `findLogStarts`. */
+  | { readonly type: "expire"; readonly groupId: string; readonly logStarts?: LogStarts }
   | {
       readonly type: "forgetTopics";
       readonly groupId: string;
@@ -185,6 +187,7 @@ export type GroupEffect =
   | { readonly type: "computeTargets"; readonly job: AssignmentJob }
   | ShareEffect
   | MemberTimeoutEffect
+  | { readonly type: "findLogStarts"; readonly groupId: string; readonly topics: readonly string[] }
   /** Audits the deletion once it is committed. */
   | {
       readonly type: "offsetsExpired";

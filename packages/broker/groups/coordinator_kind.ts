@@ -11,6 +11,8 @@ import { shareGroupSettings } from "./share/settings.ts";
 import { streamsGroupSettings } from "./streams/settings.ts";
 
 const MINUTE_MS = 60_000;
+/** Bounds the offsets that abandoned groups have in idle and compacted topics. */
+const RETENTION_MS_MAX = 365 * 24 * 60 * MINUTE_MS;
 
 /**
  * The least time that a new group waits for more members. Consumers that start together are some
@@ -34,6 +36,7 @@ export const GROUPS: CoordinatorKind<GroupTypes> = {
 };
 
 export function groupSettings(config: ResolvedConfig): CoordinatorSettings<GroupSettings> {
+  const retentionMs = config.value("offsets.retention.minutes") * MINUTE_MS;
   return {
     lingerMs: config.value("group.coordinator.append.linger.ms"),
     commitTimeoutMs: config.value("offsets.commit.timeout.ms"),
@@ -47,7 +50,8 @@ export function groupSettings(config: ResolvedConfig): CoordinatorSettings<Group
       ),
       membersMax: config.value("group.max.size"),
       metadataLengthMax: config.value("offset.metadata.max.bytes"),
-      retentionMs: config.value("offsets.retention.minutes") * MINUTE_MS,
+      retentionMs,
+      retentionMsMax: config.isSet("offsets.retention.minutes") ? retentionMs : RETENTION_MS_MAX,
       batchBytesMax: config.value("message.max.bytes"),
       consumer: consumerGroupSettings(config),
       share: shareGroupSettings(config),

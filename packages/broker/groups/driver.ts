@@ -6,15 +6,14 @@ import { Slices } from "../calls/slices.ts";
 import type { GroupTypes } from "./fold.ts";
 import { computeTargets } from "./group_types.ts";
 import { timeoutMessage } from "./member_timeouts.ts";
+import { LogStartLookups, type LogStartServices } from "./offsets/log_starts.ts";
 import { describeFailure, runStateOperation } from "./share/state/driver.ts";
 
-type GroupDriverServices = Pick<
-  DriverServices,
-  "clock" | "shareState" | "warn" | "audit" | "lines"
->;
+type GroupDriverServices = LogStartServices & Pick<DriverServices, "shareState" | "warn" | "audit">;
 
 export function groupDriver(services: GroupDriverServices): Driver<GroupTypes> {
   const { clock, warn } = services;
+  const lookups = new LogStartLookups(services);
   return {
     async carryOut(effect, { signal }) {
       if (effect.type === "offsetsExpired") return void services.audit?.record(expiryEvent(effect));
@@ -28,6 +27,10 @@ export function groupDriver(services: GroupDriverServices): Driver<GroupTypes> {
       switch (effect.type) {
         case "decideLater":
           return effect.command;
+        case "findLogStarts": {
+          const logStarts = await lookups.startsOf(effect.topics);
+          return { type: "expire", groupId: effect.groupId, logStarts };
+        }
         case "computeTargets":
           return await slices.run(computeTargets(effect.job));
         case "changeShareState": {

@@ -13,7 +13,10 @@ export interface GroupSettings {
   readonly membersMax: number;
   /** The maximum number of characters in the metadata of an offset. */
   readonly metadataLengthMax: number;
+  /** How long an unused offset is kept. */
   readonly retentionMs: number;
+  /** How long it is kept while its next record is retained. */
+  readonly retentionMsMax: number;
   /** The broker's limit for a batch, into which the records of a decision must fit. */
   readonly batchBytesMax: number;
   readonly consumer: ConsumerGroupSettings;

@@ -22,6 +22,7 @@ export const GROUP_SETTINGS: GroupSettings = {
   membersMax: 100,
   metadataLengthMax: 10,
   retentionMs: 1000,
+  retentionMsMax: 1000,
   batchBytesMax: 1_000_000,
   consumer: consumerGroupSettings(configOf({})),
   share: shareGroupSettings(configOf({})),

@@ -2,6 +2,7 @@
 
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommitOffsetsCommand } from "../commands.ts";
+import { retentionStart } from "../epochs/group.ts";
 import { mayCommitAnonymously, requireMember } from "../epochs/members.ts";
 import type { EpochGroupType } from "../group_type.ts";
 import {
@@ -28,7 +29,7 @@ export const CONSUMER_GROUPS: EpochGroupType<ConsumerGroup, ConsumerGroupMember>
   isEmpty: ({ members }) => members.size === 0,
   mayExpire: ({ members }) => members.size === 0,
   isSubscribed: isGroupSubscribed,
-  retentionStart: () => (offset) => offset.committedMs,
+  retentionStart,
   validateCommit: (_, group, command) => validateCommit(group, command),
   validateFetch(group, { member: caller }) {
     if (caller === undefined) return;

@@ -73,6 +73,11 @@ test("offsets expire unless their topic is subscribed, and the empty group follo
   assert.is(bench.answer({ type: "deleteGroup", groupId })?.error, "NON_EMPTY_GROUP");
   bench.beat("a", -1);
   bench.newRecords();
+  bench.state = bench.replayed();
+  bench.pass(bench.settings.retentionMs - 1);
+  bench.ask({ type: "expire", groupId });
+  assert.equal(bench.committed, ["t 0"], "retention starts again when the group becomes empty");
+  bench.pass(1);
   bench.ask({ type: "expire", groupId });
   assert.equal(bench.newRecords(), [
     "-OffsetCommit",

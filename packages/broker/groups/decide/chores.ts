@@ -8,7 +8,7 @@ import type { DecisionDraft } from "../decision_draft.ts";
 import { INITIAL_EPOCH, RESTART_EPOCH } from "../epochs/group.ts";
 import { cancelMemberTimers } from "../epochs/timers.ts";
 import { typeOf } from "../group_types.ts";
-import { expiredOffsets } from "../offsets/expiry.ts";
+import { expiryOf } from "../offsets/expiry.ts";
 import { allOffsets } from "../offsets/group_offsets.ts";
 import { offsetTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/group.ts";
@@ -25,17 +25,20 @@ export function decideResume(draft: DecisionDraft, { groupId }: Chore<"resume">)
   if (group !== undefined) typeOf(group).resume(draft, group);
 }
 
-export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">): void {
+export function decideExpire(draft: DecisionDraft, { groupId, logStarts }: Chore<"expire">): void {
   const group = draft.group(groupId);
   if (group === undefined) return;
   if (group.type === "share") return maintainShareGroup(draft, group);
-  const { retentionMs } = draft.settings;
-  const stored = offsetsOf(draft.state, groupId);
-  const { now, clockHistory } = draft;
-  const offsets = expiredOffsets(group, stored, { now, clockHistory, retentionMs });
-  for (const one of offsets) draft.write(offsetTombstone(groupId, one));
-  if (offsets.length > 0) {
-    draft.effects.push({ type: "offsetsExpired", groupId, retentionMs, offsets });
+  const { retentionMs, retentionMsMax } = draft.settings;
+  const { now, clockHistory, image } = draft;
+  const retention = { now, clockHistory, retentionMs, retentionMsMax, image, logStarts };
+  const { expired, undecidedTopics } = expiryOf(group, offsetsOf(draft.state, groupId), retention);
+  for (const one of expired) draft.write(offsetTombstone(groupId, one));
+  if (expired.length > 0) {
+    draft.effects.push({ type: "offsetsExpired", groupId, retentionMs, offsets: expired });
+  }
+  if (undecidedTopics.size > 0 && logStarts === undefined) {
+    draft.effects.push({ type: "findLogStarts", groupId, topics: [...undecidedTopics] });
   }
   if (!draft.state.offsets.has(groupId) && typeOf(group).mayExpire(group)) draft.releaseId(groupId);
   else if (group.type !== "classic") restartEpochs(draft, group);

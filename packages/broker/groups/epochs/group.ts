@@ -4,6 +4,7 @@
 // assignment for that epoch. Each member then reconciles on its own, by the rules of its type.
 
 import { PersistentMap } from "@odradek/metadata";
+import type { StoredOffset } from "../offsets/offset_table.ts";
 
 /** The member epoch of a static member that has left temporarily. */
 export const STATIC_LEAVE_EPOCH = -2;
@@ -41,7 +42,7 @@ export interface EpochGroup<Member = unknown, Target = unknown> extends EpochGro
   readonly targets: PersistentMap<Target>;
   /** The group epoch for which the targets were computed. */
   readonly assignmentEpoch: number;
-  /** Wall clock ms of that computation; 0 if the next one need not wait. */
+  /** Wall clock ms of that computation; 0 if it is unknown. */
   readonly assignedMs: number;
   /** Identifies the job that computes or writes targets in the background. Not in the log. */
   readonly pendingAssignment: object | undefined;
@@ -55,6 +56,12 @@ export const EMPTY_EPOCH_GROUP: Omit<EpochGroup<never, never>, keyof EpochGroupR
   assignedMs: 0,
   pendingAssignment: undefined,
 };
+
+/** As in a classic group, retention starts again when the last member leaves. */
+export function retentionStart({ targets, assignedMs }: EpochGroup) {
+  return ({ committedMs }: StoredOffset): number =>
+    Math.max(committedMs, targets.size === 0 ? assignedMs : 0);
+}
 
 export function staticMember<Member>(
   group: EpochGroup<Member>,

@@ -44,7 +44,8 @@ export function updateTargets<G extends EpochGroup>(
   const { image, now, settings } = draft;
   const intervalMs = groupSetting(image, group.id, settings[group.type].assignmentInterval);
   // A clock that was set back must not delay the assignment.
-  if (now >= group.assignedMs && now < group.assignedMs + intervalMs) return "interval";
+  const isRecent = now >= group.assignedMs && now < group.assignedMs + intervalMs;
+  if (isRecent && group.targets.size > 0) return "interval";
   const job = { group, image, settings };
   const changes = rules.isSmall(job) ? runInline(rules.assign(job)) : undefined;
   if (changes === undefined) {
@@ -77,9 +78,12 @@ export function decideTargetsComputed(
   else draft.effects.push({ type: "decideLater", command: { ...command, written } });
 }
 
-/** An empty group has no heartbeat that could compute an assignment, so it gets one at once. */
+/**
+ * An empty group has no heartbeat that could compute an assignment, so it gets one at once. Its
+ * timestamp starts the retention of the group's offsets.
+ */
 export function assignEmptyGroup(draft: DecisionDraft, group: EpochGroupRef, epoch: number): void {
-  draft.write(assignmentEpochRecord(group, epoch, 0));
+  draft.write(assignmentEpochRecord(group, epoch, draft.now));
   setPending(draft, group, undefined);
 }
 

@@ -3,6 +3,7 @@
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommitOffsetsCommand } from "../commands.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
+import { retentionStart } from "../epochs/group.ts";
 import { mayCommitAnonymously, requireMember, startSessionTimer } from "../epochs/members.ts";
 import type { EpochGroupType } from "../group_type.ts";
 import { checkTopology } from "./decide/group_epoch.ts";
@@ -24,7 +25,7 @@ export const STREAMS_GROUPS: EpochGroupType<StreamsGroup, StreamsMember> = {
   mayExpire: ({ members }) => members.size === 0,
   isSubscribed: ({ members, topology }, topic) =>
     members.size > 0 && topology !== undefined && readersOf(topology, topic).length > 0,
-  retentionStart: () => (offset) => offset.committedMs,
+  retentionStart,
   validateCommit: (_, group, command) => validateCommit(group, command),
   validateFetch(group, { member: caller }) {
     if (caller === undefined) return;

@@ -49,6 +49,9 @@ test("offsets of inputs are protected from deletion and expiry until the group i
   assert.equal(bench.committed, ["t 0"]);
   bench.leave("a");
   bench.ask({ type: "expire", groupId: TEST_GROUP });
+  assert.equal(bench.committed, ["t 0"], "retention starts again when the group becomes empty");
+  bench.pass(2000);
+  bench.ask({ type: "expire", groupId: TEST_GROUP });
   assert.is(bench.state.groups.size, 0);
 });
 

@@ -33,7 +33,8 @@ export const GROUPS = table({
   "offsets.commit.timeout.ms": int(5000, { min: 1, importance: "high" },
     "How long, in ms, an offset commit may wait for replication."),
   "offsets.retention.minutes": int(10_080, { min: 1, importance: "high" },
-    "How long, in minutes, the committed offsets of an empty group are retained."),
+    "How long, in minutes, the committed offsets of an empty group are retained. While it is " +
+      "unset, an offset is also kept for up to a year if its next record is retained."),
   "offsets.retention.check.interval.ms": long(600_000, { min: 1, importance: "high" },
     "How often, in ms, the coordinator checks for expired offsets."),
   "offset.metadata.max.bytes": int(4096, { importance: "high" },
