@@ -30,7 +30,7 @@ async function bookTransfers(): Promise<void> {
 async function printLedger(): Promise<void> {
   let total = 0;
   // By default, a reader also receives the records of aborted transactions.
-  const batches = kafka.read(ledger, { isolationLevel: "read_committed", signal: stop.signal });
+  const batches = kafka.read(ledger, { signal: stop.signal });
   for await (const batch of batches) {
     for (const { key, value } of batch) {
       total += value ?? 0;

@@ -56,7 +56,7 @@ const stop = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stop.abort());
 
 async function printRevenue(): Promise<void> {
-  const batches = kafka.read(revenue, { isolationLevel: "read_committed", signal: stop.signal });
+  const batches = kafka.read(revenue, { signal: stop.signal });
   for await (const batch of batches) {
     for (const { key, value } of batch) console.log(`${key}: ${value?.cents} cents`);
   }

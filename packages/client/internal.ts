@@ -58,6 +58,7 @@ export {
   type HandlerFailure,
   sendLetter,
   smallerLetter,
+  unwrittenLetter,
 } from "./groups/running/dead_letters.ts";
 export { type RunSettings, runSettings } from "./groups/running/run_options.ts";
 export { within } from "@odradek/base/async/deadline";
@@ -83,9 +84,11 @@ export type { WrittenBatch } from "./producer/sending/send_call.ts";
 export { BrokerRefused, ClusterClosed, mayRetry, throwIfRefused } from "./refused.ts";
 export { textParserOf, textualDecoder } from "./serdes/built_in.ts";
 export { isPromise } from "./serdes/is_promise.ts";
+export { checkJsonNumbers, parseJson } from "./serdes/json_numbers.ts";
 export { isRetriableSerdeError } from "./serdes/retriable_serde_error.ts";
 export { text } from "./serdes/serde.ts";
 export { isTopic, topic } from "./serdes/topic.ts";
+export { checkWellFormed, utf8Text } from "./serdes/utf8.ts";
 export { wrongArgument } from "./settings.ts";
 export { tellRebalance } from "./telemetry/rebalances.ts";
 export { tracedHandler } from "./telemetry/traced_handler.ts";

@@ -15,8 +15,6 @@ export type WarningCode =
   | "ODRADEK_CLOSE_TIMEOUT"
   /** The function or endpoint that provides a SASL password or token has failed. */
   | "ODRADEK_CREDENTIALS_FAILED"
-  /** A consumed record is sent with its original `partition`, which bypasses the partitioner. */
-  | "ODRADEK_COPIED_PARTITION"
   /** A handler or serde has failed, and the record is retried. */
   | "ODRADEK_RETRY"
   /** A record was written to the dead letter topic. */
@@ -45,18 +43,12 @@ export type WarningCode =
   | "ODRADEK_DROPPED"
   /** The stream time of a streams task is held back, or ignores a timestamp. */
   | "ODRADEK_STREAM_TIME"
-  /** A key of a stateful input is not in the partition that the declared partitioner selects. */
-  | "ODRADEK_MISPARTITIONED"
-  /** Inputs that are joined or share state serialize equal keys differently. */
-  | "ODRADEK_KEY_MISMATCH"
   /** The state of a streams application differs from its commit or its topology. */
   | "ODRADEK_STATE_MISMATCH"
   /** A local store does not match its changelog, and is restored from the beginning. */
   | "ODRADEK_STATE_DISCARDED"
   /** An error has stopped a table. */
   | "ODRADEK_TABLE_FAILED"
-  /** A reader with the default isolation level has met a transaction, which may be aborted. */
-  | "ODRADEK_READ_UNCOMMITTED"
   /** A broker cannot read a partition. */
   | "ODRADEK_FETCH_FAILED"
   /**

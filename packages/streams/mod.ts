@@ -24,7 +24,7 @@ export {
   mapStore,
   type TimeRange,
 } from "./operators/collections.ts";
-export { type Migration, migrating } from "./operators/state_value.ts";
+export { type Migration, migrating } from "./operators/migrating.ts";
 export {
   type KeyedStore,
   type StoreHandle,

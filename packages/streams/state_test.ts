@@ -26,14 +26,6 @@ const test = suite("streams/state");
 const INPUT = topic("in", { value: text });
 const CONTEXT = { topic: "t", isKey: false, headers: [] };
 
-async function warningsOf(work: () => Promise<unknown>): Promise<string[]> {
-  const { emitWarning } = process;
-  const warnings: string[] = [];
-  process.emitWarning = (warning) => void warnings.push(`${warning}`);
-  await work().finally(() => (process.emitWarning = emitWarning));
-  return warnings;
-}
-
 test("structured() returns every accepted value, and stores plain ones as JSON", async () => {
   const { encode, decode } = structured();
   const check = (value: unknown): void =>
@@ -56,25 +48,25 @@ test("structured() returns every accepted value, and stores plain ones as JSON",
   }
 });
 
-test("json() in a store warns once if it changes a value, and the default keeps it", async () => {
-  const states = {
-    lossy: store("lossy", { value: json<unknown>() }),
-    plain: store("plain", { value: json<unknown>() }),
-    exact: store("exact"),
+test("a store fails a record whose value its serde would change", async () => {
+  const stored = async (value: unknown, serde?: Serde<unknown>): Promise<unknown> => {
+    const kept = store("kept", serde && { value: serde });
+    const driver = testDriver(
+      topology("app").on(INPUT, { kept }, (_, { state }) => state.kept.set(value)),
+    );
+    const sending = driver.send(INPUT, { key: "k", value: "" });
+    return await sending.then(() => driver.query(kept, "k"), String);
   };
-  const value = { at: [new Date(5)] };
-  const driver = testDriver(
-    topology("app").on(INPUT, states, (_, { state }) => {
-      for (const one of [state.lossy, state.lossy, state.exact]) one.set(value);
-      state.plain.set({ absent: undefined, zero: -0 });
-    }),
-  );
-  const warnings = await warningsOf(() => driver.send(INPUT, { key: "k", value: "" }));
-  assert.equal(
-    warnings.map((one) => one.split('"')[1]),
-    ["lossy"],
-  );
-  assert.equal(await driver.query(states.exact, "k"), value);
+  const dated = { at: [new Date(5)] };
+  assert.equal(await stored(dated), dated);
+  assert.match(`${await stored(dated, json())}`, /Date at at\.0.*use structured/);
+  assert.match(`${await stored("\ud800", text)}`, "half of a surrogate pair");
+  for (const value of await fc.sample(fc.jsonValue(), { seed: 1, numRuns: 50 })) {
+    const values = [await stored([value], json()), await stored([value])];
+    assert.equal(JSON.stringify(values), JSON.stringify([[value], [value]]));
+  }
+  assert.equal(structured().decode(Buffer.from("[9007199254740993]"), CONTEXT), [2n ** 53n + 1n]);
+  assert.throws(() => structured().decode(Buffer.of(0x22, 0xff, 0x22), CONTEXT), /not valid UTF-8/);
 });
 
 test("migrating() converts old values, but not during an outage", async () => {
@@ -187,6 +179,7 @@ test("keys that cannot match are reported, and others are not", async () => {
     [json(), { a: 1, b: 2 }, json(), { b: 3, a: 4 }, /order a, b.*order b, a/],
     [json(), 1, padded, 1, /Equal keys have different bytes/],
     [json(), { a: 1 }, json(), { a: 1, b: 2 }, /^$/],
+    [json(), { a: { c: 1 }, b: 1, c: 1 }, json(), { a: null, b: 1, c: 1 }, /^$/],
     [text, "1", json(), 1, /^$/],
     [framed(1), "a", framed(1), "b", /^$/],
   ];
@@ -195,10 +188,8 @@ test("keys that cannot match are reported, and others are not", async () => {
     const right = topic("right", { key: rightSerde, value: text });
     const driver = testDriver(topology("app").on(left, { table: localTable(right) }, () => 0));
     await driver.send(left, { key: leftKey, value: "" });
-    assert.match(
-      `${await warningsOf(() => driver.send(right, { key: rightKey, value: "" }))}`,
-      expected,
-    );
+    const sending = driver.send(right, { key: rightKey, value: "" });
+    assert.match(await sending.then(() => "", String), expected);
   }
 });
 

@@ -173,7 +173,7 @@ export class TestDriver {
       const record = await decodeInput(input, raw);
       const isStateful = subtopology.operators.length > 0;
       const conflict = isStateful && raw.key && driven.keys.observe(input, raw.key, record.key);
-      if (conflict) process.emitWarning(conflict, "OdradekWarning", "ODRADEK_KEY_MISMATCH");
+      if (conflict) throw conflict;
       const time = input.advancesTime ? this.#wall.timeOf(record.timestamp) : -1;
       if (input.advancesTime) driven.lastRecordMs = driven.advancedToMs = this.#nowMs;
       await this.#step(task, task.recordStep(raw, record, this.#attempt), time);
@@ -195,7 +195,9 @@ export class TestDriver {
 
   async #step(task: StreamTask, step: TaskStep, time: number): Promise<void> {
     try {
-      for (const output of await step.run()) this.#append(output);
+      const outputs = await step.run();
+      if (step.routeError !== undefined) throw step.routeError;
+      for (const output of outputs) this.#append(output);
     } catch (error) {
       step.cancel();
       throw error;

@@ -263,7 +263,7 @@ const READS_TRANSACTIONS: Habit = {
     });
     await aborted.catch(() => undefined);
     const { app } = await warmedUp(stage, new Service(stage, api));
-    assert.is(app.warned("ODRADEK_READ_UNCOMMITTED").length, stage.done.includes(-1) ? 1 : 0);
+    assert.equal([stage.done.includes(-1), app.warnings], [false, []]);
   },
 };
 

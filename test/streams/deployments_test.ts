@@ -171,7 +171,7 @@ test("keys of another partitioner are found, and keep their state behind a repar
       Promise.all(KEYS.map((key) => instance.query(COUNT, key)));
     const found = KEYS.map(() => ({ status: "local", value: 1 }));
     assert.equal(await queryAll(), found);
-    assert.match(`${first.warned("ODRADEK_MISPARTITIONED")}`, "Do not change the producer");
+    assert.equal(first.warnings, []);
     const declared = { topology: counting({ partitioners: { letters: "crc32" } }) };
     const second = await f.running(declared);
     assert.match(await queryAll().then(String, String), "has another partitioner");
@@ -189,14 +189,44 @@ test("keys of another partitioner are found, and keep their state behind a repar
     assert.equal(await countsOf(f, next), allAt(2));
   }));
 
-test("a join of keys in different formats is reported", () =>
+test("a producer that changes its partitioner stops the run, and a repartition heals it", () =>
+  run(async (f) => {
+    await f.prepare(KEYS);
+    await f.write(KEYS.map((key) => ({ key, value: "", partition: crc32(key) % 2 })));
+    const stopped = f.start({ run: { deadLetters: "dead" } });
+    assert.match(`${await stopped.ended}`, "through a repartition() of 2 partitions");
+    assert.equal(await countsOf(f, await f.running({ topology: rerouted() })), allAt(2));
+  }));
+
+test("a join of topics with different partitioners commits no result", () =>
+  run(async (f) => {
+    const right = topic("right", { value: text });
+    await f.scenario.create(right.name);
+    const orders = [0, 100].flatMap((timestamp) =>
+      KEYS.map((key) => ({ key, value: "", timestamp })),
+    );
+    await f.write(orders);
+    await f.write(
+      KEYS.map((key) => ({ key, value: "", timestamp: 1, partition: crc32(key) % 2 })),
+      right.name,
+    );
+    const joining = topology("app").join(
+      "paid",
+      { left: INPUT, right, type: "left", beforeMs: 0, afterMs: 10, graceMs: 0 },
+      (pair, { send }) => send(OUTPUT, { value: `${pair.right}` }),
+    );
+    assert.match(`${await f.start({ topology: joining }).ended}`, "is not partitioned like");
+    assert.equal(await f.output(0), []);
+  }));
+
+test("a join of keys in different formats stops the run", () =>
   run(async (f) => {
     const table = localTable(topic("quoted", { key: json<string>(), value: text }));
     await f.scenario.create("quoted");
     await f.write(['"x"'], "quoted");
     await f.write([A]);
-    const process = await f.running({ topology: topology("app").on(INPUT, { table }, ignore) });
-    assert.match(`${process.warned("ODRADEK_KEY_MISMATCH")}`, '"quoted" has keys as JSON strings');
+    const process = f.start({ topology: topology("app").on(INPUT, { table }, ignore) });
+    assert.match(`${await process.ended}`, '"quoted" has keys as JSON strings');
   }));
 
 test("a changed value type deletes no window, and migrating() reads it", () =>

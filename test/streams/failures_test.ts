@@ -205,7 +205,7 @@ for (const time of ["wall", "event"] as const) {
     }));
 }
 
-test("the guide's ACLs suffice, repartitions are trimmed, and foreign hashing is reported", () =>
+test("the guide's ACLs suffice, and repartitions are trimmed", () =>
   run(
     async (f) => {
       const allow = {
@@ -221,7 +221,7 @@ test("the guide's ACLs suffice, repartitions are trimmed, and foreign hashing is
         { ...allow, resourceType: "group", resourceName: "app", operation: "read" },
       ]);
       const again = repartition("again", { value: text });
-      const copying = topology("app")
+      const copying = topology("app", { partitioners: { letters: "manual" } })
         .on(INPUT, { count: COUNT }, (record, { send }) => send(again, record))
         .on(again, {}, ({ partition }, { send }) => send(OUTPUT, { value: `${partition}` }));
       await f.write([{ key: A, value: "", partition: 1 }]);
@@ -229,10 +229,7 @@ test("the guide's ACLs suffice, repartitions are trimmed, and foreign hashing is
       assert.equal(await f.output(1), ["0"]);
       await f.scenario.sleep(31_000);
       assert.equal(await f.output(0, "app-again-repartition"), []);
-      assert.equal(
-        process.warnings.map(({ code }) => code),
-        ["ODRADEK_MISPARTITIONED"],
-      );
+      assert.equal(process.warnings, []);
     },
     {
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -132,7 +132,7 @@ test("a topic can be joined with its own repartition", () =>
     assert.equal([await f.output(100), warnings], [Array(100).fill("true"), []]);
   }));
 
-test("results that a repartition does not declare are reported", () =>
+test("results that a repartition does not declare are never committed", () =>
   run(async (f) => {
     const first = aggregate("first", {
       ...COUNTING,
@@ -142,9 +142,9 @@ test("results that a repartition does not declare are reported", () =>
       .on(INPUT, { first }, (_, { state }) => state.first.add())
       .on(SHUFFLE, { counts }, (_, { state }) => state.counts.add());
     await f.write(series(A, 31));
-    const process = f.start({ topology: chained });
-    assert.equal(await f.output(2), ["1", "1"]);
-    assert.match(`${process.warned("ODRADEK_STREAM_TIME")}`, 'Pass { from: ["first"] }');
+    const process = f.start({ topology: chained, run: { deadLetters: "dead" } });
+    assert.match(`${await process.ended}`, 'Pass { from: ["first"] }');
+    assert.equal(await f.output(0, "app-shuffle-repartition"), []);
   }));
 
 test("the timestamp of a dead letter closes no window downstream", () =>
@@ -234,15 +234,14 @@ test("a serde that hangs for an extractor is reported", () =>
     assert.is(instance.health, "stuck");
   }));
 
-test("an event time that is passed to send() is reported", () =>
+test("an older event time that is passed to send() stops the run", () =>
   run(async (f) => {
     const backdating = topology("app")
       .on(INPUT, {}, (_, { send }) => send(SHUFFLE, at(A, 1)))
       .on(SHUFFLE, { counts }, (_, { state }) => state.counts.add());
     await f.write([A]);
     const process = f.start({ topology: backdating });
-    await f.scenario.until(() => process.warnings.length > 0);
-    assert.match(`${process.warned("ODRADEK_STREAM_TIME")}`, "timestamps()");
+    assert.match(`${await process.ended}`, "timestamps()");
   }));
 
 test("a stored time in the future is set back, without reopening windows", () =>
@@ -303,7 +302,7 @@ for (const source of [INPUT, SHUFFLE]) {
 test("keys run concurrently and in order, and a commit ends before an unfinished record", () =>
   run(async (f) => {
     let [running, runningMax, hangs] = [0, 0, true];
-    const looking = topology("app").on(
+    const looking = topology("app", { partitioners: { letters: "manual" } }).on(
       INPUT,
       { count: COUNT },
       async ({ key, value, offset }, { state, send, failures }) => {

@@ -71,7 +71,10 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
   await using _ = cluster;
   const group = groupOf(flags, properties) ?? NAME;
   rejectGroupSettings({ ...flags, group }, properties);
-  const queue = cluster.queue(group, { rack: properties.get("client.rack") });
+  const queue = cluster.queue(group, {
+    rack: properties.get("client.rack"),
+    isolationLevel: "group",
+  });
   await reach(cluster, terminal, flags.timeoutMs);
   const idle = untilIdle(flags.timeoutMs);
   const signal = AbortSignal.any([terminal.interruption(), idle.signal, printer.signal]);

@@ -145,7 +145,7 @@ class Line {
   }) {
     this.#producer = producer;
     this.#topic = topic;
-    const consumer = new Consumer(cluster);
+    const consumer = new Consumer(cluster, { isolationLevel: "read_uncommitted" });
     this.#records = consumer.consume({ topic, signal })[Symbol.asyncIterator]();
   }
 

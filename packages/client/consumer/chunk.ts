@@ -71,10 +71,6 @@ export class Chunk {
     return new Chunk({ ...this.#source, offset });
   }
 
-  get isTransactional(): boolean {
-    return this.#batches.some((batch) => "isTransactional" in batch && batch.isTransactional);
-  }
-
   get isEmpty(): boolean {
     return this.#batches.length === 0;
   }

@@ -57,7 +57,7 @@ export const FETCH_DEFAULTS: FetcherOptions = {
   minBytes: 1,
   maxBytes: 52_428_800,
   partitionBytesMax: 1_048_576,
-  isolationLevel: "read_uncommitted",
+  isolationLevel: "read_committed",
   reset: "earliest",
 };
 
@@ -93,12 +93,10 @@ const READ_NAMES: OptionNames<ReadOptions> = {
 export class Consumer {
   readonly #cluster: Connections;
   readonly #defaults: FetcherOptions;
-  readonly #hasIsolationLevel: boolean;
 
   constructor(cluster: Connections, defaults: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
     const given = checkOptions<Partial<FetcherOptions>>(defaults, CONSUMER_NAMES);
-    this.#hasIsolationLevel = given.isolationLevel !== undefined;
     this.#defaults = withDefaults(FETCH_DEFAULTS, given, FETCH_CHOICES);
   }
 
@@ -179,8 +177,7 @@ export class Consumer {
     checkPlaces(options);
     const cluster = this.#cluster;
     const all = withDefaults(this.#defaults, settings, FETCH_CHOICES);
-    const warnsOfIsolation = !this.#hasIsolationLevel && settings.isolationLevel === undefined;
-    const fetcher = new Fetcher(cluster, all, { warnsOfIsolation });
+    const fetcher = new Fetcher(cluster, all);
     const topics = new SubscribedTopics(cluster, topic);
     const ending = new AbortController();
     const { signal } = ending;

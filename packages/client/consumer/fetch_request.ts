@@ -20,7 +20,7 @@ export interface FetchSettings {
   readonly maxBytes: number;
   /** Like `maxBytes`, but per partition (`max.partition.fetch.bytes`). Default: 1 MiB. */
   readonly partitionBytesMax: number;
-  /** Default: "read_uncommitted". */
+  /** "read_uncommitted" also returns open and aborted transactions. Default: "read_committed". */
   readonly isolationLevel: IsolationLevel;
   /**
    * The consumer's rack (`client.rack`), for follower fetching if the brokers allow it (KIP-392).
@@ -31,7 +31,8 @@ export interface FetchSettings {
 export interface FetcherOptions extends FetchSettings {
   /**
    * Where to resume if the offset is out of range, like Kafka's `auto.offset.reset`. "fail" throws
-   * BrokerRefused. Default: "earliest".
+   * BrokerRefused. With "latest", a position below the log start still resumes at the log start.
+   * Default: "earliest".
    */
   readonly reset: "earliest" | "latest" | "fail";
 }
@@ -68,8 +69,6 @@ export interface FetcherHooks {
   readonly topicIdOf?: (topic: string) => Uuid | undefined;
   /** Whether `endOf` stays current for partitions that are not fetched. */
   readonly refreshesEnds?: boolean;
-  /** Whether the application has left `isolationLevel` at its default. */
-  readonly warnsOfIsolation?: boolean;
   /** Called when a fetch from this node starts. Returns a callback for its completion. */
   readonly fetching?: (node: number) => () => void;
 }

@@ -18,6 +18,8 @@ export interface PartitionCursor extends TopicPartition {
   clusterId: ClusterView["clusterId"] | undefined;
   /** Offset of the next fetch, or a name whose offset is not known yet. */
   position: StartOffset;
+  /** A rejected offset, until the log start shows on which side of the log it lies. */
+  outOfRange: number | undefined;
   /** Offset of the first fetch; undefined: not known yet. */
   start: number | undefined;
   /** Leader epoch of the record before the position; -1: unknown. */
@@ -55,6 +57,7 @@ export function newFetched(
     assignedTopicId: undefined,
     clusterId: undefined,
     position,
+    outOfRange: undefined,
     start: typeof position === "number" ? position : undefined,
     leaderEpoch,
     checkedEpoch: -1,

@@ -34,7 +34,6 @@ import { EndRefresh } from "./positions/end_refresh.ts";
 import { findLeaders, leaderOf } from "./positions/leader_search.ts";
 import { type PauseRule, ReadyChunks } from "./ready_chunks.ts";
 import type { StartOffset } from "./record.ts";
-import { warnOfIsolation } from "./records/isolation_warning.ts";
 import { findStarts } from "./positions/start_search.ts";
 import { type FetchWay, FetchWays } from "./sessions/fetch_ways.ts";
 import { SESSIONS_SINCE } from "./sessions/reading_session.ts";
@@ -363,9 +362,6 @@ export class Fetcher {
     one.position = chunk.nextOffset;
     one.leaderEpoch = chunk.leaderEpoch;
     one.isBusy = true;
-    if (this.#hooks.warnsOfIsolation && chunk.isTransactional) {
-      warnOfIsolation(this.#cluster, one.topic);
-    }
     this.#ready.push(chunk);
     this.#partitions.delete(one.key);
     this.#partitions.set(one.key, one);
@@ -381,8 +377,11 @@ export class Fetcher {
     // A near replica may lag behind or have a damaged disk. Only the leader decides what is lost.
     if (!one.near.failed(clock.monotonic())) {
       if (fate === "lost" && reset !== "fail") {
-        this.#warnings.reset(one, reset);
-        one.position = reset;
+        // Only the log start tells whether "latest" would skip records that are still there.
+        const mayBeAhead = reset === "latest" && !isRecreated(this.#cluster.view, one);
+        if (mayBeAhead) one.outOfRange ??= Number(one.position);
+        else this.#warnings.reset(one, "earliest");
+        one.position = "earliest";
         one.topicId = undefined;
         one.leaderEpoch = -1;
         return;

@@ -80,8 +80,7 @@ export class GroupConsumer implements AsyncDisposable {
     const { autoCommitMs, instanceId = null, rebalanceTimeoutMs } = all;
     const assignors = all.assignors.map(assignorOf);
     const topicIdOf = (topic: string) => this.#membership.committer.topicIds?.get(topic);
-    const warnsOfIsolation = options.isolationLevel === undefined;
-    const fetcher = new Fetcher(cluster, all, { topicIdOf, refreshesEnds: true, warnsOfIsolation });
+    const fetcher = new Fetcher(cluster, all, { topicIdOf, refreshesEnds: true });
     const handling = this.#handling;
     const held = new HeldPartitions({ startOf: (which) => fetcher.startOf(which) });
     const membership = new Membership(

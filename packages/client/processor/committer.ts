@@ -9,7 +9,7 @@ import { backoffMs } from "../cluster/backoff.ts";
 import type { Connections } from "../cluster/connections.ts";
 import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { GroupReading } from "../groups/group_reading.ts";
-import { smallerLetter } from "../groups/running/dead_letters.ts";
+import { smallerLetter, unwrittenLetter } from "../groups/running/dead_letters.ts";
 import { RecordError } from "../record_error.ts";
 import { TransactionError } from "../transactions/transaction_error.ts";
 import { Backlog, type Commit, type Processed } from "./backlog.ts";
@@ -260,8 +260,7 @@ export class BacklogCommitter {
     const { record, letter, attempts: deliveryCount } = entry;
     if (letter !== undefined) {
       entry.letter = (commitFailureOf(cause) === "too large" && smallerLetter(letter)) || letter;
-      if (entry.letter === letter)
-        throw new RecordError("Cannot write a dead letter for", record, cause);
+      if (entry.letter === letter) throw unwrittenLetter(record, cause);
       return;
     }
     const rejected = new RecordError("Cannot write the output of", record, cause);

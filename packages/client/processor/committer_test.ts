@@ -201,18 +201,21 @@ test("handlers pause while a transaction is old", async () => {
   assert.is(calls, VALUES.length);
 });
 
-test("a dead letter that is too large loses its value, and an invalid one fails run", async () => {
-  const bench = new ProcessingBench();
-  bench.fake.addTopic(DEAD.name, 1);
-  Object.assign(bench.fake.log(DEAD.name), { batchBytesMax: 1000, invalidValue: "invalid" });
-  await bench.write(["x".repeat(2000), "invalid"]);
-  const options = { retry: { maxAttempts: 1 }, deadLetters: DEAD };
-  const running = bench
-    .connect()
-    .processor("g")
-    .run(INPUT, () => Promise.reject("own"), options);
-  assert.match((await bench.failureOf(running)).message, "dead letter for in-0 at offset 1");
-  assert.equal(await bench.committed(DEAD), [null]);
+test("a dead letter that is too large or invalid fails run", async () => {
+  for (const [value, expected] of [
+    ["x".repeat(2000), /dead letter for in-0 at offset 0.*Raise max.message.bytes/],
+    ["invalid", /dead letter for in-0 at offset 0/],
+  ] as const) {
+    const bench = new ProcessingBench();
+    bench.fake.addTopic(DEAD.name, 1);
+    Object.assign(bench.fake.log(DEAD.name), { batchBytesMax: 1000, invalidValue: "invalid" });
+    await bench.write([value]);
+    const options = { retry: { maxAttempts: 1 }, deadLetters: DEAD };
+    const processor = bench.connect().processor("g");
+    const running = processor.run(INPUT, () => Promise.reject("own"), options);
+    assert.match((await bench.failureOf(running)).message, expected);
+    assert.equal(await bench.committed(DEAD), []);
+  }
 });
 
 test.run();

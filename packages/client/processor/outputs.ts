@@ -4,7 +4,6 @@ import type { Connections } from "../cluster/connections.ts";
 import { asRejected } from "../dispatch/rejected.ts";
 import type { Delivery, HeaderContent, OffsetRange, ProducerRecord } from "../producer/record.ts";
 import { type AnyRecord, OutgoingRecord, topicOf } from "../producer/sending/outgoing_record.ts";
-import { RecordWarnings } from "../producer/sending/record_warnings.ts";
 import type { Content } from "../serdes/content.ts";
 import type { AnyTopic } from "../serdes/topic.ts";
 import { wrongArgument } from "../settings.ts";
@@ -24,9 +23,9 @@ export interface StagedOutput extends ProducerRecord {
 
 export class OutputSerializer {
   readonly #cluster: Connections | undefined;
-  readonly #warnings = new Map<string, RecordWarnings>();
+  readonly #validTopics = new Set<string>();
 
-  /** Without a cluster there are no traces or warnings. */
+  /** Without a cluster there are no traces. */
   constructor(cluster?: Connections) {
     this.#cluster = cluster;
   }
@@ -41,23 +40,19 @@ export class OutputSerializer {
     const trace: TraceHeaders | undefined = propagator && {};
     if (trace !== undefined) propagator?.inject(trace);
     const source = trace === undefined ? record : withTrace(record, trace);
-    const warnings = this.#warnings.get(topic.name) ?? this.#addTopic(topic.name);
+    if (!this.#validTopics.has(topic.name)) this.#addTopic(topic.name);
     const outgoing = new OutgoingRecord();
     const serializing = outgoing.take(source, topic, timestamp);
-    warnings?.check(outgoing);
     if (serializing === undefined) return outputOf(topic.name, outgoing, trace);
     return serializing.then(() => outputOf(topic.name, outgoing, trace));
   }
 
-  #addTopic(topic: string): RecordWarnings | undefined {
+  #addTopic(topic: string): void {
     if (!TOPIC_NAME.test(topic)) {
       const expected = 'at most 249 ASCII letters, digits, ".", "_" and "-"';
       throw asRejected(wrongArgument("topic", topic, expected));
     }
-    if (this.#cluster === undefined) return undefined;
-    const warnings = new RecordWarnings(this.#cluster, topic);
-    this.#warnings.set(topic, warnings);
-    return warnings;
+    this.#validTopics.add(topic);
   }
 }
 
@@ -89,6 +84,12 @@ function outputOf(
   record.source = undefined;
   record.own();
   const { key, value, headers, timestamp, partition } = record;
+  // Header names are strings, so a consumer has already replaced their invalid bytes.
+  for (const header of headers) {
+    if (!header.key.includes("\ufffd")) continue;
+    const expected = "a name that was valid UTF-8 in its input. Rename or omit that header";
+    throw asRejected(wrongArgument("header name", header.key, expected));
+  }
   const output = { topic, key, value, headers, timestamp, trace };
   return partition === undefined ? output : { ...output, partition };
 }

@@ -263,14 +263,12 @@ test("invalid options are rejected, and unsafe ones are ignored", async () => {
   assert.not.ok(bench.fake.asked.includes("OffsetCommit"));
 });
 
-test("forwarding an input with its partition is reported once", async () => {
+test("an input cannot be forwarded with its partition", async () => {
   const bench = new ProcessingBench();
   await bench.write(numbers(3));
   const processor = bench.connect().processor("g");
-  void processor.run(INPUT, (record, { send }) => send(OUTPUT, record));
-  await bench.pass(10_000);
-  assert.equal(await bench.committed(), numbers(3));
-  assert.is(bench.warned("ODRADEK_COPIED_PARTITION").length, 1);
+  const running = processor.run(INPUT, (record, { send }) => send(OUTPUT, record));
+  assert.match((await bench.failureOf(running)).message, "Send { key, value, headers }");
 });
 
 test.run();

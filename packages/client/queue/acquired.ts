@@ -24,11 +24,7 @@ export interface Acquired extends DeliveredRange {
 }
 
 /** Covers every acquired offset once, in order. Throws Fault "corrupt" and Malformed. */
-export async function acquiredOf(
-  of: TopicPartition,
-  fetched: FetchedShare,
-  metTransaction?: (topic: string) => void,
-): Promise<Acquired[]> {
+export async function acquiredOf(of: TopicPartition, fetched: FetchedShare): Promise<Acquired[]> {
   const ranges = fetched.acquiredRecords
     .map(({ firstOffset, lastOffset, deliveryCount }) => ({
       firstOffset: safeInteger(firstOffset),
@@ -40,7 +36,6 @@ export async function acquiredOf(
   if (offset === undefined) return [];
   const bytes = fetched.records ?? new Uint8Array(0);
   const chunk = new Chunk({ of, offset, bytes, aborted: [], highWatermark: 0, readableEnd: 0 });
-  if (chunk.isTransactional) metTransaction?.(of.topic);
   const records = await recordsIn(chunk, ranges);
   const acquired: Acquired[] = [];
   let index = 0;

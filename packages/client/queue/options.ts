@@ -25,6 +25,11 @@ export interface QueueOptions {
   readonly rack?: string | undefined;
   /** Whether the worker also fetches partitions that are assigned to others. Default: "all". */
   readonly partitions?: "all" | "assigned" | undefined;
+  /**
+   * "read_committed" sets that `share.isolation.level` if the group has none, which needs
+   * DescribeConfigs and AlterConfigs. "group" neither reads nor sets it. Default: "read_committed".
+   */
+  readonly isolationLevel?: "read_committed" | "group" | undefined;
   /** Called when an acknowledgement is confirmed or has failed. If it throws, `run` does. */
   readonly onAcknowledgement?: ((acknowledgement: Acknowledgement) => void) | undefined;
 }
@@ -74,14 +79,13 @@ const GROUP_CONFIGS = {
   reset: "the group config share.auto.offset.reset",
   autoOffsetReset: "the group config share.auto.offset.reset",
   fromBeginning: "the group config share.auto.offset.reset",
-  isolationLevel: "the group config share.isolation.level",
   lockDuration: "the group config share.record.lock.duration.ms",
   visibilityTimeout: "the group config share.record.lock.duration.ms",
 };
 
 const QUEUE_NAMES: OptionNames<QueueOptions> = {
   of: "queue()",
-  known: { rack: true, partitions: true, onAcknowledgement: true },
+  known: { rack: true, partitions: true, isolationLevel: true, onAcknowledgement: true },
   foreign: {
     ...GROUP_CONFIGS,
     clientRack: "rack",
@@ -99,6 +103,7 @@ const QUEUE_RUN_NAMES: OptionNames<QueueRunOptions> = {
   foreign: {
     ...FOREIGN,
     ...GROUP_CONFIGS,
+    isolationLevel: "isolationLevel in queue()",
     order: "the group config odradek.share.key.order.enable, or a consumer",
   },
 };
@@ -114,10 +119,12 @@ export function queueSettings(name: string, given: QueueOptions): QueueOptions {
   if (typeof name !== "string" || name.trim() === "") {
     throw wrongArgument("queue name", name, "a non-empty string");
   }
-  const { rack, partitions, onAcknowledgement } = checkOptions(given, QUEUE_NAMES);
+  const { rack, partitions, isolationLevel, onAcknowledgement } = checkOptions(given, QUEUE_NAMES);
   withDefaults({ rack: "", onAcknowledgement: (): void => undefined }, { rack, onAcknowledgement });
   withDefaults({ partitions: "all" }, { partitions }, { partitions: ["all", "assigned"] });
-  return { rack, partitions, onAcknowledgement };
+  const levels = { isolationLevel: ["read_committed", "group"] };
+  withDefaults({ isolationLevel: "read_committed" }, { isolationLevel }, levels);
+  return { rack, partitions, isolationLevel, onAcknowledgement };
 }
 
 /** Throws Fault "configuration" for an invalid option. */

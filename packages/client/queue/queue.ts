@@ -75,6 +75,7 @@ export class Queue implements AsyncDisposable {
       ...{ cluster, groupId, events: new RecordEvents(cluster, groupId) },
       rack: this.#options.rack,
       fetchesUnassigned: this.#options.partitions !== "assigned",
+      readsCommitted: this.#options.isolationLevel !== "group",
       onAcknowledgement: this.#options.onAcknowledgement,
       serdes: sources.serdes,
       selection: sources.selection(settings.deadLetters),

@@ -44,7 +44,6 @@ export class QueueRun {
       ...member,
       fetchesUnassigned: settings.fetchesUnassigned,
       capacity: () => this.#handlers.capacity,
-      metTransaction: (topic) => this.#handlers.configs.checkIsolation(topic),
       deliver: (delivery) => this.#handlers.take(delivery),
       failed: (error) => this.#fail(explained(error, groupId)),
     });

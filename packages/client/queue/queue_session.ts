@@ -39,8 +39,6 @@ export interface QueueSessionOptions extends SessionContext {
   readonly node: number;
   readonly lane: Lane;
   readonly deliver: (delivery: QueueDelivery) => void;
-  /** Called for each response with transactional records. */
-  readonly metTransaction: (topic: string) => void;
 }
 
 const OPEN_EPOCH = 0;
@@ -265,10 +263,7 @@ export class QueueSession implements FetchSource {
       if (error !== undefined) partitions.fetchFailed(one, error);
       else if (part.acquiredRecords.length > 0) {
         cluster.meter.fetched(one.locks.partition.topic, part.records?.length ?? 0);
-        acquired.set(
-          one,
-          await acquiredOf(one.locks.partition, part, this.#options.metTransaction),
-        );
+        acquired.set(one, await acquiredOf(one.locks.partition, part));
       }
     }
     if (this.#hasEnded) return;

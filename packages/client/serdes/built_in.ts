@@ -1,6 +1,8 @@
 // Marks the decoders of the built-in serdes, which accept any Uint8Array. Other decoders get a
 // Buffer. The mark is on the function, so a serde that overrides `decode` does not inherit it.
 
+import { utf8Text } from "./utf8.ts";
+
 const BUILT_IN = Symbol("built-in decoder");
 
 export function builtInDecoder<T>(decode: (bytes: Uint8Array) => T): (bytes: Uint8Array) => T {
@@ -12,12 +14,17 @@ export function isBuiltInDecoder(decode: object): boolean {
 }
 
 const FROM_TEXT = Symbol("decoder of a string");
-const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** A built-in decoder of UTF-8 text. */
+/** A built-in decoder of UTF-8 text. It throws TypeError for other bytes. */
 export function textualDecoder<T>(parse: (text: string) => T): (bytes: Uint8Array) => T {
-  const decode = builtInDecoder((bytes) => parse(utf8.decode(bytes)));
+  const decode = builtInDecoder((bytes) => parse(utf8Text(bytes) ?? notText()));
   return Object.assign(decode, { [FROM_TEXT]: parse });
+}
+
+function notText(): never {
+  const remedy =
+    "Declare a serde for binary data, such as topic(name, { key: bytes, value: bytes })";
+  throw new TypeError(`It is not valid UTF-8. ${remedy}`);
 }
 
 /** Lets a caller that has a string skip its conversion to bytes and back. */

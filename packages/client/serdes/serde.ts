@@ -5,7 +5,8 @@ import { wrongArgument } from "../settings.ts";
 import { builtInDecoder, textualDecoder } from "./built_in.ts";
 import type { Content } from "./content.ts";
 import { isPromise } from "./is_promise.ts";
-import { JsonCodec } from "./json_codec.ts";
+import { parseJson } from "./json_numbers.ts";
+import { checkRestored, isPlainJson, printJson } from "./json_values.ts";
 import { checked, type SchemaWithInput, type StandardSchema } from "./standard_schema.ts";
 
 /** Context for a serde: which key or value it is converting. */
@@ -40,7 +41,7 @@ export interface Serde<T, Input = T> {
   ready?(): Promise<void>;
 }
 
-/** UTF-8 strings. Invalid bytes are decoded as U+FFFD. */
+/** UTF-8 strings. A record with invalid bytes, or with half of a surrogate pair, fails. */
 export const text: Serde<string> = {
   encode: (value) => value,
   decode: textualDecoder((value) => value),
@@ -52,7 +53,11 @@ export const bytes: Serde<Uint8Array> = {
   decode: builtInDecoder((value) => value),
 };
 
-/** A JSON serde without validation: values have type `T` only if producers respect it. */
+/**
+ * A JSON serde without validation: values have type `T` only if producers respect it. It rejects a
+ * value that JSON does not keep, such as a Date or NaN. An integer that a number would round is
+ * read as a bigint.
+ */
 export function json<T = unknown>(): Serde<T>;
 /**
  * A JSON serde that validates with a schema, such as one from Zod, Valibot or ArkType. Consumers
@@ -64,22 +69,30 @@ export function json<T, Input>(
 ): Serde<T, unknown extends Input ? T : T | Input>;
 export function json<T>(schema: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>): Serde<T> {
-  const codec = new JsonCodec();
   if (schema === undefined) {
-    return {
-      encode: codec.stringify,
-      decode: textualDecoder((value) => codec.parse(value) as T),
-    };
+    return { encode: encodeJson, decode: textualDecoder(parseJson as (text: string) => T) };
   }
   if (typeof schema?.["~standard"]?.validate !== "function") {
     throw wrongArgument("schema", schema, "a Standard Schema, such as one of Zod or Valibot");
   }
   return {
     encode: (value) => {
-      const content = codec.stringify(value);
-      const read = checked(JSON.parse(content), schema);
-      return isPromise(read) ? read.then(() => content) : content;
+      const isPlain = isPlainJson(value);
+      const content = isPlain ? JSON.stringify(value) : printJson(value);
+      const finish = (restored: T): string => {
+        if (!isPlain) checkRestored(value, restored);
+        return content;
+      };
+      const read = checked(parseJson(content), schema);
+      return isPromise(read) ? read.then(finish) : finish(read);
     },
-    decode: textualDecoder((value) => checked(codec.parse(value), schema)),
+    decode: textualDecoder((value) => checked(parseJson(value), schema)),
   };
+}
+
+function encodeJson(value: unknown): string {
+  if (isPlainJson(value)) return typeof value === "number" ? `${value}` : JSON.stringify(value);
+  const content = printJson(value);
+  checkRestored(value, parseJson(content));
+  return content;
 }

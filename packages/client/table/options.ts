@@ -43,7 +43,7 @@ export interface TableSettings<K, V> extends TableOptions<K, V> {
 const DEFAULTS = {
   stallTimeoutMs: 120_000,
   loadTimeoutMs: Number.POSITIVE_INFINITY,
-  isolationLevel: "read_committed" as const,
+  isolationLevel: FETCH_DEFAULTS.isolationLevel,
 };
 
 const NAMES: OptionNames<TableOptions<unknown, unknown>> = {

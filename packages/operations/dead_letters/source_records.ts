@@ -31,7 +31,12 @@ export class SourceRecords implements Disposable {
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#fetcher = new Fetcher(cluster, { ...FETCH_DEFAULTS, reset: "fail", maxWaitMs: 0 });
+    this.#fetcher = new Fetcher(cluster, {
+      ...FETCH_DEFAULTS,
+      isolationLevel: "read_uncommitted",
+      reset: "fail",
+      maxWaitMs: 0,
+    });
   }
 
   [Symbol.dispose](): void {

@@ -2,7 +2,8 @@
 // the records, because two serdes may write the same bytes, and producers may use others.
 
 import { inspect } from "node:util";
-import type { Serde } from "@odradek/client";
+import { Fault, type Serde } from "@odradek/client";
+import { isJson } from "../operators/structured.ts";
 import { toBinary } from "../storage/row.ts";
 import type { PlannedInput } from "./plan.ts";
 
@@ -13,22 +14,22 @@ const COMPLETE = { sorted: true, depth: null, maxArrayLength: null };
 /** The keys that one subtopology has seen. */
 export class KeyFormats {
   readonly #seen = new Map<string, { readonly topic: string; readonly form: string }>();
-  #hasReported = false;
 
-  /** Returns a warning for the first conflict. */
-  observe({ name, topic }: PlannedInput, bytes: Uint8Array, key: unknown): string | undefined {
-    if (this.#hasReported || bytes.length > KEY_BYTES_MAX) return undefined;
+  /** Returns the error that must stop the application, if the key conflicts with an earlier one. */
+  observe({ name, topic }: PlannedInput, bytes: Uint8Array, key: unknown): Fault | undefined {
+    if (bytes.length > KEY_BYTES_MAX) return undefined;
     for (const [trait, form] of traitsOf(topic.key, Buffer.from(bytes), key)) {
       const first = this.#seen.get(trait) ?? { topic: name, form };
       if (this.#seen.size < TRAITS_MAX) this.#seen.set(trait, first);
       if (first.form === form) continue;
-      this.#hasReported = true;
+      // One JSON serde writes numbers as plain text, and strings with quotes.
+      if (first.topic === name && form.startsWith("as ") && trait === "format") continue;
       // Keys may be personal data.
       const what = trait.startsWith("key ")
         ? `Equal keys have different bytes in "${first.topic}" and "${name}"`
         : `"${first.topic}" has keys ${first.form}, but "${name}" has keys ${form}`;
       const remedy = "Use one key format, or send the records through a repartition() that has it";
-      return `${what}, so they neither join nor share state. ${remedy}`;
+      return new Fault("configuration", `${what}, so they neither join nor share state. ${remedy}`);
     }
     return undefined;
   }
@@ -42,17 +43,27 @@ function* traitsOf(
 ): Generator<[trait: string, form: string]> {
   if (ArrayBuffer.isView(key)) return;
   const text = bytes.toString();
-  const fields = typeof key === "object" ? Object.keys(key ?? {}) : undefined;
+  const isObject = typeof key === "object";
   if (serde.ready !== undefined && bytes.length >= 5 && bytes[0] === 0) {
     yield ["format", `with schema id ${bytes.readInt32BE(1)}`];
-  } else if (fields === undefined && text === String(key)) {
+  } else if (!isObject && text === String(key)) {
     yield ["format", "as plain text"];
   } else if (typeof key === "string" && text === JSON.stringify(key)) {
     yield ["format", "as JSON strings"];
-  } else if (fields !== undefined && text[0] === "{") {
-    const order = fields.toSorted((a, b) => text.indexOf(`"${a}":`) - text.indexOf(`"${b}":`));
-    yield [`fields ${fields.toSorted()}`, `with the field order ${order.join(", ")}`];
+  } else if (isObject && text[0] === "{") {
+    const order = fieldOrderOf(text);
+    yield [`fields ${order.toSorted()}`, `with the field order ${order.join(", ")}`];
   }
-  // Bytes that are not UTF-8 can decode to the same string.
-  if (key !== text) yield [`key ${inspect(key, COMPLETE)}`, toBinary(bytes)];
+  // An instance of a class may differ in fields that `inspect` does not show.
+  const isComparable = key !== text && (isJson(key) || typeof key === "bigint");
+  if (isComparable) yield [`key ${inspect(key, COMPLETE)}`, toBinary(bytes)];
+}
+
+/** Empty if the text is not JSON. */
+function fieldOrderOf(text: string): string[] {
+  try {
+    return Object.keys(JSON.parse(text));
+  } catch {
+    return [];
+  }
 }

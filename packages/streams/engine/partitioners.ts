@@ -6,18 +6,21 @@ import { wrongArgument } from "@odradek/client/internal";
 
 export type PartitionFunction = (key: Uint8Array, partitions: number) => number;
 
-/** "murmur2" is the default of Java, kafkajs 2 and this client; "crc32" that of librdkafka. */
-export type KeyPartitioner = "murmur2" | "crc32" | PartitionFunction;
+/**
+ * "murmur2" is the default of Java, kafkajs 2 and this client; "crc32" that of librdkafka. With
+ * "manual", producers keep each key in one partition, but the key alone does not say in which.
+ */
+export type KeyPartitioner = "murmur2" | "crc32" | "manual" | PartitionFunction;
 
 /** More misplaced keys indicate another partitioner, which misplaces at least half of them. */
 export const STRAY_SHARE_MAX = 0.2;
 
 /** Throws Fault "configuration", as does the function if it selects no partition. */
 export function partitionFunctionOf(given: KeyPartitioner = "murmur2"): PartitionFunction {
-  if (given === "murmur2") return partitionOfKey;
+  if (given === "murmur2" || given === "manual") return partitionOfKey;
   if (given === "crc32") return (key, partitions) => crc32(key) % partitions;
   if (typeof given !== "function") {
-    throw wrongArgument("partitioner", given, '"murmur2", "crc32" or a function');
+    throw wrongArgument("partitioner", given, '"murmur2", "crc32", "manual" or a function');
   }
   return (key, partitions) => {
     const result = given(key, partitions);

@@ -26,7 +26,8 @@ export interface TopologyOptions {
   readonly removed?: readonly string[];
   /**
    * How producers place the keys of an input, by its name. Queries use it, and so do the
-   * repartitions that are joined with that input. Default: "murmur2".
+   * repartitions that are joined with that input. A key in another partition stops an application
+   * with state. Default: "murmur2", but "crc32" is accepted if all keys follow it.
    */
   readonly partitioners?: Readonly<Record<string, KeyPartitioner>>;
 }
@@ -70,7 +71,10 @@ export interface PlannedInput {
 export interface PlannedSubtopology {
   /** Tables are first, so that they win a tie of timestamps. */
   readonly inputs: readonly PlannedInput[];
+  /** The partitioner of repartitions, and the first guess of queries. */
   readonly partitioner: PartitionFunction;
+  /** All keys of the inputs must follow one of these. Empty if they are not checked. */
+  readonly possiblePartitioners: readonly PartitionFunction[];
   readonly operators: readonly Operator[];
   /** Whether it reads a repartition. */
   readonly isDownstream: boolean;
@@ -206,7 +210,7 @@ export class ExecutionPlan {
     return {
       inputs: inputs.sort((a, b) => +b.isTable - +a.isTable),
       operators,
-      partitioner: this.#partitionerOf(inputs),
+      ...this.#partitionersOf(inputs),
       isDownstream: repartitions.length > 0,
       isTimed: operators.some(({ clock }) => clock !== "none"),
       awaited,
@@ -224,14 +228,23 @@ export class ExecutionPlan {
     throw this.#invalid(`from names "${name}": expected ${expected}, in an earlier stage`);
   }
 
-  #partitionerOf(inputs: readonly PlannedInput[]): PartitionFunction {
+  #partitionersOf(
+    inputs: readonly PlannedInput[],
+  ): Pick<PlannedSubtopology, "partitioner" | "possiblePartitioners"> {
     const declared = new Map(Object.entries(this.options.partitioners ?? {}));
     const [first, other] = new Set(
       inputs.flatMap(
         ({ topic }) => declared.get(topic.name) ?? (isRepartition(topic) ? [] : "murmur2"),
       ),
     );
-    if (other === undefined) return partitionFunctionOf(first);
+    const hasRepartition = inputs.some(({ topic }) => isRepartition(topic));
+    if (other === undefined && !(first === "manual" && hasRepartition)) {
+      const partitioner = partitionFunctionOf(first);
+      if (first === "manual") return { partitioner, possiblePartitioners: [] };
+      const isKnown = hasRepartition || inputs.some(({ topic }) => declared.has(topic.name));
+      const others = isKnown ? [] : [partitionFunctionOf("crc32")];
+      return { partitioner, possiblePartitioners: [partitioner, ...others] };
+    }
     const names = inputs.map(({ topic }) => topic.name).join(", ");
     const remedy =
       "Declare the same one for each, or send the records of one through repartition()";

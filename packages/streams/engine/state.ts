@@ -43,6 +43,15 @@ export type StreamHandler<Event, S extends States = NoStates> = (
   context: StreamContext<S>,
 ) => unknown;
 
+export interface ResultDelay {
+  /** The operator's name in `from`. */
+  readonly name: string;
+  /** How much older than its row's due time a result can be. */
+  readonly ms: number;
+  /** Whether a later record can also cause such a result, by merging sessions. */
+  readonly retracts?: boolean;
+}
+
 /** The owner of one store and its changelog. */
 export interface Operator {
   readonly name: string;
@@ -53,8 +62,8 @@ export interface Operator {
    * valid timestamp. A "window" can stay behind the clock, or have its own time.
    */
   readonly clock: "task" | "join" | "window" | "wall" | "none";
-  /** Set if due rows have results: its name in `from`, and how much older than due they can be. */
-  readonly delay?: { readonly name: string; readonly ms: number } | undefined;
+  /** Set if its rows have results that are older than the stream time. */
+  readonly delay?: ResultDelay | undefined;
   /** The state that its callbacks use. */
   readonly uses?: States | undefined;
   /** The input that fills a table. */

@@ -21,13 +21,8 @@ import { type Binary, NEVER } from "../storage/row.ts";
 import type { StorePartition, StoreWrite } from "../storage/store_partition.ts";
 import type { TaskClock } from "./clock.ts";
 import { checkTimestamp, decodeInput } from "./input.ts";
-import {
-  isRepartition,
-  keyInputOf,
-  type PlannedInput,
-  type PlannedSubtopology,
-  type ExecutionPlan,
-} from "./plan.ts";
+import { isRepartition, keyInputOf, type PlannedSubtopology, type ExecutionPlan } from "./plan.ts";
+import type { RouteOrigin, Routes } from "./routes.ts";
 import {
   type DropReason,
   type InputRecord,
@@ -57,14 +52,11 @@ export interface StepScope {
   readonly serializer: OutputSerializer;
   readonly clock: TaskClock;
   readonly wall: WallClock;
+  readonly routes: Routes;
 }
 
-export interface StepSubject {
+export interface StepSubject extends RouteOrigin {
   readonly key: Binary | null;
-  readonly timestamp: number;
-  /** The owner of a due row. */
-  readonly operator?: Operator;
-  readonly input?: PlannedInput;
   readonly raw?: ConsumerRecord;
   /** The decoded record, until a handler gets it. */
   record?: InputRecord | undefined;
@@ -80,6 +72,8 @@ export class TaskStep implements OperatorStep {
   /** The timestamps for aggregates that have their own time. */
   additions: { readonly operator: Operator; readonly timestamp: number }[] | undefined;
   drops: DroppedRecord[] | undefined;
+  /** Set if it must not be kept. `send` does not throw it, or it would become a dead letter. */
+  routeError: Fault | undefined;
   readonly #scope: StepScope;
   readonly #subject: StepSubject;
   readonly #serdes = new StateSerdes();
@@ -232,6 +226,11 @@ export class TaskStep implements OperatorStep {
     // `run` reports the rejection, unless the handler fails first.
     if (isPromise(output)) output.catch(() => undefined);
     this.#outputs.push(output);
+    const { plan, routes } = this.#scope;
+    const { timestamp = this.timestamp } = record;
+    const isInherited = timestamp >= this.timestamp;
+    const routed = { topic: plan.nameOf(topic), timestamp, isInherited };
+    this.routeError ??= routes.check(this.#subject, routed);
   }
 
   /** Only the key may select the partition, even if the handler has copied a consumed record. */
@@ -289,7 +288,7 @@ export class TaskStep implements OperatorStep {
     for (const write of this.writes.splice(0).reverse()) write.store.undo(write);
     this.#outputs = [];
     this.#calls = [];
-    this.drops = this.additions = undefined;
+    this.drops = this.additions = this.routeError = undefined;
   }
 
   #checkRunning(): void {

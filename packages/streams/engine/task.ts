@@ -6,6 +6,7 @@ import { type Binary, isAscii, NEVER, toBinary } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import { type DueRow, TaskClock } from "./clock.ts";
 import type { PlannedInput } from "./plan.ts";
+import { Routes } from "./routes.ts";
 import type { InputHandler, InputRecord, Operator } from "./state.ts";
 import { type StepScope, type StepSubject, TaskStep } from "./step.ts";
 
@@ -16,9 +17,13 @@ export class StreamTask {
   /** A timer or TTL, which depends on the timestamp of every record. */
   readonly #strict: Operator | undefined;
 
-  constructor(scope: Omit<StepScope, "clock">) {
+  constructor(scope: Omit<StepScope, "clock" | "routes">) {
     this.clock = new TaskClock(scope.stores);
-    this.#scope = { ...scope, clock: this.clock };
+    this.#scope = {
+      ...scope,
+      clock: this.clock,
+      routes: new Routes(scope.plan, scope.subtopology),
+    };
     this.#timed = [...scope.stores]
       .map(([operator, store]) => ({ operator, store }))
       .filter(({ operator }) => operator.clock !== "none");
@@ -57,7 +62,8 @@ export class StreamTask {
       step.storeOf(operator).write(row, undefined);
       if (attempt !== undefined) operator.expired?.(step, row);
     };
-    const subject = { key: row.key, timestamp: row.entry.timestamp, operator, start };
+    const { timestamp, due } = row.entry;
+    const subject = { key: row.key, timestamp, operator, due, start };
     return new TaskStep(this.#scope, subject, attempt as HandlerContext);
   }
 

@@ -5,10 +5,11 @@
 // has that number in a header, and the reader commits the last one that it has seen of each writer.
 
 import type { TopicPartition } from "@odradek/base";
-import { type ConsumerRecord, headerText } from "@odradek/client";
+import { type ConsumerRecord, headerBytes } from "@odradek/client";
 import type { StagedOutput } from "@odradek/client/internal";
 import { type CommitHistory, type CommitId, dependOn } from "./commit_metadata.ts";
 import type { TaskSpec, TopicContext, TopicLayout } from "./topics.ts";
+import { toBinary } from "../storage/row.ts";
 
 type LayoutContext = TopicContext & { readonly layout: TopicLayout };
 
@@ -74,7 +75,7 @@ function* firstRecords(
 export function commitHeaderOf(record: ConsumerRecord): CommitHeader | undefined {
   if (record.headers.length === 0) return undefined;
   const [, topic, partition, serial, ends] =
-    HEADER_VALUE.exec(headerText(record, HEADER) ?? "") ?? [];
+    HEADER_VALUE.exec(toBinary(headerBytes(record, HEADER) ?? "")) ?? [];
   if (topic === undefined) return undefined;
   const replacedEnds = ends ? ends.split(",").map(Number) : [];
   return { topic, partition: Number(partition), serial: Number(serial), replacedEnds };

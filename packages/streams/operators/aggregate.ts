@@ -26,7 +26,6 @@ import {
   STATES,
   storable,
 } from "./arguments.ts";
-import { stateSerde } from "./state_value.ts";
 import type { KeyWindows, StoredWindow, WindowBounds, WindowChange, Windowing } from "./windows.ts";
 
 export interface WindowValue<V> extends WindowBounds {
@@ -117,13 +116,13 @@ class Aggregator<K, Input, V, S extends States<K>> implements Operator {
   constructor(name: string, options: AggregateOptions<K, Input, V, S>) {
     this.name = name;
     this.kind = options.window.shape;
-    this.delay = options.onClose && {
-      name,
-      ms: options.window.spanMs + options.window.closesAfterMs,
-    };
+    const { kind, spanMs, closesAfterMs } = options.window;
+    const retracts = kind === "session" && options.onRemove !== undefined;
+    const ms = spanMs + closesAfterMs;
+    this.delay = options.onClose || retracts ? { name, ms, retracts } : undefined;
     this.uses = options.state;
     this.#options = options;
-    this.#codec = { serde: stateSerde(name, options.value), origin: this };
+    this.#codec = { serde: options.value, origin: this };
   }
 
   describe(row: StateRow): Record<string, number> {

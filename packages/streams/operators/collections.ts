@@ -27,7 +27,7 @@ import {
 } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import { type ArgumentRule, checkArgument, storable } from "./arguments.ts";
-import { stateSerde } from "./state_value.ts";
+import { structured } from "./structured.ts";
 import { checkStoreOptions, isExpired, type KeyedStoreOptions } from "./store.ts";
 
 /** The timestamps `[start, end)`. Both default to no limit. */
@@ -175,7 +175,7 @@ class Collection<V> implements Operator {
     this.name = name;
     this.kind = kind;
     this.clock = options.ttlMs === undefined ? "none" : "task";
-    this.codec = { serde: stateSerde(name, options.value), origin: this };
+    this.codec = { serde: options.value ?? structured<V>(), origin: this };
     this.#ttlMs = options.ttlMs;
   }
 

@@ -18,7 +18,7 @@ import {
   SERDE,
   storable,
 } from "./arguments.ts";
-import { stateSerde } from "./state_value.ts";
+import { structured } from "./structured.ts";
 
 export interface KeyedStoreOptions<K, V> {
   /** The key serde of the topics whose handlers use the store. Default: `text`. */
@@ -71,7 +71,7 @@ export function store<V, K = string>(
     }),
     query: async ([row], decode) => row && (await decode(codec, row.entry.value)),
   };
-  const codec: StateCodec<V> = { serde: stateSerde(name, options.value), origin: operator };
+  const codec: StateCodec<V> = { serde: options.value ?? structured<V>(), origin: operator };
   return { name, key: options.key, [OPERATOR]: operator };
 }
 

@@ -2,7 +2,7 @@
 // "~" and JSON in which each array begins with a type: ~{"at":["Date",5],"ids":["Set","a"]}
 
 import { Rejected, type Serde } from "@odradek/client";
-import { textualDecoder } from "@odradek/client/internal";
+import { parseJson, textualDecoder } from "@odradek/client/internal";
 
 /** Also ends a cycle. */
 const DEPTH_MAX = 200;
@@ -10,7 +10,7 @@ const DEPTH_MAX = 200;
 const STRUCTURED: Serde<unknown> = {
   encode: (value) => (isJson(value) ? JSON.stringify(value) : `~${JSON.stringify(pack(value, 0))}`),
   decode: textualDecoder((text) =>
-    text[0] === "~" ? unpack(JSON.parse(text.slice(1))) : JSON.parse(text),
+    text[0] === "~" ? unpack(JSON.parse(text.slice(1))) : parseJson(text),
   ),
 };
 

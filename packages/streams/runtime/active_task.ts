@@ -24,19 +24,19 @@ import { type RowChange, toBytes } from "../storage/row.ts";
 import type { StorePartition } from "../storage/store_partition.ts";
 import type { CommittedTime } from "../time/group_time.ts";
 import { TaskTime } from "../time/task_time.ts";
+import { reportDrop } from "./drops.ts";
 import { InputQueue } from "./input_queue.ts";
-import type { KeySampler } from "./keys.ts";
+import type { KeyChecker, KeyCheckerContext } from "./keys.ts";
 import type { LocalStore } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import type { StreamTaskStatus } from "./status.ts";
-import { StepWarnings } from "./step_warnings.ts";
 import { QueuedStep, StepQueue } from "./step_queue.ts";
 
-export interface ActiveTaskContext extends InstanceContext {
+export interface ActiveTaskContext extends KeyCheckerContext {
   readonly spec: TaskSpec;
   readonly stores: readonly LocalStore[];
   readonly history: CommitHistory;
-  readonly keys: KeySampler;
+  readonly keys: KeyChecker;
   readonly fetcher: Fetcher;
   readonly serializer: OutputSerializer;
   /** Called when the task may have a step to run. */
@@ -77,11 +77,12 @@ export class ActiveTask {
   readonly stores: ReadonlyMap<Operator, StorePartition>;
   /** "stopping": it starts no step, but can still commit. */
   phase: "running" | "stopping" | "closed" = "running";
+  /** Whether its completed steps must not be committed. */
+  isAbandoned = false;
   /** The input records that it has processed. */
   recordCount = 0;
   readonly #context: ActiveTaskContext;
   #effects = noEffects();
-  readonly #warnings: StepWarnings;
   /** The times of the last commit, as JSON. */
   #reported = "";
 
@@ -90,7 +91,10 @@ export class ActiveTask {
     const wall = new WallClock(() => cluster.clock.now(), plan.options.maxFutureMs);
     const changed = (input: InputQueue): void => {
       const { head } = input;
-      if (head !== undefined) context.keys.sampleRecord(spec, head).catch(context.failed);
+      // The head may wait for its turn, while other tasks report its partner as unmatched.
+      if (head !== undefined && this.#isPlaced(input)) {
+        context.keys.sampleRecord(spec, head).catch(context.failed);
+      }
       this.time.passBarriers(input);
       wake();
     };
@@ -108,7 +112,6 @@ export class ActiveTask {
     this.wall = wall;
     this.time = new TaskTime(this, context);
     this.queue = new StepQueue(run.order === "key" ? run.concurrency : 1);
-    this.#warnings = new StepWarnings(context);
   }
 
   get history(): CommitHistory {
@@ -122,8 +125,8 @@ export class ActiveTask {
   }
 
   get hasUncommitted(): boolean {
-    if (this.phase === "closed" || this.inputs.some(({ offset }) => offset === undefined))
-      return false;
+    if (this.phase === "closed" || this.isAbandoned) return false;
+    if (this.inputs.some(({ offset }) => offset === undefined)) return false;
     if (
       this.#effects.stepCount > 0 ||
       this.inputs.some(({ offset, committed }) => offset !== committed)
@@ -241,11 +244,15 @@ export class ActiveTask {
 
   #nextRecord(): TaskWork | undefined {
     const input = this.time.select();
-    if (input === undefined) return undefined;
+    if (input === undefined || !this.#isPlaced(input)) return undefined;
     const work = new QueuedStep(this, input, input.head as ConsumerRecord);
     work.time = input.headTime;
     input.take();
     return work;
+  }
+
+  #isPlaced({ isExternal, head }: InputQueue): boolean {
+    return !isExternal || this.#context.keys.checkPartition(this.spec, head as ConsumerRecord);
   }
 
   #keep(work: TaskWork): number {
@@ -256,14 +263,13 @@ export class ActiveTask {
     let bytes = step ? this.engine.keep(step, time) : 0;
     work.step = undefined;
     if (step?.drops !== undefined)
-      for (const drop of step.drops) this.#warnings.dropped(work, drop);
+      for (const drop of step.drops) reportDrop(this.#context, work.record, drop);
+    if (step?.routeError !== undefined) this.#context.abandon(step.routeError);
     if (letter !== undefined) effects.letters.push(letter);
     for (const output of outputs) {
       effects.outputs.push(output);
       bytes += sizeOf(output);
-      if (!this.#context.plan.inputs.has(output.topic)) continue;
-      this.time.feedsRepartition = true;
-      this.#warnings.checkRoute(work, output);
+      if (this.#context.plan.inputs.has(output.topic)) this.time.feedsRepartition = true;
     }
     if (isRecord) {
       source.processed(work.record, step ? work.time : -1);

@@ -13,7 +13,7 @@ import { ActiveTask, resetOf } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
 import { ChangelogReader } from "./changelog_reader.ts";
 import type { InputQueue } from "./input_queue.ts";
-import { KeySampler } from "./keys.ts";
+import { KeyChecker } from "./keys.ts";
 import { LocalState } from "./local_state.ts";
 import type { InstanceContext } from "./options.ts";
 import { checkRemovedRepartitions } from "./removed_repartitions.ts";
@@ -31,7 +31,7 @@ export class AssignedTasks {
   readonly reader: ChangelogReader;
   readonly scheduler: StepScheduler;
   readonly fetcher: Fetcher;
-  readonly keys: KeySampler;
+  readonly keys: KeyChecker;
   readonly #context: InstanceContext & { readonly coordinator: Coordinator };
   readonly #serializer: OutputSerializer;
   readonly #restoring = new Map<TaskSpec, AbortController>();
@@ -53,7 +53,7 @@ export class AssignedTasks {
       context.failed(error);
     };
     this.state = new LocalState({ ...context, failed });
-    this.keys = new KeySampler(context);
+    this.keys = new KeyChecker({ ...context, abandon: this.#abandon });
     this.reader = new ChangelogReader(context, this.state);
     this.fetcher = new Fetcher(cluster, settings.consumer, {
       refreshesEnds: true,
@@ -157,6 +157,15 @@ export class AssignedTasks {
     this.state.close();
   }
 
+  /** Stops the instance without another commit, because any task may already have wrong results. */
+  readonly #abandon = (error: unknown): void => {
+    for (const task of this.active) {
+      task.isAbandoned = true;
+      this.scheduler.halt(task);
+    }
+    this.#context.failed(error);
+  };
+
   #follow(spec: TaskSpec): void {
     for (const local of this.state.open(spec)) this.reader.follow(local);
   }
@@ -197,6 +206,7 @@ export class AssignedTasks {
       ...context,
       history,
       keys: this.keys,
+      abandon: this.#abandon,
       fetcher,
       serializer: this.#serializer,
       wake: scheduler.wake,

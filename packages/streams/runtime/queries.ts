@@ -40,7 +40,7 @@ export async function queryKey<K, T>(
   }
   if (!specs.some(ownerOf)) return { status: "unavailable" };
   const what = `Cannot find the instance that has a key of "${operator.name}"`;
-  const remedy = "Declare it in the option partitioners of topology()";
+  const remedy = "Declare it in the option partitioners of topology(), or use a repartition()";
   throw new Fault("configuration", `${what}: its input has another partitioner. ${remedy}`);
 }
 

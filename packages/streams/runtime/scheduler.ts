@@ -13,6 +13,7 @@ import {
   smallerLetter,
   type TaskSource,
   tracedHandler,
+  unwrittenLetter,
 } from "@odradek/client/internal";
 import { decodeInput } from "../engine/input.ts";
 import { UnreadableValue } from "../engine/state_serdes.ts";
@@ -110,8 +111,9 @@ export class StepScheduler implements TaskSource<Attempt> {
   /** Replaces an output with a dead letter, or that with a smaller one. Throws RecordError. */
   reject(work: TaskWork, written: DeadLetter | undefined, cause: unknown): void {
     const { record } = work;
-    const what = written ? "Cannot write a dead letter for" : "Cannot write the output or state of";
-    const error = new RecordError(what, record, cause);
+    const error = written
+      ? unwrittenLetter(record, cause)
+      : new RecordError("Cannot write the output or state of", record, cause);
     const letter = written
       ? smallerLetter(written)
       : { record, failure: { error, deliveryCount: 1 } };

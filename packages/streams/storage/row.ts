@@ -4,6 +4,7 @@
 //   value   TIMESTAMP,DUE,FIRES:VALUE     DUE is empty for "never"; FIRES is 0 or 1
 
 import type { ConsumerRecord, Content, TypedRecord } from "@odradek/client";
+import { checkWellFormed } from "@odradek/client/internal";
 import { checkVersion, VERSION_TAG } from "./formats.ts";
 
 /** Bytes as a Latin-1 string, which is compact, immutable and usable as the key of a Map. */
@@ -59,11 +60,14 @@ export function isAscii(string: string): boolean {
   return true;
 }
 
+/** Throws Fault "configuration" for a string that UTF-8 cannot represent. */
 export function toBinary(content: string | Uint8Array): Binary {
   if (typeof content !== "string") {
-    return Buffer.from(content.buffer, content.byteOffset, content.length).toString("latin1");
+    return Buffer.from(content.buffer, content.byteOffset, content.byteLength).toString("latin1");
   }
-  return isAscii(content) ? content : Buffer.from(content).toString("latin1");
+  if (isAscii(content)) return content;
+  checkWellFormed("key or state value", content);
+  return Buffer.from(content).toString("latin1");
 }
 
 export function toBytes(binary: Binary): Uint8Array {

@@ -176,7 +176,7 @@ test("transaction markers are acknowledged as gaps", async ({ kafka }) => {
   // More than the 2000 offsets beyond an unacknowledged marker that a broker delivers.
   for (let i = 0; i < 5; i++) await send(numbers(500));
   await producer.close();
-  const group = await newGroup(kafka, { "share.isolation.level": "read_committed" });
+  const group = await newGroup(kafka);
   const queue = kafka.queue(group);
   const values: (string | null)[] = [];
   const beganMs = Date.now();

@@ -22,12 +22,12 @@ test("only records of committed transactions are read as committed", async ({ ka
   }
   await producer.close();
   for (const name of [orders, invoices]) {
-    const committed = await firstRecords(kafka, name, { count: 2, ...COMMITTED });
+    const committed = await firstRecords(kafka, name, { count: 2 });
     assert.equal(
       committed.map(({ value }) => textOf(value)),
       ["first", "last"],
     );
-    const all = await firstRecords(kafka, name, { count: 3 });
+    const all = await firstRecords(kafka, name, { count: 3, isolationLevel: "read_uncommitted" });
     assert.equal(
       all.map(({ value }) => textOf(value)),
       ["first", "aborted", "last"],

@@ -4,6 +4,7 @@ import {
   type Cluster,
   type Queue,
   type QueueContext,
+  type QueueOptions,
   type QueueRunOptions,
   text,
   topic,
@@ -68,10 +69,11 @@ export class QueueBench {
     await producer.sendAll(JOBS, records);
   }
 
-  worker(options: QueueRunOptions = {}): Worker {
+  worker(options: QueueRunOptions = {}, queueOptions: QueueOptions = {}): Worker {
     const calls: Call[] = [];
     const acknowledged: string[] = [];
     const queue = this.kafka.queue(GROUP, {
+      ...queueOptions,
       onAcknowledgement: ({ offset, type, error }) =>
         acknowledged.push(`${offset} ${type}${error === undefined ? "" : " failed"}`),
     });

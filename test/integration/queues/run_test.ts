@@ -1,6 +1,6 @@
 // The options, errors and shutdown of a queue's `run`, on the embedded broker.
 
-import { RecordError, RetriableSerdeError, Rejected, topic } from "@odradek/client";
+import { RecordError, RetriableSerdeError, Rejected, topic, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { until } from "../../harness/wait.ts";
@@ -73,10 +73,36 @@ test("a worker that may not write dead letters takes no record", async () => {
   assert.is(b.counted("requests", "ShareFetch"), 0);
 });
 
+test("a worker sets read_committed, unless the group or its option decides", async () => {
+  const key = "share.isolation.level";
+  for (const [group, options, expected] of [
+    [{}, {}, "read_committed"],
+    [{ [key]: "read_uncommitted" }, {}, "read_uncommitted"],
+    [{}, { isolationLevel: "group" }, "read_uncommitted"],
+  ] as const) {
+    await using b = await QueueBench.start({ group });
+    await b.worker({}, options).call(0);
+    const resource = { type: "group", name: GROUP } as const;
+    const configs = await b.kafka.admin.describeConfigs([resource], { keys: [key] });
+    assert.is(unwrap(configs.get(resource))[0]?.value, expected);
+  }
+});
+
+test("a worker that may not set the isolation level takes no record", async () => {
+  await using b = await QueueBench.start();
+  b.broker.refuse("IncrementalAlterConfigs", "GROUP_AUTHORIZATION_FAILED");
+  assert.match(
+    (await errorOf(b.worker().running)).message,
+    /AlterConfigs.*isolationLevel: "group"/,
+  );
+  assert.is(b.counted("requests", "ShareFetch"), 0);
+});
+
 test("an unknown delivery limit is reported", async () => {
   await using b = await QueueBench.start();
   b.broker.refuse("DescribeConfigs", "GROUP_AUTHORIZATION_FAILED");
-  (await b.worker({ deadLetters: "jobs.dead" }).call(0)).reject(new Error("on purpose"));
+  const worker = b.worker({ deadLetters: "jobs.dead" }, { isolationLevel: "group" });
+  (await worker.call(0)).reject(new Error("on purpose"));
   assert.match(await until(() => b.messages("ODRADEK_REFUSED")[0]), /DESCRIBE_CONFIGS.*below 5/);
 });
 

@@ -146,7 +146,10 @@ async function readAsGroup(
   for (const { topic, partition, offset } of await new Admin(cluster).listGroupOffsets(GROUP)) {
     if (offset > (ends.get(`${topic}-${partition}`) ?? -1)) left.delete(`${topic}-${partition}`);
   }
-  await using consumer = new GroupConsumer(cluster, options);
+  await using consumer = new GroupConsumer(cluster, {
+    ...options,
+    isolationLevel: "read_uncommitted",
+  });
   const topics = surroundings.topics.map(({ name }) => name);
   if (left.size === 0) return;
   for await (const record of singleRecords(consumer, topics)) {

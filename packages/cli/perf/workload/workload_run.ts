@@ -40,6 +40,7 @@ const MAX_IN_FLIGHT_BYTES = 32 * 1024 * 1024;
 const MAX_IN_FLIGHT_RECORDS = 120_000;
 /** Without a rate limit, a longer warm-up would only fill the disk. */
 const MAX_FLOOD_WARMUP_SECONDS = 4;
+const READ_UNCOMMITTED = { isolationLevel: "read_uncommitted" } as const;
 const READ_COMMITTED = { isolationLevel: "read_committed" } as const;
 const BACKLOG_PRODUCER = { lingerMs: 20, batchBytesMax: 65_536, compression: "none" } as const;
 
@@ -165,7 +166,7 @@ export class WorkloadRun {
   /** Resolves when every group is stable, so that no rebalance falls into the measurement. */
   async #startConsumers(topics: readonly string[]): Promise<void> {
     const { groups, members, partitions, transactionMs } = this.#workload;
-    const options = transactionMs === undefined ? {} : READ_COMMITTED;
+    const options = transactionMs === undefined ? READ_UNCOMMITTED : READ_COMMITTED;
     const all = topics.flatMap((name) =>
       Array.from({ length: groups }, (_, group) =>
         Array.from({ length: members }, () => {

@@ -43,7 +43,8 @@ for (const api of ["run", "read"]) {
     let read = "";
     const handle = ({ value }: { readonly value: string | null }): void => void (read += value);
     const readAll = async (): Promise<void> => {
-      for await (const batch of bench.cluster.read(letters)) [...batch].forEach(handle);
+      for await (const batch of bench.cluster.read(letters, { reset: "latest" }))
+        [...batch].forEach(handle);
     };
     bench.watch(api === "run" ? bench.consumer().run(letters, handle) : readAll());
     bench.write("abc");

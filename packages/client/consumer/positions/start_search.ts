@@ -5,6 +5,7 @@ import type { Connections } from "../../cluster/connections.ts";
 import type { PartitionCursor } from "../fetched.ts";
 import { askLeaderForOffsets, OFFSET_TIMES } from "../offsets.ts";
 import type { IsolationLevel, StartOffset } from "../record.ts";
+import { RecordEvents } from "../records/record_events.ts";
 
 export interface StartSearchOptions {
   readonly isolationLevel: IsolationLevel;
@@ -37,7 +38,13 @@ export async function findStarts(
     const ends = some.some(isTimed) ? await list(some.filter(isTimed), "latest") : undefined;
     for (const [one, found] of await list(some.filter((one) => !isTimed(one) || ends?.has(one)))) {
       const offset = found < 0 ? (ends?.get(one) ?? -1) : found;
-      if (offset < 0) one.position = "latest";
+      const { outOfRange } = one;
+      const isAhead = outOfRange !== undefined && outOfRange >= offset;
+      if (outOfRange !== undefined) {
+        new RecordEvents(cluster).reset(one, outOfRange, isAhead ? "latest" : "earliest");
+      }
+      one.outOfRange = undefined;
+      if (offset < 0 || isAhead) one.position = "latest";
       else {
         one.position = offset;
         one.start ??= offset;

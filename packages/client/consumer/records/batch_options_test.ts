@@ -175,6 +175,28 @@ test("an offset that is out of range is reset with a warning and a counter", asy
   assert.match(b.messages("ODRADEK_OFFSET_RESET").join(), /Offset 90 of t-0 is out of range/);
 });
 
+test('reset "latest" continues at the log start, unless the offset is beyond the end', async () => {
+  for (const [committed, expected, to] of [
+    [0, "bcd", "earliest"],
+    [90, "d", "latest"],
+  ] as const) {
+    const b = new ConsumerBench();
+    for (const value of "abc") b.write(value);
+    b.fake.log("t").cut(1);
+    b.group.offsets.set("t 0", committed);
+    let seen = "";
+    b.watch(b.consumer({ reset: "latest" }).run(letters, ({ value }) => (seen += value)));
+    await b.pass(3000);
+    b.write("d");
+    await b.pass(3000);
+    assert.equal([seen, b.counted("offset_resets")], [expected, 1]);
+    assert.match(
+      `${b.messages("ODRADEK_OFFSET_RESET")}`,
+      new RegExp(`Offset ${committed} .* ${to}`),
+    );
+  }
+});
+
 test("a pattern finds later topics, but not the dead letter topic", async () => {
   const b = new ConsumerBench();
   for (const name of ["in.a", "in.dead", "other"]) {

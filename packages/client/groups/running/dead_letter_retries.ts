@@ -8,7 +8,7 @@ import { placeText, type RecordEvents } from "../../consumer/records/record_even
 import { RecordError } from "../../record_error.ts";
 import { BrokerRefused, mayRetry } from "../../refused.ts";
 import { TransactionError } from "../../transactions/transaction_error.ts";
-import { type DeadLetter, smallerLetter } from "./dead_letters.ts";
+import { type DeadLetter, isTooLarge, smallerLetter, unwrittenLetter } from "./dead_letters.ts";
 
 export interface DeadLetterAttempts {
   readonly cluster: Connections;
@@ -65,7 +65,7 @@ export async function writeDeadLetter(
       continue;
     }
     if (!isRetriable(lastError) || isCancelled?.() === true) {
-      throw new RecordError("Cannot write a dead letter for", record, lastError);
+      throw unwrittenLetter(record, lastError);
     }
     if (!hasWarned && clock.monotonic() - startMs >= QUIET_MS) {
       hasWarned = true;
@@ -80,11 +80,6 @@ export async function writeDeadLetter(
 
 function causeOf(error: unknown): unknown {
   return error instanceof TransactionError ? error.cause : error;
-}
-
-function isTooLarge(error: unknown): boolean {
-  const cause = causeOf(error);
-  return cause instanceof BrokerRefused && cause.error === "MESSAGE_TOO_LARGE";
 }
 
 /** Whether another attempt to write a dead letter can succeed. */

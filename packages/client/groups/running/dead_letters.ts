@@ -5,7 +5,10 @@ import { reason } from "@odradek/base";
 import type { Connections } from "../../cluster/connections.ts";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 import type { Delivery, ProducerRecord } from "../../producer/record.ts";
+import { RecordError } from "../../record_error.ts";
+import { BrokerRefused } from "../../refused.ts";
 import { headerTexts } from "../../telemetry/trace_headers.ts";
+import { TransactionError } from "../../transactions/transaction_error.ts";
 
 /**
  * The headers added to a dead letter; their values are strings. Kafka's share groups write the same
@@ -77,7 +80,7 @@ export function deadLetterOf(
   };
   const added = Object.entries(DEAD_LETTER_HEADERS).flatMap(([name, header]) => {
     const content = values[name as keyof typeof values];
-    return content === undefined ? [] : [{ key: header, value: String(content) }];
+    return content === undefined ? [] : [{ key: header, value: String(content).toWellFormed() }];
   });
   // A record that was sent again and failed again tells of the last time.
   const own = record.headers.filter((header) => !NAMES.has(header.key));
@@ -89,8 +92,7 @@ const TEXT_LENGTH_MAX = 2000;
 const CAUSES_MAX = 4;
 
 function shortened(text: string): string {
-  const fits = text.length <= TEXT_LENGTH_MAX || isWithoutValue(text);
-  return fits ? text : `${text.slice(0, TEXT_LENGTH_MAX)}…`;
+  return text.length <= TEXT_LENGTH_MAX ? text : `${text.slice(0, TEXT_LENGTH_MAX)}…`;
 }
 
 /** Subclasses of Error often leave `name` unchanged. */
@@ -107,23 +109,25 @@ function stackOf(error: Error): string {
   return traces.join("\nCaused by: ");
 }
 
-const WITHOUT_VALUE = " (without its value, which is too large for this topic)";
-
-/** Drops the value of a record that is too large. The headers still locate the original. */
-export function withoutValue(letter: DeadLetter): DeadLetter {
-  const { record, failure } = letter;
-  const error = `${shortened(reason(failure.error))}${WITHOUT_VALUE}`;
-  return { ...letter, record: { ...record, value: null }, failure: { ...failure, error } };
-}
-
-/** Drops the stack trace, and then the value. Undefined if there is nothing left to drop. */
+/** Drops the stack trace. Undefined if there is none. The record itself is never changed. */
 export function smallerLetter(letter: DeadLetter): DeadLetter | undefined {
   const hasStack = letter.failure.error instanceof Error && letter.omitsStack !== true;
-  if (hasStack) return { ...letter, omitsStack: true };
-  return letter.record.value === null ? undefined : withoutValue(letter);
+  return hasStack ? { ...letter, omitsStack: true } : undefined;
 }
 
-/** Whether a dead letter with this message was written by `withoutValue`. */
+/** The error of a run whose dead letter the brokers have rejected permanently. */
+export function unwrittenLetter(record: ConsumerRecord, cause: unknown): RecordError {
+  const error = new RecordError("Cannot write a dead letter for", record, cause);
+  if (isTooLarge(cause)) error.message += ". Raise max.message.bytes of the dead letter topic";
+  return error;
+}
+
+export function isTooLarge(error: unknown): boolean {
+  const cause = error instanceof TransactionError ? error.cause : error;
+  return cause instanceof BrokerRefused && cause.error === "MESSAGE_TOO_LARGE";
+}
+
+/** Releases up to 0.5.0 dropped a value that was too large, and said so in the message header. */
 export function isWithoutValue(message: string): boolean {
-  return message.endsWith(WITHOUT_VALUE);
+  return message.endsWith(" (without its value, which is too large for this topic)");
 }

@@ -144,10 +144,10 @@ test("a flood of dead letters is counted exactly, and its warnings are limited",
   assert.match(messages.at(-1) ?? "", /\(15 similar warnings were omitted\)$/);
 });
 
-test("a dead letter that is too large loses its stack trace before its value", async () => {
+test("a dead letter that is too large loses its stack trace, and then fails the run", async () => {
   for (const [rejections, values] of [
     [1, ["x"]],
-    [2, [""]],
+    [2, []],
   ] as const) {
     const b = new Bench();
     b.write("x");
@@ -155,7 +155,11 @@ test("a dead letter that is too large loses its stack trace before its value", a
     b.run();
     await b.pass(3000);
     assert.equal(b.fake.log("dead").values(), values);
-    assert.equal([b.header(DEAD_LETTER_HEADERS.stack), b.committed()], [undefined, 1]);
+    assert.equal(
+      [b.header(DEAD_LETTER_HEADERS.stack), b.committed() ?? 0],
+      [undefined, values.length],
+    );
+    assert.match(`${b.failures}`, rejections === 1 ? /^$/ : /Raise max.message.bytes of the dead/);
   }
 });
 

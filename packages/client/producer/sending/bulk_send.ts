@@ -197,9 +197,7 @@ export class BulkSend implements EndableCall {
   #hold(held: HeldRecords, isSerialized: boolean): void {
     const record = this.#own;
     this.#aheadBytes += memoryOf(isSerialized ? record : (record.source ?? record));
-    // RecordWarnings examines the sources of consumed records.
-    const needsSource = this.#options.needsSources || record.isConsumed;
-    if (isSerialized && !needsSource) return held.pack(record);
+    if (isSerialized && !this.#options.needsSources) return held.pack(record);
     if (isSerialized) record.own();
     held.keep(record);
     this.#own = new OutgoingRecord();

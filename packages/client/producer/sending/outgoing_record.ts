@@ -9,6 +9,7 @@ import { isPromise } from "../../serdes/is_promise.ts";
 import { isRetriableSerdeError } from "../../serdes/retriable_serde_error.ts";
 import { bytes, type Serde, type SerdeContext, text } from "../../serdes/serde.ts";
 import type { AnyTopic, Topic } from "../../serdes/topic.ts";
+import { checkWellFormed } from "../../serdes/utf8.ts";
 import { shown, wrongArgument } from "../../settings.ts";
 import type { HeaderContent, ProducerRecord, TypedRecord } from "../record.ts";
 import { checkRecordFields } from "./record_fields.ts";
@@ -74,11 +75,6 @@ export class OutgoingRecord {
     this.key = keyContent;
     this.value = valueContent;
     return undefined;
-  }
-
-  /** Whether it is a consumed record that still has its original partition. */
-  get isConsumed(): boolean {
-    return this.source?.partition !== undefined && "offset" in this.source;
   }
 
   /**
@@ -177,6 +173,11 @@ function checkRecord(record: AnyRecord): void {
   if (partition !== undefined && !(Number.isInteger(partition) && partition >= 0)) {
     throw wrongArgument("partition", partition, "a number >= 0");
   }
+  if (partition !== undefined && "offset" in record) {
+    const what = "Cannot send a consumed record: its partition would bypass the partitioner";
+    const remedy = "Send { key, value, headers }, and add partition to keep it";
+    throw new Fault("configuration", `${what}. ${remedy}`);
+  }
   if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) {
     throw wrongArgument("timestamp", timestamp, "an integer in ms since the Unix epoch");
   }
@@ -187,12 +188,17 @@ function checkHeaders(headers: readonly HeaderContent[]): void {
   const areHeaders = Array.isArray(headers) && headers.every((one) => typeof one?.key === "string");
   if (!areHeaders) throw wrongArgument("headers", headers, 'an array of { key: "…", value }');
   for (const { key, value } of headers) {
-    if (typeof value !== "string") checkedContent(`value of header ${key}`, value);
+    checkWellFormed("header name", key);
+    const isText = typeof value === "string" && value.isWellFormed();
+    if (!isText) checkedContent(`value of header ${key}`, value);
   }
 }
 
 function checkedContent(name: string, content: unknown): Content {
-  if (typeof content === "string") return content;
+  if (typeof content === "string") {
+    checkWellFormed(name, content);
+    return content;
+  }
   if (content === undefined || content === null) return null;
   // Not by `instanceof`: test runners have an Uint8Array of their own.
   const isBytes = ArrayBuffer.isView(content) && (content as Uint8Array).BYTES_PER_ELEMENT === 1;

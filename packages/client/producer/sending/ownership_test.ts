@@ -177,13 +177,12 @@ test("Producer.close fails all that remains at its timeout", async () => {
   assert.equal(codes, ["ODRADEK_CLOSE_TIMEOUT"]);
 });
 
-test("sending a consumed record warns once that it keeps its partition", async () => {
-  const { fake, producer, codes } = await warm();
+test("a consumed record is rejected, because it has a partition", async () => {
+  const { fake, producer } = await warm();
   await fake.clock.runFor(producer.send(texts, { partition: 0, value: "chosen" }));
-  assert.equal(codes, []);
   const consumed = { topic: "other", partition: 0, offset: 7, value: "v" };
-  await fake.clock.runFor(producer.sendAll(texts, [consumed, consumed]));
-  assert.equal(codes, ["ODRADEK_COPIED_PARTITION"]);
+  const error = await fake.clock.runFor(errorOf(producer.send(texts, consumed)));
+  assert.match((error as Fault).message, "would bypass the partitioner");
 });
 
 test.run();

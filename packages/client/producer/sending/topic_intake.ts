@@ -9,7 +9,6 @@ import type { Partitioner } from "../partitioner.ts";
 import type { Sender } from "../sender.ts";
 import { withPlace } from "./not_written.ts";
 import type { OutgoingRecord } from "./outgoing_record.ts";
-import { RecordWarnings } from "./record_warnings.ts";
 import type { SendBuffer } from "./send_buffer.ts";
 import type { SendCall } from "./send_call.ts";
 
@@ -46,12 +45,10 @@ export class TopicIntake {
   #refusal: unknown;
   /** The error of all further calls, once the producer has closed. */
   #closedBy: Error | undefined;
-  readonly #warnings: RecordWarnings;
 
   constructor(topic: string, options: IntakeOptions) {
     this.#topic = topic;
     this.#options = options;
-    this.#warnings = new RecordWarnings(options.cluster, topic);
   }
 
   /** Resolves when the calls so far wait no longer. Others may. */
@@ -139,7 +136,6 @@ export class TopicIntake {
   /** False: the record's partition is not known. */
   #put(call: SendCall, { record, topic, nowMs }: Placing): boolean {
     const { partitioner, sender } = this.#options;
-    this.#warnings.check(record);
     form.fill(record);
     if (record.partition === undefined) {
       record.partition = partitioner.partition(topic, form, record.source);

@@ -4,7 +4,6 @@
 import { reason } from "@odradek/base";
 import { describeConfigs } from "../../admin/configs.ts";
 import type { Connections } from "../../cluster/connections.ts";
-import { warnOfIsolation } from "../../consumer/records/isolation_warning.ts";
 import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import { mayRetry } from "../../refused.ts";
 
@@ -17,21 +16,18 @@ export interface GroupConfigsOptions {
 
 const LIMIT_KEY = "share.delivery.count.limit";
 const DEAD_LETTERS_KEY = "errors.deadletterqueue.topic.name";
-const ISOLATION_KEY = "share.isolation.level";
-const KEYS = [ISOLATION_KEY, LIMIT_KEY, DEAD_LETTERS_KEY];
+const KEYS = [LIMIT_KEY, DEAD_LETTERS_KEY];
 const AGE_MS_MAX = 60_000;
 /** The default of `share.delivery.count.limit`. */
 const DEFAULT_LIMIT = 5;
 
 export class GroupConfigs {
-  isRequested = false;
   /** Whether the first read has ended, successfully or not. */
   isLoaded = false;
   readonly #options: GroupConfigsOptions;
   #values = new Map<string, string | null>();
   #error: unknown = "the broker does not report it";
   #hasWarned = false;
-  #hasDefaultIsolation = false;
   /** Monotonic ms. */
   #dueMs = 0;
 
@@ -42,13 +38,6 @@ export class GroupConfigs {
   /** Whether the broker writes a dead letter for each record that it archives. */
   get hasDeadLetters(): boolean {
     return Boolean(this.#values.get(DEAD_LETTERS_KEY));
-  }
-
-  /** The topic has transactional records. */
-  checkIsolation(topic: string): void {
-    if (!this.#hasDefaultIsolation) return;
-    const { cluster, groupId } = this.#options;
-    warnOfIsolation(cluster, topic, `${ISOLATION_KEY} of group "${groupId}"`);
   }
 
   /** Warns once if it has to assume the limit. */
@@ -71,15 +60,11 @@ export class GroupConfigs {
   async load(): Promise<void> {
     const { cluster, groupId } = this.#options;
     const group = { type: "group", name: groupId } as const;
-    this.isRequested = true;
     this.#dueMs = cluster.clock.monotonic() + AGE_MS_MAX;
     try {
       const entries = (await describeConfigs(cluster, [group], { keys: KEYS })).get(group);
       if (!Array.isArray(entries)) throw entries;
       this.#values = new Map(entries.map(({ name, value }) => [name, value]));
-      this.#hasDefaultIsolation = entries.some(
-        (one) => one.name === ISOLATION_KEY && one.isDefault,
-      );
     } catch (error) {
       this.#error = error;
       if (mayRetry(error)) this.#dueMs = 0;

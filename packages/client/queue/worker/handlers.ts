@@ -19,6 +19,7 @@ import type { QueueDelivery } from "../queue_session.ts";
 import { QueueDeadLetters } from "./dead_letters.ts";
 import { FailedRecords, HANDOVER_MS } from "./failed_records.ts";
 import { GroupConfigs } from "./group_configs.ts";
+import { requireIsolation } from "./isolation.ts";
 import { OutageDetector } from "./outage.ts";
 import { type QueueContext, QueueTask } from "./queue_task.ts";
 import { SerdeReadiness, type SerdeReadinessOptions } from "./serde_readiness.ts";
@@ -30,6 +31,8 @@ export interface QueueHandlersOptions
     HandlerOptions<QueueContext>,
     Pick<QueueOptions, "onAcknowledgement"> {
   readonly groupId: string;
+  /** Whether the worker makes its group skip aborted records. */
+  readonly readsCommitted: boolean;
   /** After it aborts only last deliveries start, because releasing one would discard its record. */
   readonly stopping: AbortSignal;
   /** Called when the capacity may have grown. */
@@ -51,6 +54,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   readonly #retrying = new FailedRecords();
   /** Set while the worker leaves the records that it has handed over to other workers. */
   #handover: Timer | undefined;
+  #configuring: Promise<void> | undefined;
   #sequence = 0;
   #hasReportedOutage = false;
   #onIdle: (() => void) | undefined;
@@ -97,8 +101,11 @@ export class QueueHandlers implements TaskSource<QueueTask> {
 
   /** The worker has reached its coordinator. It has no capacity before that. */
   joined(): void {
-    if (this.configs.isRequested) return;
-    void this.configs.load().then(this.#options.freed);
+    const { cluster, groupId, readsCommitted, stopping, freed, failed } = this.#options;
+    this.#configuring ??= (async () => {
+      if (readsCommitted) await requireIsolation(cluster, groupId, stopping);
+      await this.configs.load();
+    })().then(freed, (error: unknown) => (stopping.aborted ? undefined : failed(error)));
   }
 
   take(delivery: QueueDelivery): void {

@@ -27,6 +27,19 @@ test("messages that cannot be decompressed come again", async () => {
   await b.run(consumer.disconnect());
 });
 
+test("without fromBeginning, an offset below the log start continues there", async () => {
+  const b = bench();
+  await b.write("abc");
+  b.fake.log("orders").cut(1);
+  b.fake.group("billing").offsets.set("orders 0", 0);
+  const consumer = await b.open({}, false);
+  const handled: string[] = [];
+  await b.run(consumer.run({ eachMessage: noting(handled) }));
+  await b.pass(1000);
+  assert.equal(handled, ["0:1 b", "0:2 c"]);
+  await b.run(consumer.disconnect());
+});
+
 test("seek does nothing to a partition that another member has, nor later", async () => {
   const b = bench({ partitions: 2 });
   for (const partition of [0, 1]) await b.write("a", partition);
