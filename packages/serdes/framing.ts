@@ -38,7 +38,7 @@ export interface SerdeOptions {
 
 const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
   schemaId: ["prefix", "header"],
-  unknownProperties: ["warn", "error", "ignore"],
+  unknownProperties: ["error", "ignore"],
   longs: ["number", "bigint"],
   logicalTypes: [true, false],
   largeIntegers: ["auto", "bigint"],

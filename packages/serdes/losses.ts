@@ -1,59 +1,32 @@
 // What a producer does with a value that a consumer would not get back unchanged.
 
-import { quoted } from "@odradek/schemas/invalid_schema";
-import type { SerdeWarning, SerdeWarningListener } from "./warning.ts";
-
 export interface UnknownPropertyOptions {
-  /** For a property that is not in the schema, and so is not written. Default: "warn". */
-  readonly unknownProperties?: "warn" | "error" | "ignore";
+  /** For a property that is not in the schema. "ignore" omits it. Default: "error". */
+  readonly unknownProperties?: "error" | "ignore";
 }
 
 export const WELL_FORMED = "a string without half of a surrogate pair (use toWellFormed)";
 
-/** One serde's policy. It warns once for each record type, and once for each kind of change. */
+/** One serde's policy for properties that its schema lacks. */
 export class Losses {
-  readonly rejectsUnknown: boolean;
   readonly #ignoresUnknown: boolean;
-  readonly #onWarning: SerdeWarningListener;
-  readonly #warned = new Set<string>();
 
-  constructor(options: UnknownPropertyOptions, onWarning: SerdeWarningListener) {
-    this.rejectsUnknown = options.unknownProperties === "error";
+  constructor(options: UnknownPropertyOptions) {
     this.#ignoresUnknown = options.unknownProperties === "ignore";
-    this.#onWarning = onWarning;
   }
 
-  /** The properties of an object that must be reported. Methods and undefined are not data. */
-  unknownOf(value: object, typeName: string, known: { has(name: string): boolean }): string[] {
-    if (this.#ignoresUnknown || this.#warned.has(typeName)) return [];
-    return Object.keys(value).filter(
+  /** The first property that must be rejected. Methods and undefined are not data. */
+  unknownOf(value: object, known: { has(name: string): boolean }): string | undefined {
+    if (this.#ignoresUnknown) return undefined;
+    return Object.keys(value).find(
       (name) =>
         !known.has(name) && !["undefined", "function"].includes(typeof Reflect.get(value, name)),
     );
   }
+}
 
-  warnOfUnknown(typeName: string, names: readonly string[]): void {
-    const problem = `${typeName} has no field ${names.slice(0, 10).map(quoted).join(", ")}`;
-    const remedy = `Correct the name, or set the serde's unknownProperties to "ignore" or "error"`;
-    const message = `${problem}; such properties are not written. ${remedy}`;
-    this.#warnOnce(typeName, { code: "ODRADEK_UNKNOWN_PROPERTY", message });
-  }
-
-  /** `expected` must not depend on the value. */
-  warnOfChange(expected: string): void {
-    const message = `A value was changed when it was serialized: expected ${expected}`;
-    this.#warnOnce(message, { code: "ODRADEK_VALUE_CHANGED", message });
-  }
-
-  /** `problem` must not depend on the value. */
-  warnOfReading(problem: string): void {
-    const message = `The reader's schema changes a value: ${problem}`;
-    this.#warnOnce(message, { code: "ODRADEK_VALUE_CHANGED", message });
-  }
-
-  #warnOnce(key: string, warning: SerdeWarning): void {
-    if (this.#warned.size < this.#warned.add(key).size) this.#onWarning(warning);
-  }
+export function noSuchField(typeName: string): string {
+  return `${typeName} has no such field. Remove it, or set unknownProperties to "ignore"`;
 }
 
 /** Such as "Object", "Map" or "Date". Unlike `instanceof`, it works in a test runner's sandbox. */
@@ -75,7 +48,7 @@ export function isOpaque(value: object, fields: Iterable<string> = []): boolean 
   return Object.keys(value).length === 0 && ![...fields].some((field) => field in value);
 }
 
-export const FLOAT_PRECISION = "a number that a float holds; use a double for more precision";
+export const FLOAT_PRECISION = "a number that a float holds (use Math.fround, or a double)";
 
 /** A float rounds most fractions, as its users expect. They do not expect another integer, or 0. */
 export function isDistortedAsFloat(value: number): boolean {

@@ -11,6 +11,7 @@ import { avroPayloadDecoder } from "./avro/payload.ts";
 import { stringifyExactly } from "./exact_json.ts";
 import { InvalidRecord, SchemaRegistryError } from "./errors.ts";
 import { checkChoices, payloadOf, perSchema, writerSchema } from "./framing.ts";
+import { textOf } from "./json_schema/json_text.ts";
 import { andThen, type Eventually } from "./lookups.ts";
 import { type MapEntryOptions, MessageLocator } from "./protobuf/locator.ts";
 import { messageAsJson } from "./protobuf/messages.ts";
@@ -37,8 +38,6 @@ type Convert = (
   bytes: Uint8Array,
   locator: MessageLocator,
 ) => Pick<DecodedJson, "recordName" | "json">;
-
-const utf8 = new TextDecoder();
 
 export function recordDecoder(
   registry: SchemaRegistryClient,
@@ -98,8 +97,9 @@ const converterOf = perSchema(({ parsed }: LoadedSchema): Convert => {
 });
 
 function compacted(payload: Uint8Array): string {
+  const text = textOf(payload).replace(/^\ufeff/, "");
   try {
-    return printJson(parseJson(utf8.decode(payload), new Budget({ stepsMax: payload.length + 1 })));
+    return printJson(parseJson(text, new Budget({ stepsMax: payload.length + 1 })));
   } catch (cause) {
     if (!(cause instanceof InvalidSchema)) throw cause;
     throw new InvalidRecord(cause.message.replace("The schema", "The value"), { cause });

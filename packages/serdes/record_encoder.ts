@@ -7,7 +7,6 @@ import { parseExactly } from "./exact_json.ts";
 import { checkChoices, Framer } from "./framing.ts";
 import { parseDocument } from "./json_schema/json_text.ts";
 import { exactValidator } from "./json_schema/validator.ts";
-import { Losses } from "./losses.ts";
 import type { MapEntryOptions } from "./protobuf/locator.ts";
 import { jsonMessageEncoder } from "./protobuf/messages.ts";
 import { indexesToWrite } from "./protobuf/registrar.ts";
@@ -30,8 +29,7 @@ export async function recordEncoder(
 ): Promise<JsonEncoder> {
   checkChoices(options, ["message", "mapEntries"], "recordEncoder");
   const { message, mapEntries } = options;
-  const losses = new Losses({ unknownProperties: "error" }, registry.onWarning);
-  const { encode, type } = payloadEncoder(await registry.load(version), message, losses);
+  const { encode, type } = payloadEncoder(await registry.load(version), message);
   const indexes = type && indexesToWrite(type, mapEntries, registry.onWarning);
   const framer = new Framer(version, {}, indexes);
   return { encode: (text) => framer.frame(encode(text)) };
@@ -40,12 +38,11 @@ export async function recordEncoder(
 function payloadEncoder(
   schema: LoadedSchema,
   message: string | undefined,
-  losses: Losses,
 ): JsonEncoder & Partial<ReturnType<typeof jsonMessageEncoder>> {
   const { parsed } = schema;
   if (parsed.type === "PROTOBUF") return jsonMessageEncoder(parsed, message);
   if (parsed.type === "AVRO") {
-    const encode = avroPayloadEncoder(parsed.root, { isJson: true, losses });
+    const encode = avroPayloadEncoder(parsed.root, { isJson: true });
     return { encode: (text) => encode(parseWith(parseExactly, text)) };
   }
   const validate = exactValidator(schema);

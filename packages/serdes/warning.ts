@@ -1,7 +1,7 @@
 // Problems that do not stop a serde, but that the application should know of.
 
 export interface SerdeWarning {
-  readonly code: "ODRADEK_UNKNOWN_PROPERTY" | "ODRADEK_VALUE_CHANGED" | "ODRADEK_MESSAGE_INDEXES";
+  readonly code: "ODRADEK_MESSAGE_INDEXES";
   /** The problem and its remedy. */
   readonly message: string;
 }

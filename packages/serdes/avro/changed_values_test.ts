@@ -1,10 +1,9 @@
-// Unions and schema resolution never change a value without a warning.
+// Unions and schema resolution never change a value.
 
 import { parseSchema } from "@odradek/schemas";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ofType } from "../framing.ts";
-import { Losses } from "../losses.ts";
 import { avroDecoder } from "./decoder.ts";
 import { avroEncoder } from "./encoder.ts";
 
@@ -23,20 +22,19 @@ test("a bare value prefers the branch that does not convert it", () => {
   assert.equal(read, [{ string: "007" }, { double: 5 }, { long: new Date(5) }]);
 });
 
-test("a reader with another unit, scale or precision warns once", () => {
+test("a reader with another unit, scale or precision fails", () => {
   const cases = [
-    [timestamp("micros"), timestamp("millis"), 5, 1],
-    [decimal(4), decimal(2), Buffer.of(1), 1],
-    ["double", "long", 2n ** 53n + 1n, 1],
-    ["double", "long", 5, 0],
-    [timestamp("millis"), "long", 5, 0],
+    [timestamp("micros"), timestamp("millis"), 5, true],
+    [decimal(4), decimal(2), Buffer.of(1), true],
+    ["double", "long", 2n ** 53n + 1n, true],
+    ["double", "long", 5, false],
+    [timestamp("millis"), "long", 5, false],
   ];
-  for (const [reader, writer, value, expected] of cases) {
-    let count = 0;
-    const losses = new Losses({}, () => void count++);
-    const decode = avroDecoder(typeOf(reader), typeOf(writer), { losses });
-    for (let i = 0; i < 2; i++) decode(avroEncoder(typeOf(writer), {})(value));
-    assert.is(count, expected, JSON.stringify(reader));
+  for (const [reader, writer, value, fails] of cases) {
+    const decode = avroDecoder(typeOf(reader), typeOf(writer), {});
+    const read = (): unknown => decode(avroEncoder(typeOf(writer), {})(value));
+    if (fails) assert.throws(read, /cannot read the record/);
+    else assert.is(read(), value);
   }
 });
 

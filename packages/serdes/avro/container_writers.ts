@@ -1,7 +1,7 @@
 // Writes records, arrays and maps.
 
 import type { AvroField, AvroRecord } from "@odradek/schemas/avro/types";
-import { classOf, isOpaque, type Losses } from "../losses.ts";
+import { classOf, isOpaque, type Losses, noSuchField } from "../losses.ts";
 import { workOfRecord } from "./input.ts";
 import { Mismatch, mismatch, type WriteAvro, within } from "./mismatch.ts";
 import type { AvroOutput } from "./output.ts";
@@ -25,13 +25,9 @@ export function recordWriter(
   const names = [...type.fields.keys()];
   const work = workOfRecord(type);
   const expected = `an object for ${type.name.full}`;
-  const checkUnknown = (output: AvroOutput, record: Members): void => {
-    const unknown = losses.unknownOf(record, type.name.full, type.fields);
-    if (unknown[0] === undefined) return;
-    if (losses.rejectsUnknown) {
-      throw within(unknown[0], new Mismatch(`${type.name.full} has no such field`));
-    }
-    output.warnIfKept(() => losses.warnOfUnknown(type.name.full, unknown));
+  const checkUnknown = (record: Members): void => {
+    const unknown = losses.unknownOf(record, type.fields);
+    if (unknown !== undefined) throw within(unknown, new Mismatch(noSuchField(type.name.full)));
   };
   return (output, value) => {
     if (appearanceOf(value) !== "object") mismatch(expected, value);
@@ -39,7 +35,7 @@ export function recordWriter(
     compiled ??= [...type.fields.values()].map(compile);
     output.spend(work);
     output.enter();
-    if (!writeFields(output, value as Members, compiled)) checkUnknown(output, value as Members);
+    if (!writeFields(output, value as Members, compiled)) checkUnknown(value as Members);
     output.leave();
   };
 }

@@ -62,8 +62,8 @@ class ReaderCompiler {
     if (wanted === undefined) {
       const [expected, found] = [unitOf(reader), unitOf(writer)];
       if (expected !== undefined && found !== undefined && expected !== found) {
-        const problem = `${where} was written as ${found}, and is read unconverted as ${expected}`;
-        this.#form.losses?.warnOfReading(`${problem}: set logicalTypes, or use the writer's type`);
+        const problem = `${where} was written as ${found}, but would be read as ${expected}`;
+        return unreadable(`${problem}: set logicalTypes, or use the writer's type`);
       }
       return this.#underlying(reader, writer, where);
     }
@@ -114,7 +114,7 @@ class ReaderCompiler {
       return (input) => {
         const value = input.long();
         if (typeof value === "bigint" && BigInt(Number(value)) !== value) {
-          this.#form.losses?.warnOfReading("a long above 2^53 was rounded: read it as a long");
+          unreadable("a long above 2^53 would be rounded: read it as a long")();
         }
         return Number(value);
       };

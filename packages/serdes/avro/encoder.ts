@@ -40,7 +40,7 @@ const encodedDefaults = new WeakMap<AvroField, Uint8Array>();
 export function encodedDefault(field: AvroField): Uint8Array {
   let bytes = encodedDefaults.get(field);
   if (bytes === undefined) {
-    const losses = new Losses({ unknownProperties: "ignore" }, () => undefined);
+    const losses = new Losses({ unknownProperties: "ignore" });
     const encode = avroEncoder(field.type, { isJson: true, isDefault: true, losses });
     // The copy does not keep the output's buffer in memory.
     bytes = Uint8Array.from(encode(parseExactly(printJson(field.default ?? null))));
@@ -77,7 +77,7 @@ class WriterCompiler {
   constructor(form: ValueForm) {
     const unknownProperties = form.isJson ? "error" : "ignore";
     this.#form = form;
-    this.#losses = form.losses ?? new Losses({ unknownProperties }, () => undefined);
+    this.#losses = form.losses ?? new Losses({ unknownProperties });
   }
 
   compile(type: AvroType): WriteAvro {
@@ -136,12 +136,11 @@ class WriterCompiler {
   }
 
   #float(): WriteAvro {
-    const warn = (): void => this.#losses.warnOfChange(FLOAT_PRECISION);
     return (output, value) => {
       const number = this.#asDouble(value);
       if (isDistortedAsFloat(number) || isRounded(value)) {
-        if (Number.isFinite(Math.fround(number))) output.warnIfKept(warn);
-        else this.#rejectChange("a float, at most 3.4e38", value);
+        const isInRange = Number.isFinite(Math.fround(number));
+        this.#rejectChange(isInRange ? FLOAT_PRECISION : "a float, at most 3.4e38", value);
       }
       output.float(number);
     };

@@ -1,5 +1,6 @@
 // Reads the primitives of Avro's binary encoding: zigzag varints and little-endian floats.
 
+import { isUtf8 } from "node:buffer";
 import type { AvroRecord } from "@odradek/schemas/avro/types";
 import { InvalidRecord } from "../errors.ts";
 
@@ -94,7 +95,10 @@ export class AvroInput {
     const start = this.#advance(this.int());
     const end = this.#position;
     const short = end - start < CODE_LISTS.length ? asciiText(this.#bytes, start, end) : undefined;
-    return short ?? this.#bytes.toString(undefined, start, end);
+    if (short !== undefined) return short;
+    const text = this.#bytes.toString(undefined, start, end);
+    const isReplaced = text.includes("\ufffd") && !isUtf8(this.#bytes.subarray(start, end));
+    return isReplaced ? this.fail("a string is not valid UTF-8: read it as bytes") : text;
   }
 
   /** The number of items in the next block of an array or map; 0 at its end. */

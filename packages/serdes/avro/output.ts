@@ -13,7 +13,6 @@ export interface Checkpoint {
   readonly length: number;
   readonly depth: number;
   readonly work: number;
-  readonly warnings: number;
 }
 
 export class AvroOutput {
@@ -23,7 +22,6 @@ export class AvroOutput {
   #end = 0;
   #depth = 0;
   #work = 0;
-  readonly #warnings: (() => void)[] = [];
 
   get length(): number {
     return this.#end - this.#start;
@@ -104,21 +102,14 @@ export class AvroOutput {
     this.#depth--;
   }
 
-  /** Defers a warning until it is certain that this part of the output is kept. */
-  warnIfKept(warn: () => void): void {
-    this.#warnings.push(warn);
-  }
-
   checkpoint(): Checkpoint {
-    const warnings = this.#warnings.length;
-    return { length: this.length, depth: this.#depth, work: this.#work, warnings };
+    return { length: this.length, depth: this.#depth, work: this.#work };
   }
 
-  restore({ length, depth, work, warnings }: Checkpoint): void {
+  restore({ length, depth, work }: Checkpoint): void {
     this.#end = this.#start + length;
     this.#depth = depth;
     this.#work = work;
-    this.#warnings.length = warnings;
   }
 
   /** Returns the value, and starts the next. */
@@ -128,7 +119,6 @@ export class AvroOutput {
     if (this.#bytes.length > CHUNK_BYTES) [this.#bytes, this.#end] = [Buffer.alloc(0), 0];
     this.#start = this.#end;
     this.#work = 0;
-    if (this.#warnings.length > 0) for (const warn of this.#warnings.splice(0)) warn();
     return value;
   }
 

@@ -41,7 +41,7 @@ export function avro<T = unknown>(
   const form = {
     isLongBigint: options.longs === "bigint",
     hasLogicalTypes: options.logicalTypes === true,
-    losses: new Losses(options, registry.onWarning),
+    losses: new Losses(options),
   };
   const setup = { registry, schemaType: "AVRO", options } as const;
   const isTypeName = typeof schema === "string" && /^[\w.]+$/.test(schema);

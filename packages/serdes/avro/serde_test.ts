@@ -9,7 +9,7 @@ import { Dice } from "@odradek/schemas/testing/dice";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ofType } from "../framing.ts";
-import { avro } from "../mod.ts";
+import { avro, jsonSchema } from "../mod.ts";
 import { avroValue } from "../testing/avro_values.ts";
 import { failureOf, MemoryRegistry, ORDERS } from "../testing/memory_registry.ts";
 import { isNearestFloat, RoundTrips, seeds } from "../testing/round_trips.ts";
@@ -62,20 +62,20 @@ test("a generated value is rejected or read back equal", async () => {
   trips.assertBothOutcomes();
 });
 
-test("an unknown property gets one warning, an error, or neither", async () => {
+test("an unknown property is an error, unless it is ignored", async () => {
   const server = new MemoryRegistry();
   const registry = server.client();
   const serde = avro(registry, ["null", USER]);
   await through(avro(registry, USER, { unknownProperties: "ignore" }), { emial: "x" });
   await through(serde, { email: "x", absent: undefined });
   assert.equal(await through(serde, { User: { email: "x" } }), { email: "x" });
-  assert.equal(server.warnings, []);
-  for (const _ of [1, 2]) assert.equal(await through(serde, { emial: "x" }), { email: null });
-  assert.is(server.warnings.length, 1);
-  assert.match(server.warnings[0]?.message ?? "", 'db.User has no field "emial"');
-  const strict = avro(registry, USER, { unknownProperties: "error" });
+  assert.throws(() => serde.encode({ emial: "x" }, ORDERS), /no such field.*"ignore"/);
+  const strict = avro(registry, USER);
   assert.throws(() => strict.encode({ emial: "x" }, ORDERS), /emial: db.User has no such field/);
-  assert.throws(() => avro(registry, USER, { unknownProperties: true as never }), /warn or error/);
+  assert.throws(
+    () => avro(registry, USER, { unknownProperties: true as never }),
+    /error or ignore/,
+  );
 });
 
 test("a value that would change is rejected", async () => {
@@ -104,10 +104,20 @@ test("a default that its type would change does not make the schema invalid", as
   assert.equal(read, { a: 2 ** 53, b: Infinity, c: { "\ufffd": 1 } });
 });
 
-test("a float that changes an integer, or becomes 0, gets a warning", async () => {
-  const server = new MemoryRegistry();
-  for (const value of [0.1, 16777217, 1e-50]) await through(avro(server.client(), "float"), value);
-  assert.is(server.warnings.length, 2);
+test("a float that changes an integer, or becomes 0, is rejected", async () => {
+  const serde = avro(new MemoryRegistry().client(), "float");
+  assert.is(await through(serde, 0.1), Math.fround(0.1));
+  for (const value of [16777217, 1e-50]) assert.throws(() => serde.encode(value, ORDERS), /fround/);
+});
+
+test("a string that is not UTF-8 is an invalid record", async () => {
+  const registry = new MemoryRegistry().client();
+  for (const serde of [avro(registry, "string"), jsonSchema(new MemoryRegistry().client(), {})]) {
+    const bytes = Buffer.from((await serde.encode("\ufffd?", ORDERS)) as Buffer);
+    assert.is(await serde.decode(bytes, ORDERS), "\ufffd?");
+    bytes[bytes.lastIndexOf("?")] = 0xff;
+    assert.throws(() => serde.decode(bytes, ORDERS), /not valid UTF-8/);
+  }
 });
 
 test("nothing is written that exceeds the decoder's limits", async () => {

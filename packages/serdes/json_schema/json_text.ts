@@ -4,7 +4,9 @@
 // that JavaScript prints for a number, as 10^20 has. A bigint can have such digits too. The text
 // then ends with a space, which makes every large integer in it a bigint.
 
+import { reason } from "@odradek/base";
 import { SchemaMismatch } from "@odradek/client";
+import { checkJsonNumbers, utf8Text } from "@odradek/client/internal";
 import { InvalidRecord } from "../errors.ts";
 import { parseInto, sourceJson } from "../exact_json.ts";
 import { describeValue, isOpaque } from "../losses.ts";
@@ -26,6 +28,24 @@ const MAY_BE_LARGE = /(?:^|[\s:,[])-?(?:\d{16}|[\d.]+[eE]\+?\d{3})/;
 const INTEGER = /^(-?\d+)(?:\.0+)?$/;
 /** Deeper values, which include cyclic ones, take the slow path. */
 const PLAIN_DEPTH_MAX = 64;
+
+/** Throws InvalidRecord if the payload is not UTF-8. */
+export function textOf(payload: Uint8Array): string {
+  const text = utf8Text(payload);
+  if (text === undefined) throw new InvalidRecord("It is not valid UTF-8");
+  return text;
+}
+
+/** Like `textOf`, but also throws if parsing would round a fraction. */
+export function exactTextOf(payload: Uint8Array): string {
+  const text = textOf(payload);
+  try {
+    checkJsonNumbers(text);
+  } catch (cause) {
+    throw new InvalidRecord(reason(cause), { cause });
+  }
+  return text;
+}
 
 /** Throws SyntaxError, or InvalidRecord for a number above 1.8e308. */
 export function parseDocument(

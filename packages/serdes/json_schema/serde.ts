@@ -11,7 +11,13 @@ import {
   type ReferenceOptions,
 } from "../own_schema.ts";
 import type { LoadedSchema, SchemaRegistryClient } from "../registry/schema_registry.ts";
-import { exactValue, type LargeIntegers, parseDocument, printDocument } from "./json_text.ts";
+import {
+  exactTextOf,
+  exactValue,
+  type LargeIntegers,
+  parseDocument,
+  printDocument,
+} from "./json_text.ts";
 import { jsonReader } from "./reader.ts";
 import { exactValidator } from "./validator.ts";
 
@@ -30,8 +36,6 @@ export interface JsonSchemaOptions extends ReferenceOptions {
    */
   readonly largeIntegers?: LargeIntegers;
 }
-
-const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** A serde that validates with a library's schema, and registers the JSON Schema of its input. */
 export function jsonSchema<Output, Input>(
@@ -78,7 +82,7 @@ export function jsonSchema<T>(
     // JSON describes itself, so the writer's schema is not needed.
     decode(bytes, about) {
       const payload = payloadOf(schemaIdOf(bytes, about), bytes);
-      return andThen(reader?.() ?? parse, (read) => read(utf8.decode(payload)) as T);
+      return andThen(reader?.() ?? parse, (read) => read(exactTextOf(payload)) as T);
     },
   };
 }

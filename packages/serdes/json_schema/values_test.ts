@@ -77,7 +77,7 @@ test("largeIntegers selects how another producer's integers are read", () => {
     const serde = jsonSchema(registry, undefined, { largeIntegers });
     assert.equal(serde.decode(framed(`[${LARGE}, ${1e18}, 1e18, 5]`), ORDERS), expected);
   }
-  assert.throws(() => jsonSchema(registry).decode(framed("1e999"), ORDERS), /above 1.8e308/);
+  assert.throws(() => jsonSchema(registry).decode(framed("1e999"), ORDERS), /range of a double/);
 });
 
 test("keywords are exact, and schemas of other validators compile", async () => {

@@ -67,7 +67,7 @@ export function protobuf(
   );
   const expected = list.length === 1 ? list[0]?.typeName : undefined;
   const names = [...byName.keys()].join(" or ");
-  const checker = new ValueChecker(new Losses(options, registry.onWarning));
+  const checker = new ValueChecker(new Losses(options));
   const locator = new MessageLocator(options, registry.onWarning);
   return {
     encode(value, about) {

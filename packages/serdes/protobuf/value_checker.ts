@@ -10,6 +10,7 @@ import {
   isDistortedAsFloat,
   isOpaque,
   type Losses,
+  noSuchField,
   WELL_FORMED,
 } from "../losses.ts";
 
@@ -47,7 +48,7 @@ export class ValueChecker {
       if (member.kind === "oneof") this.#oneof(member, given, depth);
       else this.#field(member, given, depth);
     }
-    this.#unknown(type.typeName, this.#losses.unknownOf(value, type.typeName, known));
+    this.#checkUnknown(type.typeName, value, known);
   }
 
   #propertiesOf(type: DescMessage): ReadonlySet<string> {
@@ -59,10 +60,9 @@ export class ValueChecker {
     return names;
   }
 
-  #unknown(typeName: string, names: readonly string[]): void {
-    if (names.length === 0) return;
-    if (this.#losses.rejectsUnknown) throw new Error(`${names[0]}: ${typeName} has no such field`);
-    this.#losses.warnOfUnknown(typeName, names);
+  #checkUnknown(typeName: string, value: object, known: ReadonlySet<string>): void {
+    const unknown = this.#losses.unknownOf(value, known);
+    if (unknown !== undefined) throw new Error(`${unknown}: ${noSuchField(typeName)}`);
   }
 
   #oneof(oneof: DescOneof, given: unknown, depth: number): void {
@@ -72,7 +72,7 @@ export class ValueChecker {
       if (field !== undefined) {
         this.#item(field, value, depth);
         const owner = `${oneof.parent.typeName}.${oneof.name}`;
-        this.#unknown(owner, this.#losses.unknownOf(given, owner, ONEOF_PROPERTIES));
+        this.#checkUnknown(owner, given, ONEOF_PROPERTIES);
         return;
       }
       if (Object.values(given).every((one) => one === undefined || one === null)) return;
@@ -134,7 +134,7 @@ export class ValueChecker {
     const expected = unmetExpectation(type, value);
     if (expected !== undefined) rejectChange(field, expected, value);
     else if (type === ScalarType.FLOAT && isDistortedAsFloat(Number(value))) {
-      this.#losses.warnOfChange(`${FLOAT_PRECISION} (${field})`);
+      rejectChange(field, FLOAT_PRECISION, value);
     }
   }
 }

@@ -90,14 +90,9 @@ test("a generated value is rejected or read back equal", async () => {
   trips.assertBothOutcomes();
 });
 
-test("an unknown property gets one warning", async () => {
-  const server = new MemoryRegistry();
-  const serde = protobuf(server.client(), DurationSchema);
-  for (const _ of [1, 2]) await serde.encode({ secs: 1n } as never, ORDERS);
-  assert.equal(
-    server.warnings.map(({ code }) => code),
-    ["ODRADEK_UNKNOWN_PROPERTY"],
-  );
+test("an unknown property is an error", () => {
+  const serde = protobuf(new MemoryRegistry().client(), DurationSchema);
+  assert.throws(() => serde.encode({ secs: 1n } as never, ORDERS), /secs: .* has no such field/);
 });
 
 test.run();
