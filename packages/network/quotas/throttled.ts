@@ -35,28 +35,39 @@ export function throttled<Done extends Outcome>(
 ): Done | Promise<Done> {
   // Whose quota it is shows when the client has logged in.
   if (request.context.connection.login?.isOver === false) return carryOut();
+  const { endpoint, body } = request.opened;
+  // The buffer may be freed before the response, and its views then have the length 0.
+  const producedBytes = endpoint.api === Produce ? body.bytes.length : undefined;
   const beganMs = quotas.timeMs;
   const outcome = carryOut();
   const workedMs = quotas.timeMs - beganMs;
-  if (!(outcome instanceof Promise)) return withThrottle(quotas, request, { outcome, workedMs });
+  if (!(outcome instanceof Promise)) {
+    return withThrottle(quotas, request, { outcome, workedMs, producedBytes });
+  }
   return outcome.then((settled) => {
     const totalMs = workedMs + (request.context.slicedMs ?? 0);
-    return withThrottle(quotas, request, { outcome: settled, workedMs: totalMs });
+    return withThrottle(quotas, request, { outcome: settled, workedMs: totalMs, producedBytes });
   });
+}
+
+interface Usage<Done extends Outcome> {
+  readonly outcome: Done;
+  readonly workedMs: number;
+  /** Undefined for other APIs than Produce. */
+  readonly producedBytes: number | undefined;
 }
 
 function withThrottle<Done extends Outcome>(
   quotas: ClientQuotas,
   { opened, context }: Request,
-  { outcome, workedMs }: { readonly outcome: Done; readonly workedMs: number },
+  { outcome, workedMs, producedBytes }: Usage<Done>,
 ): Done {
   if (isOfNode(opened)) {
     quotas.workedExempt(workedMs);
     return outcome;
   }
   const answer = outcome.answer as { readonly throttleTimeMs?: number } | undefined;
-  const isProduce = opened.endpoint.api === Produce;
-  const producedMs = isProduce ? quotas.produced(context, opened.body.bytes.length) : 0;
+  const producedMs = producedBytes === undefined ? 0 : quotas.produced(context, producedBytes);
   // A request without an answer cannot tell its client about time.
   if (answer === undefined) quotas.workedExempt(workedMs);
   const workMs = answer === undefined ? 0 : quotas.worked(context, workedMs);

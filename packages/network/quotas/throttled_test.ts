@@ -1,6 +1,7 @@
 // A connection whose client has a quota, in simulated time: answers leave at once, and then nothing
 // is read for as long as they say (KIP-219).
 
+import { sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { Produce } from "@odradek/protocol/messages/produce";
@@ -8,11 +9,15 @@ import pino from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { apiVersionsEndpoint } from "../api_versions.ts";
+import { Admission } from "../bounds/admission.ts";
+import { NodeBounds } from "../bounds/node_bounds.ts";
+import { ThreadBounds } from "../bounds/thread_bounds.ts";
 import { allowAll } from "../context.ts";
 import { Dispatch } from "../dispatch.ts";
 import { type Endpoint, endpoint } from "../endpoint.ts";
 import { Listener } from "../listener.ts";
 import { Peer } from "../peer.ts";
+import { OPEN } from "../testing/memory_bench.ts";
 import { socketPair } from "../testing/memory_sockets.ts";
 import { type ClientLimits, ClientQuotas } from "./client_quotas.ts";
 import type { UsageKind } from "./usage.ts";
@@ -21,11 +26,14 @@ import { UsageTable } from "./usage_table.ts";
 const test = suite("throttled");
 const logger = pino({ level: "silent" });
 const S = 1000;
+/** The acks with which a response takes time. */
+const ALL = -1;
 
 interface Bench {
   readonly clock: SimulatedClock;
   readonly quotas: ClientQuotas;
   readonly connect: (clientId?: string) => Peer;
+  readonly node: NodeBounds;
 }
 
 /** `workMs`: how long each request takes. */
@@ -39,7 +47,12 @@ function bench(limits: ClientLimits, workMs = 0): Bench {
   const endpoints: Endpoint[] = [
     endpoint(Produce, {
       overlaps: true,
-      handle: ({ acks }) => (acks === 0 ? undefined : { responses: [] }),
+      readsInPlace: true,
+      handle: ({ acks }, context) => {
+        context.releaseRequest?.();
+        if (acks === ALL) return sleep(clock, 10).then(() => ({ responses: [] }));
+        return acks === 0 ? undefined : { responses: [] };
+      },
       refuse: () => ({ responses: [] }),
     }),
   ];
@@ -53,7 +66,12 @@ function bench(limits: ClientLimits, workMs = 0): Bench {
   const fatal = (bug: Error): never => {
     throw bug;
   };
+  // So little memory that no request buffer is kept for reuse.
+  const node = NodeBounds.of({ requestBytesMax: 1_000_000, connectionsMax: 100 });
+  const bounds = new ThreadBounds(clock, logger, node);
+  const admission = new Admission({ bounds, clock, limits: () => OPEN, waitingMax: 1, threads: 1 });
   const listener = new Listener({
+    shared: { bounds, admission, index: 0, isInternal: false },
     name: "PLAINTEXT",
     securityProtocol: "PLAINTEXT",
     dispatch: new Dispatch({ endpoints, hooks: allowAll, logger, fatal, quotas }),
@@ -63,11 +81,11 @@ function bench(limits: ClientLimits, workMs = 0): Bench {
     logger,
   });
   const connect = (clientId = "app"): Peer => {
-    const [near, far] = socketPair();
+    const [near, far] = socketPair({ cutAt: (length) => length >> 1 });
     listener.accept(far);
     return new Peer(near, { clock, clientId });
   };
-  return { clock, quotas, connect };
+  return { clock, quotas, connect, node };
 }
 
 /** 10,000 a second of one kind for one client id. */
@@ -99,6 +117,12 @@ test("a producer over its quota is answered at once, and its next request waits"
   const next = await clock.runFor(versions(peer));
   assert.ok(Math.abs(clock.monotonic() - throttleTimeMs) < 100, `${clock.monotonic()} ms`);
   assert.is(next.throttleTimeMs, 0);
+});
+
+test("a request counts in full although its buffer is freed before its response", async () => {
+  const { clock, connect } = bench(LIMITED("Produce"));
+  const { throttleTimeMs } = await clock.runFor(produce(connect(), 150_000, ALL));
+  assert.ok(throttleTimeMs >= 5000, `${throttleTimeMs} ms`);
 });
 
 test("a wait longer than a request may take ends neither it nor the connection", async () => {

@@ -19,7 +19,8 @@ const API_KEYS = { Produce: 0, Fetch: 1, Metadata: 3 };
 /** What a real socket delivers at once. */
 const READ_BYTES = 64 * KIB;
 const MANY = 1e6;
-const OPEN = {
+/** Connection limits that no test reaches. */
+export const OPEN = {
   connectionsMax: MANY,
   listenerConnectionsMax: MANY,
   fromAddressMax: () => MANY,
