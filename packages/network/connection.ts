@@ -289,10 +289,10 @@ export class Connection implements Receiver {
   }
 
   #startInOrder(opened: Opened, sizeBytes: number, isShared: boolean): void {
-    const mayStart = this.#waiting.length === 0 && this.#mayStart(opened);
+    const reservation = this.#held.arrived(sizeBytes);
+    const mayStart = this.#waiting.length === 0 && this.#mayStart(opened, reservation);
     // The next read overwrites a shared frame, so a request that lasts longer needs a copy.
     const kept = isShared && !(mayStart && opened.endpoint.readsInPlace) ? keptOf(opened) : opened;
-    const reservation = this.#held.arrived(sizeBytes);
     if (!mayStart) return void this.#waiting.push({ opened: kept, sizeBytes, reservation });
     const slot = this.#start(kept, sizeBytes, reservation);
     // A copy stays allocated until the response.
@@ -300,8 +300,10 @@ export class Connection implements Receiver {
       reservation?.releaseAfterWrites(opened.body.bytes);
   }
 
-  #mayStart({ endpoint }: Opened): boolean {
+  #mayStart({ endpoint }: Opened, reservation: Reservation | undefined): boolean {
     if (!this.#pacing.mayStart) return false;
+    // A throttle that began after the admission must not keep the memory from other clients.
+    if (this.#pacing.isThrottled && reservation === undefined) return false;
     if (this.#running > 0) return endpoint.overlaps && this.#answers.isAllOf(endpoint);
     if (!this.#bounds.hasResponseBacklog || !LISTING.test(endpoint.api.name)) return true;
     this.#pacing.retryLater();
@@ -310,7 +312,7 @@ export class Connection implements Receiver {
 
   #startWaiting(): void {
     let next = this.#waiting[0];
-    while (next !== undefined && this.#mayStart(next.opened)) {
+    while (next !== undefined && this.#mayStart(next.opened, next.reservation)) {
       if (this.#bounds.turns.isOver) return this.#pacing.rest();
       this.#waiting.shift();
       this.#start(next.opened, next.sizeBytes, next.reservation);

@@ -102,9 +102,9 @@ export class Pacing {
     return incoming.checkStalled(this.#frames.missingBytes) && incoming.isWanted;
   }
 
-  /** Whether a request may start. */
+  /** Whether a request may start, apart from a throttle. */
   get mayStart(): boolean {
-    return !this.#answers.isBacklogged && !this.#isResting && !this.isThrottled;
+    return !this.#answers.isBacklogged && !this.#isResting;
   }
 
   /** Pauses reading while there is too much to do, and resumes it when there is not. */

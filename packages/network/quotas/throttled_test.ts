@@ -125,6 +125,21 @@ test("a request counts in full although its buffer is freed before its response"
   assert.ok(throttleTimeMs >= 5000, `${throttleTimeMs} ms`);
 });
 
+test("a throttled producer keeps no memory that other producers need", async () => {
+  const { clock, connect, node } = bench(LIMITED("Produce"));
+  const [first, second] = [connect(), connect("other")];
+  const throttling = produce(first, 150_000, ALL);
+  await clock.runUntil(5);
+  // The next request queues for memory, and is admitted during the throttle.
+  node.pools.produce.charge(300_000);
+  const admitted = produce(first, 300_000, ALL);
+  await clock.runFor(throttling);
+  node.pools.produce.release(300_000);
+  await clock.runFor(produce(second, 300_000));
+  assert.ok(clock.monotonic() < 100, `${clock.monotonic()} ms`);
+  assert.ok((await clock.runFor(admitted)).throttleTimeMs > 30 * S);
+});
+
 test("a wait longer than a request may take ends neither it nor the connection", async () => {
   const { clock, connect } = bench(LIMITED("Produce"));
   const peer = connect();
