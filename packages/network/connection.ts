@@ -293,11 +293,8 @@ export class Connection implements Receiver {
     const mayStart = this.#waiting.length === 0 && this.#mayStart(opened, reservation);
     // The next read overwrites a shared frame, so a request that lasts longer needs a copy.
     const kept = isShared && !(mayStart && opened.endpoint.readsInPlace) ? keptOf(opened) : opened;
-    if (!mayStart) return void this.#waiting.push({ opened: kept, sizeBytes, reservation });
-    const slot = this.#start(kept, sizeBytes, reservation);
-    // A copy stays allocated until the response.
-    if (kept === opened && slot?.isRequestReleased)
-      reservation?.releaseAfterWrites(opened.body.bytes);
+    if (mayStart) this.#start(kept, sizeBytes, reservation);
+    else this.#waiting.push({ opened: kept, sizeBytes, reservation });
   }
 
   #mayStart({ endpoint }: Opened, reservation: Reservation | undefined): boolean {
@@ -321,8 +318,7 @@ export class Connection implements Receiver {
     }
   }
 
-  /** Returns undefined if the request is rejected. */
-  #start(opened: Opened, sizeBytes: number, reservation?: Reservation): Slot | undefined {
+  #start(opened: Opened, sizeBytes: number, reservation?: Reservation): void {
     const { queueMs, resumedAtMs } = this.#pacing;
     const slot = new Slot(opened, sizeBytes, {
       connection: this.facts,
@@ -345,8 +341,9 @@ export class Connection implements Receiver {
       this.#running--;
       this.#held.finished(sizeBytes, reservation);
       this.#stop();
-      return void this.#refuse(error);
+      return this.#refuse(error);
     }
+    slot.handlerReturned();
     const nowMs = this.#clock.monotonic();
     slot.queueMs = queueMs;
     slot.localMs = nowMs - Math.max(this.#workedUntilMs, this.lastActiveMs, resumedAtMs);
@@ -355,7 +352,6 @@ export class Connection implements Receiver {
     if (outcome instanceof Promise) {
       void outcome.then((settled) => this.#settle(slot, settled));
     } else this.#settle(slot, outcome);
-    return slot;
   }
 
   #settle(slot: Slot, outcome: RequestOutcome): void {

@@ -77,8 +77,8 @@ export interface RequestContext {
   /** Keeps a lease on bytes of the response until that is sent or the connection ends. */
   hold(lease: Lease): void;
   /**
-   * Releases the request's memory before its response, as soon as none of its bytes are retained.
-   * Only for an endpoint that reads in place, and only before its handler first awaits.
+   * Releases the request's reservation before its response, as soon as no write retains its frame.
+   * A request that waits for other large requests must call it, or they could not be admitted.
    */
   releaseRequest?(): void;
   /** Closes the connection after this request's response. */

@@ -50,6 +50,8 @@ async function handleJoinGroup(
     if (!(error instanceof Refusal)) throw error;
     return inVersion(version, joinRefused(error.error, request.memberId));
   }
+  // The group keeps the metadata, and the response waits for the requests of the other members.
+  context.releaseRequest?.();
   const isOld = version < REBALANCE_TIMEOUT_SINCE;
   const answer = await askToJoin(services, context, {
     ...request,

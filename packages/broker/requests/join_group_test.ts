@@ -5,6 +5,7 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll } from "@odradek/network";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
+import { SyncGroup } from "@odradek/protocol/messages/sync_group";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { Coordinators } from "../coordinators/coordinators.ts";
@@ -12,6 +13,7 @@ import type { GroupTypes } from "../groups/fold.ts";
 import { joinRefused } from "../groups/classic/answers.ts";
 import { answerOf } from "../testing/requests.ts";
 import { joinGroupEndpoint } from "./join_group.ts";
+import { syncGroupEndpoint } from "./sync_group.ts";
 
 const test = suite("requests/join_group");
 
@@ -97,6 +99,19 @@ test("a member id that no coordinator can be told of is left to its time", async
   connection.abort();
   // What nobody catches would end the process.
   await new Promise(setImmediate);
+});
+
+test("JoinGroup and SyncGroup hold no reservation while they wait for other members", () => {
+  const groups = { ask: () => new Promise(() => undefined) } as unknown as Coordinators<GroupTypes>;
+  const bounds = { met: () => undefined };
+  const [config, random] = [configOf({}), seededRandom(1)];
+  const services = { groups, bounds, config, hooks: allowAll, random };
+  let releases = 0;
+  const released = (): void => void releases++;
+  void answerOf(JoinGroup, joinGroupEndpoint(services), { version: 9, body, released });
+  const sync = { groupId: "g", generationId: 1, memberId: "m", assignments: [] };
+  void answerOf(SyncGroup, syncGroupEndpoint(services), { version: 3, body: sync, released });
+  assert.is(releases, 2);
 });
 
 test.run();

@@ -36,6 +36,8 @@ async function handleSyncGroup(
     memberId,
     assignment: assignment.slice(),
   }));
+  // A follower's response waits for the leader's request.
+  context.releaseRequest?.();
   try {
     const command = { type: "syncGroup", request: { ...request, assignments } } as const;
     return await services.groups.ask(groupId, command);

@@ -26,6 +26,8 @@ export interface Asking<A extends AnyApi> {
   readonly signal?: AbortSignal;
   readonly receivedAtMs?: number;
   readonly connection?: Partial<ConnectionFacts>;
+  /** Called for `RequestContext.releaseRequest`. */
+  readonly released?: () => void;
 }
 
 export interface HandledRequest<A extends AnyApi> {
@@ -125,6 +127,7 @@ function contextOf<A extends AnyApi>(api: A, asking: Asking<A>) {
     receivedAtMs: asking.receivedAtMs ?? 0,
     signal: asking.signal ?? new AbortController().signal,
     hold: (lease) => void held.push(lease),
+    releaseRequest: () => asking.released?.(),
     closeConnection: () => void (seen.isClosed = true),
   };
   return { context, seen };

@@ -28,8 +28,8 @@ export class Slot implements RequestContext, AnsweredRequest {
   closes = false;
   /** Undefined for a small request. */
   reservation: Reservation | undefined;
-  /** Set by `releaseRequest`. */
-  isRequestReleased = false;
+  #isRequestReleased = false;
+  #hasHandlerReturned = false;
   /** See `AnsweredRequest`. */
   localMs = 0;
   queueMs = 0;
@@ -75,7 +75,14 @@ export class Slot implements RequestContext, AnsweredRequest {
   }
 
   releaseRequest(): void {
-    this.isRequestReleased = true;
+    this.#isRequestReleased = true;
+    if (this.#hasHandlerReturned) this.reservation?.release();
+  }
+
+  /** Called after the synchronous part of the handler, while the frame is still valid. */
+  handlerReturned(): void {
+    this.#hasHandlerReturned = true;
+    if (this.#isRequestReleased) this.reservation?.releaseAfterWrites(this.opened.body.bytes);
   }
 
   closeConnection(): void {

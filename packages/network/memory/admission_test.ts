@@ -49,6 +49,17 @@ test("a request keeps its memory until it is written, not until its response", a
   assert.is(bench.node.heldBytes, 0);
 });
 
+test("requests that wait for each other are admitted beyond the size of their pool", async () => {
+  const bench = await MemoryBench.start(MEMORY);
+  const join = frameOf({ api: "JoinGroup", payloadBytes: 50 * KIB, waits: true });
+  times(30, () => bench.connect().send(join));
+  await bench.pass(10);
+  assert.is(bench.responses.length, 30);
+  runAll(bench.responses);
+  await bench.pass(10);
+  assert.is(bench.node.heldBytes, 0);
+});
+
 test("small requests are served while all pools are full", async () => {
   const bench = await MemoryBench.start(MEMORY);
   const small = frameOf({ payloadBytes: 10 * KIB, waits: true });

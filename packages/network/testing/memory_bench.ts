@@ -15,7 +15,7 @@ import type { Logger } from "../logging.ts";
 import { type MemorySocket, socketPair } from "./memory_sockets.ts";
 
 export const KIB = 1024;
-const API_KEYS = { Produce: 0, Fetch: 1, Metadata: 3 };
+const API_KEYS = { Produce: 0, Fetch: 1, Metadata: 3, JoinGroup: 11 };
 /** What a real socket delivers at once. */
 const READ_BYTES = 64 * KIB;
 const MANY = 1e6;
@@ -150,7 +150,7 @@ export class MemoryBench {
       refuse: () => undefined,
       handle: ({ waits, responseBytes, payload }, context: RequestContext) => {
         const response = { payload: new Uint8Array(responseBytes) };
-        if (isProduce) context.releaseRequest?.();
+        if (isProduce || name === "JoinGroup") context.releaseRequest?.();
         if (waits === 0) return response;
         if (isProduce) this.writes.push(retain(payload).release);
         return new Promise((resolve) => {
