@@ -95,9 +95,7 @@ function handleProduce(produce: IncomingProduce) {
   }
   if (request.transactionalId !== null) checkProducer(parts);
   countOwner(services, context, parts);
-  // Validation may copy the batches, and the request keeps those copies until its response.
   if (services.schemas?.isActive === true) return appendValidated(produce, parts, services.schemas);
-  context.releaseRequest?.();
   return append(produce, parts, calls);
 }
 
@@ -107,9 +105,10 @@ function appendValidated(produce: IncomingProduce, parts: Part[], schemas: Schem
 }
 
 function append(produce: IncomingProduce, parts: readonly Part[], calls: readonly AppendCall[]) {
-  const { services, request } = produce;
+  const { services, request, context } = produce;
   const terms = { timeoutMs: request.timeoutMs };
   const outcomes = calls.length === 0 ? [] : services.partitions.append(calls, terms);
+  context.releaseRequest?.();
   if (!(outcomes instanceof Promise)) return answer(produce, parts, outcomes);
   return outcomes.then((settled) => answer(produce, parts, settled));
 }

@@ -7,6 +7,7 @@ import { withTimeout } from "@odradek/base/async/deadline";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
 import type { ConnectionFacts } from "@odradek/network";
+import { free } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { checkSize } from "../../replica/batches/validate.ts";
@@ -24,6 +25,8 @@ export interface SchemaValidationOptions {
   readonly image: () => ClusterImage;
   readonly clock: Clock;
 }
+
+type BatchCopies = Map<ProducedPart, Uint8Array>;
 
 const CONFIRMED_MAX = 50_000;
 const TIMEOUT_MS = 5000;
@@ -63,7 +66,7 @@ export class SchemaValidation {
 
   /**
    * Validates the parts, then calls `append`. The requests of a connection call it in their order,
-   * even if only some of them wait.
+   * even if only some of them wait. The batches are valid only during that call.
    */
   check<T>(
     connection: ConnectionFacts,
@@ -72,13 +75,17 @@ export class SchemaValidation {
   ): MaybePromise<T> {
     const earlier = this.#waiting.get(connection);
     const checkOrder = this.#order.prepare(connection, parts);
+    const copies: BatchCopies = new Map();
     const appendInOrder = (): MaybePromise<T> => {
       checkOrder();
-      return append();
+      const result = append();
+      // The request releases its reservation now, but its response may wait for replicas.
+      for (const copy of copies.values()) free(copy);
+      return result;
     };
-    const pending = parts.flatMap((part) => this.#checkPart(part) ?? []);
+    const pending = parts.flatMap((part) => this.#checkPart(part, copies) ?? []);
     if (earlier === undefined && pending.length === 0) return appendInOrder();
-    for (const part of parts) keepBatch(part);
+    for (const part of parts) keepBatch(part, copies);
     const turn = Promise.withResolvers<void>();
     this.#waiting.set(connection, turn.promise);
     return Promise.all([earlier, ...pending])
@@ -90,7 +97,7 @@ export class SchemaValidation {
       .then(({ result }) => result);
   }
 
-  #checkPart(part: ProducedPart): Promise<void> | undefined {
+  #checkPart(part: ProducedPart, copies: BatchCopies): Promise<void> | undefined {
     const rules = part.call && this.#rulesOf(part.call.topicId);
     if (part.call === undefined || rules === undefined) return undefined;
     const reject = (error: unknown): void => {
@@ -99,7 +106,7 @@ export class SchemaValidation {
     };
     try {
       // A compressed batch may be read over several turns, while the request's buffer is reused.
-      if (new Batch(part.call.batch).codec !== 0) keepBatch(part);
+      if (new Batch(part.call.batch).codec !== 0) keepBatch(part, copies);
       const batch = new Batch(part.call.batch);
       if (!batch.isCrcValid()) throw new Refusal("CORRUPT_MESSAGE", "Batch CRC mismatch");
       checkSize(batch, { messageBytesMax: this.#messageBytesMax(rules[0]?.topic ?? "") });
@@ -159,6 +166,9 @@ export class SchemaValidation {
 }
 
 /** A batch is a view of the connection's read buffer until it is copied. */
-function keepBatch(part: ProducedPart): void {
-  if (part.call !== undefined) part.call = { ...part.call, batch: part.call.batch.slice() };
+function keepBatch(part: ProducedPart, copies: BatchCopies): void {
+  if (part.call === undefined || copies.has(part)) return;
+  const batch = new Uint8Array(part.call.batch);
+  copies.set(part, batch);
+  part.call = { ...part.call, batch };
 }

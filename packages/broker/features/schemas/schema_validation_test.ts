@@ -3,12 +3,17 @@
 import { systemClock, type Uuid } from "@odradek/base";
 import { CONFIG_RESOURCE, configKey, EMPTY_IMAGE } from "@odradek/metadata";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
-import type { ConnectionFacts } from "@odradek/network";
+import { allowAll, type ConnectionFacts } from "@odradek/network";
+import { Produce } from "@odradek/protocol/messages/produce";
 import { type BatchOptions, buildBatch, type RecordDraft } from "@odradek/protocol/records/builder";
 import { RecordCursor } from "@odradek/protocol/records/record";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { Refused } from "../../calls/refused.ts";
+import type { AppendCall, PartitionService } from "../../partitions/service.ts";
+import { produceEndpoint } from "../../requests/produce.ts";
+import { clusterImage } from "../../testing/images.ts";
+import { answerOf } from "../../testing/requests.ts";
 import type { ProducedPart } from "./retry_order.ts";
 import { SchemaValidation } from "./schema_validation.ts";
 
@@ -31,6 +36,7 @@ function validator() {
   });
   const connection = {} as ConnectionFacts;
   return {
+    validation,
     confirmAll: () => validation.attach(async (claims) => claims.map(() => null)),
     async produce(record: RecordDraft, options?: BatchOptions): Promise<string> {
       const call = { topicId, partition: 0, acks: -1, batch: buildBatch([record], options) };
@@ -67,6 +73,27 @@ test("only the headers with schema ids are decoded, and no oversized batch is re
   }
   assert.is(await produce({ value: Uint8Array.of(9), headers: others }), "INVALID_RECORD");
   assert.is(await produce({ value: new Uint8Array(2_000_000).fill(9) }), "MESSAGE_TOO_LARGE");
+});
+
+test("a validated request releases its memory at the append, not at the response", async () => {
+  const { validation: schemas, confirmAll } = validator();
+  confirmAll();
+  const appended: AppendCall[] = [];
+  const append = (calls: AppendCall[]) => (appended.push(...calls), new Promise(() => undefined));
+  const partitions = { append } as unknown as PartitionService;
+  const image = clusterImage({ topics: [{ name: "t", id: topicId, partitions: [{}] }] });
+  const endpoint = produceEndpoint({ image: () => image, hooks: allowAll, partitions, schemas });
+  const partitionData = [{ index: 0, records: buildBatch([{ value: ID_1 }]) }];
+  const body = { acks: -1, timeoutMs: 100, topicData: [{ name: "t", partitionData }] };
+  const releases: number[] = [];
+  const released = (): void => void releases.push(appended.length);
+  // The first request waits for the registry with a copy, and the second finds its id confirmed.
+  for (let i = 0; i < 2; i++) {
+    void answerOf(Produce, endpoint, { version: 12, body, released });
+    await new Promise(setImmediate);
+  }
+  assert.equal(releases, [1, 2]);
+  assert.is(appended[0]?.batch.length, 0, "the copy is freed");
 });
 
 test.run();
