@@ -9,7 +9,7 @@ const REQUEST_SHARES = {
   produce: 6 / 16,
   /** Other requests of clients, until they have a response. */
   general: 2 / 16,
-  /** Requests of clients that exceed `OVERSIZED_BYTES`. */
+  /** Requests of clients that exceed `OVERSIZED_BYTES`, and those before authentication. */
   oversized: 3 / 16,
   /** Requests of the cluster's own nodes. */
   cluster: 1 / 16,

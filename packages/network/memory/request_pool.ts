@@ -18,7 +18,8 @@ const PRODUCE = 0;
 const ENVELOPE = 58;
 /** The client id follows the API key, the version, the correlation id and its own length. */
 const CLIENT_ID_AT = 10;
-const NODE_CLIENT_ID = /^(broker|replica|raft)-\d+$/;
+/** Kafka's nodes in a mixed cluster have ids such as `broker-1-fetcher-0` and `raft-client-1`. */
+const NODE_CLIENT_ID = /^(broker|replica|raft|raft-client)-\d+(-|$)/;
 
 export interface RequestSender {
   readonly facts: ConnectionFacts;
@@ -30,6 +31,8 @@ export function kindOf(sizeBytes: number, head: Uint8Array, sender: RequestSende
   const view = new DataView(head.buffer, head.byteOffset, head.length);
   const key = view.getInt16(0);
   const isProduce = key === PRODUCE;
+  // A client without credentials must not be able to occupy the pools of ordinary requests.
+  if (sender.facts.login?.isOver === false) return { pool: "oversized", isProduce };
   if (!isProduce && key !== ENVELOPE) {
     const idEnd = CLIENT_ID_AT + Math.max(0, view.getInt16(CLIENT_ID_AT - 2));
     const clientId = String.fromCharCode(...head.subarray(CLIENT_ID_AT, idEnd));
@@ -41,7 +44,6 @@ export function kindOf(sizeBytes: number, head: Uint8Array, sender: RequestSende
 }
 
 function mayActAsNode({ facts, hooks }: RequestSender): boolean {
-  if (facts.login?.isOver === false) return false;
   try {
     // The request is not decoded yet, and `allows` needs only its connection.
     return hooks.allows({ connection: facts } as RequestContext, "ClusterAction", CLUSTER);
