@@ -12,7 +12,7 @@
 
 import { type Clock, reason, type Receiver, type Socket } from "@odradek/base";
 import { type AnswerQueue, LARGE_BYTES } from "./answers/answer_queue.ts";
-import { AnswerWriter } from "./answers/answer_writer.ts";
+import { AnswerWriter, isLargeResponse } from "./answers/answer_writer.ts";
 import { Slot } from "./answers/slot.ts";
 import { boundMet, type ConnectionLimits, requestBytesMax } from "./bounds/connection_limits.ts";
 import type { ThreadBounds } from "./bounds/thread_bounds.ts";
@@ -59,6 +59,8 @@ interface WaitingRequest {
   readonly opened: Opened;
   readonly sizeBytes: number;
   readonly reservation: Reservation | undefined;
+  /** Set for a listing that has run once, and whose response was too large for a backlog. */
+  readonly isPostponed?: true;
 }
 
 export class Connection implements Receiver {
@@ -290,35 +292,36 @@ export class Connection implements Receiver {
 
   #startInOrder(opened: Opened, sizeBytes: number, isShared: boolean): void {
     const reservation = this.#held.arrived(sizeBytes);
-    const mayStart = this.#waiting.length === 0 && this.#mayStart(opened, reservation);
+    const mayStart =
+      this.#waiting.length === 0 && this.#mayStart({ opened, sizeBytes, reservation });
     // The next read overwrites a shared frame, so a request that lasts longer needs a copy.
     const kept = isShared && !(mayStart && opened.endpoint.readsInPlace) ? keptOf(opened) : opened;
-    if (mayStart) this.#start(kept, sizeBytes, reservation);
+    if (mayStart) this.#start({ opened: kept, sizeBytes, reservation });
     else this.#waiting.push({ opened: kept, sizeBytes, reservation });
   }
 
-  #mayStart({ endpoint }: Opened, reservation: Reservation | undefined): boolean {
+  #mayStart({ opened: { endpoint }, reservation, isPostponed }: WaitingRequest): boolean {
     if (!this.#pacing.mayStart) return false;
     // A throttle that began after the admission must not keep the memory from other clients.
     if (this.#pacing.isThrottled && reservation === undefined) return false;
     if (this.#running > 0) return endpoint.overlaps && this.#answers.isAllOf(endpoint);
-    if (!this.#bounds.hasResponseBacklog || !LISTING.test(endpoint.api.name)) return true;
+    if (!isPostponed || !this.#bounds.hasResponseBacklog) return true;
     this.#pacing.retryLater();
     return false;
   }
 
   #startWaiting(): void {
     let next = this.#waiting[0];
-    while (next !== undefined && this.#mayStart(next.opened, next.reservation)) {
+    while (next !== undefined && this.#mayStart(next)) {
       if (this.#bounds.turns.isOver) return this.#pacing.rest();
       this.#waiting.shift();
-      this.#start(next.opened, next.sizeBytes, next.reservation);
+      this.#start(next);
       this.#flush();
       next = this.#waiting[0];
     }
   }
 
-  #start(opened: Opened, sizeBytes: number, reservation?: Reservation): void {
+  #start({ opened, sizeBytes, reservation, isPostponed }: WaitingRequest): void {
     const { queueMs, resumedAtMs } = this.#pacing;
     const slot = new Slot(opened, sizeBytes, {
       connection: this.facts,
@@ -326,6 +329,7 @@ export class Connection implements Receiver {
       signal: this.#signal.current,
     });
     slot.reservation = reservation;
+    slot.mustBeSmall = !isPostponed && this.#bounds.hasResponseBacklog && LISTING.test(slot.api);
     this.#answers.push(slot);
     this.#running++;
     let outcome: RequestOutcome | Promise<RequestOutcome>;
@@ -354,7 +358,20 @@ export class Connection implements Receiver {
     } else this.#settle(slot, outcome);
   }
 
+  /** Drops a large response during a backlog, and lets its request wait. Listings only read. */
+  #postpone(slot: Slot, outcome: RequestOutcome): boolean {
+    if (this.#hasEnded || outcome.closes || !this.#bounds.hasResponseBacklog) return false;
+    if (!isLargeResponse(slot, outcome)) return false;
+    const { opened, sizeBytes, reservation } = slot;
+    this.#answers.pop();
+    this.#running--;
+    this.#waiting.unshift({ opened, sizeBytes, reservation, isPostponed: true });
+    this.#pacing.retryLater();
+    return true;
+  }
+
   #settle(slot: Slot, outcome: RequestOutcome): void {
+    if (slot.mustBeSmall && this.#postpone(slot, outcome)) return;
     this.#answers.settle(slot, outcome);
     this.#running--;
     this.#held.finished(slot.sizeBytes, slot.reservation);

@@ -2,14 +2,15 @@
 // `connection.ts` calls it when answers are ready.
 
 import type { Clock, Socket } from "@odradek/base";
-import { Slab } from "@odradek/protocol/wire/writer";
+import { Slab, Writer } from "@odradek/protocol/wire/writer";
 import type { TimeSlices } from "../bounds/time_slices.ts";
-import { type Dispatch, writeFrame } from "../dispatch.ts";
+import { type Dispatch, type RequestOutcome, writeFrame } from "../dispatch.ts";
 import type { Logger } from "../logging.ts";
 import type { HeldBytes } from "../memory/held_bytes.ts";
 import { Stall } from "../memory/unread_responses.ts";
 import { AnswerQueue, type Encode, LARGE_BYTES } from "./answer_queue.ts";
 import { writeRequestLine } from "./request_line.ts";
+import type { Slot } from "./slot.ts";
 
 export interface AnswerWriterOptions {
   readonly socket: Socket;
@@ -114,6 +115,17 @@ export class AnswerWriter {
       return false;
     }
   };
+}
+
+/** Encodes the response to find out, so it is not for the hot path. */
+export function isLargeResponse({ opened }: Slot, outcome: RequestOutcome): boolean {
+  const writer = new Writer();
+  try {
+    if (outcome.answer !== undefined) writeFrame(writer, opened, outcome);
+  } catch {
+    // The write fails in the same way, and reports it.
+  }
+  return writer.length > LARGE_BYTES;
 }
 
 /** Memory for small answers. One is enough, since a write ends before the next one begins. */

@@ -28,6 +28,8 @@ export class Slot implements RequestContext, AnsweredRequest {
   closes = false;
   /** Undefined for a small request. */
   reservation: Reservation | undefined;
+  /** Set for a listing that has started while unread responses exceed their pool. */
+  mustBeSmall = false;
   #isRequestReleased = false;
   #hasHandlerReturned = false;
   /** See `AnsweredRequest`. */

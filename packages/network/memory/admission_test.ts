@@ -178,15 +178,42 @@ test("unread responses delay large listings, until their clients are closed", as
     client.server.block();
     client.send(frameOf({ api: "Metadata", responseBytes: 100 * KIB }));
   }
-  const producer = bench.connect().send(frameOf({}));
+  const producer = bench
+    .connect()
+    .send(frameOf({ api: "Metadata" }))
+    .send(frameOf({}));
   await bench.pass(1000);
   assert.is(stalled.filter(({ server }) => server.pendingBytes > 0).length, 3);
-  assert.is(producer.responses, 1);
+  assert.is(producer.responses, 2, "a small listing does not wait");
   await bench.pass(6000);
   assert.ok(stalled.some(({ hasEnded }) => hasEnded));
   for (const { server } of stalled) server.unblock();
   await bench.pass(100);
   assert.ok(stalled.every(({ hasEnded, responseBytes }) => hasEnded || responseBytes > 0));
+});
+
+test("a postponed listing gets one response, before those of later requests", async () => {
+  const bench = await MemoryBench.start(MEMORY);
+  bench.node.pools.unread.charge(MEMORY);
+  const listing = { api: "Metadata", payloadBytes: 30 * KIB, responseBytes: 100 * KIB } as const;
+  const [client, leaving] = times(2, () =>
+    bench
+      .connect()
+      .send(frameOf({ ...listing, waits: true }))
+      .send(frameOf({})),
+  ) as [BenchClient, BenchClient];
+  for (let i = 0; i < 2; i++) {
+    await bench.pass(100);
+    runAll(bench.responses);
+  }
+  leaving.server.destroy();
+  bench.node.pools.unread.release(MEMORY);
+  await bench.pass(100);
+  assert.is(client.responseBytes, 0);
+  runAll(bench.responses);
+  await bench.pass(100);
+  assert.is(client.responseBytes, 100 * KIB + 2 * 12);
+  assert.is(bench.node.heldBytes, 0);
 });
 
 test.run();
