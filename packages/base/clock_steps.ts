@@ -2,8 +2,8 @@
 // its age uses `ageOf`, so that a wrong clock deletes nothing that the elapsed time would keep.
 //
 // The steps divide the life of the process into periods, in each of which the wall clock ran
-// evenly. A timestamp that the clock showed in a period ages from that moment on. The history is
-// lost when the process exits, so a start trusts the wall clock.
+// evenly. A timestamp that the clock showed in a period ages from that moment on. A node stores the
+// history (`node/clock_history.ts`), but takes a forward step while it is down for downtime.
 
 /** A past stretch of time without a step. */
 export interface ClockPeriod {
@@ -47,6 +47,8 @@ export function ageOf(timestamp: number, { now, clockHistory }: WallTime): numbe
   const isCurrent = timestamp >= last.lastMs + last.shiftMs && wallAgeMs >= -CLIENT_AHEAD_MS_MAX;
   if (isCurrent) return wallAgeMs;
   let ageMs = wallAgeMs;
+  // The time since a correction, unless an earlier period already had the timestamp in its past.
+  let correctedMs = Number.POSITIVE_INFINITY;
   for (let i = clockHistory.length - 1; i >= 0; i--) {
     const { firstMs, lastMs, shiftMs } = clockHistory[i] as ClockPeriod;
     // The age if the clock had not stepped after this period.
@@ -54,9 +56,10 @@ export function ageOf(timestamp: number, { now, clockHistory }: WallTime): numbe
     if (timestamp >= firstMs && timestamp <= lastMs + CLIENT_AHEAD_MS_MAX) return steadyAgeMs;
     // If that clock would still be far from the timestamp, the step has corrected it.
     const wasBehind = steadyAgeMs < -CLIENT_AHEAD_MS_MAX;
-    ageMs = Math.min(ageMs, wasBehind ? now - shiftMs - lastMs : steadyAgeMs);
+    correctedMs = wasBehind ? Math.min(correctedMs, now - shiftMs - lastMs) : Infinity;
+    if (!wasBehind) ageMs = Math.min(ageMs, steadyAgeMs);
   }
-  return ageMs;
+  return Math.min(ageMs, correctedMs);
 }
 
 /** A smaller difference between the two clocks is drift. */
@@ -86,6 +89,19 @@ export class ClockWatch {
     this.#clock = clock;
     const firstMs = clock.now();
     this.state = { firstMs, history: [], wallMs: firstMs, monotonicMs: clock.monotonic() };
+  }
+
+  /** Continues the history of an earlier process. A clock that is now behind it has stepped. */
+  resume({ firstMs, history, wallMs }: Omit<ClockWatchState, "monotonicMs">): void {
+    const downMs = Math.max(0, this.#clock.now() - wallMs);
+    // The downtime may include the correction of a step back, which must not count twice.
+    const periods = history.map(({ shiftMs, ...period }) => ({
+      ...period,
+      shiftMs: shiftMs < 0 ? Math.min(0, shiftMs + downMs) : shiftMs,
+    }));
+    const monotonicMs = this.#clock.monotonic();
+    this.state = { firstMs, history: periods, wallMs: wallMs + downMs, monotonicMs };
+    this.check();
   }
 
   check(): ClockHistory {

@@ -3,7 +3,15 @@
 
 import { omitRefusalStackTraces } from "@odradek/protocol/refusal";
 import { type MessagePort, parentPort } from "node:worker_threads";
-import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odradek/base";
+import {
+  assert,
+  type ClockWatchState,
+  type Files,
+  systemClock,
+  systemClockWatch,
+  systemRandom,
+  type Uuid,
+} from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { useBallastOf } from "@odradek/log/disk/ballast";
 import { diskFiles } from "@odradek/log/disk/files";
@@ -48,6 +56,8 @@ export interface QuorumThreadOptions {
   readonly followers: readonly MessagePort[];
   /** One int64: below this offset everything has been sent to them. */
   readonly fed: SharedArrayBuffer;
+  /** The main thread's, which has the clock steps from before this thread started. */
+  readonly clockWatch: ClockWatchState;
   /** `NodeBounds` of the controller. */
   readonly bounds: NodeBoundsMemory;
   /** `ThreadCounters` of this thread. */
@@ -58,6 +68,7 @@ export interface QuorumThreadOptions {
 
 function host(data: QuorumThreadOptions): void {
   assert(parentPort !== null, "The quorum's host runs on a thread of its own");
+  systemClockWatch.state = data.clockWatch;
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
   const fed = new BigInt64Array(data.fed);
   const followers = [...data.followers];

@@ -34,6 +34,7 @@ import {
 import { AUDIT_LOGGER } from "@odradek/network/log_levels";
 import { lineQueueMemory } from "@odradek/network/output/line_queue";
 import { metricsReceiver } from "./client_metrics/receiver.ts";
+import { ClockHistoryFile } from "./clock_history.ts";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
 import {
@@ -139,7 +140,6 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     const why = "on this platform only one thread can listen on a port";
     logger.warn(`Using one reactor instead of ${node.reactors}: ${why}`);
   }
-  systemClockWatch.stepped = (ms) => logger.warn(describeStep(ms));
   const uncaught = keepUncaught(logging);
   try {
     const configuredOptions = { ...options, reactors, memory, logging, writers, logger };
@@ -156,14 +156,6 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     uncaught[Symbol.dispose]();
     throw cause;
   }
-}
-
-function describeStep(ms: number): string {
-  const step = `${ms > 0 ? "forward" : "back"} by ${Math.round(Math.abs(ms) / 1000)} s`;
-  return (
-    `The wall clock stepped ${step}. Retention and expiry follow the elapsed time, but a start ` +
-    "trusts the clock: if it is wrong, correct it before you restart the node"
-  );
 }
 
 interface Configured extends NodeOptions {
@@ -186,6 +178,12 @@ async function startConfigured(
   const locked = (): void => KeptLog.of(logging.kept).begin();
   const startAudit = await loadAuditFile(node, options);
   const prepared = await prepare(node, { ports, reactors, logger, locked });
+  const clockHistory = await ClockHistoryFile.open({
+    ...ports,
+    watch: systemClockWatch,
+    directory: node.metadataLogDir,
+    logger,
+  });
   const audit = startAudit?.();
   options.writers.audit = audit?.writer;
   const { brokers, controllers } = prepared.places;
@@ -216,6 +214,7 @@ async function startConfigured(
     stop: async () => {
       told.metrics.become("stopping");
       await stop();
+      await clockHistory.close();
       audit?.recordStop();
       told.metrics.close();
       await reports.close();

@@ -46,7 +46,7 @@ export interface ThreadsOptions {
   readonly jobs: PooledJobs;
   readonly quorum: Omit<
     QuorumThreadOptions,
-    "local" | "followers" | "fed" | "logging" | "counters"
+    "local" | "followers" | "fed" | "logging" | "counters" | "clockWatch"
   >;
   readonly reactor: Omit<ReactorThreadOptions, keyof Shared | Own | "fed" | "loads">;
   /** The memory that the main thread and all reactors share. */
@@ -103,7 +103,7 @@ export function startThreads(options: ThreadsOptions): Threads {
   // Metadata would pile up in the ports of reactors that have not started.
   const spareFollowers = followers.splice(initialCount, count - initialCount);
   const quorum = workers.start("controller", "quorum", {
-    data: { ...options.quorum, local, followers, fed },
+    data: { ...options.quorum, local, followers, fed, clockWatch: systemClockWatch.state },
     ports: [...local, ...followers],
   });
   const startReactor = reactorStarter(options, { workers, ways, feeds, fed });
