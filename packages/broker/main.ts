@@ -66,6 +66,7 @@ import { Reactor } from "./reactors/reactor.ts";
 import { reactorFiles } from "./reactors/reactor_files.ts";
 import type { MainThread, SharedByReactors } from "./reactors/reactor_options.ts";
 import { together } from "./reactors/together.ts";
+import { FetcherMemory, type FetcherMemoryLimits } from "./replication/fetcher_memory.ts";
 import type { CompactionMemory } from "./partitions/topic_configs.ts";
 import type { RegistryLink } from "./features/schemas/registry_link.ts";
 
@@ -90,6 +91,7 @@ export interface ReactorThreadOptions {
   /** The heap that the node's memory plan has for state that clients create. */
   readonly heapBytes: number;
   readonly compactionMemory: CompactionMemory;
+  readonly fetcherMemory: FetcherMemoryLimits;
   /** Whether partitions may move to reactor 0 under a light load. */
   readonly mayGather: boolean;
   /** The main thread's, which has the clock steps from before this thread started. */
@@ -202,9 +204,11 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
   if (metadata !== undefined) reactor.startFrom(metadata);
 }
 
-function memoryOptions({ heapBytes, compactionMemory, mayGather }: ReactorThreadOptions) {
+function memoryOptions(options: ReactorThreadOptions) {
+  const { heapBytes, compactionMemory, mayGather } = options;
+  const fetcherMemory = new FetcherMemory(systemClock, options.fetcherMemory);
   const balancing = mayGather ? BALANCING : { ...BALANCING, lightSamples: Infinity };
-  return { heapBytes, compactionMemory, balancing };
+  return { heapBytes, compactionMemory, fetcherMemory, balancing };
 }
 
 /** During the import, `parentPort` has no listener, so it queues the main thread's calls. */

@@ -402,6 +402,10 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     shared: {
       heapBytes: Math.min(parts.heaps, heapBytes(threading.node)),
       compactionMemory: { defaultBytes: parts.compaction, bytesMax: compactionBytesMax },
+      fetcherMemory: {
+        spareBytes: parts.replication / Math.max(1, reactors),
+        responseBytes: parts.responses / Math.max(1, reactors),
+      },
       mayGather: mayGather(threading.node, storedReplicas(opened)),
       progress: progress.memory,
       brokerEpoch: brokerEpoch.memory,

@@ -28,6 +28,7 @@ type Shared = Pick<
   ReactorThreadOptions,
   | "heapBytes"
   | "compactionMemory"
+  | "fetcherMemory"
   | "mayGather"
   | "progress"
   | "brokerEpoch"

@@ -223,6 +223,7 @@ export class DataPlane {
       config,
       clock,
       usage: bounds.usage,
+      memory: reactor.fetcherMemory,
       random,
       ...route,
       controller,

@@ -20,6 +20,7 @@ import type { Drops, LogDirectory } from "../directories/log_directories.ts";
 import type { GatheringTerms } from "../replica/writing/write_turn.ts";
 import type { ReceiveMetrics } from "../features/telemetry/receiver.ts";
 import type { CompactionMemory } from "../partitions/topic_configs.ts";
+import type { FetcherMemory } from "../replication/fetcher_memory.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
 import type { ReactorLoad } from "./moves/load_board.ts";
@@ -45,6 +46,8 @@ export interface ReactorOptions {
   /** As `ProducerLimitOptions.heapBytes`. */
   readonly heapBytes?: number | undefined;
   readonly compactionMemory?: CompactionMemory | undefined;
+  /** Default: unlimited. */
+  readonly fetcherMemory?: FetcherMemory | undefined;
   /** As `OwnPartitionsOptions.gathering`. */
   readonly gathering?: GatheringTerms | undefined;
   /** When connections move to other reactors. Default: those of `relocation.ts`. */

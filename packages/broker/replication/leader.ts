@@ -24,6 +24,8 @@ export interface LeaderOptions extends NodeRoute {
   readonly clock: Clock;
   /** The memory of responses. Default: each connection allocates its own. */
   readonly spares?: SpareBuffers | undefined;
+  /** Lowers the default of `replica.fetch.response.max.bytes` to what the memory allows. */
+  readonly responseBytesMax?: (() => number) | undefined;
 }
 
 /** A partition that this broker follows. */
@@ -73,6 +75,12 @@ export class LeaderLink {
     return new LeaderLink(options, await dial(address, { ...options, ...own }));
   }
 
+  #responseBytesMax(config: ResolvedConfig): number {
+    const key = "replica.fetch.response.max.bytes";
+    const affordable = config.isSet(key) ? undefined : this.#options.responseBytesMax?.();
+    return Math.min(config.value(key), affordable ?? Number.POSITIVE_INFINITY);
+  }
+
   get isOpen(): boolean {
     return this.#peer.isOpen;
   }
@@ -105,7 +113,7 @@ export class LeaderLink {
       replicaState: { replicaId: nodeId, replicaEpoch: int64Of(brokerEpoch()) },
       maxWaitMs,
       minBytes: node.value("replica.fetch.min.bytes"),
-      maxBytes: Math.min(node.value("replica.fetch.response.max.bytes"), bytesMax),
+      maxBytes: Math.min(this.#responseBytesMax(node), bytesMax),
       sessionId: next.sessionId,
       sessionEpoch: next.sessionEpoch,
       topics: next.topics,

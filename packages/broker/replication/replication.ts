@@ -8,12 +8,12 @@ import type { Address, Fault, NodeId, PartitionRef, Random, Timer } from "@odrad
 import { type BrokerImage, isActive, isOnDisk, type PartitionImage } from "@odradek/metadata";
 import { setupLimits } from "@odradek/metadata/configs/mod";
 import { limitedTransport, type UsageTable } from "@odradek/network";
-import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
 import type { ReplicaFeature } from "../replica/feature.ts";
 import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
 import type { Replica } from "../replica/replica.ts";
 import { FetchSession } from "./fetch_session.ts";
 import { ReplicaFetcher } from "./fetcher.ts";
+import { FetcherMemory } from "./fetcher_memory.ts";
 import { InSyncChanges, type InSyncChangesOptions } from "./in_sync_changes.ts";
 import type { LeaderOptions } from "./leader.ts";
 import type { FollowerWatch } from "./partition_answers.ts";
@@ -21,6 +21,8 @@ import { Throttle } from "../replica/throttle.ts";
 
 export interface ReplicationOptions extends LeaderOptions, InSyncChangesOptions {
   readonly random: Random;
+  /** Default: unlimited. */
+  readonly memory?: FetcherMemory | undefined;
   /** What throttled replication has used, on all reactors of this node. */
   readonly usage: UsageTable;
   /** The name of the listener that brokers use among each other. */
@@ -53,14 +55,15 @@ export class Replication implements ReplicaFeature {
   readonly #ending = new Set<Promise<void>>();
   readonly #changes: InSyncChanges;
   #check: Timer | undefined;
+  #fetcherCount = 0;
   #isStopped = false;
 
   constructor(options: ReplicationOptions) {
-    const { clock, random } = options;
+    const { clock, random, memory = new FetcherMemory(clock) } = options;
     const limits = setupLimits(options.config());
     const transport = limitedTransport(options.transport, { clock, random, limits });
-    // Connections share the memory: allocating it for each one causes full garbage collections.
-    this.#options = { ...options, transport, spares: new SpareBuffers(clock) };
+    const responseBytesMax = (): number => memory.responseBytesMax(this.#fetcherCount);
+    this.#options = { ...options, transport, spares: memory.spares, responseBytesMax };
     this.#changes = new InSyncChanges(options);
     this.leaderThrottle = new Throttle({ ...options, side: "leader" });
     this.#followerThrottle = new Throttle({ ...options, side: "follower" });
@@ -117,6 +120,7 @@ export class Replication implements ReplicaFeature {
 
   #fetcherOf(leader: NodeId, isInitialCopy: boolean): ReplicaFetcher {
     const slot = this.#slotOf({ leader, isInitialCopy });
+    if (slot.fetcher === undefined) this.#fetcherCount++;
     return (slot.fetcher ??= new ReplicaFetcher({
       ...this.#options,
       leader,
@@ -137,7 +141,10 @@ export class Replication implements ReplicaFeature {
 
   #end(fetcher: ReplicaFetcher): void {
     const slot = this.#slotOf(fetcher);
-    if (slot.fetcher === fetcher) slot.fetcher = undefined;
+    if (slot.fetcher === fetcher) {
+      slot.fetcher = undefined;
+      this.#fetcherCount--;
+    }
     const ending = fetcher.stop().finally(() => this.#ending.delete(ending));
     this.#ending.add(ending);
   }

@@ -16,6 +16,7 @@ const LABELS = {
   responses: "responses",
   controllerRequests: "controller requests",
   controllerResponses: "controller responses",
+  replication: "replication",
   compaction: "compaction",
   journals: "journals",
   jobs: "jobs",
@@ -68,6 +69,8 @@ const JOB_THREAD_BYTES = 12 * MIB;
 
 /** One frame, and the zeros by which the file grows. */
 const JOURNAL_BYTES = 5 * MIB;
+/** More spare buffers make the fetchers of a reactor no faster. */
+const FETCHER_SPARE_BYTES_MAX = 96 * MIB;
 const PAGE_CACHE_BYTES_MIN = 8 * MIB;
 const UPLOADS_MAX = 4;
 
@@ -150,6 +153,7 @@ function brokerClaims({ config, reactors, logDirs }: MemoryDemand): Claims {
   const max = Math.max(recovering, steady) * JOB_THREAD_BYTES;
   const isRaised = config.isSet(key) && recovering > steady;
   return {
+    replication: { min: 0, max: reactors * FETCHER_SPARE_BYTES_MAX, weight: 0.015 },
     compaction: upToDefault(config, "log.cleaner.dedupe.buffer.size", {
       min: 4 * MIB,
       weight: 0.1,

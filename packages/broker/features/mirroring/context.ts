@@ -28,11 +28,13 @@ import type { MetadataFeed } from "../../cluster/metadata_feed.ts";
 import type { LogDirectory } from "../../directories/log_directories.ts";
 import type { Partitions } from "../../partitions/partitions.ts";
 import type { ReplicaFeatures } from "../../replica/feature.ts";
+import type { FetcherMemory } from "../../replication/fetcher_memory.ts";
 import type { ShareStateServices } from "../share/services.ts";
 import type { TopicCreation } from "../../cluster/topic_creation.ts";
 
 interface MirrorReactor {
   readonly index: number;
+  readonly fetcherMemory?: FetcherMemory | undefined;
   readonly broker: {
     readonly node: NodeConfig;
     readonly clusterId: string;

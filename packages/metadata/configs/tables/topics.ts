@@ -36,7 +36,8 @@ export const TOPICS = table({
   "replica.fetch.max.bytes": int(1_048_576, { min: 0 },
     "Maximum bytes per partition in a follower's fetch. A larger batch is still sent whole."),
   "replica.fetch.response.max.bytes": int(10_485_760, { min: 0 },
-    "Maximum bytes in a follower's fetch response. A larger batch is still sent whole."),
+    "Maximum bytes in a follower's fetch response. A larger batch is still sent whole. " +
+      "The default is lowered if the responses of all leaders would not fit into memory."),
   "replica.fetch.backoff.ms": int(1000, { min: 0 },
     "Backoff, in ms, after a follower fails to fetch a partition."),
   "replica.socket.timeout.ms": int(30_000, { importance: "high" },

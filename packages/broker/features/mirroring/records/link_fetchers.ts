@@ -4,10 +4,11 @@
 import { ZERO_UUID } from "@odradek/base";
 import { isSameTopic, type Mirror, type MirrorLink } from "@odradek/metadata/mirroring/state";
 import { RareLines } from "@odradek/network";
-import { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
+import type { SpareBuffers } from "@odradek/network/incoming/spare_buffers";
 import { errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Replica } from "../../../replica/replica.ts";
+import { FetcherMemory } from "../../../replication/fetcher_memory.ts";
 import { delay, failureText, Halt, type MirrorContext, updateMirror } from "../context.ts";
 import type { LinkReport } from "../service.ts";
 import { findPartition, type SourcePartition } from "../source/partitions.ts";
@@ -41,7 +42,7 @@ export class LinkFetchers {
   readonly #topicIds = new Map<number, TopicIdCheck>();
   readonly #progress: ProgressFiles;
   readonly #oldRecords: OldRecords;
-  readonly #sizes = new FetchSizes();
+  readonly #sizes: FetchSizes;
   #refreshAtMs = 0;
   #errors = 0;
 
@@ -49,7 +50,9 @@ export class LinkFetchers {
     this.#progress = progress;
     this.#context = context;
     this.#cluster = cluster;
-    this.#spares = new SpareBuffers(context.clock);
+    const memory = context.reactor.fetcherMemory ?? new FetcherMemory(context.clock);
+    this.#spares = memory.spares;
+    this.#sizes = new FetchSizes(memory.responseBytes);
     this.#lines = new RareLines(context.clock, context.logger);
     // Each reactor gets an equal share of the broker's rate.
     const { reactorsInUse } = context.reactor.shared;
