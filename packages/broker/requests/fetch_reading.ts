@@ -96,7 +96,10 @@ export class FetchReading {
     const { services, context, limits } = this.#fetch;
     if (limits.replicaId >= 0) return movedToTieredStorage(first);
     const remote = services.reader?.()?.fetch(limits, services.partitions);
-    if (remote === undefined) throw missingStore();
+    if (remote === undefined) {
+      for (const { outcome } of first) if (!isReadRefused(outcome)) outcome.lease?.release();
+      throw missingStore();
+    }
     this.#bytesMin = 1;
     let parts = first;
     try {

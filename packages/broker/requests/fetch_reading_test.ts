@@ -387,6 +387,27 @@ for (const step of ["reads others", "waits for a session slot"]) {
   });
 }
 
+test("a fetch that fails for lack of tiered storage releases its local records", async () => {
+  const { clock } = ownedPartitions().world;
+  let released = 0;
+  const lease = { bytes: new Uint8Array(100), release: () => void released++ };
+  const offsets = { highWatermark: 1, lastStableOffset: 1, logStartOffset: 0 };
+  const reads = [{ ...offsets, lease, sizeBytes: 100 }, { ...offsets, sizeBytes: 0, remote: {} }];
+  const endpoint = fetchEndpoint({
+    image: () => clusterImage({ topics: [{ name: "t", id: TOPIC, partitions: [{}, {}] }] }),
+    partitions: { fetch: () => reads } as never,
+    sessions: sessionCache({ clock, slots: 1 }),
+    hooks: allowAll,
+    clock,
+    config: configOf({}),
+  });
+  const from = { fetchOffset: 0n, partitionMaxBytes: 1000 };
+  const partitions = [0, 1].map((partition) => ({ partition, ...from }));
+  const body = { ...BARE, topics: [{ topicId: TOPIC, partitions }] };
+  const { answer } = await clock.runFor(ask(Fetch, endpoint, { version: VERSION, body }));
+  assert.equal([errorName(answer?.errorCode ?? 0), released], ["UNKNOWN_SERVER_ERROR", 1]);
+});
+
 const BARE = { maxWaitMs: 0, minBytes: 1, topics: [] };
 
 test.run();
