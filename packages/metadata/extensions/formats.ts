@@ -39,6 +39,10 @@ export interface Mirror {
   readonly emptyPartitions?: readonly number[] | undefined;
   /** It is stored because retention at the source can erase the evidence. */
   readonly haltReason?: string | undefined;
+  /** The copied configs that the source's topic has from its brokers. */
+  readonly inheritedKeys?: readonly string[] | undefined;
+  /** The configs that it inherited as the primary, and that the source has as its own. */
+  readonly formerlyInheritedKeys?: readonly string[] | undefined;
 }
 
 /**
@@ -109,6 +113,11 @@ export const LINK_CODEC: ValueCodec<MirrorLink> = jsonCodec(
   }),
 );
 
+const OPTIONAL_KEYS = matching(
+  (value) =>
+    value === undefined || (Array.isArray(value) && value.every((key) => typeof key === "string")),
+);
+
 export const MIRROR_CODEC: ValueCodec<Mirror> = jsonCodec(
   objectOf<Mirror>({
     link: string,
@@ -120,6 +129,8 @@ export const MIRROR_CODEC: ValueCodec<Mirror> = jsonCodec(
       (value) => value === undefined || (Array.isArray(value) && value.every(Number.isInteger)),
     ),
     haltReason: matching((value) => value === undefined || typeof value === "string"),
+    inheritedKeys: OPTIONAL_KEYS,
+    formerlyInheritedKeys: OPTIONAL_KEYS,
   }),
 );
 

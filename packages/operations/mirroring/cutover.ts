@@ -2,6 +2,7 @@
 // needs no source, and reports what may be missing.
 
 import { idKeyOf, sleep } from "@odradek/base";
+import { INHERITABLE_CONFIGS } from "@odradek/metadata/mirroring/inheritance";
 import { topicFilter } from "@odradek/metadata/mirroring/selection";
 import {
   FlushMirror,
@@ -10,6 +11,7 @@ import {
 } from "@odradek/protocol/messages/odradek/mirrors";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import { judgeConsequences } from "../assessment/change.ts";
+import { readTopicDefaults } from "../assessment/effective_configs.ts";
 import {
   type OperationContext,
   OperationFailed,
@@ -303,11 +305,15 @@ async function detach(
 ): Promise<void> {
   let done = 0;
   const byTopic = Map.groupBy(partitions, (one) => one.topicId);
+  const { cluster } = context;
+  const agreed = await cluster.persist(() => readTopicDefaults(cluster, INHERITABLE_CONFIGS));
+  const defaults = Array.from(agreed, ([name, value]) => ({ name, value }));
   await forEachTopic(byTopic, async ([topicId, own]) => {
     const ends = own.map(({ highWatermark }) => highWatermark);
     const endOffsetSum = ends.includes(-1) ? -1 : ends.reduce((sum, end) => sum + end, 0);
     const leaderEpochs = isFenced ? own.map(({ leaderEpoch }) => leaderEpoch) : [];
-    await alterLink(context, { link, action: "detach", topicId, leaderEpochs, endOffsetSum });
+    const topic = { topicId, leaderEpochs, endOffsetSum, defaults };
+    await alterLink(context, { link, action: "detach", ...topic });
     context.report({ type: "step", message: `Topic ${own[0]?.topic} is writable` });
     done += own.length;
     context.report({ type: "progress", unit: "partitions", done, total: partitions.length });

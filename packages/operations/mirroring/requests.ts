@@ -71,7 +71,7 @@ export function findLink(links: readonly LinkStatus[], name: string): LinkStatus
 }
 
 export async function alterLink(context: OperationContext, alteration: Alteration): Promise<void> {
-  const request = { settings: null, source: null, leaderEpochs: [], ...alteration };
+  const request = { settings: null, source: null, leaderEpochs: [], defaults: [], ...alteration };
   await send(context, AlterMirror, request);
 }
 

@@ -8,6 +8,7 @@ import { ignoredTopicConfigs } from "@odradek/metadata/compatibility";
 import { topicDefinition } from "@odradek/metadata/configs/catalogue";
 import { isHiddenKey } from "@odradek/metadata/extensions/keys";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
+import { implicitConfigsOf } from "@odradek/metadata/mirroring/inheritance";
 import { CreateCopy } from "@odradek/protocol/messages/odradek/copies";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
 import type { Request } from "@odradek/protocol/schema/mod";
@@ -54,7 +55,7 @@ export async function planTopics(
   const selected = request.source.point.topics
     .filter(({ name }) => isSelected(request, name))
     .sort((a, b) => Number(b.name === SCHEMAS_TOPIC) - Number(a.name === SCHEMAS_TOPIC));
-  const keys = new Set(selected.flatMap((one) => one.inheritedConfigs.map(({ name }) => name)));
+  const keys = new Set(selected.flatMap((one) => [...inheritedOf(one, request).keys()]));
   const brokers = await cluster.persist(() => cluster.nodes());
   const planning = {
     ...request,
@@ -134,14 +135,27 @@ function configsOf(stored: BackedUpTopic, planning: Planning): Map<string, strin
     configs.delete(name);
   }
   // Another default in this cluster could delete the restored records.
-  for (const { name, value } of stored.inheritedConfigs) {
+  for (const [name, value] of inheritedOf(stored, planning)) {
     const current = defaults.get(name);
     const restored = clusterConfigs[topicDefinition(name)?.broker ?? ""] ?? current;
     // The limits of a tiered topic are validated before the cluster's configs are restored.
     const differs = restored !== value || (isTieredConfig(configs) && current !== value);
-    if (differs && !configs.has(name)) configs.set(name, value);
+    if (differs) configs.set(name, value);
+    else configs.delete(name);
   }
   return new Map([...configs, ...overridesOf(stored, planning)]);
+}
+
+/** The values that a topic had from its brokers, or as a mirror from those of its source. */
+function inheritedOf(stored: BackedUpTopic, { source }: RestoreRequest): Map<string, string> {
+  const own = storedTopicConfigs(source.image, stored.name) ?? new Map<string, string>();
+  const implicit = implicitConfigsOf(source.image, stored.name);
+  return new Map([
+    ...stored.inheritedConfigs.flatMap(({ name, value }) =>
+      own.has(name) ? [] : [[name, value] as const],
+    ),
+    ...own.entries().filter(([key]) => implicit.includes(key)),
+  ]);
 }
 
 function overridesOf({ name }: BackedUpTopic, request: TopicsRequest): Map<string, string> {

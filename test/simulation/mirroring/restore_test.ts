@@ -84,6 +84,15 @@ scenario("a halted mirror is named, and restored as a writable topic", STORES, a
   assert.is(await b.readCommitted("copy"), "abx");
 });
 
+scenario("a restored mirror inherits what its source did", STORES, async (a, b) => {
+  await a.configure({ "retention.bytes": "-1" });
+  await link(a, b);
+  const request = { source: await backUp(b), topic: TOPIC, as: "copy" };
+  const [topic] = (await findRestoreWork(b.context, request)).topics;
+  const keys = topic?.creation.configs.map(({ name }) => name).sort();
+  assert.equal(keys, ["cleanup.policy", "delete.retention.ms", "retention.bytes"]);
+});
+
 scenario(
   "a point of the old primary has the new history after a failback",
   STORES,

@@ -160,6 +160,7 @@ test("an unreadable mirror stays read-only, and becomes writable only in a new e
     source: null,
     leaderEpochs: [],
     endOffsetSum: -1,
+    defaults: [],
   };
   for (const action of ["detach", "delete"]) {
     const decide = () => decideAlterMirror(image, { ...request, action }, circumstances());

@@ -49,7 +49,7 @@ test("quotas are copied in steps", () => {
 test("resuming and deleting a link visit the topics in steps", () => {
   const topics = NAMES.flatMap((name, i) => topicRecords(name, i + 1, []));
   const image = imageOf(topics, LINKED);
-  const empty = { settings: null, source: null, leaderEpochs: [], endOffsetSum: -1 };
+  const empty = { settings: null, source: null, leaderEpochs: [], endOffsetSum: -1, defaults: [] };
   const alter = (action: string): Records => {
     const request = { ...empty, link: "dr", topicId: ZERO_UUID, action };
     return sliced(decideAlterMirror(image, request, circumstances()));

@@ -19,10 +19,12 @@ import { type Fence, TRUNCATIONS_MAX } from "@odradek/metadata/extensions/format
 import { checkedState, readState, stateRecord } from "@odradek/metadata/extensions/stored";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { checkTopicChanges } from "@odradek/metadata/guards/check";
+import { INHERITABLE_CONFIGS, inheritedKeysOf } from "@odradek/metadata/mirroring/inheritance";
 import { detachedTopics, mirrorOf } from "@odradek/metadata/mirroring/state";
 import { partitionRecord } from "@odradek/metadata/snapshots";
 import type { MirrorResult, SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
 import type { AlterSwitch, DescribeSwitch } from "@odradek/protocol/messages/odradek/switches";
+import { Refusal } from "@odradek/protocol/refusal";
 import type { Request } from "@odradek/protocol/schema/mod";
 import type { Circumstances } from "../decision.ts";
 import { checkNodes, oldNodesProblem } from "../extensions/nodes.ts";
@@ -30,7 +32,7 @@ import { newEpochRecords } from "../extensions/repairs.ts";
 import { createLink, findLink, invalid } from "./links.ts";
 import { atomic, mirrorRecord, type Records } from "./records.ts";
 import { checkLeaderEpochs, replaceWithSettings } from "./replacement.ts";
-import { detachedRecord, type LinkContext, SOURCE_EPOCH_MAX } from "./topics.ts";
+import { configRecords, detachedRecord, type LinkContext, SOURCE_EPOCH_MAX } from "./topics.ts";
 
 type Step = Request<typeof AlterSwitch>;
 
@@ -157,7 +159,12 @@ function demote(context: LinkContext, step: Step, source: SourceTopic): Records 
     completeMs: step.cutoverMs >= 0 ? Math.min(now, step.cutoverMs) : now,
   };
   const empty = step.truncations.slice(0, EMPTY_PARTITIONS_MAX).map(({ partition }) => partition);
+  const inheritedKeys = inheritedKeysOf(source);
+  const unset = INHERITABLE_CONFIGS.filter((key) => !storedTopicConfigs(image, name)?.has(key));
+  const formerlyInheritedKeys = unset.filter((key) => !inheritedKeys?.includes(key));
+  const configs = source.configs.filter((one) => unset.includes(one.name));
   return atomic([
+    ...acceptedConfigs(context, { ...source, configs }),
     stateRecord(image, EXTENSION_STATE.fence, { name, value: null }),
     mirrorRecord(image, name, {
       link: link.name,
@@ -165,6 +172,8 @@ function demote(context: LinkContext, step: Step, source: SourceTopic): Records 
       firstEpoch,
       ...times,
       emptyPartitions: empty.length > 0 ? empty : undefined,
+      inheritedKeys,
+      formerlyInheritedKeys,
     }),
     detachedRecord(context, name, null),
     ...partitions.map((one) =>
@@ -175,6 +184,16 @@ function demote(context: LinkContext, step: Step, source: SourceTopic): Records 
       }),
     ),
   ]);
+}
+
+/** A rejected config must not stop a switch. The link sends it again, and reports the error. */
+function acceptedConfigs(context: LinkContext, source: SourceTopic): Records {
+  try {
+    return configRecords(context, source);
+  } catch (error) {
+    if (error instanceof Refusal) return [];
+    throw error;
+  }
 }
 
 function checkedFence(image: ClusterImage, step: Step): Fence {

@@ -22,6 +22,11 @@ import {
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import { checkTopicChanges } from "@odradek/metadata/guards/check";
 import {
+  hasInheritanceChanged,
+  implicitConfigsOf,
+  inheritedKeysOf,
+} from "@odradek/metadata/mirroring/inheritance";
+import {
   COPIED_CONFIGS,
   changedConfigs,
   topicFilter,
@@ -67,7 +72,12 @@ export function followTopic(context: LinkContext, source: SourceTopic): Records 
       return [mirrorRecord(image, source.name, { ...mirror, sourceTopicId: source.topicId })];
     }
     // A config that is rejected must not keep new partitions from being copied.
-    if (source.partitionCount <= local.partitions.length) return configRecords(context, source);
+    if (source.partitionCount <= local.partitions.length) {
+      const configs = configRecords(context, source);
+      if (!hasInheritanceChanged(mirror, source)) return configs;
+      const marked = { ...mirror, inheritedKeys: inheritedKeysOf(source) };
+      return [...configs, mirrorRecord(image, source.name, marked)];
+    }
     const request = { name: source.name, count: source.partitionCount, assignments: null };
     const leaderEpoch = epoch(mirror.firstEpoch);
     return enlarge(image, request, context).map((record) => ({ ...record, leaderEpoch }));
@@ -84,7 +94,7 @@ export function followTopic(context: LinkContext, source: SourceTopic): Records 
   ];
 }
 
-function configRecords(context: LinkContext, source: SourceTopic): Records {
+export function configRecords(context: LinkContext, source: SourceTopic): Records {
   // The sender may have applied the overrides of the link's previous settings.
   const copied = source.configs.filter(({ name }) => COPIED_CONFIGS.includes(name));
   const { name } = source;
@@ -121,6 +131,7 @@ function creationRecords(context: LinkContext, source: SourceTopic, wantedId: Uu
       sourceTopicId: source.topicId,
       firstEpoch,
       createdMs,
+      inheritedKeys: inheritedKeysOf(source),
     }),
   ];
 }
@@ -135,7 +146,7 @@ export function haltTopic({ image, link }: LinkContext, topicId: Uuid, reason: s
 /** Every partition begins a new epoch, which its leader records, and which ends its fetches. */
 export function detachTopic(
   context: LinkContext,
-  { topicId, leaderEpochs, endOffsetSum }: Request<typeof AlterMirror>,
+  { topicId, leaderEpochs, endOffsetSum, defaults }: Request<typeof AlterMirror>,
 ): Records {
   const { image, link } = context;
   const { name, partitions } = findTopic(image, topicId);
@@ -148,7 +159,13 @@ export function detachTopic(
     throw new Refusal("INVALID_REQUEST", message);
   }
   const { sourceTopicId } = mirror;
-  const policy = storedTopicConfigs(image, name)?.get("cleanup.policy");
+  const stored = storedTopicConfigs(image, name);
+  const policy = stored?.get("cleanup.policy");
+  // No effective value changes, so the topic stays valid and keeps its records.
+  const resource = { resourceType: CONFIG_RESOURCE.topic, resourceName: name };
+  const resets = implicitConfigsOf(image, name)
+    .filter((key) => defaults.some((one) => one.name === key && one.value === stored?.get(key)))
+    .map((key) => ({ type: "ConfigRecord", ...resource, name: key, value: null }) as const);
   const detached = detachedRecord(context, name, {
     isPromoted: true,
     sourceTopicId,
@@ -156,7 +173,8 @@ export function detachTopic(
     cutoverMs: context.now,
     wasCompacted: policy?.includes("compact") || undefined,
   });
-  return atomic([mirrorRecord(image, name, null), detached, ...newEpochRecords(image, name)]);
+  const unmarked = mirrorRecord(image, name, null);
+  return atomic([unmarked, detached, ...resets, ...newEpochRecords(image, name)]);
 }
 
 /** Replaces a topic with an empty mirror. It never reuses an id: see `DetachedTopic`. */

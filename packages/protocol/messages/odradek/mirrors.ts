@@ -59,6 +59,11 @@ export const SOURCE_TOPIC = {
   leaderEpoch: int32,
   /** The configs that its mirror must have. */
   configs: CONFIGS,
+  /** The keys of `configs` that it has from its brokers. Null from release 0.5.0. */
+  inherited: struct({ keys: array(string) })
+    .nullable()
+    .default(null)
+    .tag(0),
 };
 
 /** `topic` is empty if the problem concerns the whole link. */
@@ -227,6 +232,8 @@ export const AlterMirror = api({
     endOffsetSum: quantity.default(-1),
     /** For "resync". */
     source: struct(SOURCE_TOPIC).nullable(),
+    /** For "detach": the topic defaults on which all brokers agree. A controller lacks them. */
+    defaults: CONFIGS.tag(0),
   },
   response: OUTCOME,
 });

@@ -106,9 +106,18 @@ export async function readTopics(
       partitionCount: partitions.length,
       leaderEpoch: partitions.reduce((max, one) => Math.max(max, one.leaderEpoch), 0),
       configs: withOverrides(name, copied, settings),
+      inherited: { keys: inheritedKeys(configs, values) },
     });
   }
   return { ...result, skippedConfigs: [...result.skippedConfigs, ...noteWarnings(noted)] };
+}
+
+/** A source that does not report where a value comes from has none. */
+function inheritedKeys(configs: Described["configs"], copied: ReadonlyMap<string, string>) {
+  return configs
+    .filter(({ configSource }) => configSource > SET_FOR_TOPIC)
+    .filter(({ name, value }) => copied.get(name) === value)
+    .map(({ name }) => name);
 }
 
 function noteWarnings(noted: readonly Record<"note" | "name", string>[]): MirrorProblem[] {

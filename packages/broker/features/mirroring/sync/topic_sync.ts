@@ -7,6 +7,7 @@ import { addressOf } from "@odradek/metadata/extensions/keys";
 import { unreadableMessage, unreadableRemedy } from "@odradek/metadata/extensions/messages";
 import { readState } from "@odradek/metadata/extensions/stored";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
+import { hasInheritanceChanged } from "@odradek/metadata/mirroring/inheritance";
 import { changedConfigs, topicFilter } from "@odradek/metadata/mirroring/selection";
 import {
   detachedTopics,
@@ -69,7 +70,8 @@ export async function syncTopics(
   for (const { name } of topics)
     if (isConflict(name)) problems.push(problem(conflictText(image, name), name));
   const isDue = (topic: SourceTopic): boolean =>
-    !detached.has(topic.name) && needsUpdate(image, link, topic);
+    !detached.has(topic.name) &&
+    (needsUpdate(image, link, topic) || needsInheritance(image, link, topic));
   const names = new Set(topics.filter(isDue).map(({ name }) => name));
   // The defaults of the source's brokers may differ, so a change is read from all of them.
   const reread = await readTopics(
@@ -85,7 +87,7 @@ export async function syncTopics(
       problems.push(
         ...(await problemsOf(`mirror topic ${name}`, updateTopic(context, link, topic), name)),
       );
-    if (isFinal && !isConflict(name)) {
+    if (isFinal && !isConflict(name) && needsUpdate(image, link, topic)) {
       problems.push(problem(`Topic ${name} has just changed: repeat the promotion`, name));
     }
   }
@@ -211,6 +213,13 @@ function needsUpdate(image: ClusterImage, link: MirrorLink, source: SourceTopic)
   return (
     hasGrown || mirror.sourceTopicId !== source.topicId || changedConfigs(image, source).length > 0
   );
+}
+
+/** It blocks no promotion, since a controller of release 0.5.0 never stores it. */
+function needsInheritance(image: ClusterImage, link: MirrorLink, source: SourceTopic): boolean {
+  const mirror = mirrorOf(image, source.name);
+  if (mirror?.link !== link.name || mirror.haltReason !== undefined) return false;
+  return isSameTopic(mirror, source.topicId) && hasInheritanceChanged(mirror, source);
 }
 
 /** A link cannot fence the source's producers, so it reports what they write after a cutover. */
