@@ -95,6 +95,8 @@ export class Replica implements ConfirmationListener {
   bytesOut = 0;
   /** The remote tier of the log, while the topic is tiered. */
   tiering: ReplicaTiering | undefined;
+  /** Compaction stays below this offset. A backup lowers it until it has uploaded the log. */
+  compactionLimit = Number.POSITIVE_INFINITY;
   readonly #context: ReplicaContext;
   #role: ReplicaRole = "leaderless";
   #config: TopicConfig;

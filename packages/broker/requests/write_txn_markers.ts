@@ -82,6 +82,7 @@ function markerOf(written: WrittenMarker): TransactionMarker {
     coordinatorEpoch: written.coordinatorEpoch,
     isCommit: written.transactionResult,
     raisesEpoch: written.transactionVersion >= RAISES_SINCE,
+    timestamp: written.timestamp < 0n ? undefined : safeInteger(written.timestamp),
   };
 }
 

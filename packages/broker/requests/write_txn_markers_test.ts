@@ -90,7 +90,7 @@ test("WriteTxnMarkers asks each partition once, for all markers, and tells of ea
       [1, 1],
     ],
   );
-  const rest = { coordinatorEpoch: 5, isCommit: true, raisesEpoch: true };
+  const rest = { coordinatorEpoch: 5, isCommit: true, raisesEpoch: true, timestamp: undefined };
   assert.equal(asked[1]?.markers, [{ producerId: 7, epoch: 3, ...rest }]);
   assert.equal(more, []);
 });

@@ -52,8 +52,14 @@ export interface EndTransactionCommand extends ProducerAndEpoch, MayNeedProducer
   readonly clientVersion: number;
 }
 
+/** Changes nothing. After its reply, queries see all earlier decisions. */
+export interface BarrierCommand {
+  readonly type: "barrier";
+  readonly transactionalId: "";
+}
+
 export type TransactionRequest =
-  InitProducerIdCommand | AddPartitionsCommand | EndTransactionCommand;
+  InitProducerIdCommand | AddPartitionsCommand | EndTransactionCommand | BarrierCommand;
 
 /** The result of the effect `writeMarkers`. */
 export interface MarkersWritten extends ProducerAndEpoch {
@@ -111,6 +117,7 @@ export interface TransactionReplies {
   readonly initProducerId: ProducerReply;
   readonly addPartitions: object;
   readonly endTransaction: ProducerReply;
+  readonly barrier: object;
   /** An error for each partition, in the order of the query. */
   readonly verifyPartitions: { readonly errors: readonly ErrorName[] };
   readonly describeTransaction: TransactionDescription;

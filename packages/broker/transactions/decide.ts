@@ -38,6 +38,8 @@ export function decideTransaction(
       return decideTimeOut(known, context);
     case "expire":
       return decideExpire(known, context, context.settings.idExpirationMs);
+    case "barrier":
+      return { reply: {} };
     case "resume":
       return {};
     default:

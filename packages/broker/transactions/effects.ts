@@ -12,5 +12,7 @@ export interface WriteMarkers {
   readonly isCommit: boolean;
   /** Whether each transaction of the producer raises its epoch (KIP-890). */
   readonly raisesEpoch: boolean;
+  /** The time of the decision. It is in the coordinator's log, so a successor sends the same. */
+  readonly timestamp: number;
   readonly partitions: readonly EnlistedPartitions[];
 }

@@ -97,6 +97,7 @@ function effectsOf(transaction: Transaction): readonly WriteMarkers[] {
       epoch,
       isCommit: state === "PrepareCommit",
       raisesEpoch: clientVersion >= 2,
+      timestamp: transaction.updatedMs,
       partitions: partitionLists(partitions),
     },
   ];

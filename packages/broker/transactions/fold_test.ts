@@ -122,6 +122,7 @@ test("a transaction is committed, gets its markers, and is over", async () => {
   const { world, asked, pass, tell, shown } = all;
   await begin(all);
   assert.is(await shown(), "Ongoing 0");
+  const decidedMs = world.clock.now();
   assert.is(await world.settle(tell(COMMIT)), "producer");
   await pass();
   assert.is(await shown(), "CompleteCommit 1");
@@ -132,6 +133,7 @@ test("a transaction is committed, gets its markers, and is over", async () => {
       transactionResult: true,
       coordinatorEpoch: 0,
       transactionVersion: 2,
+      timestamp: BigInt(decidedMs),
       topics: [{ name: "t", partitionIndexes: [0] }],
     },
   ]);

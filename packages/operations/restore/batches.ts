@@ -4,6 +4,7 @@
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { fillerBatches, GAP_MAX } from "@odradek/protocol/records/writing/fillers";
 import type { BackedUpPartition } from "@odradek/protocol/schemas/backup";
+import { abortLateCommit, type CutTimes } from "./transactions.ts";
 
 export interface CopyAppend {
   readonly records: Uint8Array;
@@ -12,7 +13,8 @@ export interface CopyAppend {
 }
 
 export interface AppendOptions
-  extends Pick<BackedUpPartition, "startOffset" | "endOffset" | "leaderEpoch"> {
+  extends Pick<BackedUpPartition, "startOffset" | "endOffset" | "leaderEpoch" | "cutRange"> {
+  readonly cutTimes: CutTimes;
   /** The log end offset of the copy. */
   readonly fromOffset: number;
   /**
@@ -26,8 +28,9 @@ export const RETIRED_PRODUCER_IDS = 2 ** 52;
 
 export async function* appendsOf(
   chunks: AsyncIterable<Uint8Array>,
-  { startOffset, endOffset, leaderEpoch, fromOffset, retiresProducers }: AppendOptions,
+  options: AppendOptions,
 ): AsyncGenerator<CopyAppend> {
+  const { startOffset, endOffset, leaderEpoch, fromOffset, retiresProducers } = options;
   let next = fromOffset;
   let isCut = false;
   for await (const chunk of chunks) {
@@ -47,6 +50,7 @@ export async function* appendsOf(
         const { baseOffset } = batch;
         yield* fillers(next, baseOffset - ((baseOffset - next) % GAP_MAX), batch.leaderEpoch);
       }
+      abortLateCommit(batch, options);
       if (retiresProducers) retireProducer(batch);
       end += batch.bytes.length;
       next = nextOffset;

@@ -32,7 +32,8 @@ test("appendsOf yields the same log from any batch on, and no gap exceeds a segm
     const offsets = gaps.map((size) => (end += size + 2) - 2);
     const extent = { startOffset: (offsets[deleted] ?? end - 1) + 1, endOffset: end + lastGap };
     const copy = async (fromOffset: number): Promise<Batch[]> => {
-      const options = { ...extent, fromOffset, leaderEpoch: 0, retiresProducers: true };
+      const cut = { cutRange: null, cutTimes: new Map() };
+      const options = { ...extent, ...cut, fromOffset, leaderEpoch: 0, retiresProducers: true };
       const appends = await Array.fromAsync(appendsOf(chunksOf(offsets), options));
       return appends.flatMap(({ records, endOffset }) => {
         const batches = [...readBatches(records)];

@@ -11,6 +11,7 @@ import { placeName } from "../texts.ts";
 import { appendsOf, RETIRED_PRODUCER_IDS } from "./batches.ts";
 import { persist, send } from "./requests.ts";
 import { isDamage, type RestoreSource, type SkippedRange } from "./source.ts";
+import type { CutTimes } from "./transactions.ts";
 
 /** A transaction whose marker is not in a partition's backup. It is aborted there. */
 export interface CutTransaction extends TopicPartition {
@@ -23,6 +24,7 @@ export interface PartitionCopyOptions extends TopicPartition, PartitionRef {
   readonly source: RestoreSource;
   readonly sourceTopicId: Uuid;
   readonly stored: BackedUpPartition;
+  readonly cutTimes: CutTimes;
   readonly retiresProducers: boolean;
   readonly skipsDamage: boolean;
   /** Receives changes of the restored bytes, which are estimated from offsets. */
@@ -74,7 +76,7 @@ export class PartitionCopy {
 
   /** Returns early if the log does not end where it should, or a failure merits a new attempt. */
   async #fill(context: WorkerContext): Promise<void> {
-    const { source, sourceTopicId, partition, stored, retiresProducers } = this.options;
+    const { source, sourceTopicId, partition, stored, cutTimes, retiresProducers } = this.options;
     const fromOffset = this.#endOffset;
     const skip = (range: SkippedRange): void => {
       if (range.startOffset >= stored.endOffset || this.skipped.has(range.startOffset)) return;
@@ -85,7 +87,7 @@ export class PartitionCopy {
     };
     const ref = { topicId: sourceTopicId, partition };
     const chunks = source.read(ref, fromOffset, this.options.skipsDamage ? skip : undefined);
-    const appends = appendsOf(chunks, { ...stored, fromOffset, retiresProducers });
+    const appends = appendsOf(chunks, { ...stored, fromOffset, cutTimes, retiresProducers });
     try {
       for await (const { records, endOffset } of appends) {
         await this.#append(context, { offset: this.#endOffset, records, logStartOffset: -1 });

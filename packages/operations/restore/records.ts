@@ -10,6 +10,7 @@ import { type CutTransaction, PartitionCopy, type WorkerContext } from "./partit
 import { persist, send } from "./requests.ts";
 import { isDamage, PointDeleted, type RestoreRequest, type SkippedRange } from "./source.ts";
 import type { TopicRestore } from "./topics.ts";
+import { cutTimesOf, hasWholeTransactions } from "./transactions.ts";
 
 export interface CreatedCopy extends TopicRestore {
   readonly topicId: Uuid;
@@ -25,6 +26,7 @@ export interface RestoreResult {
 
 interface TopicCopy extends CreatedCopy {
   readonly partitions: readonly PartitionCopy[];
+  readonly hasWholeTransactions: boolean;
   unsealed: number;
 }
 
@@ -40,13 +42,21 @@ export async function restoreRecords(
   let done = 0;
   const progress = (bytes: number): void =>
     context.report({ type: "progress", unit: "bytes", done: (done += bytes), total });
-  const shared = { source, progress, skipsDamage, retiresProducers: single !== undefined };
+  const cutTimes = cutTimesOf(source);
+  const shared = {
+    source,
+    cutTimes,
+    progress,
+    skipsDamage,
+    retiresProducers: single !== undefined,
+  };
   const topics = created.map((one): TopicCopy => {
     const ids = { topic: one.name, topicId: one.topicId, sourceTopicId: one.stored.topicId };
     const partitions = one.stored.partitions.map(
       (stored, partition) => new PartitionCopy({ ...shared, ...ids, partition, stored }),
     );
-    return { ...one, partitions, unsealed: partitions.length };
+    const isWhole = hasWholeTransactions(source, one.stored.name);
+    return { ...one, partitions, hasWholeTransactions: isWhole, unsealed: partitions.length };
   });
   const damaged = new Map<string, string>();
   const tasks = topics.flatMap((topic) =>
@@ -110,7 +120,7 @@ async function complete(context: WorkerContext, topic: TopicCopy): Promise<void>
     }
   };
   // They are reported first, because a completed topic no longer knows them.
-  for (const cut of cutTransactionsOf(topic)) {
+  for (const cut of topic.hasWholeTransactions ? [] : cutTransactionsOf(topic)) {
     const message =
       `Aborted the transaction of producer ${cut.producerId} in ${placeName(cut)} from offset ` +
       `${cut.firstOffset}: the backup ends before its marker`;

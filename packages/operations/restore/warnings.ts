@@ -8,6 +8,7 @@ import type { BackedUpPartition } from "@odradek/protocol/schemas/backup";
 import { counted, placeName } from "../texts.ts";
 import type { RestoreRequest } from "./source.ts";
 import type { TopicRestore } from "./topics.ts";
+import { hasWholeTransactions } from "./transactions.ts";
 
 export function* contentWarnings(
   { source, topic, as }: RestoreRequest,
@@ -24,8 +25,8 @@ export function* contentWarnings(
   if (as !== undefined && as !== topic && source.image.acls.size > 0) {
     yield `The ACLs of ${topic} do not protect its records in ${as}: check who may read that topic`;
   }
-  const namesOf = (matches: (partition: BackedUpPartition) => boolean): string[] =>
-    topics.flatMap(({ name, stored }) =>
+  const namesOf = (matches: (partition: BackedUpPartition) => boolean, among = topics): string[] =>
+    among.flatMap(({ name, stored }) =>
       stored.partitions.flatMap((one, partition) =>
         matches(one) ? placeName({ topic: name, partition }) : [],
       ),
@@ -35,7 +36,8 @@ export function* contentWarnings(
     yield `The oldest records of ${counted("partition", shortened)} were deleted while the point ` +
       "was taken. An earlier --point may have them";
   }
-  const cut = namesOf(({ openTransactions }) => openTransactions.length > 0);
+  const partial = topics.filter(({ stored }) => !hasWholeTransactions(source, stored.name));
+  const cut = namesOf(({ openTransactions }) => openTransactions.length > 0, partial);
   if (cut.length === 0) return;
   yield `Transactions are open at the end of ${counted("partition", cut)}. They will be aborted ` +
     "there, even if another partition has their commit";

@@ -24,6 +24,11 @@ const marker = {
   coordinatorEpoch: int32,
   /** 2: the epoch is one above that of the transaction's records (KIP-1228); 0, 1: it is theirs. */
   transactionVersion: int8.since(2).default(0).ignorable(),
+  /**
+   * This project's own: the time of the coordinator's decision, or -1. All markers of a transaction
+   * get it, so that a restore can treat them alike.
+   */
+  timestamp: int64.default(-1n).tag(30_110),
 };
 
 export const WriteTxnMarkers = api({

@@ -86,6 +86,11 @@ export const BACKED_UP_PARTITION = {
   maxTimestamp: quantity.default(-1).tag(4),
   /** Whether it has the records of an earlier point, which its leader has not confirmed. */
   isUnconfirmed: boolean.default(false).tag(5),
+  /**
+   * Its high watermarks before and after the point's `transactionCut`. Commit markers below the
+   * first are restored, and those from the second on become aborts. Null: all are restored.
+   */
+  cutRange: struct({ startOffset: quantity, endOffset: quantity }).nullable().default(null).tag(6),
 };
 
 /**
@@ -136,6 +141,16 @@ export const BackupPointSchema = schema({
     exceptions: array(POINT_EXCEPTION).tag(0),
     /** The topics that `odradek.backup.exclude.topics` matched. */
     excludedTopics: array(string).tag(1),
+    /**
+     * Within a `cutRange`, a commit marker is restored unless it is later than the time of its
+     * producer's coordinator. Null if a broker of 0.5.0 or earlier took part in the point.
+     */
+    transactionCut: struct({
+      coordinators: array({ timeMs: quantity, producerIds: array(quantity) }),
+    })
+      .nullable()
+      .default(null)
+      .tag(2),
   },
 });
 

@@ -101,6 +101,7 @@ export type SavedUpload = Omit<
   | "firstPointId"
   | "problem"
   | "isUnconfirmed"
+  | "cutRange"
 >;
 
 type OfUpload = { readonly uploadId: string };

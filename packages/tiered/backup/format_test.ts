@@ -31,7 +31,8 @@ const times = { firstTimestamp: 1, maxTimestamp: 2 };
 const batch = { crc: 2 ** 32 - 1, nextOffset: 9, leaderEpoch: 4, maxTimestamp: 2 };
 const lastBatch = { ...batch, identity: "8,1,0,0", isCleaned: false };
 const history = { ...times, lastBatch, firstPointId: 1, problem: "damaged", isUnconfirmed: true };
-const partitions = [{ ...offsets, ...sizes, ...history, manifest: object, openTransactions: [] }];
+const transactions = { openTransactions: [], cutRange: { startOffset: 6, endOffset: 8 } };
+const partitions = [{ ...offsets, ...sizes, ...history, ...transactions, manifest: object }];
 const catalog = {
   nextId: 3,
   rebuiltBelowId: 2,
@@ -49,6 +50,7 @@ const point = {
   clusterId: "cluster",
   summary,
   topics: [{ name: "orders", topicId: ZERO_UUID, inheritedConfigs: [], partitions }],
+  transactionCut: { coordinators: [{ timeMs: 5, producerIds: [7] }] },
   skippedTopics: ["deleted"],
   excludedTopics: ["scratch"],
   exceptions: [{ topic: "orders", partition: 0, problem: "damaged" }],

@@ -52,7 +52,9 @@ export class MemorySource implements RestoreSource {
       const { batches, startOffset = 0, endOffset = batches.at(-1)?.nextOffset ?? 0 } = log;
       const extent = { ...sizes, startOffset, endOffset, leaderEpoch: SOURCE_EPOCH };
       const rest = { missedOffsets: 0, openTransactions: [], firstPointId: 1, problem: null };
-      const partitions = [{ ...emptyLogAt(0), ...extent, ...rest, isUnconfirmed: false }];
+      const partitions = [
+        { ...emptyLogAt(0), ...extent, ...rest, isUnconfirmed: false, cutRange: null },
+      ];
       return { name, topicId: `source${i}`.padEnd(22, "A") as Uuid, inheritedConfigs, partitions };
     });
     const counts = {
@@ -69,7 +71,7 @@ export class MemorySource implements RestoreSource {
     };
     const summary = { ...sizes, ...counts, id: 1, startedMs: 0, completedMs: 0 };
     const omitted = { skippedTopics: [], excludedTopics: [], exceptions: [] };
-    this.point = { clusterId: "source", summary, topics, groups, ...omitted };
+    this.point = { clusterId: "source", summary, topics, groups, transactionCut: null, ...omitted };
     this.image = image;
     this.#logs = Object.values(logs);
   }

@@ -103,7 +103,8 @@ export class ShardWriter {
       throw new Refusal("CONCURRENT_TRANSACTIONS");
     }
     partition.log.producers.checkEnd(marker, marker.raisesEpoch);
-    this.#gathered = new MarkerDraft(this.endOffset, { ...marker, timestamp: clock.now() });
+    const { timestamp = clock.now() } = marker;
+    this.#gathered = new MarkerDraft(this.endOffset, { ...marker, timestamp });
     this.#pace.plan(settings().lingerMs);
   }
 

@@ -25,7 +25,7 @@ export interface BackupContext {
   /** Finds a replica that this reactor owns. */
   readonly partition: (ref: PartitionRef) => Replica | undefined;
   readonly partitions: () => Iterable<Replica>;
-  readonly coordinators: Pick<CoordinatorService, "query">;
+  readonly coordinators: Pick<CoordinatorService, "ask" | "query">;
   readonly shareState: Pick<ShareStateServices["state"], "summary" | "read">;
   readonly storage: Pick<TieredStorage, "backup" | "read">;
   /** Has the scrubber verify and repair a log. */

@@ -1,16 +1,19 @@
-// Reads what a backup needs from the group or transaction coordinator of one partition. Both
+// Reads what a backup needs from the group or transaction coordinator of one partition. The
 // functions reject with Refusal, for example while the coordinator is loading.
 
-import type { PartitionRef } from "@odradek/base";
+import { type PartitionRef, sleep, wallTime } from "@odradek/base";
+import { CUT_STEPS } from "@odradek/protocol/messages/odradek/backup";
 import type { BackedUpGroup } from "@odradek/protocol/schemas/backup";
 import type { CallTypes } from "../../coordinators/coordinators.ts";
 import type { GroupTypes } from "../../groups/fold.ts";
 import { accepted } from "../../calls/refused.ts";
 import { mapInSlices } from "../../calls/long_lists.ts";
 import { Slices } from "../../calls/slices.ts";
+import type { BarrierCommand } from "../../transactions/commands.ts";
 import type { TransactionTypes } from "../../transactions/types.ts";
 import { shareStateOf } from "../share/stored_state.ts";
 import type { BackupContext } from "./context.ts";
+import type { PartitionPoll, PollResult } from "./service.ts";
 
 type Offsets = BackedUpGroup["offsets"];
 type GroupQueries = ReturnType<typeof queriesOf<GroupTypes>>;
@@ -18,8 +21,37 @@ type GroupQueries = ReturnType<typeof queriesOf<GroupTypes>>;
 /** The delivery states Acknowledged and Archived. */
 const FINISHED = [2, 4];
 
+/** A coordinator's clock may go back by this much without harm to a cut. */
+export const CLOCK_TOLERANCE_MS = 20;
+
+const BARRIER: BarrierCommand = { type: "barrier", transactionalId: "" };
+
+/** In the step `cut`, each commit up to `timeMs` has all its markers or is in `committing`. */
+export async function readTransactions(
+  context: BackupContext,
+  poll: PartitionPoll,
+  signal: AbortSignal,
+): Promise<Pick<PollResult, "committing" | "coordinator">> {
+  const { clock, coordinators } = context;
+  const all = { states: [], producerIds: [], startedBeforeMs: undefined };
+  const query = queriesOf<TransactionTypes>(context, poll);
+  const { transactions } = await query({ type: "listTransactions", ...all });
+  const { now, clockHistory } = wallTime(clock);
+  const coordinator = {
+    leaderEpoch: poll.leaderEpoch,
+    timeMs: now + CLOCK_TOLERANCE_MS,
+    clockOriginMs: now - clock.monotonic(),
+    clockStepMs: clockHistory?.at(-1)?.lastMs ?? 0,
+    producerIds: transactions.map(({ producerId }) => Number(producerId)),
+  };
+  // The timer may fire a millisecond early, and timestamps are rounded down.
+  if (poll.step === CUT_STEPS.cut) await sleep(clock, 2 * CLOCK_TOLERANCE_MS + 2, signal);
+  accepted(await coordinators.ask(poll, BARRIER));
+  return { coordinator, committing: await readCommitting(context, poll) };
+}
+
 /** Identifies the transactions whose commit is decided, but whose markers may not be written. */
-export async function readCommitting(context: BackupContext, ref: PartitionRef): Promise<string[]> {
+async function readCommitting(context: BackupContext, ref: PartitionRef): Promise<string[]> {
   const query = queriesOf<TransactionTypes>(context, ref);
   const filter = {
     states: ["PrepareCommit"],

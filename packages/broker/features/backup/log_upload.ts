@@ -161,6 +161,7 @@ export class LogUpload {
       firstPointId: this.#firstPointId,
       problem: [this.#damage, halt].filter(Boolean).join(". ") || null,
       isUnconfirmed: false,
+      cutRange: null,
     };
   }
 

@@ -2,13 +2,18 @@
 // starts a job, and a later one takes its result. If that response is lost, the job runs again.
 
 import { idKeyOf, type Timer } from "@odradek/base";
+import { CUT_STEPS } from "@odradek/protocol/messages/odradek/backup";
 import { Refusal } from "@odradek/protocol/refusal";
+import { Slices } from "../../calls/slices.ts";
 import { GROUPS } from "../../groups/coordinator_kind.ts";
+import type { Replica } from "../../replica/replica.ts";
 import { TRANSACTIONS } from "../../transactions/coordinator_kind.ts";
+import { CompactionHolds } from "./compaction_holds.ts";
 import { type BackupContext, hasFailure, problemOf, STOPPED } from "./context.ts";
-import { readCommitting, readGroups } from "./coordinator_state.ts";
+import { readGroups, readTransactions } from "./coordinator_state.ts";
 import { LogUpload } from "./log_upload.ts";
 import type { PartitionPoll, PollResult, RunRef } from "./service.ts";
+import { readTransactionalOffsets } from "./transactional_offsets.ts";
 
 interface Job {
   readonly key: string;
@@ -27,11 +32,22 @@ interface Job {
 const WAIT_MS = 200;
 /** A job that is not polled for this long belongs to a former coordinator or a cancelled point. */
 const EXPIRY_MS = 10_000;
-const IN_PROGRESS = { problem: null, committing: null, groups: null, log: null };
+const IN_PROGRESS: Omit<PollResult, "uploadedBytes" | "delay"> = {
+  problem: null,
+  isStoreProblem: false,
+  committing: null,
+  coordinator: null,
+  groups: null,
+  position: null,
+  transactionalOffsets: [],
+  log: null,
+  isCompactedPastCut: false,
+};
 const STORE_FAILURES = ["unavailable", "timeout", "read only", "not leading"] as const;
 
 export class PartitionJobs {
   readonly #context: BackupContext;
+  readonly #holds: CompactionHolds;
   readonly #jobs = new Map<string, Job>();
   /** The log start offset of each replica when this reactor learned of the point. */
   #announced = { pointId: 0, startOffsets: new Map<string, number>() };
@@ -39,6 +55,7 @@ export class PartitionJobs {
 
   constructor(context: BackupContext) {
     this.#context = context;
+    this.#holds = new CompactionHolds(context.clock);
   }
 
   announce(pointId: number): void {
@@ -67,12 +84,13 @@ export class PartitionJobs {
       const { result, uploadedBytes, delay } = job;
       job.uploadedBytes = 0;
       if (result !== undefined) this.#remove(job);
-      return { ...IN_PROGRESS, isStoreProblem: false, ...result, uploadedBytes, delay };
+      return { ...IN_PROGRESS, ...result, uploadedBytes, delay };
     });
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.#holds.releaseAll();
     for (const job of this.#jobs.values()) this.#remove(job);
   }
 
@@ -100,21 +118,48 @@ export class PartitionJobs {
     const partition = context.partition(poll);
     if (this.#isStopped || partition === undefined) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
     partition.check("lead", poll.leaderEpoch);
-    switch (partition.topic) {
-      case TRANSACTIONS.topic.name:
-        return { committing: await readCommitting(context, poll) };
-      case GROUPS.topic.name:
-        return { groups: await readGroups(context, poll, signal) };
-      default: {
-        const progress = (bytes: number): void => void (job.uploadedBytes += bytes);
-        const delayed = (problem: string | null): void => void (job.delay = problem);
-        this.announce(pointId);
-        const startOffset =
-          this.#announced.startOffsets.get(idKeyOf(poll)) ?? partition.log.logStartOffset;
-        const options = { ...poll, pointId, startOffset, signal, progress, delayed };
-        return { log: await new LogUpload(context, partition, options).run() };
-      }
+    if (partition.topic === TRANSACTIONS.topic.name) {
+      return await readTransactions(context, poll, signal);
     }
+    if (poll.step !== CUT_STEPS.none) return await this.#position(partition, poll, signal);
+    if (partition.topic === GROUPS.topic.name) {
+      return { groups: await readGroups(context, poll, signal) };
+    }
+    const progress = (bytes: number): void => {
+      job.uploadedBytes += bytes;
+      this.#holds.renew();
+    };
+    const delayed = (problem: string | null): void => void (job.delay = problem);
+    this.announce(pointId);
+    const startOffset =
+      this.#announced.startOffsets.get(idKeyOf(poll)) ?? partition.log.logStartOffset;
+    const options = { ...poll, pointId, startOffset, signal, progress, delayed };
+    const log = await new LogUpload(context, partition, options).run();
+    const stableOffset = poll.beforeCut?.stableOffset ?? log.endOffset;
+    const isCompactedPastCut =
+      stableOffset < log.endOffset && this.#holds.mayHavePassed(partition, stableOffset);
+    this.#holds.release(partition);
+    return { log, isCompactedPastCut };
+  }
+
+  async #position(
+    partition: Replica,
+    { step, beforeCut }: PartitionPoll,
+    signal: AbortSignal,
+  ): Promise<Partial<PollResult>> {
+    // A new leader's high watermark can be lower than what its predecessor has acknowledged.
+    if (!partition.isHighWatermarkKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
+    const { highWatermark, lastStableOffset: stableOffset } = partition;
+    const position = { stableOffset, highWatermark };
+    if (partition.topic !== GROUPS.topic.name) {
+      if (step === CUT_STEPS.before) this.#holds.hold(partition);
+      return { position };
+    }
+    if (beforeCut === null) return { position };
+    const slices = new Slices(this.#context.clock, signal);
+    const range = { ...beforeCut, endOffset: highWatermark };
+    const transactionalOffsets = await readTransactionalOffsets(partition.log, range, slices);
+    return { position, transactionalOffsets };
   }
 
   #remove(job: Job): void {

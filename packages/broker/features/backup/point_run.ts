@@ -1,7 +1,8 @@
 // One coordinator's attempt to take a point. Whatever refers to other data is read before that
-// data: group offsets before records, and records before their schemas.
+// data: group offsets before records, and records before their schemas. Between the first two lies
+// the cut, which decides the transactions that a restore commits.
 
-import { assert, idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
+import { assert, idKeyOf, type PartitionRef, sleep, type Uuid } from "@odradek/base";
 import {
   type ClusterImage,
   storedTopicConfigs,
@@ -14,8 +15,8 @@ import { isPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/guards/paused_top
 import { matchesAny } from "@odradek/metadata/configs/key_pattern";
 import { inheritedOfTopic } from "@odradek/metadata/configs/topic_config";
 import { isInternalTopicName } from "@odradek/metadata/topic_names";
+import { CUT_STEPS } from "@odradek/protocol/messages/odradek/backup";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
-import { Refusal } from "@odradek/protocol/refusal";
 import type {
   BackedUpGroup,
   BackedUpPartition,
@@ -30,11 +31,12 @@ import { catalogEntryOf } from "@odradek/tiered/backup/format";
 import { sealSecrets } from "@odradek/tiered/backup/secrets";
 import { Slices } from "../../calls/slices.ts";
 import { GROUPS } from "../../groups/coordinator_kind.ts";
-import { TRANSACTIONS } from "../../transactions/coordinator_kind.ts";
+import { backoffMs } from "../tiering/context.ts";
 import { type BackupContext, callStore } from "./context.ts";
 import { isBeingRestored } from "./holds.ts";
 import { LeaderPolls, type LeaderTask } from "./leader_polls.ts";
 import { emptyLogAt } from "./log_upload.ts";
+import { TransactionCut } from "./transaction_cut.ts";
 
 /** Other defaults in the restored cluster would delete, reject or restamp records. */
 const INHERITED_KEYS = [
@@ -48,6 +50,9 @@ const INHERITED_KEYS = [
 ];
 
 const PROBLEM_LENGTH_MAX = 1000;
+
+const isSchemas = ({ name }: TopicImage): boolean => name === SCHEMAS_TOPIC;
+const isNotSchemas = (topic: TopicImage): boolean => !isSchemas(topic);
 
 export interface PlannedPoint extends PendingPoint {
   /** The partitions that must not continue the previous point, since they are damaged there. */
@@ -90,24 +95,48 @@ export class PointRun {
     if (previous !== null) {
       this.#previous = await this.polls.retry(() => callStore(context, "partitionsOf", previous));
     }
+    for (let attempts = 0; ; attempts++) {
+      const point = await this.#attempt();
+      if (typeof point !== "string") {
+        const write = () =>
+          callStore(context, "writePoint", { point, brokerEpoch: context.brokerEpoch() });
+        return catalogEntryOf(point, await this.polls.retry(write));
+      }
+      context.logger.info(`Backup ${id} starts again, and keeps its uploads: ${point}`);
+      await sleep(context.clock, backoffMs(attempts), this.#signal);
+    }
+  }
+
+  /** Returns the point, or why its parts are inconsistent. */
+  async #attempt(): Promise<BackupPoint | string> {
+    const context = this.#context;
+    const { id } = this.#pending;
     this.#exceptions.clear();
-    const before = await this.#awaitMarkers();
-    const groups = await this.#readGroups(before);
-    // A transaction whose offsets were read may still lack the markers for its records.
-    const image = await this.#awaitMarkers();
     const patterns = context.config().value("odradek.backup.exclude.topics");
-    const { all = [], excluded = [] } = Object.groupBy(
-      [...image.topics.values()].filter(({ name }) => !isInternalTopicName(name)),
-      ({ name }) => (name !== SCHEMAS_TOPIC && matchesAny(patterns, name) ? "excluded" : "all"),
-    );
-    const wanted = all.filter(({ name }) => !isBeingRestored(image, name));
+    const cut = new TransactionCut({
+      polls: this.polls,
+      tasksOf: (topic, acceptorOf) => this.#tasksOf(topic, acceptorOf),
+      topicsOf: (image) => selectTopics(image, patterns).wanted,
+    });
+    const before = await cut.begin();
+    const groups = await this.#readGroups(before);
+    const image = await cut.take();
+    if (cut.problem !== undefined) return cut.problem;
+    const { all, excluded, wanted } = selectTopics(image, patterns);
     this.progress.completedPartitions = 0;
     this.progress.partitionCount = sum(wanted, ({ partitions }) => partitions.length);
-    await this.#upload(wanted.filter(({ name }) => name !== SCHEMAS_TOPIC));
-    const schemasId = (await this.polls.syncMetadata()).topicIds.get(SCHEMAS_TOPIC);
-    // The first schema was registered during the uploads. The next attempt continues from them.
-    if (schemasId !== image.topicIds.get(SCHEMAS_TOPIC)) return await this.take();
-    await this.#upload(wanted.filter(({ name }) => name === SCHEMAS_TOPIC));
+    await this.#upload(wanted.filter(isNotSchemas), cut);
+    const latest = await this.polls.syncMetadata();
+    if (latest.topicIds.get(SCHEMAS_TOPIC) !== image.topicIds.get(SCHEMAS_TOPIC)) {
+      return "the first schema was registered";
+    }
+    await this.#upload(wanted.filter(isSchemas), cut);
+    const transactionCut = cut.finish(latest);
+    if (cut.problem !== undefined) return cut.problem;
+    if (transactionCut === null) {
+      const remedy = "upgrade all brokers, and take another point";
+      context.logger.warn(`A restore of backup ${id} may have parts of transactions: ${remedy}`);
+    }
     const topics = wanted.flatMap((topic) => this.#backedUp(image, topic) ?? []);
     const ids = new Set<Uuid | undefined>(topics.map(({ topicId }) => topicId));
     const skippedTopics = all.filter(({ id }) => !ids.has(id)).map(({ name }) => name);
@@ -122,40 +151,20 @@ export class PointRun {
       .filter(({ topicId }) => this.#replaced.has(topicId))
       .filter(({ partitions }) => partitions.every(({ problem }) => problem === null))
       .map(({ topicId }) => topicId);
-    const point: BackupPoint = {
+    return {
       clusterId: context.clusterId,
       summary: { ...this.#summaryOf(topics), ...counts, savedTopicIds },
       exceptions,
       excludedTopics: excluded.map(({ name }) => name),
       topics,
       skippedTopics,
+      transactionCut,
       // Offsets must not apply to a topic that was created again since they were read.
-      groups: withOffsetsOf(groups, (topic) => ids.has(before.topicIds.get(topic))),
+      groups: withOffsetsOf(cut.withOffsets(groups), (topic) =>
+        ids.has(before.topicIds.get(topic)),
+      ),
       ...(await this.#encodeMetadata(image, ids)),
     };
-    const write = () =>
-      callStore(context, "writePoint", { point, brokerEpoch: context.brokerEpoch() });
-    return catalogEntryOf(point, await this.polls.retry(write));
-  }
-
-  /**
-   * A commit is acknowledged before its markers are written, and a restore aborts a transaction
-   * without one. Returns an image with the leaders that have committed those markers.
-   */
-  async #awaitMarkers(): Promise<ClusterImage> {
-    const topic = topicNamed(await this.polls.syncMetadata(), TRANSACTIONS.topic.name);
-    const tasks = this.#tasksOf(topic, () => {
-      let awaited: Set<string> | undefined;
-      return ({ committing }) => {
-        if (committing === null) return false;
-        awaited = new Set(committing.filter((one) => awaited?.has(one) ?? true));
-        const [first] = awaited;
-        if (first === undefined) return true;
-        throw new Refusal("CONCURRENT_TRANSACTIONS", `Waiting for the commit markers of ${first}`);
-      };
-    });
-    await this.polls.complete(tasks);
-    return await this.polls.syncMetadata();
   }
 
   async #readGroups(image: ClusterImage): Promise<BackedUpGroup[]> {
@@ -168,7 +177,7 @@ export class PointRun {
     return byPartition.flat();
   }
 
-  #upload(topics: readonly TopicImage[]): Promise<void> {
+  #upload(topics: readonly TopicImage[], cut: TransactionCut): Promise<void> {
     const tasks = topics.flatMap((topic) => {
       const partitions: BackedUpPartition[] = [];
       this.#uploaded.set(topic.id, partitions);
@@ -177,13 +186,16 @@ export class PointRun {
         this.progress.completedPartitions++;
         if (log.problem !== null) this.#noteException(topic.name, partition, log.problem);
       };
-      const own = this.#tasksOf(topic, (partition) => ({ log, uploadedBytes }) => {
+      const own = this.#tasksOf(topic, (partition) => (result) => {
+        const { log, uploadedBytes } = result;
         this.progress.uploadedBytes += uploadedBytes;
-        if (log !== null) finish(partition, log);
-        return log !== null;
+        if (log === null) return false;
+        finish(partition, { ...log, cutRange: cut.rangeOf(topic, partition, result) });
+        return true;
       });
       return own.map((task) => ({
         ...task,
+        beforeCut: cut.positionBefore(task),
         giveUp: (problem: string) => finish(task.partition, this.#unread(task, problem)),
       }));
     });
@@ -209,6 +221,8 @@ export class PointRun {
         previous: previous?.log.manifest ?? null,
         previousLog: previous?.log ?? null,
         isPreviousListed: previous?.isListed ?? false,
+        step: CUT_STEPS.none,
+        beforeCut: null,
         accept: acceptorOf(partition),
         giveUp: (problem) => this.#noteException(topic.name, partition, problem),
       };
@@ -220,7 +234,7 @@ export class PointRun {
    * so that the next point need not upload them again, but they may be of another history.
    */
   #unread({ previousLog, isPreviousListed }: LeaderTask, cause: string): BackedUpPartition {
-    const unread = { uploadedBytes: 0, missedOffsets: 0 };
+    const unread = { uploadedBytes: 0, missedOffsets: 0, cutRange: null };
     if (previousLog !== null && isPreviousListed) {
       const problem =
         "It has only the records of an earlier point, which a restore omits without " +
@@ -280,6 +294,15 @@ export class PointRun {
     assert(secret !== null, "A broker with backups has a secret");
     return { metadata: encoded.metadata, sealedSecrets: sealSecrets(encoded, secret, random) };
   }
+}
+
+function selectTopics(image: ClusterImage, excludedPatterns: readonly string[]) {
+  const { all = [], excluded = [] } = Object.groupBy(
+    [...image.topics.values()].filter(({ name }) => !isInternalTopicName(name)),
+    ({ name }) =>
+      name !== SCHEMAS_TOPIC && matchesAny(excludedPatterns, name) ? "excluded" : "all",
+  );
+  return { all, excluded, wanted: all.filter(({ name }) => !isBeingRestored(image, name)) };
 }
 
 function withOffsetsOf(groups: readonly BackedUpGroup[], isKept: (topic: string) => boolean) {

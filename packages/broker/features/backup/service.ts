@@ -12,6 +12,9 @@ import type { CallOutcome } from "../../calls/refused.ts";
 export type RunRef = Omit<Request<typeof BackUpPartitions>, "partitions">;
 export type PartitionPoll = Request<typeof BackUpPartitions>["partitions"][number];
 export type PollResult = Response<typeof BackUpPartitions>["partitions"][number];
+export type CutPosition = NonNullable<PollResult["position"]>;
+export type CoordinatorReading = NonNullable<PollResult["coordinator"]>;
+export type TransactionalOffset = PollResult["transactionalOffsets"][number];
 
 type OnCoordinator<Api> = (
   request: Request<Api> & { readonly thread: 0 },

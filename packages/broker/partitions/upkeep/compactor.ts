@@ -166,7 +166,7 @@ export class Compactor {
     const suspendsExpiry = this.#suspendsExpiry(partition);
     const context = { jobs, signal, share, volume, checkpoint, suspendsExpiry };
     try {
-      if (await partition.log.compact(partition.lastStableOffset, context)) {
+      if (await partition.log.compact(cleanableEnd(partition), context)) {
         this.#counts.compactionsCompleted++;
         this.#counts.lastCompactionMs = clock.monotonic() - startMs;
       }
@@ -199,7 +199,7 @@ export class Compactor {
       if (!this.#isEligible(partition) || this.#running.has(partition)) continue;
       try {
         await closeOverdue(partition);
-        const range = await partition.log.compactionRange(partition.lastStableOffset);
+        const range = await partition.log.compactionRange(cleanableEnd(partition));
         const isSuspended = this.#suspendsExpiry(partition) && range?.isExpiryOnly;
         if (range !== undefined && !isSuspended) due.push({ ...range, partition });
         else this.#uncleanable.delete(partition);
@@ -247,4 +247,8 @@ export class Compactor {
     const name = `${partition.topic}-${partition.partition}`;
     warn(`Compaction of partition ${name} has stopped: ${reason(error)}`, error);
   }
+}
+
+function cleanableEnd({ lastStableOffset, compactionLimit }: Replica): number {
+  return Math.min(lastStableOffset, compactionLimit);
 }

@@ -66,14 +66,14 @@ function nextBatches(
 ): Batch[] {
   const batches: Batch[] = [];
   const producers = new Set<number>();
-  const timestamp = replica.clock.now();
+  const now = replica.clock.now();
   for (;;) {
     const requested = markers[refusals.length];
     if (requested === undefined || producers.has(requested.producerId)) return batches;
     const marker = validated(replica, requested);
     refusals.push(isRefused(marker) ? marker : undefined);
     if (isRefused(marker)) continue;
-    const { producerId, epoch, coordinatorEpoch, isCommit } = marker;
+    const { producerId, epoch, coordinatorEpoch, isCommit, timestamp = now } = marker;
     producers.add(producerId);
     batches.push(buildMarker({ producerId, epoch, coordinatorEpoch, isCommit, timestamp }));
   }

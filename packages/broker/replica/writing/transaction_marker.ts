@@ -13,6 +13,8 @@ export interface TransactionMarker extends TransactionOutcome {
   readonly coordinatorEpoch: number;
   /** Whether each transaction of the producer raises its epoch (KIP-890). */
   readonly raisesEpoch: boolean;
+  /** The time of the coordinator's decision. Default: the leader's time. */
+  readonly timestamp?: number | undefined;
   /** As in `ProducerStates.checkEnd`. Only a leader that ends a hanging transaction sets it. */
   readonly expectedLastOffset?: number;
 }

@@ -58,6 +58,7 @@ for (const version of [0, 1, 2]) {
         epoch: 1,
         isCommit: false,
         raisesEpoch: version === 2,
+        timestamp: 1_000_000,
         partitions: [{ topic: "t", partitions: [0] }],
       },
     ]);

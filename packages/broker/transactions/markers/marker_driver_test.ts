@@ -88,6 +88,7 @@ function effectOf(producerId: number, partitions: readonly number[]): WriteMarke
     type: "writeMarkers",
     transactionalId,
     ...marker,
+    timestamp: 1000,
     partitions: [{ topic: "t", partitions }],
   };
 }
@@ -139,7 +140,7 @@ test("MarkerDriver asks each leader once for what comes up in a turn", async () 
   assert.equal(ended.sort(), [7, 8]);
   const { topics: _, ...marker } = bodies[0]?.markers[0] ?? { topics: [] };
   const epochs = { producerEpoch: 4, coordinatorEpoch: 9, transactionVersion: 2 };
-  assert.equal(marker, { producerId: 7n, transactionResult: true, ...epochs });
+  assert.equal(marker, { producerId: 7n, transactionResult: true, timestamp: 1000n, ...epochs });
 });
 
 test("MarkerDriver takes partitions that are gone for done, and empty transactions", async () => {

@@ -42,6 +42,7 @@ function markerOf({ effect, coordinatorEpoch }: Ending, topics: MarkerTopic[]) {
     topics,
     coordinatorEpoch,
     transactionVersion: raisesEpoch ? 2 : 0,
+    timestamp: BigInt(effect.timestamp),
   };
 }
 

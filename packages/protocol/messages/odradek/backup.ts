@@ -113,6 +113,11 @@ export const VerifyBackup = api({
   },
 });
 
+const POSITION = { stableOffset: quantity, highWatermark: quantity };
+
+/** The steps of a point's cut through transactions: see packages/tiered/backup/README.md. */
+export const CUT_STEPS = { none: 0, before: 1, cut: 2, after: 3 } as const;
+
 /** The coordinator polls leaders with it. An upload stops if it is no longer polled. */
 export const BackUpPartitions = api({
   key: 30_110,
@@ -133,6 +138,10 @@ export const BackUpPartitions = api({
       previousLog: struct(BACKED_UP_PARTITION).nullable().default(null).tag(0),
       /** Whether the coordinator has found all objects of `previous` in a listing. */
       isPreviousListed: boolean.default(false).tag(1),
+      /** One of `CUT_STEPS`. */
+      step: int8.default(CUT_STEPS.none).tag(2),
+      /** The partition's position before the cut; null if there is no cut. */
+      beforeCut: struct(POSITION).nullable().default(null).tag(3),
     }),
   },
   response: {
@@ -154,6 +163,35 @@ export const BackUpPartitions = api({
       delay: string.nullable().default(null).tag(0),
       /** Whether `problem` is one of the store, and so says nothing about the partition. */
       isStoreProblem: boolean.default(false).tag(1),
+      /** With `committing`: the coordinator's clock, and its producers up to that time. */
+      coordinator: struct({
+        leaderEpoch: int32,
+        timeMs: quantity,
+        /** The wall clock minus the monotonic clock. */
+        clockOriginMs: quantity,
+        /** The time of the wall clock's last known step, or 0. */
+        clockStepMs: quantity,
+        producerIds: array(quantity),
+      })
+        .nullable()
+        .default(null)
+        .tag(2),
+      /** For the steps `before` and `after`. */
+      position: struct(POSITION).nullable().default(null).tag(3),
+      /** For the step `after` of `__consumer_offsets`: what was committed since `beforeCut`. */
+      transactionalOffsets: array({
+        producerId: quantity,
+        /** The timestamp of the commit marker. */
+        timestamp: quantity,
+        groupId: string,
+        topic: string,
+        partition: int32,
+        offset: quantity,
+        leaderEpoch: int32,
+        metadata: string,
+      }).tag(4),
+      /** With `log`: whether records after the cut may have replaced others in compaction. */
+      isCompactedPastCut: boolean.default(false).tag(5),
     }),
     /** Identifies the broker's own bucket for backups; empty if they use that of tiered storage. */
     storeId: string.default("").tag(0),

@@ -49,8 +49,12 @@ export class BackupPoints {
     if (entry === undefined) return this.#world.fail(NAME, `The catalog lacks point ${id}`);
     const point = await readPoint(location, entry.object);
     const logs = partitionsOf(location, point).map((one) => ({ ...one, offset: one.endOffset }));
+    const settled = logs.map((one) => ({
+      ...one,
+      offset: one.cutRange?.startOffset ?? one.offset,
+    }));
     const offsets = point.groups.find((group) => group.groupId === groupId)?.offsets ?? [];
-    this.#checkReached(`Short log in point ${id}`, logs, ends);
+    this.#checkReached(`Short log in point ${id}`, settled, ends);
     this.#checkReached(`Stale group offset in point ${id}`, offsets, commits);
     this.#checkReached(`Log behind its group in point ${id}`, logs, offsets);
   }

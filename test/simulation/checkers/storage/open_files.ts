@@ -10,6 +10,8 @@ const NAME = "open_files";
 const CHECK_MS = 2000;
 /** Covers a slow reader that holds a lease. */
 const GRACE_MS = 30_000;
+/** A backup keeps the segments of a compacted log open through an outage of the store. */
+const UPLOAD_GRACE_MS = 120_000;
 
 export interface FileHolder {
   readonly name: string;
@@ -46,7 +48,8 @@ export function watchOpenFiles(
       if (file.isLinked) continue;
       const sinceMs = orphanedMs.get(file) ?? nowMs;
       orphanedMs.set(file, sinceMs);
-      const isLeaked = nowMs - Math.max(sinceMs, holder.healthySinceMs) > GRACE_MS;
+      const graceMs = isUploading?.(file.path) ? UPLOAD_GRACE_MS : GRACE_MS;
+      const isLeaked = nowMs - Math.max(sinceMs, holder.healthySinceMs) > graceMs;
       world.expect(!isLeaked, NAME, () => `${name} still holds the deleted file ${file.path}`);
     }
     world.clock.schedule(CHECK_MS, check);

@@ -1,7 +1,9 @@
 // A restored partition is its original up to the end of the backup point, which has everything that
-// was committed before it began. Only the transactions that are open there are aborted.
+// was committed before it began. Only the transactions that are open there, or that commit after
+// the beginning, are aborted.
 
 import type { TopicPartition } from "@odradek/base";
+import { readMarker } from "@odradek/log/producers/markers";
 import { placeName } from "@odradek/operations/texts";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { type FetchedLog, recordsOf } from "../../../harness/wire/partition_log.ts";
@@ -9,6 +11,8 @@ import { type FetchedLog, recordsOf } from "../../../harness/wire/partition_log.
 export interface RestoredLog extends TopicPartition {
   /** The end of the partition in the point. */
   readonly endOffset: number;
+  /** No commit marker below it may become an abort. */
+  readonly settledOffset: number;
   readonly log: FetchedLog;
   /** The first offsets of the reported cut transactions; undefined if the report was lost. */
   readonly cutOffsets: readonly number[] | undefined;
@@ -19,7 +23,10 @@ export function findDifference(restored: RestoredLog, original: FetchedLog): str
   const { endOffset, log, cutOffsets } = restored;
   const batches = original.batches.filter(({ nextOffset }) => nextOffset <= endOffset);
   const open = openTransactions(batches);
-  const decided = batches.filter((one) => one.baseOffset < (open.get(one.producerId) ?? Infinity));
+  const late = lateBatches(restored);
+  const decided = batches.filter(
+    (one) => one.baseOffset < (open.get(one.producerId) ?? Infinity) && !late.has(one.baseOffset),
+  );
   const comparisons = [
     ["record", linesOf({ ...log, aborted: [] }), linesOf({ batches, aborted: [] })],
     ["committed record", linesOf(log), linesOf({ ...original, batches: decided })],
@@ -36,6 +43,19 @@ export function findDifference(restored: RestoredLog, original: FetchedLog): str
     return `${kind} ${what} in ${placeName(restored)}, which ends at ${endOffset}: ${line}`;
   }
   return undefined;
+}
+
+/** The offsets of the data batches that an abort marker after the point's beginning ends. */
+function lateBatches({ log, settledOffset }: RestoredLog): Set<number> {
+  const isAborted = new Map<number, boolean>();
+  const late = new Set<number>();
+  for (const batch of log.batches.toReversed()) {
+    const marker = readMarker(batch);
+    if (marker)
+      isAborted.set(marker.producerId, !marker.isCommit && marker.offset >= settledOffset);
+    else if (isAborted.get(batch.producerId)) late.add(batch.baseOffset);
+  }
+  return late;
 }
 
 /** The first offset of each, by producer id. */

@@ -21,6 +21,7 @@ import { clusterOf, GROUP, type Placed, rest } from "../surroundings.ts";
 import { create, deleteTopic, succeeds, type TieringContext } from "../tiering/context.ts";
 import { ERASED_TOPIC, ErasedKeys } from "./erased_keys.ts";
 import { readLog, restore, resultOf, startNewCluster } from "./restores.ts";
+import { findPartialTransfer, TRANSFERS_TOPIC, transfer } from "./transfers.ts";
 
 // An import during a seed would take real time, in which simulated time passes.
 await Promise.all([loadBackup(), loadCopyAppends(), loadCopyDecisions()]);
@@ -62,10 +63,10 @@ export class Backups {
   }
 
   /** Resolves when the clients stop. A backup or restore in progress continues until `finish`. */
-  run(): Promise<void> {
+  async run(): Promise<void> {
     const operators = [this.#backUpAtIntervals(), this.#restoreAtIntervals()];
     this.#operators = Promise.all(operators.map((one) => watchedClient(this.#context.world, one)));
-    return this.#erased.run();
+    await Promise.all([this.#erased.run(), transfer(this.#context)]);
   }
 
   async finish(): Promise<void> {
@@ -140,6 +141,9 @@ export class Backups {
       if (this.#newestId === 0) continue;
       const source = await this.#open();
       const topic = oneOf(this.#random, [...this.#keptTopics, ERASED_TOPIC]);
+      if (source.point.topics.some(({ name }) => name === TRANSFERS_TOPIC)) {
+        await this.#restoreTopic(source, TRANSFERS_TOPIC);
+      }
       if (coverage.of("clusters restored") === 0 && this.#random.below(3) === 0) {
         await this.#restoreCluster(source);
       } else if (source.point.topics.some(({ name }) => name === topic)) {
@@ -165,7 +169,7 @@ export class Backups {
     const context = this.#context;
     const as = `restored-${context.coverage.of("topics restored")}`;
     context.world.transcript.note("restore", "begins", `${topic} of ${this.#pinnedId} as ${as}`);
-    this.#restored.push(...(await restore(context, this.#cluster, { source, topic, as })));
+    this.#keep(await restore(context, this.#cluster, { source, topic, as }));
     await deleteTopic({ ...context, admin: this.#cluster.admin }, as);
     context.coverage.count("topics restored");
   }
@@ -175,7 +179,7 @@ export class Backups {
     context.world.transcript.note("restore", "begins", `all of ${this.#pinnedId}`);
     await using target = await startNewCluster(context);
     const topicConfigs = new Map([["remote.storage.enable", "false"]]);
-    this.#restored.push(...(await restore(context, target.cluster, { source, topicConfigs })));
+    this.#keep(await restore(context, target.cluster, { source, topicConfigs }));
     const text = (offsets: readonly Placed[] = []): string =>
       `${offsets.map((one) => `${placeName(one)}@${one.offset}`).sort()}`;
     const found = text(await resultOf(context, () => target.cluster.admin.listGroupOffsets(GROUP)));
@@ -183,6 +187,12 @@ export class Backups {
     const message = () => `The restored group has offsets ${found} instead of ${expected}`;
     context.world.expect(found === expected, "restored_logs", message);
     context.coverage.count("clusters restored");
+  }
+
+  #keep(logs: readonly RestoredLog[]): void {
+    this.#restored.push(...logs);
+    const partial = findPartialTransfer(logs.filter(({ topic }) => topic === TRANSFERS_TOPIC));
+    if (partial !== undefined) this.#context.world.fail("restored_logs", partial);
   }
 
   async #compare(): Promise<void> {

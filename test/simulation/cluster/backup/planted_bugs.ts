@@ -20,6 +20,14 @@ export const BACKUP_BUGS: readonly PlantedBug[] = [
     says: "Damaged point",
   },
   {
+    name: "late_commits_restored",
+    file: "packages/operations/restore/batches.ts",
+    text: "abortLateCommit(batch, options);",
+    instead: "",
+    caughtBy: ["restored_logs"],
+    says: "Partial transaction",
+  },
+  {
     name: "cut_transactions_committed",
     file: "packages/broker/features/restore/copy_appends.ts",
     text: "isCommit: false",

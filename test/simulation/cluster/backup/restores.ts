@@ -63,13 +63,14 @@ export async function restore(
   for (const { name: topic, partitions } of request.source.point.topics) {
     if (topic !== (request.topic ?? topic)) continue;
     const name = request.as ?? topic;
-    for (const [partition, { endOffset }] of partitions.entries()) {
+    for (const [partition, { endOffset, cutRange }] of partitions.entries()) {
       const log = await readLog(context, cluster, { topic: name, partition });
       const cut = cutTransactions.filter(
         (one) => one.topic === name && one.partition === partition,
       );
       const cutOffsets = topics.includes(name) ? cut.map((one) => one.firstOffset) : undefined;
-      logs.push({ topic, partition, endOffset, log, cutOffsets });
+      const settledOffset = cutRange?.startOffset ?? endOffset;
+      logs.push({ topic, partition, endOffset, settledOffset, log, cutOffsets });
     }
   }
   return logs;
