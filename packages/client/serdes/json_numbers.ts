@@ -2,8 +2,9 @@
 
 /** A number, or a string to skip. */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d[\d.eE+-]*)/g;
-const LONG_NUMBER = /(?:^|[\s:,[])-?(?:\d{16}|[\d.]{19})/;
-const LONG_EXPONENT = /[eE][+-]?\d{3,}(?:[\s,\]}]|$)/;
+/** An integer part of 16 digits, or 18 significant digits. */
+const LONG_NUMBER = /(?:^|[\s:,[])-?(?:\d{16}|[1-9][\d.]{18}|0\.0*[1-9]\d{17}|0\.0{200})/;
+const LONG_EXPONENT = /\d[eE][-+\d]\d\d+(?![\w"-])/;
 const INTEGER = /^(-?\d+)(?:\.0+)?$/;
 /** A double holds every decimal with fewer digits. */
 const LONG_DIGITS = 16;
