@@ -4,6 +4,7 @@ import { Fault, reason } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client/refused";
 import { Unsupported } from "@odradek/protocol/schema/codec";
 import { paintHead } from "./looks.ts";
+import type { Lines } from "./printable.ts";
 import type { Terminal } from "./terminal.ts";
 
 export function failureText(error: unknown): string {
@@ -49,9 +50,9 @@ function hintOf(error: Fault | BrokerRefused): string {
  * A failure among the results, where Kafka's tools show it. With --json those are a document for a
  * program: the failure is for whoever runs it.
  */
-export function showFailure(terminal: Terminal, line: string, isJson = false): void {
-  if (isJson) terminal.remark(line.trim(), "bad");
-  else terminal.print(paintHead(terminal.paint, "bad", line));
+export function showFailure(terminal: Terminal, lines: Lines, isJson = false): void {
+  if (isJson) terminal.remark([lines].flat().filter((line) => line !== ""), "bad");
+  else terminal.print(paintHead(terminal.paint, "bad", lines));
 }
 
 export function oneLine(text: string): string {

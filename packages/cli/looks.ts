@@ -2,6 +2,7 @@
 // show it; elsewhere text stays as it is, byte for byte, for the programs that read it.
 
 import { styleText } from "node:util";
+import type { Lines } from "./printable.ts";
 
 const LOOKS = { title: "bold", bad: "red", warning: "yellow" } as const;
 
@@ -16,11 +17,14 @@ export const plain: Paint = (_, text) => text;
 export const coloured: Paint = (look, text) =>
   text === "" ? "" : styleText(LOOKS[look], text, { validateStream: false });
 
-/**
- * What stands before the first ": ", and what says all by itself: "Error: " of a failure, the
- * topic of a line. Line ends before it stay plain.
- */
-export function paintHead(paint: Paint, look: Look, line: string): string {
+/** Paints the first line that is not empty, up to its first ": ", such as "Error:". */
+export function paintHead(paint: Paint, look: Look, lines: Lines): string[] {
+  const all = [lines].flat();
+  const first = all.findIndex((line) => line !== "");
+  return all.map((line, i) => (i === first ? withPaintedHead(paint, look, line) : line));
+}
+
+function withPaintedHead(paint: Paint, look: Look, line: string): string {
   const [, before = "", head = "", rest = ""] = /^(\s*)(.*?(?::(?=\s)|$))(.*)$/s.exec(line) ?? [];
   return before + paint(look, head) + rest;
 }

@@ -57,7 +57,9 @@ test("paintHead paints up to the first colon, or all", () => {
     ["head:\n  more", `${RED("head:")}\n  more`],
     ["", ""],
   ];
-  for (const [line, expected] of cases) assert.is(paintHead(coloured, "bad", line), expected);
+  for (const [line, expected] of cases) {
+    assert.equal(paintHead(coloured, "bad", line), [expected]);
+  }
 });
 
 test("run shows failures with a red head, and the titles of help bold", async () => {

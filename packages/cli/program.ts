@@ -8,6 +8,7 @@ import { Command, CommanderError } from "commander";
 import type { CliCommand } from "./command.ts";
 import { Failure } from "./failure.ts";
 import { failureText, oneLine, showFailure } from "./failure_text.ts";
+import { withColours } from "./printable.ts";
 import { ProgressLine } from "./progress.ts";
 import { commandNamed, COMMANDS } from "./registry.ts";
 import type { Terminal } from "./terminal.ts";
@@ -57,8 +58,8 @@ function examplesText({ examples = [] }: CliCommand, { paint }: Terminal): strin
 function speakPlainly(command: Command, terminal: Terminal): void {
   command.exitOverride();
   command.configureOutput({
-    writeOut: (text) => terminal.write(text),
-    writeErr: (text) => terminal.remark(text.trimEnd()),
+    writeOut: (text) => terminal.write(withColours(text)),
+    writeErr: (text) => terminal.remark(text.trimEnd().split("\n")),
     // Told once, by `explain`.
     outputError: () => undefined,
     // What the terminal paints is to stay.
@@ -83,8 +84,8 @@ function explain(error: unknown, terminal: Terminal, call: Call): number {
   }
   if (error instanceof Failure) {
     if (error.message === "") return error.exitCode;
-    if (error.to === "stdout") showFailure(terminal, error.message, call.args.includes("--json"));
-    else terminal.remark(error.message, "bad");
+    if (error.to === "stdout") showFailure(terminal, error.lines, call.args.includes("--json"));
+    else terminal.remark(error.lines, "bad");
     return error.exitCode;
   }
   if (error instanceof Fault || error instanceof BrokerRefused || error instanceof Unsupported) {

@@ -16,6 +16,6 @@ export async function runNode(
   // Piped properties may still be rejected, so no thread starts before they are read.
   const hosts = isPiped(properties) ? new Hosts() : Hosts.begin();
   const { start } = await import("./commands/start.ts");
-  const failed = (line: string): void => terminal.remark(line, "bad");
+  const failed = (line: string): void => terminal.remark(line.split("\n"), "bad");
   return await start({ hosts, properties, overrides, failed });
 }

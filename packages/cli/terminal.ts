@@ -4,16 +4,17 @@
 import { fstatSync } from "node:fs";
 import { reason } from "@odradek/base";
 import { type Look, type Paint, paintFor, paintHead } from "./looks.ts";
+import { type Lines, marking, printable } from "./printable.ts";
 import { type QuestionOptions, Questions } from "./question.ts";
 import { StatusLine, type StatusStream } from "./status_line.ts";
 
 export interface Terminal {
-  /** A line of results. */
-  print(line: string): void;
-  /** A part of the results as it is. */
+  /** Lines of results. All methods but `write` escape control characters. */
+  print(lines: Lines): void;
+  /** A part of the results, unchanged: for record contents and documents. */
   write(content: string | Uint8Array): void;
   /** A line beside the results: warnings, summaries, errors. Its head gets the look. */
-  remark(line: string, look?: Look): void;
+  remark(lines: Lines, look?: Look): void;
   /** A line beside the results about what is waited for: it depends on how slow things are. */
   notice(line: string): void;
   /** A part of the results as it is shown. */
@@ -31,7 +32,7 @@ export interface Terminal {
   /** Somebody types. */
   readonly isInputTyped: boolean;
   /** The answer to a question, from standard input; undefined if that has ended. */
-  ask(question: string, options?: QuestionOptions): Promise<string | undefined>;
+  ask(question: Lines, options?: QuestionOptions): Promise<string | undefined>;
   /** Somebody sees the results come. */
   readonly isOutputSeen: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -73,7 +74,7 @@ export function processTerminal(args: readonly string[]): Terminal {
       questions ??= new Questions(stdin, (text) => void stderr.write(text));
       isAsking = true;
       try {
-        return await questions.ask(question, options);
+        return await questions.ask(printable(question), options);
       } finally {
         isAsking = false;
       }
@@ -118,7 +119,7 @@ export type TerminalOutput = Omit<
 
 export function outputOf({ stdout, stderr, environment, args }: OutputStreams): TerminalOutput {
   const paintOf = ({ isTTY }: { readonly isTTY?: boolean }): Paint =>
-    paintFor({ isTerminal: isTTY === true, environment, args });
+    marking(paintFor({ isTerminal: isTTY === true, environment, args }));
   const beside = paintOf(stderr);
   const statusLine = new StatusLine(stderr, environment);
   const isOutputSeen = stdout.isTTY === true;
@@ -143,14 +144,14 @@ export function outputOf({ stdout, stderr, environment, args }: OutputStreams): 
     bytes += part.length;
     if (bytes >= CHUNK_BYTES) pour();
   };
-  const remark = (line: string, look?: Look): void => {
+  const remark = (lines: Lines, look?: Look): void => {
     pour();
     statusLine.erase();
-    stderr.write(`${look === undefined ? line : paintHead(beside, look, line)}\n`);
+    stderr.write(`${printable(look === undefined ? lines : paintHead(beside, look, lines))}\n`);
   };
   return {
     write,
-    print: (line) => write(`${line}\n`),
+    print: (lines) => write(`${printable(lines)}\n`),
     remark,
     notice: (line) => remark(line, "warning"),
     paint: paintOf(stdout),
@@ -159,7 +160,7 @@ export function outputOf({ stdout, stderr, environment, args }: OutputStreams): 
       pour();
       // It would overwrite the begin of a result.
       if (isLineOpen) return;
-      statusLine.show(line);
+      statusLine.show(printable(line));
       eraseAtInterrupt(statusLine);
     },
     seesStatus: statusLine.isSeen,

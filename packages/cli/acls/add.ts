@@ -45,7 +45,7 @@ async function createMissing(
       }
       if (fresh.length > 0) {
         terminal.print(`Adding ACLs for resource \`${resourceText(resource)}\`: `);
-        terminal.print(`${entryLines(fresh)}\n`);
+        terminal.print([...entryLines(fresh), ""]);
       }
     }
     const created = await admin.createAcls(

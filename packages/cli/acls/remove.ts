@@ -32,8 +32,8 @@ async function isConfirmed(
   const filter = `resource filter \`${resourceText(resource)}\`? (y/n)`;
   const question =
     entries.length === 0
-      ? `Are you sure you want to delete all ACLs for ${filter}`
-      : `Are you sure you want to remove ACLs: \n${entryLines(entries)}\n from ${filter}`;
-  const answer = await terminal.ask(`${question}\n`);
+      ? [`Are you sure you want to delete all ACLs for ${filter}`]
+      : ["Are you sure you want to remove ACLs: ", ...entryLines(entries), ` from ${filter}`];
+  const answer = await terminal.ask([...question, ""]);
   return answer?.trim().toLowerCase() === "y";
 }

@@ -15,8 +15,8 @@ export function entryText({ principal, host, operation, permission }: AclEntry):
 }
 
 /** A line for each entry, the first one indented as in Kafka's tool. */
-export function entryLines(entries: readonly AclEntry[]): string {
-  return ` ${entries.map((entry) => `\t${entryText(entry)}`).join("\n")}`;
+export function entryLines(entries: readonly AclEntry[]): string[] {
+  return entries.map((entry, i) => `${i === 0 ? " " : ""}\t${entryText(entry)}`);
 }
 
 /** Prints rules by resource, both sorted. */

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Fault, reason } from "@odradek/base";
+import { shellWord } from "@odradek/base/texts/shell_word";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
 import type { CertificateKind, Issued } from "./issue.ts";
@@ -55,7 +56,8 @@ async function replace(path: string, text: string, mode: number): Promise<void> 
 export function checkFree(dir: string, name: string): void {
   if (!existsSync(pathOf(dir, name))) return;
   throw new Failure(
-    `"${pathOf(dir, name)}" already exists: renew it with \`odradek certificates renew ${name}\``,
+    `"${pathOf(dir, name)}" already exists: ` +
+      `renew it with \`odradek certificates renew ${shellWord(name)}\``,
   );
 }
 

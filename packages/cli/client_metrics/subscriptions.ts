@@ -71,7 +71,7 @@ export const deleteSubscription: SubscriptionAction = async (cluster, { name, js
 
 export const listSubscriptions: SubscriptionAction = async (cluster, { json }, terminal) => {
   const names = await namesOf(cluster);
-  terminal.print(json ? JSON.stringify(names) : names.join("\n"));
+  terminal.print(json ? JSON.stringify(names) : names);
 };
 
 export const describeSubscriptions: SubscriptionAction = async (cluster, flags, terminal) => {

@@ -41,7 +41,8 @@ export async function showApiVersions(
   for (const node of sorted) {
     const offer = await admin.apiVersions(node.id);
     terminal.print(`${terminal.paint("title", nodeText(node))} -> (`);
-    terminal.print(offerLines(offer, terminal.paint).join(",\n"));
+    const lines = offerLines(offer, terminal.paint);
+    terminal.print(lines.map((line, i) => (i < lines.length - 1 ? `${line},` : line)));
     terminal.print(")");
   }
 }

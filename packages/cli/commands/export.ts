@@ -8,6 +8,7 @@ import { SECTIONS, type Section } from "@odradek/operations/apply/state";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { printDocument } from "../printable.ts";
 import type { Terminal } from "../terminal.ts";
 
 interface ExportFlags {
@@ -56,7 +57,8 @@ async function run(flags: ExportFlags, terminal: Terminal): Promise<void> {
   }
   for (const warning of warnings) terminal.remark(`Warning: ${warning}`, "warning");
   const list = { apiVersion: "v1", kind: "List", items: documents };
-  if (flags.json !== true) terminal.write(yamlText(documents.length === 0 ? [list] : documents));
+  const all = documents.length === 0 ? [list] : documents;
+  if (flags.json !== true) printDocument(terminal, yamlText(all));
   else terminal.print(JSON.stringify(strimzi === undefined ? documents[0] : list));
 }
 

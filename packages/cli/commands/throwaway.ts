@@ -75,7 +75,7 @@ function brokerOptions(flags: ThrowawayFlags, terminal: Terminal): TestBrokerOpt
     ...{ topics, port, tls, registry, config },
     ...(user && { sasl: { users: parsePairs(user, "--user: expected name=password") } }),
     log(line) {
-      if (verbose || line.startsWith("error ")) terminal.remark(line);
+      if (verbose || line.startsWith("error ")) terminal.remark(line.split("\n"));
     },
   };
 }

@@ -86,7 +86,8 @@ async function runTopics(
   } catch (error) {
     if (error instanceof Failure && error.exitCode !== 1) throw error;
     // On standard output, as Kafka's tool does.
-    const message = `Error while executing topic command : ${failureText(error)}`;
-    throw new Failure(message, { to: "stdout" });
+    const [first, ...rest] = [error instanceof Failure ? error.lines : failureText(error)].flat();
+    const head = `Error while executing topic command : ${first}`;
+    throw new Failure([head, ...rest], { to: "stdout" });
   }
 }

@@ -86,18 +86,19 @@ function printTokens(
 ): void {
   const line = (cells: readonly string[]): string =>
     cells.map((cell, i) => cell.padEnd(COLUMNS[i]?.[1] ?? 0)).join(" ");
-  terminal.print(`\n${terminal.paint("title", line(COLUMNS.map(([title]) => title)))}`);
+  terminal.print(["", terminal.paint("title", line(COLUMNS.map(([title]) => title)))]);
   for (const token of tokens) {
-    terminal.print(
-      `\n${line([
+    terminal.print([
+      "",
+      line([
         token.tokenId,
         token.hmac.toBase64(),
         token.owner,
         token.requester,
         `[${token.renewers.join(", ")}]`,
         ...[token.issuedMs, token.expiresMs, token.endsMs].map(dateText),
-      ])}`,
-    );
+      ]),
+    ]);
   }
 }
 

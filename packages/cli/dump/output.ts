@@ -4,6 +4,7 @@ import { batchLine, type Fields, lineOf } from "@odradek/log/batch_fields";
 import type { Batch } from "@odradek/protocol/records/batch";
 import type { Message } from "@odradek/protocol/records/message";
 import type { LogRecord } from "@odradek/protocol/records/record";
+import { printDocument } from "../printable.ts";
 import type { TerminalOutput } from "../terminal.ts";
 import { recordText } from "./record_text.ts";
 import type { RecordDecoder } from "./decoders/record_decoder.ts";
@@ -59,7 +60,7 @@ export class TextOutput implements DumpOutput {
       ...(payload === undefined ? [] : [`payload: ${payload}`]),
     ];
     const begin = content.length > 0 && skipRecordMetadata ? ["|"] : metadata;
-    this.#terminal.print([...begin, ...content].join(" "));
+    printDocument(this.#terminal, `${[...begin, ...content].join(" ")}\n`);
   }
 
   entry(fields: Fields): void {

@@ -2,6 +2,7 @@
 // lasts. In one line for each time of trouble; the wait goes on.
 
 import { Fault } from "@odradek/base";
+import { shellWord } from "@odradek/base/texts/shell_word";
 import { type CallOptions, Cluster, type ClusterOptions, type WarningCode } from "@odradek/client";
 import { BrokerRefused, mayRetry } from "@odradek/client/refused";
 import { QUORUM_LOST } from "@odradek/operations/snapshot/unknown";
@@ -129,7 +130,8 @@ export class PatientCluster extends Cluster {
       return isUnknown ? "; `odradek topics --list` shows the existing topics" : "";
     }
     if (this.settings.ofControllers) return "";
-    return `; \`odradek doctor --bootstrap-server ${this.#servers}\` diagnoses the cause`;
+    const servers = shellWord(this.#servers);
+    return `; \`odradek doctor --bootstrap-server ${servers}\` diagnoses the cause`;
   }
 }
 

@@ -33,13 +33,13 @@ export function showDeletions(
     terminal.print(`Deletion of requested ${kind} groups (${names}) was successful.`);
   }
   if (refused.length === 0) return;
-  showFailure(terminal, `\nError: Deletion of some ${kind} groups failed:`, isJson);
+  showFailure(terminal, ["", `Error: Deletion of some ${kind} groups failed:`], isJson);
   for (const [id, { error, message }] of refused) {
     const why = `due to: ${error}: ${message}`;
     showFailure(terminal, `* Group '${id}' could not be deleted ${why}`, isJson);
   }
   if (gone.length > 0 && !isJson) {
-    terminal.print(`\nThese ${kind} groups were deleted successfully: ${names}`);
+    terminal.print(["", `These ${kind} groups were deleted successfully: ${names}`]);
   }
   throw new Failure("");
 }

@@ -39,7 +39,7 @@ export async function deleteOffsets(context: GroupsContext): Promise<void> {
     }
   } else {
     const how = hasFailed ? "failed" : "succeeded";
-    terminal.print(`Request ${how} for deleting offsets from group ${groupId}.\n`);
+    terminal.print([`Request ${how} for deleting offsets from group ${groupId}.`, ""]);
     const columns = [["TOPIC", 15], ["PARTITION", 10], ["STATUS", 15]] as const;
     printTable(
       terminal,

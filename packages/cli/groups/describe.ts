@@ -36,8 +36,8 @@ async function groupIds({ admin, flags }: GroupsContext): Promise<string[]> {
 
 function remarkState(terminal: Terminal, { groupId, state }: DescribedGroup): void {
   if (state === "Empty") {
-    terminal.remark(`\nConsumer group '${groupId}' has no active members.`, "warning");
+    terminal.remark(["", `Consumer group '${groupId}' has no active members.`], "warning");
   } else if (state.endsWith("Rebalance") || state === "Assigning" || state === "Reconciling") {
-    terminal.remark(`\nWarning: Consumer group '${groupId}' is rebalancing.`, "warning");
+    terminal.remark(["", `Warning: Consumer group '${groupId}' is rebalancing.`], "warning");
   }
 }

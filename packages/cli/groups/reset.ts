@@ -13,6 +13,7 @@ import { loadTopics } from "@odradek/operations/topic_metadata";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
 import { printJson } from "../json_output.ts";
+import { printDocument } from "../printable.ts";
 import type { GroupsContext } from "./flags.ts";
 import { sortedGroups } from "./list.ts";
 import { exportText, type Planned, readOffsets } from "./reset_file.ts";
@@ -133,13 +134,13 @@ export async function showReset(
   { offsets: planned, errors, hasSeveral, internalTopics }: ResetOutcome,
   print = (rows: readonly TableRow[]): void => printTable(terminal, COLUMNS, rows),
 ): Promise<void> {
-  for (const error of errors) showFailure(terminal, `\nError: ${error}`, flags.json);
+  for (const error of errors) showFailure(terminal, ["", `Error: ${error}`], flags.json);
   if (flags.json === true) {
     const offsets = planned.map(({ groupId: group, ...rest }) => ({ group, ...rest }));
     await printJson(terminal, { isExecuted: flags.execute === true, offsets, internalTopics });
   } else if (flags.export === true) {
-    for (const one of planned) terminal.print(exportText([one], hasSeveral));
-    terminal.print(planned.length === 0 ? "\n" : "");
+    for (const one of planned) printDocument(terminal, exportText([one], hasSeveral));
+    terminal.print(planned.length === 0 ? ["", ""] : "");
   } else {
     terminal.print("");
     print(planned.map((one) => [one.groupId, one.topic, one.partition, one.offset]));

@@ -2,10 +2,10 @@
 // the group before them if there are several groups.
 
 import type { TopicPartition } from "@odradek/base";
+import { csvCell } from "@odradek/base/texts/csv_cell";
 import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
-import { csvCell } from "../input/csv.ts";
 import { excerpt } from "../input/excerpt.ts";
 import { type OffsetRow, parseOffsetsCsv } from "../input/offsets_csv.ts";
 import type { Terminal } from "../terminal.ts";
@@ -23,9 +23,11 @@ export type OffsetsOfGroup = (groupId: string) => readonly OffsetRow[];
 const LISTED_MAX = 5;
 
 export function exportText(planned: readonly Planned[], hasSeveral: boolean): string {
+  // Kafka's tool leaves ordinary names unquoted.
+  const cell = (name: string): string => (/^[\w.][\w.:/-]*$/.test(name) ? name : csvCell(name));
   return planned.map(({ groupId, topic, partition, offset }) =>
-    [...(hasSeveral ? [csvCell(groupId)] : []), topic, partition, offset].join(",")
-  ).join("\n");
+    `${[...(hasSeveral ? [cell(groupId)] : []), cell(topic), partition, offset].join(",")}\n`
+  ).join("");
 }
 
 /**

@@ -1,6 +1,7 @@
 // Tables as Kafka's tools print them: columns as wide as their longest value, but not less than
 // usual, and padded to the end.
 
+import { onOneLine } from "@odradek/base/texts/one_line";
 import type { Look } from "../looks.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -24,7 +25,7 @@ export interface Marked {
 }
 
 function textOf(cell: Cell | undefined): string {
-  return typeof cell === "object" ? `${cell.value}` : `${cell}`;
+  return onOneLine(typeof cell === "object" ? `${cell.value}` : `${cell}`);
 }
 
 export function printTable(

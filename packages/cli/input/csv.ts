@@ -74,8 +74,3 @@ export function readCsv(text: string, separator: string, visit: (row: CsvRow) =>
     throw new SyntaxError(`line ${1 + rowLines + Number(error["empty_lines"])}: ${problem}`);
   }
 }
-
-/** A cell as `readCsv` reads it back, with any of `SEPARATORS`. */
-export function csvCell(text: string): string {
-  return /[",;\t|\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-}

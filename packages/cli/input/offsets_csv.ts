@@ -1,6 +1,7 @@
 // Reads the offsets CSV of `groups --reset-offsets`, also after a spreadsheet has saved it. The
 // columns are [group,]topic,partition,offset, unless a header row names them in another order.
 
+import { withoutFormulaGuards } from "@odradek/base/texts/csv_cell";
 import { problemOfTopicName } from "@odradek/metadata/topic_names";
 import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { type CsvRow, declaredSeparator, ROW_LENGTH_MAX, readCsv, SEPARATORS } from "./csv.ts";
@@ -139,12 +140,13 @@ function readRow(row: CsvRow, columns: Columns, names: Map<string, string>): Off
     if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
     return fail(row, `${column} "${excerpt(text)}" ${problemOfInteger(text, max)}`);
   };
-  const topic = intern(names, cell("topic").trim());
+  const topic = intern(names, withoutFormulaGuards(cell("topic")).trim());
   if (!isTopicName(topic)) {
     const expected = "1 to 249 ASCII letters, digits, '.', '_' or '-'";
     fail(row, `topic "${excerpt(topic)}" is not a topic name; expected ${expected}`);
   }
-  const groupId = columns.includes("group") ? intern(names, cell("group")) : undefined;
+  const hasGroup = columns.includes("group");
+  const groupId = hasGroup ? intern(names, withoutFormulaGuards(cell("group"))) : undefined;
   if (groupId === "") fail(row, "the group is empty; name it in every row");
   const partition = integer("partition", PARTITION_MAX);
   // An offset beyond the log, such as Java's Long.MAX_VALUE, is reset to the end of the log.

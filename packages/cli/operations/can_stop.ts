@@ -31,8 +31,8 @@ export async function checkCanStop(
     if (flags.json !== true) terminal.print(`Node ${id} can stop.`);
     return;
   }
-  const reasons = verdict.reasons.map(({ message }) => `\n  ${message}`).join("");
+  const reasons = verdict.reasons.map(({ message }) => `  ${message}`);
   const isOnlyUnknown = verdict.reasons.every(({ kind }) => kind === "unknown");
-  const hint = isOnlyUnknown ? "\nUse --allow-unknown to check only what is known." : "";
-  throw new Failure(`Node ${id} cannot stop:${reasons}${hint}`, { to: "stdout" });
+  const hint = isOnlyUnknown ? ["Use --allow-unknown to check only what is known."] : [];
+  throw new Failure([`Node ${id} cannot stop:`, ...reasons, ...hint], { to: "stdout" });
 }

@@ -31,5 +31,5 @@ export function warnOfUnknown(unknown: readonly Unknown[], terminal: Terminal): 
 /** Throws Failure if anything is unknown, unless the options allow that. */
 export function rejectUnknown(unknown: readonly Unknown[], options: UnknownOptions): void {
   const { obstacles } = withUnknown({ warnings: [], obstacles: [] }, unknown, options);
-  if (obstacles.length > 0) throw new Failure(obstacles.join("\n"));
+  if (obstacles.length > 0) throw new Failure(obstacles);
 }

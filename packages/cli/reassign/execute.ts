@@ -39,7 +39,7 @@ export async function execute(context: ReassignContext): Promise<void> {
   const before = await withLogDirs(context, assigned);
   const current = placementsJson(before);
   if (flags.json !== true) {
-    terminal.print(`${terminal.paint("title", "Current partition replica assignment")}\n`);
+    terminal.print([terminal.paint("title", "Current partition replica assignment"), ""]);
     await printJson(terminal, current);
     terminal.print("");
     terminal.print("Save this to use as the --reassignment-json-file option during rollback");
@@ -103,5 +103,5 @@ export function refuse(
   const lines = [...outcomes].flatMap(([which, outcome]) =>
     outcome instanceof BrokerRefused ? [`${nameOf(which)}: ${outcome.message}`] : []
   );
-  if (lines.length > 0) throw new Failure([head, ...lines].join("\n"), { to: "stdout" });
+  if (lines.length > 0) throw new Failure([head, ...lines], { to: "stdout" });
 }

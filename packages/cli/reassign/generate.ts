@@ -29,7 +29,7 @@ export async function generate(context: ReassignContext): Promise<void> {
   const proposed = placementsJson(spreadOut);
   if (flags.json === true) return terminal.print(JSON.stringify({ current, proposed }));
   terminal.print(terminal.paint("title", "Current partition replica assignment"));
-  terminal.print(`${JSON.stringify(current)}\n`);
+  terminal.print([JSON.stringify(current), ""]);
   terminal.print(terminal.paint("title", "Proposed partition reassignment configuration"));
   terminal.print(JSON.stringify(proposed));
 }

@@ -52,7 +52,7 @@ export async function verdictOn(
   if (flags.json !== true) {
     terminal.print(terminal.paint("title", "Status of partition reassignment:"));
     for (const one of partitions) terminal.print(stateText(one));
-    terminal.print(directories.map(directoryText).join("\n"));
+    terminal.print(directories.map(directoryText));
   }
   const isCopying = directories.some(({ future }) => future !== undefined);
   if (moving.length === 0 && !isCopying) await clearThrottles(context, placements);

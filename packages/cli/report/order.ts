@@ -3,6 +3,7 @@
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Fault } from "@odradek/base";
+import { shellWord } from "@odradek/base/texts/shell_word";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
 import { requirePosix } from "@odradek/native/posix";
 import { connection } from "../flags/connection.ts";
@@ -95,7 +96,7 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
   }
   if (isPiped) return;
   terminal.print(`Report file ${name} created`);
-  terminal.remark(`To see the findings: odradek report show ${join(outDir, name)}`);
+  terminal.remark(`To see the findings: odradek report show ${shellWord(join(outDir, name))}`);
 }
 
 async function directorySteps(flags: ReportFlags): Promise<readonly ReportStep[]> {

@@ -1,5 +1,6 @@
 // Shows a report: first what is wrong, since when and what to do, then where to look further.
 
+import { shellWord } from "@odradek/base/texts/shell_word";
 import { reachedOf } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
@@ -154,8 +155,8 @@ const FOLDERS: readonly (readonly [folder: string, what: string])[] = [
 function printWays(path: string, { names }: ReportContent, terminal: Terminal): void {
   terminal.print(terminal.paint("title", "For details:"));
   const logs = [/^nodes\/.*\/current\.log$/, /^(reports|docker)\/logs\/.*\.log$/];
-  const [example = names[0]] = logs.flatMap((log) => names.find((name) => log.test(name)) ?? []);
-  terminal.print(`  odradek report show ${path} --file ${example}`);
+  const [example = MANIFEST] = logs.flatMap((log) => names.find((name) => log.test(name)) ?? []);
+  terminal.print(`  odradek report show ${shellWord(path)} --file ${shellWord(example)}`);
   for (const [folder, what] of FOLDERS) {
     const count = names.filter((name) => name.startsWith(folder)).length;
     const files = count === 1 ? "1 file" : `${count} files`;

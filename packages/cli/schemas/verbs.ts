@@ -93,7 +93,7 @@ function schemaReport(schema: RegistrySchema, heading: string): Report {
   );
   return {
     json: schema,
-    lines: [indentSchema(schema).trimEnd()],
+    lines: indentSchema(schema).trimEnd().split(/\r?\n/),
     remarks: [heading, ...references],
   };
 }

@@ -56,7 +56,7 @@ export async function describeShareGroups(context: GroupsContext): Promise<void>
   for (const group of groups) {
     const { groupId, state } = group;
     if (state === "Empty") {
-      terminal.remark(`\nShare group '${groupId}' has no active members.`, "warning");
+      terminal.remark(["", `Share group '${groupId}' has no active members.`], "warning");
     }
     if (flags.state === true) print(context, STATE_COLUMNS, { groupId, rows: [group] });
     else print(context, MEMBER_COLUMNS, { groupId, rows: sortedMembers(group) });
@@ -82,7 +82,7 @@ async function describeOffsets(
   }
   for (const table of flags.json === true ? [] : all) {
     if (table.rows.length > 0) print(context, OFFSET_COLUMNS, table);
-    else terminal.print(`\nShare group '${table.groupId}' has no offset information.`);
+    else terminal.print(["", `Share group '${table.groupId}' has no offset information.`]);
   }
   const errors = all.flatMap(({ groupId, rows }) =>
     rows.flatMap((one) =>
@@ -91,7 +91,7 @@ async function describeOffsets(
         : [],
     ),
   );
-  if (errors.length > 0) throw new Failure(errors.join("\n"));
+  if (errors.length > 0) throw new Failure(errors);
 }
 
 function print<Row>(

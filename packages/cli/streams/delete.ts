@@ -4,6 +4,7 @@
 import { BrokerRefused, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
+import type { Lines } from "../printable.ts";
 import type { StreamsContext } from "./flags.ts";
 import { selectedIds } from "./list.ts";
 import { deletableTopics, deleteTopics, type UndeletedTopic, undeletedText } from "./topics.ts";
@@ -41,21 +42,22 @@ export async function deleteStreamsGroups(context: StreamsContext): Promise<void
 
 function show({ flags, terminal }: StreamsContext, result: Deletions): void {
   const { deleted, failed, undeletedTopics } = result;
-  const print = (line: string): void => (flags.json === true ? undefined : terminal.print(line));
-  const fail = (line: string): void => showFailure(terminal, line, flags.json);
+  const print = (lines: Lines): void => (flags.json === true ? undefined : terminal.print(lines));
+  const fail = (lines: Lines): void => showFailure(terminal, lines, flags.json);
   const names = deleted.map((id) => `'${id}'`).join(", ");
   if (flags.json === true) terminal.print(JSON.stringify(result));
   if (failed.length === 0) {
     print(`Deletion of requested streams groups (${names}) was successful.`);
   } else {
-    fail("\nError: Deletion of some streams groups failed:");
+    fail(["", "Error: Deletion of some streams groups failed:"]);
     for (const { group, error, message } of failed) {
       fail(`* Group '${group}' could not be deleted due to: ${error}: ${message}`);
     }
-    if (deleted.length > 0) print(`\nThese streams groups were deleted successfully: ${names}.`);
+    const success = `These streams groups were deleted successfully: ${names}.`;
+    if (deleted.length > 0) print(["", success]);
   }
   if (undeletedTopics.length > 0) {
-    fail("\nError: Deletion of some associated internal topics failed:");
+    fail(["", "Error: Deletion of some associated internal topics failed:"]);
     for (const one of undeletedTopics) {
       const cause = `could not be deleted due to: ${undeletedText(one)}`;
       fail(`* Internal topics of the streams group '${one.group}' ${cause}`);

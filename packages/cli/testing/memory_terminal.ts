@@ -2,6 +2,7 @@
 
 import { readLines } from "../console/lines.ts";
 import { type Look, type Paint, paintHead, plain } from "../looks.ts";
+import { type Lines, marking, printable } from "../printable.ts";
 import type { Terminal } from "../terminal.ts";
 
 export class MemoryTerminal implements Terminal {
@@ -31,7 +32,7 @@ export class MemoryTerminal implements Terminal {
       readonly isInputTyped?: boolean;
     } = {},
   ) {
-    this.paint = paint;
+    this.paint = marking(paint);
     this.seesStatus = seesStatus;
     this.isOutputSeen = isOutputSeen;
     this.isInputTyped = isInputTyped;
@@ -44,28 +45,28 @@ export class MemoryTerminal implements Terminal {
     return Buffer.concat(this.#parts).toString();
   }
 
-  print(line: string): void {
-    this.write(`${line}\n`);
+  print(lines: Lines): void {
+    this.write(`${printable(lines)}\n`);
   }
 
   write(content: string | Uint8Array): void {
     this.#parts.push(typeof content === "string" ? new TextEncoder().encode(content) : content);
   }
 
-  remark(line: string, look?: Look): void {
-    this.remarks.push(look === undefined ? line : paintHead(this.paint, look, line));
+  remark(lines: Lines, look?: Look): void {
+    this.remarks.push(printable(look === undefined ? lines : paintHead(this.paint, look, lines)));
   }
 
   notice(line: string): void {
-    this.notices.push(line);
+    this.notices.push(printable(line));
   }
 
   status(line: string): void {
     this.statuses.push(line);
   }
 
-  async ask(question: string): Promise<string | undefined> {
-    this.questions.push(question);
+  async ask(question: Lines): Promise<string | undefined> {
+    this.questions.push(printable(question));
     const { value, done } = await this.#answers.next();
     return done === true ? undefined : value;
   }

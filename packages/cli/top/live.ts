@@ -7,6 +7,7 @@ import { BrokerRefused, type Cluster } from "@odradek/client";
 import { SORT_KEYS, type SortKey, sortedSample } from "@odradek/operations/top/order";
 import { type TopSample, TopSampler } from "@odradek/operations/top/sample";
 import { failureText } from "../failure_text.ts";
+import { printable } from "../printable.ts";
 import type { Terminal } from "../terminal.ts";
 import { frameLines, tablesOf, VIEWS, type View } from "./frame.ts";
 import { Screen } from "./screen.ts";
@@ -110,9 +111,9 @@ class Display implements Disposable {
     lines.push(...(sample === undefined ? ["Measuring…"] : frameLines(sample, options)));
     const keys = VIEWS.map((one) => (one === view ? paint("title", `[${one}]`) : one));
     const help = `First letter: ${keys.join(" ")}, sort (${this.#sort}), quit`;
-    const fits = stripVTControlCharacters(help).length <= width;
+    const fits = stripVTControlCharacters(printable(help)).length <= width;
     const letters = VIEWS.map((one) => one[0]).join(" ");
     lines[height - 1] = fits ? help : `q quit, s sort (${this.#sort}), views: ${letters}`;
-    this.#screen.draw(lines);
+    this.#screen.draw(lines.map(printable));
   }
 }

@@ -1,5 +1,6 @@
 // What the verbs of `transactions` work with, and how they print.
 
+import { onOneLine } from "@odradek/base/texts/one_line";
 import type { Admin } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import { Failure } from "../failure.ts";
@@ -49,7 +50,7 @@ export function printTabbed(
   titles: readonly string[],
   rows: readonly (readonly (string | number)[])[],
 ): void {
-  const table = rows.map((row) => row.map(String));
+  const table = rows.map((row) => row.map((cell) => onOneLine(String(cell))));
   const widths = titles.map((title, i) =>
     Math.max(title.length, ...table.map((row) => row[i]?.length ?? 0)),
   );

@@ -52,7 +52,7 @@ export async function createPoint(flags: CreateFlags, terminal: Terminal): Promi
     if (point.exceptionCount === 0) return;
     const { points, exceptions } = await readStatus(cluster);
     const details = points.at(-1)?.id === point.id ? exceptions : [];
-    throw new Failure([`Backup point ${point.id} is incomplete.`, ...details].join("\n"));
+    throw new Failure([`Backup point ${point.id} is incomplete.`, ...details]);
   } catch (error) {
     if (!signal.aborted) throw error;
     const hint = "A backup that has begun continues: see odradek backup list and delete.";

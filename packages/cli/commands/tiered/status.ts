@@ -40,7 +40,9 @@ export async function showTieredStatus(flags: TieredFlags, terminal: Terminal): 
     }
   }
   warnOfUnknown(unknown, terminal);
-  for (const { fault, remedy } of problems) terminal.remark(`Error: ${fault}\n  ${remedy}`, "bad");
+  for (const { fault, remedy } of problems) {
+    terminal.remark([`Error: ${fault}`, `  ${remedy}`], "bad");
+  }
   if (problems.length + unknown.length > 0) throw new Failure("");
 }
 

@@ -1,19 +1,9 @@
 // Formats records as CSV (RFC 4180) and as JSON Lines.
 
+import { csvCell } from "@odradek/base/texts/csv_cell";
 import type { ContentView, RecordView } from "./view.ts";
 
 export const CSV_HEADER = "topic,partition,offset,timestamp,state,key,value,headers\r\n";
-
-/**
- * A spreadsheet evaluates a cell that starts with = + - or @. Depending on its locale, a cell also
- * starts after a semicolon, a tab or a line break, whatever the quotes.
- */
-const FORMULA_START = /(?<=^|[;\t\r\n])(?=(?:[^\S\t\r\n]|")*[=+\-@＝＋－＠])|^(?=[\t\r\n])/g;
-
-/** Quotes a string, and inserts an apostrophe wherever it could start a formula. */
-export function csvCell(text: string): string {
-  return `"${text.replace(FORMULA_START, "'").replaceAll('"', '""')}"`;
-}
 
 function textOf(content: ContentView | null): string | null {
   return content && (content.encoding === "hex" ? `0x${content.text}` : content.text);

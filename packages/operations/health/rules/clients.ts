@@ -2,6 +2,7 @@
 // are throttled, send what is too large, meet a limit, or may not do what they try.
 
 import { onOneLine } from "@odradek/base/texts/one_line";
+import { shellWord } from "@odradek/base/texts/shell_word";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import { DENIED, type LoggedLine } from "../../diagnosis/facts/logged.ts";
 import type { FindingFields } from "../finding.ts";
@@ -148,17 +149,15 @@ export const deniedClients: Rule = (facts) =>
     const [first] = [...all.values()].sort((a, b) => b.length - a.length);
     const [, , operation = "", host = "", type = "", name = ""] =
       DENIED.exec(first?.[0]?.msg ?? "") ?? [];
-    const flag = `${FLAGS[type]}${type === "Cluster" ? "" : ` ${name}`}`;
-    // It is there to be copied into a shell.
-    const isPlain = type in FLAGS && [principal, name].every((one) => /^[\w.@:=-]+$/.test(one));
+    const flag = `${FLAGS[type]}${type === "Cluster" ? "" : ` ${shellWord(name)}`}`;
     // Writers and readers look the topic up first, and get no further.
     const isFirst = type === "Topic" && operation === "DESCRIBE";
     const right = isFirst ? "--producer" : `--operation ${operation}`;
     const readers = isFirst
       ? "; consumers need --consumer --group GROUP instead of --producer"
       : "";
-    const rule = isPlain
-      ? `--allow-principal ${principal} ${right} ${flag}${readers}`
+    const rule = type in FLAGS
+      ? `--allow-principal ${shellWord(principal)} ${right} ${flag}${readers}`
       : "--allow-principal … --operation …";
     const requests = count === 1 ? "a request" : `about ${count} requests`;
     const permissions = counted("permission", [...all.keys()]);

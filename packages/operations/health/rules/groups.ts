@@ -1,6 +1,7 @@
 // Rules about groups that stand still, and transactions that never end.
 
 import { keyOf } from "@odradek/base";
+import { shellWord } from "@odradek/base/texts/shell_word";
 import type { ReportFacts, ToldGroup } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
@@ -156,7 +157,7 @@ export const overdueTransactions: Rule = ({ transactions, manifest }: ReportFact
         sinceMs: startedMs ?? null,
         remedy:
           `see the log of node ${coordinator}, its coordinator; odradek transactions ` +
-          `force-terminate --transactional-id ${transactionalId} aborts it`,
+          `force-terminate --transactional-id ${shellWord(transactionalId)} aborts it`,
         files: [`groups/transactions-${coordinator}.jsonl`, `nodes/${coordinator}/log/`],
       },
     ];

@@ -1,6 +1,7 @@
 // A rule about logins that nodes refuse again and again: a client with a wrong password, or a user
 // that was never made.
 
+import { shellWord } from "@odradek/base/texts/shell_word";
 import type { ReportFacts } from "../../diagnosis/facts/facts.ts";
 import { type LoggedLine, REFUSED_LOGIN } from "../../diagnosis/facts/logged.ts";
 import { parsed } from "../../diagnosis/facts/parsed.ts";
@@ -90,8 +91,7 @@ function remedyOf({ user = "", why }: RefusedLogin, { scramUsers, kubernetes }: 
     known === undefined
       ? "the user does not exist"
       : `this user has credentials for ${known.join(" and ")} only, not for ${mechanism}`;
-  // It is there to be copied into a shell.
-  const name = /^[\w.@-]+$/.test(user) ? user : "USER";
+  const name = shellWord(user);
   const change = `--alter --user ${name} --add-config '${mechanism}=[password-file=FILE]'`;
   const chart =
     "; with the Helm chart, add it to the Secret named by users.secret and run helm upgrade, " +
