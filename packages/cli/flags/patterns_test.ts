@@ -23,6 +23,18 @@ test("topicPattern matches whole names, with commas for or", () => {
   assert.throws(() => topicPattern("a)|(b"), isFailure);
 });
 
+test("a topic name selects only itself, also in a list", () => {
+  const topics = ["orders.v1", "orders-v1", "orders_v1", "audit"];
+  const selected = (text: string): string[] => topics.filter(topicPattern(text));
+  assert.equal(selected("orders.v1"), ["orders.v1"]);
+  assert.equal(selected("orders.v."), []);
+  for (const list of ["orders.v1,audit", "au.*|orders.v1"]) {
+    assert.equal(selected(list), ["orders.v1", "audit"]);
+  }
+  for (const pattern of ["(orders.v1)", "orders.v.*"]) assert.is(selected(pattern).length, 3);
+  assert.not(partitionPattern("orders.v1", "0")({ topic: "orders-v1", partition: 0 }));
+});
+
 test("topicPattern takes Java's syntax", () => {
   for (const pattern of ["\\Qshop.\\E.*", "(?i)SHOP\\.eu\\-1", "[\\p{Graph}&&[^_]]++"]) {
     assert.ok(topicPattern(pattern)("shop.eu-1"), pattern);
