@@ -174,6 +174,29 @@ test("in JSON, a decimal is a string of digits", () => {
   }
 });
 
+test("a decimal in Avro's JSON encoding is rejected, not read as another amount", () => {
+  const decimal = (scale: number) => ({
+    type: "bytes",
+    logicalType: "decimal",
+    precision: 9,
+    scale,
+  });
+  const write = (schema: object, value: unknown) =>
+    avroEncoder(typeOf(schema), { isJson: true })(value);
+  for (const bytes of ["2", "12", "1.5"]) {
+    assert.throws(() => write(["null", decimal(2)], { bytes }), /without a wrapper/);
+  }
+  for (const schema of [decimal(2), decimal(0)]) assert.throws(() => write(schema, "2"), /point/);
+  assert.throws(() => write(["string", decimal(2)], { bytes: "2" }), /point/);
+  for (const [schema, value] of [
+    [decimal(0), "-12.0"],
+    [["string", decimal(2)], { bytes: "12.00" }],
+  ] as const) {
+    const type = typeOf(schema);
+    assert.equal(avroDecoder(type, type, { isJson: true })(write(schema, value)), value);
+  }
+});
+
 test("a key named __proto__ is an ordinary key", () => {
   const map = { type: "map", values: array("int") };
   const decoded = decode(map, map, encode(map, new Map([["__proto__", [1]]])));

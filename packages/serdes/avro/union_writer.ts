@@ -39,7 +39,9 @@ export function unionWriter(
     };
     return { type, write };
   });
-  const byName = branchesByName(branches);
+  const byName = branchesByName(
+    prefersWrapped ? branches : branches.map((branch) => withoutJsonBytes(branch, form)),
+  );
   const byAppearance = Map.groupBy(unconvertedFirst(branches, form), ({ type }) =>
     appearanceOfType(type, form),
   );
@@ -69,6 +71,16 @@ export function unionWriter(
       writeFirstThatFits([...exact, ...bare], output, value);
     }
   };
+}
+
+/** Only Avro's JSON encoding wraps a decimal needlessly, and its string has the bytes. */
+function withoutJsonBytes(branch: Branch, form: ValueForm): Branch {
+  if (!form.isJson || conversionOf(branch.type, form)?.family !== "decimal") return branch;
+  const write = (): never => {
+    const remedy = 'write the amount without a wrapper, as in "12.50"';
+    throw new Mismatch(`a decimal in Avro's JSON encoding is not supported: ${remedy}`);
+  };
+  return { ...branch, write };
 }
 
 /** A bare "007" is read back unchanged from a string branch, but not from a decimal. */

@@ -24,7 +24,27 @@ export interface ValueForm {
 export function conversionOf(type: AvroType, form: ValueForm): LogicalType | undefined {
   const logical = form.isDefault ? undefined : logicalTypeOf(type);
   const applies = form.hasLogicalTypes || (form.isJson && logical?.family === "decimal");
-  return applies ? logical : undefined;
+  if (!applies) return undefined;
+  return form.isJson && logical?.family === "decimal" ? withDecimalPoint(logical) : logical;
+}
+
+/**
+ * Avro's JSON encoding has a decimal's bytes in a string, where "2" is the integer 50. Digits alone
+ * could be either, so the text of a decimal always has a point, even with a scale of 0.
+ */
+function withDecimalPoint(decimal: LogicalType): LogicalType {
+  return {
+    ...decimal,
+    expected: `${decimal.expected}, written with a point as in "12.0" (not as Avro's JSON bytes)`,
+    toUnderlying: (text) =>
+      typeof text === "string" && text.includes(".")
+        ? decimal.toUnderlying(text.replace(/^(-?\d+)\.0$/, "$1"))
+        : undefined,
+    fromUnderlying(bytes) {
+      const text = decimal.fromUnderlying(bytes) as string;
+      return text.includes(".") ? text : `${text}.0`;
+    },
+  };
 }
 
 /** For an error message: what the option `logicalTypes` would accept for this type. */
