@@ -2,6 +2,7 @@
 // time (kafka-get-offsets).
 
 import { Admin, BrokerRefused, OFFSET_TIMES, type TopicView } from "@odradek/client";
+import { lookUpOffsets } from "@odradek/operations/groups/log_offsets";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
@@ -45,7 +46,7 @@ async function run(flags: GetOffsetsFlags, terminal: Terminal): Promise<void> {
   if (queries.length === 0) {
     throw wrong("Could not match any topic-partitions with the specified filters");
   }
-  const found = await admin.listOffsets(queries);
+  const found = await lookUpOffsets(cluster, queries);
   const offsets: (Selected & { readonly offset: number })[] = [];
   for (const query of queries) {
     const { topic, partition } = query;

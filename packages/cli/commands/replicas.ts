@@ -8,6 +8,7 @@ import {
   type TopicView,
   unwrap,
 } from "@odradek/client";
+import { lookUpOffsets } from "@odradek/operations/groups/log_offsets";
 import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
@@ -96,14 +97,14 @@ async function compacts(admin: Admin, topic: string): Promise<boolean> {
 }
 
 async function verify(
-  { admin, cluster, flags }: Verifying,
+  { cluster, flags }: Verifying,
   { name: topic, partitions }: TopicView,
   { partition, isCompacted }: { readonly partition: number; readonly isCompacted: boolean },
 ): Promise<Verified> {
   const { replicas: ids = [] } = partitions[partition] ?? {};
   const of = { topic, partition, replicas: ids };
   try {
-    const bounds = await boundsOf(admin, { topic, partition });
+    const bounds = await boundsOf(cluster, { topic, partition });
     const place = { topic, partition, ...bounds };
     const settings = { fetchBytes: flags.fetchSize, waitMs: flags.maxWaitMs };
     const piecesOf = isCompacted ? recordPieces : batchPieces;
@@ -120,12 +121,12 @@ async function verify(
 
 /** The leader's committed local records. All replicas share those in tiered storage. */
 async function boundsOf(
-  admin: Admin,
+  cluster: Cluster,
   which: { readonly topic: string; readonly partition: number },
 ): Promise<Pick<Verified, "from" | "upTo" | "remoteFrom">> {
   const offsetAt = async (timestamp: number): Promise<number> => {
     const query = { ...which, timestamp };
-    return unwrap((await admin.listOffsets([query])).get(query)).offset;
+    return unwrap((await lookUpOffsets(cluster, [query])).get(query)).offset;
   };
   const from = await offsetAt(OFFSET_TIMES["earliest-local"]).catch((error: unknown) => {
     if (!(error instanceof BrokerRefused && error.error === "UNSUPPORTED_VERSION")) throw error;

@@ -4,7 +4,7 @@
 import { byPartition, keyOf } from "@odradek/base";
 import type { DescribedGroup, DescribedMember } from "@odradek/client";
 import { type GroupPosition, lagAt, type PartitionLag } from "@odradek/operations/groups/lag";
-import { readLogOffsets } from "@odradek/operations/groups/log_offsets";
+import { readLogRanges } from "@odradek/operations/groups/log_offsets";
 import type { GroupsContext } from "./flags.ts";
 import { type Cell, type Column, NONE, printTable, type TableRow } from "./table.ts";
 
@@ -54,7 +54,7 @@ export async function offsetsJson(context: GroupsContext, groups: readonly Descr
 
 /** By topic and partition. */
 async function progressOf(
-  { admin }: GroupsContext,
+  { admin, cluster }: GroupsContext,
   { groupId, members }: DescribedGroup,
 ): Promise<Progress[]> {
   const byKey = new Map<string, MemberPosition>();
@@ -65,8 +65,8 @@ async function progressOf(
     byKey.set(keyOf(one), { ...one, member: byKey.get(keyOf(one))?.member });
   }
   const all = [...byKey.values()].sort(byPartition);
-  const ends = await readLogOffsets(admin, all, "latest");
-  return all.map((one) => lagAt(one, ends));
+  const ranges = await readLogRanges(cluster, all);
+  return all.map((one) => lagAt(one, ranges));
 }
 
 function columnsOf(verbose: boolean): Column[] {

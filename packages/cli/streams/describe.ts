@@ -28,10 +28,10 @@ export async function describeStreamsGroups(context: StreamsContext): Promise<vo
   }
 }
 
-async function jsonOf({ admin, flags }: StreamsContext, described: StreamsGroupDescription) {
+async function jsonOf({ cluster, flags }: StreamsContext, described: StreamsGroupDescription) {
   const { groupId: group, state, members, coordinator, ...details } = described;
   if (flags.members === true) return { group, state, members };
-  if (flags.state !== true) return { group, state, partitions: await lagsOf(admin, described) };
+  if (flags.state !== true) return { group, state, partitions: await lagsOf(cluster, described) };
   const { id, host, port } = coordinator;
   return { group, state, coordinator: { id, host, port }, members: members.length, ...details };
 }
@@ -40,7 +40,7 @@ async function tableOf(context: StreamsContext, group: StreamsGroupDescription):
   const { members, state, verbose = false } = context.flags;
   if (members === true) return membersTable(group, verbose);
   if (state === true) return stateTable(group, verbose);
-  return lagTable(group.groupId, await lagsOf(context.admin, group), verbose);
+  return lagTable(group.groupId, await lagsOf(context.cluster, group), verbose);
 }
 
 /** Columns from their titles and minimum widths. Width 0 marks a last column without padding. */

@@ -1,9 +1,14 @@
 // The lag of a streams group in the partitions of its source and repartition topics.
 
 import { keyOf, type TopicPartition } from "@odradek/base";
-import { type Admin, BrokerRefused, type StreamsGroupDescription } from "@odradek/client";
+import {
+  type Admin,
+  BrokerRefused,
+  type Cluster,
+  type StreamsGroupDescription,
+} from "@odradek/client";
 import { lagAt } from "@odradek/operations/groups/lag";
-import { readLogOffsets } from "@odradek/operations/groups/log_offsets";
+import { readLogRanges } from "@odradek/operations/groups/log_offsets";
 import { consumedTopics } from "@odradek/operations/groups/topics";
 
 /** A null value is not committed, or was not returned by the partition's leader. */
@@ -16,18 +21,19 @@ export interface InputLag extends TopicPartition {
 }
 
 /** Sorted by topic and partition. */
-export async function lagsOf(admin: Admin, group: StreamsGroupDescription): Promise<InputLag[]> {
+export async function lagsOf(
+  cluster: Cluster,
+  group: StreamsGroupDescription,
+): Promise<InputLag[]> {
+  const { admin } = cluster;
   const offsets = await admin.listGroupOffsets(group.groupId);
   const committed = new Map(offsets.map((one) => [keyOf(one), one]));
   const names = new Set([...consumedTopics(group), ...offsets.map(({ topic }) => topic)]);
   const partitions = await existingPartitions(admin, [...names].sort());
-  const uncommitted = partitions.filter((one) => !committed.has(keyOf(one)));
-  const starts = await readLogOffsets(admin, uncommitted, "earliest");
-  const ends = await readLogOffsets(admin, partitions, "latest");
+  const ranges = await readLogRanges(cluster, partitions);
   return partitions.map((one) => {
-    const key = keyOf(one);
-    const { offset = null, leaderEpoch = -1 } = committed.get(key) ?? {};
-    const lag = lagAt({ ...one, offset: offset ?? starts.get(key) ?? null }, ends);
+    const { offset = null, leaderEpoch = -1 } = committed.get(keyOf(one)) ?? {};
+    const lag = lagAt({ ...one, offset: offset ?? 0 }, ranges);
     return {
       ...one,
       currentOffset: offset,

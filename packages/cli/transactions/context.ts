@@ -1,8 +1,10 @@
 // What the verbs of `transactions` work with, and how they print.
 
+import type { TopicPartition } from "@odradek/base";
 import { onOneLine } from "@odradek/base/texts/one_line";
-import type { Admin } from "@odradek/client";
+import { type Admin, unwrap } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
+import { offlineError } from "@odradek/operations/groups/log_offsets";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -33,6 +35,23 @@ export interface TransactionsContext {
 }
 
 export type TransactionsVerb = (context: TransactionsContext) => Promise<void>;
+
+/** The producers on `node`, or else on the leaders. A partition without a leader fails at once. */
+export async function producersOf(
+  admin: Admin,
+  places: readonly TopicPartition[],
+  node?: number,
+): ReturnType<Admin["describeProducers"]> {
+  if (node === undefined) {
+    const topics = await admin.describeTopics([...new Set(places.map(({ topic }) => topic))]);
+    const offline = places.filter(({ topic, partition }) => {
+      const found = unwrap(topics.get(topic)).partitions[partition];
+      return found !== undefined && found.leader === undefined;
+    });
+    if (offline.length > 0) throw offlineError(offline);
+  }
+  return await admin.describeProducers(places, { node });
+}
 
 /** Tells what a broker has refused as a Failure of `what`. */
 export async function trying<T>(what: string, action: () => Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 // transactions describe-producers: what a partition knows of the producers that write to it.
 
 import { unwrap } from "@odradek/client";
-import { printTabbed, type TransactionsContext, trying } from "./context.ts";
+import { printTabbed, producersOf, type TransactionsContext, trying } from "./context.ts";
 
 const TITLES = [
   "ProducerId",
@@ -19,7 +19,7 @@ export async function describeProducers(context: TransactionsContext): Promise<v
   const where = node === undefined ? "leader" : `broker ${node}`;
   const what = `Failed to describe producers for partition ${topic}-${partition} on ${where}`;
   const producers = await trying(what, async () =>
-    unwrap((await admin.describeProducers([place], { node })).get(place)),
+    unwrap((await producersOf(admin, [place], node)).get(place)),
   );
   if (flags.json === true) return terminal.print(JSON.stringify({ topic, partition, producers }));
   const rows = producers.map((one) => [

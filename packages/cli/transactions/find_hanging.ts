@@ -4,7 +4,7 @@
 import type { TopicPartition } from "@odradek/base";
 import { type Admin, BrokerRefused, type DescribedProducer, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
-import { printTabbed, type TransactionsContext, trying } from "./context.ts";
+import { printTabbed, producersOf, type TransactionsContext, trying } from "./context.ts";
 
 const TITLES = [
   "Topic",
@@ -87,7 +87,7 @@ async function openTransactions(
   const where = node === undefined ? "" : ` on broker ${node}`;
   const what = `Failed to describe producers for ${places.length} partitions${where}`;
   return await trying(what, async () => {
-    const producers = await admin.describeProducers(places, { node });
+    const producers = await producersOf(admin, places, node);
     return places.flatMap((place) =>
       unwrap(producers.get(place))
         .filter(({ transactionStart }) => transactionStart !== undefined)

@@ -9,7 +9,7 @@ import type { Threads } from "../threads.ts";
 import { directoryViews } from "./directory_views.ts";
 import { FigureReader } from "./figures.ts";
 import { GroupLags } from "./groups/group_lags.ts";
-import { endOffsets, recordTimes } from "./groups/log_lookups.ts";
+import { logRanges, recordTimes } from "./groups/log_lookups.ts";
 import { RecentResult } from "./groups/recent_result.ts";
 import type { ToldParts } from "./node_metrics.ts";
 import { CatchingUp } from "./replicas/catching_up.ts";
@@ -31,7 +31,7 @@ export function toldParts(telling: Telling): ToldParts {
   const context = { ...telling, reactors, figures };
   const lags = new GroupLags({
     reactors,
-    endOffsets: (partitions) => endOffsets(context, partitions),
+    logRanges: (partitions) => logRanges(context, partitions),
     recordTimes: (positions) => recordTimes(context, positions),
     clock,
   });

@@ -11,6 +11,7 @@ import {
   unwrap,
 } from "@odradek/client";
 import { FETCH_DEFAULTS } from "@odradek/client/consumer/consumer";
+import { lookUpOffsets } from "../groups/log_offsets.ts";
 import { OperationFailed } from "../operation.ts";
 import type { Letter } from "./letter.ts";
 
@@ -63,13 +64,13 @@ export class SourceRecords implements Disposable {
     signal: AbortSignal,
   ): Promise<ConsumerRecord | undefined> {
     const which = { topic, partition };
-    const { admin, clock } = this.#cluster;
+    const { clock } = this.#cluster;
     const fetcher = this.#fetcher;
     const deadlineMs = clock.monotonic() + READ_TIMEOUT_MS;
     fetcher.assign(which, offset);
     try {
       const query = { ...which, timestamp: OFFSET_TIMES.latest };
-      const ends = await unlessAborted(admin.listOffsets([query]), signal);
+      const ends = await unlessAborted(lookUpOffsets(this.#cluster, [query]), signal);
       if (offset >= unwrap(ends.get(query)).offset) return undefined;
       let chunk = fetcher.take();
       for (; chunk === undefined; chunk = fetcher.take()) {

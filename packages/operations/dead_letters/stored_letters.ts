@@ -10,6 +10,7 @@ import {
   unwrap,
 } from "@odradek/client";
 import { FETCH_DEFAULTS } from "@odradek/client/consumer/consumer";
+import { lookUpOffsets } from "../groups/log_offsets.ts";
 import { OperationFailed } from "../operation.ts";
 import { type Letter, letterOf } from "./letter.ts";
 
@@ -20,8 +21,8 @@ export interface LetterRange extends TopicPartition {
 }
 
 /** What is committed in the topic now. Throws if there is no such topic. */
-export async function stretchesOf({ admin }: Cluster, topic: string): Promise<LetterRange[]> {
-  const described = (await admin.describeTopics([topic])).get(topic);
+export async function stretchesOf(cluster: Cluster, topic: string): Promise<LetterRange[]> {
+  const described = (await cluster.admin.describeTopics([topic])).get(topic);
   if (described instanceof BrokerRefused) {
     throw new OperationFailed(`Cannot read topic "${topic}": ${described.message}`);
   }
@@ -29,7 +30,7 @@ export async function stretchesOf({ admin }: Cluster, topic: string): Promise<Le
   const places = partitions.map(({ partition }) => ({ topic, partition }));
   const offsets = async (timestamp: number): Promise<number[]> => {
     const queries = places.map((place) => ({ ...place, timestamp }));
-    const found = await admin.listOffsets(queries, { isolationLevel: "read_committed" });
+    const found = await lookUpOffsets(cluster, queries, { isolationLevel: "read_committed" });
     return queries.map((query) => unwrap(found.get(query)).offset);
   };
   const firsts = await offsets(OFFSET_TIMES.earliest);

@@ -14,7 +14,7 @@ import { Fetch } from "@odradek/protocol/messages/fetch";
 import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { missingPermissions } from "../assessment/permissions.ts";
-import { readLogOffsets } from "./log_offsets.ts";
+import { lookUpOffsets, offsetsIn, queriesFor } from "./log_offsets.ts";
 import { type Position, positionKey, type RecordTimes } from "./record_times.ts";
 
 interface Search extends Position {
@@ -75,7 +75,8 @@ export async function fetchLocalRecordTimes(
 ): Promise<RecordTimes> {
   const tiered = new Map(wanted.filter(({ topic }) => isTiered(topic)).map((p) => [keyOf(p), p]));
   if (tiered.size === 0) return await fetchRecordTimes(cluster, wanted, bytesMax);
-  const starts = await readLogOffsets(cluster.admin, [...tiered.values()], "earliest-local");
+  const queries = queriesFor([...tiered.values()], "earliest-local");
+  const starts = offsetsIn(await lookUpOffsets(cluster, queries));
   const substitutes = wanted.flatMap((position) => {
     const start = isTiered(position.topic) ? starts.get(keyOf(position)) : 0;
     if (start === undefined) return [];

@@ -18,7 +18,7 @@ export interface PartitionLag extends GroupPosition {
   readonly endOffset: number | null;
   /** The first unprocessed offset. A share group counts as if it had finished in order. */
   readonly nextOffset: number | null;
-  /** What Kafka's tools print. It includes markers, and is negative beyond the end of the log. */
+  /** The column LAG. It includes markers, and is negative beyond the end of the log. */
   readonly offsetLag: number | null;
   /** Never negative. `withRecordAges` sets it to 0 if only transaction markers follow. */
   readonly lag: number | null;
@@ -26,16 +26,32 @@ export interface PartitionLag extends GroupPosition {
   readonly lagMs: number | null;
 }
 
-/** `ends` has high watermarks by `keyOf`. */
+export interface LogRange {
+  /** The log start offset. */
+  readonly start: number;
+  /** The high watermark. */
+  readonly end: number;
+}
+
+/** Records below the log start are deleted, so they are not lag. Negative beyond the end. */
+export function offsetsBehind(offset: number, { start, end }: LogRange): number {
+  return end - Math.max(offset, Math.min(start, end));
+}
+
+/** `ranges` is by `keyOf`. */
 export function lagAt<P extends GroupPosition>(
   position: P,
-  ends: ReadonlyMap<string, number>,
+  ranges: ReadonlyMap<string, LogRange>,
 ): P & PartitionLag {
   const { offset, shareLag } = position;
-  const endOffset = ends.get(keyOf(position)) ?? null;
-  const fromEnd = (n: number | null) => (endOffset === null || n === null ? null : endOffset - n);
-  const [nextOffset, offsetLag] =
-    shareLag === undefined ? [offset, fromEnd(offset)] : [fromEnd(shareLag), shareLag];
+  const range = ranges.get(keyOf(position));
+  const endOffset = range?.end ?? null;
+  const shareOffset = endOffset === null || shareLag === null ? null : endOffset - (shareLag ?? 0);
+  const nextOffset = shareLag === undefined ? offset : shareOffset;
+  const offsetLag =
+    range === undefined || nextOffset === null
+      ? (shareLag ?? null)
+      : offsetsBehind(nextOffset, range);
   const lag = offsetLag && Math.max(0, offsetLag);
   return { ...position, endOffset, nextOffset, offsetLag, lag, lagMs: lag === 0 ? 0 : null };
 }

@@ -8,7 +8,7 @@ import { fetchRecordTimes } from "./fetch_times.ts";
 import { kindOf, withUncommitted } from "./kinds.ts";
 import { lagAt, type PartitionLag, withRecordAges } from "./lag.ts";
 import { unlistedGroups } from "./listing.ts";
-import { sampleEndOffsets } from "./log_offsets.ts";
+import { sampleLogRanges } from "./log_offsets.ts";
 import { type Position, RecordTimeCache } from "./record_times.ts";
 import { type LagTrend, LagTrends } from "./trends.ts";
 
@@ -69,10 +69,10 @@ export class GroupLagMeter {
         : withUncommitted(progress, cluster.view.topics),
     );
     const all = positions.flat();
-    const ends = await sampleEndOffsets(cluster, all, { topics: cluster.view.topics.values() });
+    const ranges = await sampleLogRanges(cluster, all, { topics: cluster.view.topics.values() });
     const read = (some: readonly Position[]) => fetchRecordTimes(cluster, some, FETCHED_BYTES_MAX);
     const lags = await withRecordAges(
-      positions.map((some) => some.map((one) => lagAt(one, ends))),
+      positions.map((some) => some.map((one) => lagAt(one, ranges))),
       (some) => this.#times.lookUp(some, read),
       cluster.clock,
     );

@@ -15,6 +15,7 @@ import { placeName } from "../texts.ts";
 import { loadTopics } from "../topic_metadata.ts";
 import { describeAnyGroup, kindOf, readPositions, type TypedGroup } from "./kinds.ts";
 import type { GroupPosition } from "./lag.ts";
+import { lookUpOffsets } from "./log_offsets.ts";
 import { consumedTopics, partitionsIn, sourceTopics, type TopicScope } from "./topics.ts";
 
 /** An offset, an end of the log, or the first record at or after a time in epoch ms. */
@@ -118,7 +119,7 @@ async function resolve(cluster: Cluster, requests: ResetRequest[]): Promise<Reso
   }
   const batches: ResolvedReset[][] = [];
   for (const batch of chunks(requests.sort(byPartition), PARTITIONS_PER_REQUEST)) {
-    batches.push(await resolveBatch(cluster.admin, batch));
+    batches.push(await resolveBatch(cluster, batch));
   }
   return batches.flat();
 }
@@ -129,7 +130,7 @@ function lookupFailure(partition: TopicPartition, cause: BrokerRefused): Operati
 }
 
 async function resolveBatch(
-  admin: Admin,
+  cluster: Cluster,
   requests: readonly ResetRequest[],
 ): Promise<ResolvedReset[]> {
   const lookUp = async (timeOf: (request: ResetRequest) => number | undefined) => {
@@ -138,7 +139,8 @@ async function resolveBatch(
       const timestamp = timeOf(request);
       return timestamp === undefined ? undefined : { topic, partition, timestamp };
     });
-    const found = await admin.listOffsets(queries.filter((query) => query !== undefined));
+    const wanted = queries.filter((query) => query !== undefined);
+    const found = await lookUpOffsets(cluster, wanted);
     return queries.map((query) => {
       if (query === undefined) return -1;
       const outcome = found.get(query);

@@ -4,6 +4,7 @@
 
 import { Fault } from "@odradek/base";
 import { type Cluster, type ConsumerRecord, OFFSET_TIMES, unwrap } from "@odradek/client";
+import { lookUpOffsets } from "../groups/log_offsets.ts";
 import { advanceWindows, type ReadWindow, type RecordState } from "./windows.ts";
 
 /**
@@ -52,14 +53,14 @@ export interface BrowsedPage<Item> {
 
 /** Finds the first offset at or after a time in each partition; -1 if there is none. */
 export async function offsetsAt(
-  { admin }: Cluster,
+  cluster: Cluster,
   { topic, partitions }: { readonly topic: string; readonly partitions: readonly number[] },
   at: number | "stable",
 ): Promise<number[]> {
   const timestamp = at === "stable" ? OFFSET_TIMES.latest : at;
   const queries = partitions.map((partition) => ({ topic, partition, timestamp }));
   const isolationLevel = at === "stable" ? "read_committed" : "read_uncommitted";
-  const found = await admin.listOffsets(queries, { isolationLevel });
+  const found = await lookUpOffsets(cluster, queries, { isolationLevel });
   return queries.map((query) => unwrap(found.get(query)).offset);
 }
 

@@ -11,8 +11,8 @@ import {
 } from "@odradek/client";
 import { FETCH_DEFAULTS } from "@odradek/client/consumer/consumer";
 import { Fetcher } from "@odradek/client/consumer/fetcher";
-import { askOffsets } from "@odradek/client/consumer/offsets";
 import { readUpTo } from "@odradek/client/consumer/positions/read_to_end";
+import { lookUpOffsets } from "../groups/log_offsets.ts";
 
 export interface RecordFilter {
   /** Epoch ms, inclusive. */
@@ -105,14 +105,11 @@ function merged(partitions: Iterable<readonly ConsumerRecord[]>): ConsumerRecord
 /** The ranges that are not empty. */
 async function rangesOf(cluster: Cluster, search: RecordSearch): Promise<Range[]> {
   const { partitions, sinceMs, untilMs, fromOffset = 0, isolationLevel, signal } = search;
-  const offsetsAt = (timestamp: number): Promise<number[]> => {
+  const offsetsAt = async (timestamp: number): Promise<number[]> => {
     const queries = partitions.map((one) => ({ ...one, timestamp }));
-    const attempt = async (): Promise<number[]> => {
-      const found = await askOffsets(cluster, queries, { isolationLevel });
-      // The offset is -1 if all records are older.
-      return queries.map((one) => unwrap(found.get(one)).offset).map((n) => (n < 0 ? Infinity : n));
-    };
-    return unlessAborted(cluster.persist(attempt, { signal }), signal);
+    const found = await unlessAborted(lookUpOffsets(cluster, queries, { isolationLevel }), signal);
+    // The offset is -1 if all records are older.
+    return queries.map((one) => unwrap(found.get(one)).offset).map((n) => (n < 0 ? Infinity : n));
   };
   const ends = await offsetsAt(OFFSET_TIMES.latest);
   const starts = await offsetsAt(sinceMs ?? OFFSET_TIMES.earliest);

@@ -10,7 +10,7 @@ import {
   withUncommitted,
 } from "@odradek/operations/groups/kinds";
 import { lagAt, withRecordAges } from "@odradek/operations/groups/lag";
-import { sampleEndOffsets } from "@odradek/operations/groups/log_offsets";
+import { sampleLogRanges } from "@odradek/operations/groups/log_offsets";
 import { name, object, oneOf, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import type { GroupWithTrend } from "../readings/group_readings.ts";
@@ -132,8 +132,8 @@ const listOffsets = route({
     const topics = await readings.topics.get();
     const byName = new Map(topics.map((one) => [one.name, one]));
     const offsets = kindOf(group) === "share" ? committed : withUncommitted(committed, byName);
-    const ends = await sampleEndOffsets(cluster, offsets, { topics });
-    const all = offsets.map((one) => lagAt(one, ends));
+    const ranges = await sampleLogRanges(cluster, offsets, { topics });
+    const all = offsets.map((one) => lagAt(one, ranges));
     const page = pageOf(all, paging, ({ topic, partition }) => [`${topic}-${partition}`]);
     const aged = await withRecordAges(
       [page.rows],

@@ -18,11 +18,11 @@ export class EndHistory {
   #samples = new Map<string, Samples>();
 
   /** Adds the current end offsets, and forgets other partitions. `atMs` is monotonic. */
-  *add(ends: ReadonlyMap<string, number>, atMs: number): Steps {
+  *add(ends: ReadonlyMap<string, { readonly end: number }>, atMs: number): Steps {
     const { min, max } = PARTITION_SAMPLES;
     const countMax = Math.min(max, Math.max(min, Math.floor(SAMPLES_MAX / ends.size)));
     const next = new Map<string, Samples>();
-    yield* forEachInSteps(ends, ([key, endOffset]) => {
+    yield* forEachInSteps(ends, ([key, { end: endOffset }]) => {
       const samples = this.#samples.get(key) ?? { timesMs: [], endOffsets: [] };
       next.set(key, samples);
       const { timesMs, endOffsets } = samples;

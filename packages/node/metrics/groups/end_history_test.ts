@@ -15,7 +15,7 @@ test("EndHistory.ageOf goes between two sights, and back to the first", () => {
     [20_000, 200],
     [30_000, 400],
   ] as const) {
-    runSteps(history.add(new Map([["t 0", end]]), atMs));
+    runSteps(history.add(new Map([["t 0", { end }]]), atMs));
   }
   const ageOf = (offset: number) => history.ageOf("t 0", offset, 30_000);
   assert.is(ageOf(400), 0, "it is not there yet");
@@ -29,7 +29,9 @@ test("EndHistory.ageOf goes between two sights, and back to the first", () => {
 test("EndHistory keeps a bounded number of sights, and roughly what was long ago", () => {
   const history = new EndHistory();
   const nowMs = 10_000 * 10_000;
-  for (let i = 0; i <= 10_000; i++) runSteps(history.add(new Map([["t 0", i]]), i * 10_000));
+  for (let end = 0; end <= 10_000; end++) {
+    runSteps(history.add(new Map([["t 0", { end }]]), end * 10_000));
+  }
   for (const offset of [9999, 9950, 9000, 5000]) {
     const age = history.ageOf("t 0", offset, nowMs);
     const exact = nowMs - offset * 10_000;

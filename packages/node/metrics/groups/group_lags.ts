@@ -6,7 +6,13 @@
 import { type Clock, keyOf, type TopicPartition } from "@odradek/base";
 import { type Steps, sortSteps, WorkMeter } from "@odradek/base/steps";
 import type { GroupFigures, ToldReactor } from "@odradek/broker";
-import { lagAt, type PartitionLag, withRecordAges } from "@odradek/operations/groups/lag";
+import {
+  lagAt,
+  type LogRange,
+  offsetsBehind,
+  type PartitionLag,
+  withRecordAges,
+} from "@odradek/operations/groups/lag";
 import {
   type Position,
   RecordTimeCache,
@@ -23,13 +29,13 @@ export interface LagTable extends GroupFigures {
   readonly agesMs: Float64Array;
 }
 
-/** End offsets of partitions, by `keyOf`. */
-export type Ends = ReadonlyMap<string, number>;
+/** By `keyOf`. */
+export type LogRanges = ReadonlyMap<string, LogRange>;
 
 export interface GroupLagsOptions {
   readonly reactors: readonly Pick<ToldReactor, "groupFigures">[];
-  /** Finds the end offsets of distinct partitions, and omits those that are unavailable. */
-  readonly endOffsets: (partitions: readonly TopicPartition[]) => Promise<Ends>;
+  /** Finds the offsets of distinct partitions, and omits those that are unavailable. */
+  readonly logRanges: (partitions: readonly TopicPartition[]) => Promise<LogRanges>;
   /** Reads the timestamps of records, the first positions first. */
   readonly recordTimes: (positions: readonly Position[]) => Promise<RecordTimes>;
   readonly clock: Clock;
@@ -55,18 +61,18 @@ export class GroupLags {
 
   /** Calls must not overlap. */
   async measure(): Promise<LagTable[]> {
-    const { reactors, endOffsets, clock } = this.#options;
+    const { reactors, logRanges, clock } = this.#options;
     const figures = await Promise.all(reactors.map((reactor) => reactor.groupFigures()));
     const partitions = await inSlices(clock, distinctPartitions(figures));
-    const ends = partitions.length === 0 ? new Map() : await endOffsets(partitions);
-    await inSlices(clock, this.#history.add(ends, clock.monotonic()));
+    const ranges = partitions.length === 0 ? new Map() : await logRanges(partitions);
+    await inSlices(clock, this.#history.add(ranges, clock.monotonic()));
     const tables: LagTable[] = [];
-    for (const one of figures) tables.push(await inSlices(clock, this.#estimate(one, ends)));
-    await this.#readAges(await inSlices(clock, worstOffsets(tables)), ends);
+    for (const one of figures) tables.push(await inSlices(clock, this.#estimate(one, ranges)));
+    await this.#readAges(await inSlices(clock, worstOffsets(tables)), ranges);
     return tables;
   }
 
-  *#estimate(figures: GroupFigures, ends: Ends): Steps<LagTable> {
+  *#estimate(figures: GroupFigures, ranges: LogRanges): Steps<LagTable> {
     const { length } = figures.offsets;
     const [lags, agesMs] = [new Float64Array(length), new Float64Array(length)];
     const nowMs = this.#options.clock.monotonic();
@@ -75,8 +81,8 @@ export class GroupLags {
       const position = positionAt(figures, row);
       const key = keyOf(position);
       // A client can commit -1, which means that it has no position.
-      const end = position.offset < 0 ? undefined : ends.get(key);
-      const lag = Math.max(0, (end ?? Number.NaN) - position.offset);
+      const range = position.offset < 0 ? undefined : ranges.get(key);
+      const lag = range ? Math.max(0, offsetsBehind(position.offset, range)) : Number.NaN;
       lags[row] = lag;
       if (lag > 0) agesMs[row] = this.#history.ageOf(key, position.offset, nowMs);
       if (meter.isDue()) yield;
@@ -85,11 +91,11 @@ export class GroupLags {
   }
 
   /** Replaces the estimated ages of these rows where the record can be read. */
-  async #readAges(groups: readonly LaggingGroup[], ends: Ends): Promise<void> {
+  async #readAges(groups: readonly LaggingGroup[], ranges: LogRanges): Promise<void> {
     const { recordTimes, clock } = this.#options;
     const estimates = groups.map(({ table, rows }) =>
       Array.from(rows, (row): PartitionLag => {
-        return { ...lagAt(positionAt(table, row), ends), lagMs: table.agesMs[row] as number };
+        return { ...lagAt(positionAt(table, row), ranges), lagMs: table.agesMs[row] as number };
       }),
     );
     const read = (positions: readonly Position[]) => this.#times.lookUp(positions, recordTimes);

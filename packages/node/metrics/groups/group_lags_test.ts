@@ -12,6 +12,8 @@ import { RecentResult } from "./recent_result.ts";
 
 const test = suite("GroupLags");
 
+const upTo = (end: number) => ({ start: 0, end });
+
 const FIGURES: GroupFigures = {
   groups: ["consumer", "share"].map((type) => ({
     id: type,
@@ -44,10 +46,24 @@ function manyGroups(groupCount: number, partitionCount: number): GroupFigures {
   };
 }
 
+test("records below the log start offset are not lag", async () => {
+  const [table] = await new GroupLags({
+    reactors: [{ groupFigures: async () => manyGroups(1, 2) }],
+    logRanges: async () =>
+      new Map([
+        ["t 0", { start: 9, end: 9 }],
+        ["t 1", { start: 6, end: 9 }],
+      ]),
+    recordTimes: async () => new Map(),
+    clock: systemClock,
+  }).measure();
+  assert.equal([...(table?.lags ?? [])], [0, 3]);
+});
+
 test("records that a share group has finished after its start offset are not lag", async () => {
   const lags = new GroupLags({
     reactors: [{ groupFigures: async () => FIGURES }],
-    endOffsets: async (partitions) => new Map(partitions.map((one) => [keyOf(one), 15])),
+    logRanges: async (partitions) => new Map(partitions.map((one) => [keyOf(one), upTo(15)])),
     recordTimes: async () => new Map(),
     clock: systemClock,
   });
@@ -60,7 +76,7 @@ test("a scrape after a pause gets a new measurement, with the age of the record"
   const clock = { ...systemClock, now: () => nowMs, monotonic: () => nowMs };
   const lags = new GroupLags({
     reactors: [{ groupFigures: async () => FIGURES }],
-    endOffsets: async (partitions) => new Map(partitions.map((one) => [keyOf(one), end])),
+    logRanges: async (partitions) => new Map(partitions.map((one) => [keyOf(one), upTo(end)])),
     recordTimes: async (all) => new Map(all.map((one) => [positionKey(one), 1000 * one.offset])),
     clock,
   });
@@ -102,7 +118,7 @@ test("a result is withdrawn while measurements keep failing", async () => {
 test("a partition without an end offset has a committed offset but no lag", async () => {
   const lags = new GroupLags({
     reactors: [{ groupFigures: async () => manyGroups(2, 3) }],
-    endOffsets: async () => new Map(["t 0", "t 2"].map((key) => [key, 5])),
+    logRanges: async () => new Map(["t 0", "t 2"].map((key) => [key, upTo(5)])),
     recordTimes: async () => new Map(),
     clock: systemClock,
   });
@@ -124,7 +140,7 @@ test("a partition without an end offset has a committed offset but no lag", asyn
 
 test("ten times the offsets take ten times the slices, and no more lookups", async () => {
   const measure = async (groupCount: number) => {
-    const work = { slices: 0, endOffsets: 0, recordTimes: [] as number[] };
+    const work = { slices: 0, logRanges: 0, recordTimes: [] as number[] };
     let nowMs = 0;
     const soon = (task: () => void) => {
       work.slices++;
@@ -134,9 +150,9 @@ test("ten times the offsets take ten times the slices, and no more lookups", asy
     const schedule: Clock["schedule"] = (_, task) => soon(task);
     await new GroupLags({
       reactors: [{ groupFigures: async () => manyGroups(groupCount, 100) }],
-      async endOffsets(partitions) {
-        work.endOffsets += partitions.length;
-        return new Map(partitions.map((one) => [keyOf(one), 1e6]));
+      async logRanges(partitions) {
+        work.logRanges += partitions.length;
+        return new Map(partitions.map((one) => [keyOf(one), upTo(1e6)]));
       },
       async recordTimes(positions) {
         work.recordTimes = positions.map(({ partition }) => partition);
@@ -148,7 +164,7 @@ test("ten times the offsets take ten times the slices, and no more lookups", asy
   };
   const [few, many] = [await measure(100), await measure(1000)];
   assert.ok(many.slices >= 10 * few.slices && few.slices > 100, `${few.slices}, ${many.slices}`);
-  assert.equal([few.endOffsets, many.endOffsets], [100, 100]);
+  assert.equal([few.logRanges, many.logRanges], [100, 100]);
   assert.is(few.recordTimes.length, RECORD_READS_MAX);
   assert.is(many.recordTimes.length, RECORD_READS_MAX);
   assert.is(Math.min(...many.recordTimes), 90, "each group's ten largest lags are read");
@@ -157,7 +173,7 @@ test("ten times the offsets take ten times the slices, and no more lookups", asy
 test("a total lag of 0 is absent while the lag of a partition is unknown", async () => {
   const lags = new GroupLags({
     reactors: [{ groupFigures: async () => manyGroups(1, 2) }],
-    endOffsets: async () => new Map([["t 0", 2]]),
+    logRanges: async () => new Map([["t 0", upTo(2)]]),
     recordTimes: async () => new Map(),
     clock: systemClock,
   });

@@ -17,6 +17,7 @@ import type { Cluster } from "@odradek/client";
 import { topicNamed, topicTiering } from "@odradek/metadata";
 import { type NodeConfig, routeToBrokers } from "@odradek/metadata/configs/mod";
 import { type Logger, tcpTransport } from "@odradek/network";
+import type { LogRange } from "@odradek/operations/groups/lag";
 import {
   type Position,
   positionKey,
@@ -26,7 +27,7 @@ import type { Prepared } from "../../prepare.ts";
 import { nodeClient } from "../../security/node_client.ts";
 import type { FigureReader } from "../figures.ts";
 import { inSlices } from "../in_slices.ts";
-import type { Ends } from "./group_lags.ts";
+import type { LogRanges } from "./group_lags.ts";
 
 export interface LookupContext {
   readonly node: NodeConfig;
@@ -47,42 +48,43 @@ const LOOKUP_MS_MAX = 20_000;
 /** What one measurement fetches from other brokers. */
 const FETCHED = { bytesMax: 8 * 1024 * 1024, positionsMax: 1000 };
 
-/** High watermarks, without those of partitions whose leader is missing or does not respond. */
-export async function endOffsets(
+/** Omits the partitions whose leader is missing or does not respond. */
+export async function logRanges(
   context: LookupContext,
   partitions: readonly TopicPartition[],
-): Promise<Ends> {
+): Promise<LogRanges> {
   const figures = await context.figures.read(REACTOR_TIMEOUT_MS);
   const { image } = context.broker;
-  const ends = new Map<string, number>();
+  const ranges = new Map<string, LogRange>();
   const byLeader = new Map<number, TopicPartition[]>();
   const lookUp = (one: TopicPartition): void => {
     const topic = topicNamed(image, one.topic);
     const local = topic && figures.of(topic.id, one.partition);
     const leader = topic?.partitions[one.partition]?.leader ?? -1;
-    if (local?.get("isCurrent") === 1) ends.set(keyOf(one), local.get("highWatermark"));
-    else if (byLeader.has(leader)) byLeader.get(leader)?.push(one);
+    if (local?.get("isCurrent") === 1) {
+      ranges.set(keyOf(one), { start: local.get("startOffset"), end: local.get("highWatermark") });
+    } else if (byLeader.has(leader)) byLeader.get(leader)?.push(one);
     else if (leader >= 0 && leader !== context.node.nodeId) byLeader.set(leader, [one]);
   };
   await inSlices(systemClock, forEachInSteps(partitions, lookUp));
   // Most brokers have replicas of all partitions that their groups read, and never need the client.
   await using cluster = byLeader.size === 0 ? undefined : await otherBrokers(context);
-  if (cluster === undefined) return ends;
-  const { endOffsetsAt } = await import("@odradek/operations/groups/log_offsets");
+  if (cluster === undefined) return ranges;
+  const { logRangesAt } = await import("@odradek/operations/groups/log_offsets");
   const deadlineMs = systemClock.monotonic() + LOOKUP_MS_MAX;
   const reads = Array.from(byLeader, ([leader, led]) => async () => {
     try {
       for (let from = 0; from < led.length; from += REQUEST_PARTITIONS_MAX) {
         if (systemClock.monotonic() > deadlineMs) throw new Error("other leaders took too long");
         const some = led.slice(from, from + REQUEST_PARTITIONS_MAX);
-        for (const [key, end] of await endOffsetsAt(cluster, leader, some)) ends.set(key, end);
+        for (const [key, one] of await logRangesAt(cluster, leader, some)) ranges.set(key, one);
       }
     } catch (error) {
       context.logger.debug(`Cannot read end offsets from broker ${leader}: ${reason(error)}`);
     }
   });
   await runAtMost(LEADERS_IN_FLIGHT_MAX, reads);
-  return ends;
+  return ranges;
 }
 
 export async function recordTimes(

@@ -11,7 +11,7 @@ import { describeAnyGroup, kindOf, readPositions } from "../../groups/kinds.ts";
 import type { GroupPosition } from "../../groups/lag.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, jsonLines } from "./lines.ts";
-import { reachableEndOffsets, withLag } from "./lag.ts";
+import { reachableRanges, withLag } from "./lag.ts";
 import { type LiveCluster, nodeName, nodeSource, onLink } from "./live_cluster.ts";
 
 /** Consumers commit every 5 s if they are not told otherwise. */
@@ -111,7 +111,7 @@ async function* look(live: LiveCluster, { look, groups, sharePositions }: Look) 
     // A share group's position is the end offset minus its lag, from two requests. The first sample
     // reads the end last and the second reads it first, so new records never count as progress.
     const known = some.flatMap(({ groupId }) => sharePositions.get(groupId) ?? []);
-    const shareEnds = look === 2 ? await reachableEndOffsets(live, known) : undefined;
+    const shareRanges = look === 2 ? await reachableRanges(live, known) : undefined;
     const offsets = await Promise.all(
       some.map((group) => readPositions(admin, group).catch(() => null)),
     );
@@ -119,7 +119,7 @@ async function* look(live: LiveCluster, { look, groups, sharePositions }: Look) 
     const positions = await withLag(
       live,
       offsets.map((all) => all ?? []),
-      shareEnds,
+      shareRanges,
     );
     for (const [i, listed] of some.entries()) {
       if (kindOf(listed) === "share") sharePositions.set(listed.groupId, offsets[i] ?? []);

@@ -39,7 +39,7 @@ export const node = (id: number, some: Partial<NodeFacts> = {}): NodeFacts => ({
 
 export const partition = { topic: "t", partition: 0, leader: 1, replicas: [1, 2, 3] } as const;
 const group = { look: 1, atMs: NOW_MS, groupId: "g", state: "Stable" } as const;
-const ENDS = new Map([[keyOf({ topic: "t", partition: 0 }), 9]]);
+const ENDS = new Map([[keyOf({ topic: "t", partition: 0 }), { start: 0, end: 9 }]]);
 export const offset = (value: number) => [lagAt({ topic: "t", partition: 0, offset: value }, ENDS)];
 
 export const HEALTHY: ReportFacts = {

@@ -156,9 +156,10 @@ export const deniedClients: Rule = (facts) =>
     const readers = isFirst
       ? "; consumers need --consumer --group GROUP instead of --producer"
       : "";
-    const rule = type in FLAGS
-      ? `--allow-principal ${shellWord(principal)} ${right} ${flag}${readers}`
-      : "--allow-principal … --operation …";
+    const rule =
+      type in FLAGS
+        ? `--allow-principal ${shellWord(principal)} ${right} ${flag}${readers}`
+        : "--allow-principal … --operation …";
     const requests = count === 1 ? "a request" : `about ${count} requests`;
     const permissions = counted("permission", [...all.keys()]);
     return {

@@ -11,7 +11,7 @@ import { HEALTHY } from "../../diagnosis/testing/healthy.ts";
 const test = suite("stuck groups");
 
 const position = { topic: "t", partition: 0, offset: 5 };
-const ends = new Map([[keyOf(position), 9]]);
+const ends = new Map([[keyOf(position), { start: 0, end: 9 }]]);
 const sample = (fields: Partial<GroupPosition>) => lagAt({ ...position, ...fields }, ends);
 
 function isStuck(...samples: PartitionLag[][]): boolean {
@@ -23,6 +23,13 @@ test("an end offset that only the second sample has is no progress", () => {
   const first = lagAt({ ...position, shareLag: 4 }, new Map());
   assert.ok(isStuck([first], [sample({ shareLag: 4 })]));
   assert.not.ok(isStuck([first], [sample({ shareLag: 3 })]), "a lower lag is progress");
+});
+
+test("deleted records are not lag, and retention is not progress", () => {
+  const at = (start: number) => lagAt(position, new Map([[keyOf(position), { start, end: 9 }]]));
+  assert.equal([at(0).lag, at(7).lag, at(7).offsetLag, at(9).lag], [4, 2, 2, 0]);
+  assert.not.ok(isStuck([at(9)], [at(9)]));
+  assert.ok(isStuck([at(6)], [at(7)]));
 });
 
 test("a marker at the end does not hide an earlier record that a share group holds", async () => {
