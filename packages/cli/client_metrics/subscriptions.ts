@@ -46,8 +46,9 @@ export const alterSubscription: SubscriptionAction = async (cluster, flags, term
   }
   const { problem, prefixes } = readSubscription(set);
   if (problem !== undefined) throw new Failure(`Invalid --match: ${problem}`);
-  for (const glob of prefixes.filter((prefix) => prefix !== "*" && prefix.includes("*"))) {
-    terminal.remark(`${glob} matches no metric: --metrics takes prefixes, or * alone`, "warning");
+  const glob = prefixes.find((prefix) => prefix !== "*" && prefix.includes("*"));
+  if (glob !== undefined) {
+    throw new Failure(`${glob} matches no metric: --metrics takes prefixes, or * alone`);
   }
   if (metrics === undefined && (await isMissing(cluster, name))) {
     terminal.remark("The subscription requests nothing until you set --metrics", "warning");

@@ -103,7 +103,7 @@ async function readCuts(path: string, terminal: Terminal): Promise<RecordsToDele
     ...readTopicPartition(entry),
     offset: entry.field("offset").integer(),
   }));
-  document.warnOfIgnoredFields(terminal);
+  document.checkUnreadFields(terminal);
   const byName = Map.groupBy(cuts, ({ topic, partition }) => `${topic}-${partition}`);
   const duplicates = [...byName].filter(([, all]) => all.length > 1).map(([name]) => name);
   if (duplicates.length === 0) return cuts;

@@ -102,7 +102,7 @@ export async function partitionsOf(
   if (pathToJsonFile !== undefined) {
     const document = await readJson(pathToJsonFile);
     const partitions = readPartitionList(document, readTopicPartition);
-    document.warnOfIgnoredFields(terminal);
+    document.checkUnreadFields(terminal);
     return partitions;
   }
   return topic === undefined || partition === undefined ? "all" : [{ topic, partition }];

@@ -19,7 +19,7 @@ export interface Planned extends TopicPartition {
 /** The offsets that a file has for a group. */
 export type OffsetsOfGroup = (groupId: string) => readonly OffsetRow[];
 
-/** Groups or lines that a message lists. */
+/** Groups that a message lists. */
 const LISTED_MAX = 5;
 
 export function exportText(planned: readonly Planned[], hasSeveral: boolean): string {
@@ -40,8 +40,7 @@ export async function readOffsets(
   named: readonly string[] | undefined,
   terminal: Pick<Terminal, "remark">,
 ): Promise<OffsetsOfGroup> {
-  const { rows, titles, overridden } = parse(await readText(path, PARTITION_FILE_BYTES_MAX), path);
-  if (overridden.length > 0) terminal.remark(overriddenText(overridden, path), "warning");
+  const { rows, titles } = parse(await readText(path, PARTITION_FILE_BYTES_MAX), path);
   for (const { line, text } of titles) {
     terminal.remark(`Skipped line ${line} of "${path}" as a header: "${excerpt(text)}"`, "warning");
   }
@@ -71,15 +70,6 @@ function splitOffsetHint(rows: readonly OffsetRow[]): string {
   if (row === undefined) return "";
   const read = `Line ${row.line} has four columns, so it means group ${row.groupId}`;
   return `. ${read} and topic ${row.topic}; if its offset has a thousands separator, remove that`;
-}
-
-function overriddenText(rows: readonly OffsetRow[], path: string): string {
-  const listed = rows
-    .slice(0, LISTED_MAX)
-    .map(({ line, topic, partition }) => `line ${line} (${topic}-${partition})`);
-  const more = rows.length > LISTED_MAX ? ` and ${rows.length - LISTED_MAX} more` : "";
-  const reason = "a later line has another offset for the same partition";
-  return `Skipped ${listed.join(", ")}${more} of "${path}": ${reason}`;
 }
 
 function parse(text: string, path: string) {

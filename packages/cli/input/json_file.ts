@@ -113,8 +113,11 @@ export class JsonValue {
     return value;
   }
 
-  /** Warns about unknown and repeated fields within this value. Call it after reading them all. */
-  warnOfIgnoredFields(terminal: Pick<Terminal, "remark">): void {
+  /**
+   * Throws Fault for a repeated or misspelt field within this value, and warns about other unknown
+   * ones, such as the comments of planning tools. Call it after reading all fields.
+   */
+  checkUnreadFields(terminal: Pick<Terminal, "remark">): void {
     const { file, text, known } = this.#source;
     const own = this.#path;
     const isKnown = (key: string | number): boolean => typeof key === "number" || known.has(key);
@@ -130,12 +133,16 @@ export class JsonValue {
       const isRepeated = siblings.has(key);
       if (isKnown(key)) siblings.add(key);
       if (isKnown(key) && !isRepeated) return;
-      if (!path.slice(0, -1).every(isKnown) || ++count > WARNINGS_MAX) return;
+      if (!path.slice(0, -1).every(isKnown)) return;
       const meant = isRepeated ? undefined : nearest(key, known);
-      const hint = meant === undefined ? "" : `; did you mean ${meant}?`;
-      const problem = isRepeated ? "is repeated; the last value is used" : "is unknown and ignored";
+      if (!isRepeated && meant === undefined && ++count > WARNINGS_MAX) return;
       const where = `In "${file}", line ${lineAndColumn(text, start)[0]}`;
-      terminal.remark(`${where}: ${excerpt(nameOf(path))} ${problem}${hint}`, "warning");
+      const field = `${where}: ${excerpt(nameOf(path))}`;
+      if (isRepeated || meant !== undefined) {
+        const problem = isRepeated ? "repeated; keep one value" : `unknown; did you mean ${meant}?`;
+        throw new Fault("configuration", `${field} is ${problem}`);
+      }
+      terminal.remark(`${field} is unknown and ignored`, "warning");
     });
     if (count <= WARNINGS_MAX) return;
     terminal.remark(`In "${file}", ${count - WARNINGS_MAX} more fields are ignored`, "warning");

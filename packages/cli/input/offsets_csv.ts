@@ -20,8 +20,6 @@ export interface OffsetsTable {
   readonly rows: readonly OffsetRow[];
   /** Rows above the data that are not a known header. The caller reports them. */
   readonly titles: readonly CsvRow[];
-  /** Rows whose partition has another offset further down, which wins. The caller reports them. */
-  readonly overridden: readonly OffsetRow[];
 }
 
 type Column = "group" | "topic" | "partition" | "offset";
@@ -45,16 +43,14 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
   const declared = declaredSeparator(text);
   const titles: CsvRow[] = [];
   const rows = new Map<string, OffsetRow>();
-  const overridden: OffsetRow[] = [];
   const names = new Map<string, string>();
   let columns: Columns | undefined;
   readCsv(text, declared ?? detectSeparator(text), (row) => {
     if (declared !== undefined && row.line === 1) return;
     if (columns !== undefined || isData(row) || titles.length === HEAD_ROWS) {
       columns ??= defaultColumns(row);
-      const earlier = addRow(rows, readRow(row, columns, names));
-      if (earlier !== undefined) overridden.push(earlier);
-      if (exceedsLimit(rows.size + overridden.length, OFFSETS_MAX)) {
+      addRow(rows, readRow(row, columns, names));
+      if (exceedsLimit(rows.size, OFFSETS_MAX)) {
         fail(row, `the file exceeds the limit of ${OFFSETS_MAX} offsets; ${LARGE_INPUT_REMEDY}`);
       }
       return;
@@ -65,7 +61,7 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
   const [title] = titles;
   if (title !== undefined && columns === undefined)
     failShape(title, "[group,]topic,partition,offset");
-  return { rows: [...rows.values()], titles, overridden };
+  return { rows: [...rows.values()], titles };
 }
 
 /** The separator with which most of the first rows have enough cells. */
@@ -163,12 +159,11 @@ function problemOfInteger(text: string, max: number): string {
   return `is not an integer of at least 0 in digits only; ${remedy}`;
 }
 
-/** Returns the row that it replaces, if that has another offset. */
-function addRow(rows: Map<string, OffsetRow>, row: OffsetRow): OffsetRow | undefined {
-  const key = `${row.topic}-${row.partition} ${row.groupId ?? ""}`;
-  const earlier = rows.get(key);
-  rows.set(key, row);
-  return earlier?.offset === row.offset ? undefined : earlier;
+function addRow(rows: Map<string, OffsetRow>, row: OffsetRow): void {
+  const place = `${row.topic}-${row.partition}`;
+  const earlier = rows.getOrInsert(`${place} ${row.groupId ?? ""}`, row);
+  if (earlier.offset === row.offset) return;
+  fail(row, `line ${earlier.line} has another offset for ${place}; remove one of the lines`);
 }
 
 function isTopicName(cell: string): boolean {

@@ -68,13 +68,9 @@ test("parseOffsetsCsv returns the titles that it skips, but not a known header",
   );
 });
 
-test("parseOffsetsCsv takes the last offset of a partition, and returns the other rows", () => {
-  const text = "t,0,4\nt,1,7\nt,0,5\nt,1,7";
-  assert.is(read(text), "t 0 5 / t 1 7");
-  assert.equal(
-    parseOffsetsCsv(text).overridden.map(({ line }) => line),
-    [1],
-  );
+test("parseOffsetsCsv rejects two different offsets for a partition", () => {
+  assert.is(read("t,0,4\nt,1,7\nt,1,7"), "t 0 4 / t 1 7");
+  assert.throws(() => parseOffsetsCsv("t,0,4\nt,0,5"), /line 2: line 1 has another offset for t-0/);
 });
 
 test("parseOffsetsCsv accepts Long.MAX_VALUE, which scripts use for the end of the log", () => {

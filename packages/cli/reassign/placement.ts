@@ -51,7 +51,7 @@ export async function readPlacements(
   const plan = document.field("proposed").optional ?? document;
   checkVersion(plan);
   const placements = readPartitionList(plan, readPlacement);
-  plan.warnOfIgnoredFields(terminal);
+  plan.checkUnreadFields(terminal);
   return placements;
 }
 
@@ -75,6 +75,6 @@ export async function readTopics(
   const document = await readJson(path);
   const topics = document.field("topics");
   const names = topics.map((entry) => entry.field("topic").topicName());
-  document.warnOfIgnoredFields(terminal);
+  document.checkUnreadFields(terminal);
   return names.length > 0 ? [...new Set(names)] : topics.reject("at least one topic");
 }

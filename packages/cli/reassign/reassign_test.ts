@@ -131,7 +131,7 @@ test("moveDirectories takes a replica that comes as it lies, and no other", asyn
   assert.is(thrown, "Error: Failed to alter dir for t-0-1: it stays");
 });
 
-test("readPlacements warns about unknown and repeated fields", () =>
+test("readPlacements rejects misspelt and repeated fields", () =>
   inTemporaryDirectory(async (directory) => {
     const path = join(directory, "plan.json");
     const warningsOf = async (text: string): Promise<string[]> => {
@@ -141,11 +141,14 @@ test("readPlacements warns about unknown and repeated fields", () =>
       return terminal.remarks.map((line) => line.replace(`In "${path}", `, ""));
     };
     const first = '{"topic":"a","partition":0,"replicas":[1]}';
-    const second = '{"topic":"a","partition":1,"replicas":[1],"replicas":[2],"logdirs":["/a"]}';
-    assert.equal(await warningsOf(`{"version":1,"partitions":[${first},\n${second}]}`), [
-      "line 2: partitions[1].replicas is repeated; the last value is used",
-      "line 2: partitions[1].logdirs is unknown and ignored; did you mean log_dirs?",
-    ]);
+    const withField = (field: string): Promise<string[] | string> => {
+      const second = `{"topic":"a","partition":1,"replicas":[1],${field}}`;
+      return warningsOf(`{"version":1,"partitions":[${first},\n${second}]}`).catch(String);
+    };
+    assert.match(`${await withField('"replicas":[2]')}`, /Fault.*\[1\].replicas is repeated/);
+    assert.match(`${await withField('"logdirs":["/a"]')}`, /Fault.*did you mean log_dirs/);
+    const ignored = "line 2: partitions[1].comment is unknown and ignored";
+    assert.equal(await withField('"comment":"x"'), [ignored]);
     assert.equal(await warningsOf(`{"current":{},"proposed":{"partitions":[${first}]}}`), []);
   }));
 
