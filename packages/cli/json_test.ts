@@ -24,7 +24,6 @@ const WITHOUT: Readonly<Record<string, string>> = {
   "profile create": "it prints a confirmation",
   "profile use": "it prints a confirmation",
   "profile delete": "it prints a confirmation",
-  "produce": "it shows nothing",
   "storage random-uuid": "it shows one word",
   "quorum add-controller": "it says what it has done",
   "quorum remove-controller": "it says what it has done",

@@ -28,7 +28,7 @@ const JUDGES = new RegExp(
     // The properties of clients have names in common with the keys of nodes.
     "|security/client_properties\\.ts)" +
     "|^packages/cli/(reassign/throttles|certificates/settings)\\.ts" +
-    "|^packages/cli/report/",
+    "|^packages/cli/(report|client_properties)/",
 );
 
 const COMMENT = /\/\*[\s\S]*?\*\/|(^|[^:"])\/\/.*$/gm;

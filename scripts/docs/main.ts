@@ -2,6 +2,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { CLIENT_PROPERTIES, type Treatment } from "@odradek/cli/client_properties/table";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { referencePage } from "@odradek/metadata/configs/mod";
 import { HEALTH_RULES } from "@odradek/operations/health/rules";
@@ -37,6 +38,7 @@ export function generateDocs(): Promise<[string, string][]> {
         fill("docs/reference/acls.md", [aclTable()]),
         fill("docs/reference/applications.md", applicationTables()),
         fill("docs/reference/cli.md", await commandSections()),
+        fill("docs/reference/client_properties.md", clientPropertyTables()),
         fill("docs/reference/compatibility.md", await versionTables(port)),
         fill("docs/reference/health_rules.md", [healthRuleTable()]),
         fill("docs/reference/metrics.md", await metricTables(port)),
@@ -50,6 +52,16 @@ export function generateDocs(): Promise<[string, string][]> {
 function fill(path: string, blocks: readonly string[]): [string, string] {
   if (!GENERATED.test(read(path))) throw new Error(`${path} lacks the markers ${GENERATED}`);
   return [path, read(path).replace(GENERATED, () => `\n${blocks.join("\n\n")}\n\n`)];
+}
+
+function clientPropertyTables(): string[] {
+  const titles = { connection: "All commands", producer: "Producers", consumer: "Consumers" };
+  return (["connection", "producer", "consumer"] as const).flatMap((kind) => {
+    const rows = Object.entries<Treatment>(CLIENT_PROPERTIES[kind]).map(([name, row]) => {
+      return [`\`${name}\``, row.treatment, row.note];
+    });
+    return [`## ${titles[kind]}`, table(["property", "treatment", "note"], rows)];
+  });
 }
 
 function healthRuleTable(): string {

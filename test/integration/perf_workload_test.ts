@@ -45,15 +45,16 @@ test("--json reports rates, latencies and broker cost of each workload", async (
   assert.match(remarks, "may be read from the page cache");
 });
 
-test("properties without effect are reported, without their values", async ({ broker }) => {
-  const properties = ["linger.ms=77", "batch.sise=secret", "acks=1", "security.protocol=PLAINTEXT"];
-  const flags = properties.map((property) => `--command-property ${property}`).join(" ");
-  const { code, remarks } = await perf(broker, `--workload fan-out ${flags}`);
-  assert.is(code, 0, remarks);
-  const reported = [...remarks.matchAll(/ignoring (.+?): /g)].map(([, name]) => name);
-  assert.equal(reported, ["linger.ms", "batch.sise"]);
-  assert.match(remarks, "linger.ms: --workload determines");
-  assert.not.match(remarks, "secret");
+test("properties without effect are rejected, without their values", async ({ broker }) => {
+  for (const [property, message] of [
+    ["linger.ms=77", "--workload determines linger.ms"],
+    ["batch.sise=secret", "did you mean batch.size"],
+  ] as const) {
+    const { code, remarks } = await perf(broker, `--command-property ${property}`);
+    assert.is(code, 1);
+    assert.match(remarks, message);
+    assert.not.match(remarks, "secret");
+  }
 });
 
 test("a slow Produce response shows in the latency", async () => {

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
-import { Lines, saysReady } from "./merged_log.ts";
+import { LineBuffer, saysReady } from "./merged_log.ts";
 
 export interface ChildOptions {
   readonly launcher: string;
@@ -69,7 +69,7 @@ export function startChild(options: ChildOptions): Child {
 function readLines(child: ChildProcess, take: (line: string) => void): void {
   for (const stream of [child.stdout, child.stderr]) {
     if (stream === null) continue;
-    const lines = new Lines();
+    const lines = new LineBuffer();
     stream.setEncoding("utf8");
     stream.on("data", (piece: string) => lines.add(piece).forEach(take));
     stream.on("end", () => lines.end().forEach(take));

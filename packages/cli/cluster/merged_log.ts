@@ -46,7 +46,7 @@ function parse(line: string): Parsed | undefined {
 }
 
 /** Cuts what comes in pieces into lines. */
-export class Lines {
+export class LineBuffer {
   #rest = "";
 
   add(piece: string): string[] {

@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { Lines, saysReady, shownLine } from "./merged_log.ts";
+import { LineBuffer, saysReady, shownLine } from "./merged_log.ts";
 
 const test = suite("cli/cluster/merged_log");
 
@@ -33,8 +33,8 @@ test("saysReady knows the line of a node, and no other", () => {
   assert.not.ok(saysReady(warning));
 });
 
-test("Lines puts together what came in pieces, and lets nothing grow without end", () => {
-  const lines = new Lines();
+test("LineBuffer puts together what came in pieces, and lets nothing grow without end", () => {
+  const lines = new LineBuffer();
   assert.equal(lines.add("a\nb"), ["a"]);
   assert.equal(lines.add("c\n"), ["bc"]);
   assert.equal(lines.add("rest"), []);

@@ -2,7 +2,7 @@
 
 import type { CliCommand } from "../command.ts";
 import { awaited } from "../console/awaited.ts";
-import { checkConsumeFlags, type ConsumeFlags } from "../console/consume_flags.ts";
+import { checkConsumeFlags, type ConsumeFlags, propertiesOf } from "../console/consume_flags.ts";
 import { addFormatFlags, formatterOf, printRecord } from "../console/formatters.ts";
 import { untilIdle } from "../console/idle.ts";
 import { readable } from "../console/readable.ts";
@@ -42,7 +42,7 @@ export const consume: CliCommand = {
       .option("--group <name>", "the consumer group to join")
       .option("--max-messages <n>", "exit after this many records", integer)
       .option("--timeout-ms <ms>", "exit if no record arrives for this long", integer)
-      .option("--isolation-level <level>", "read_uncommitted or read_committed", "read_uncommitted")
+      .option("--isolation-level <level>", "read_uncommitted (default) or read_committed")
       .option("--skip-message-on-error", "skip records that cannot be formatted");
     addFormatFlags(program);
     addRegistryFlags(program, "print records with a schema id as JSON, using this registry");
@@ -55,9 +55,10 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
   const filter = filterOf(flags, Date.now());
   const formatter = await formatterOf(flags);
   const printing = { formatter, isLenient: flags.skipMessageOnError === true, terminal };
-  const clientId = "console-consumer";
-  const { cluster, properties, profile } = await connection({ ...flags }, { terminal, clientId });
+  const defaults = { terminal, clientId: "console-consumer", isConsumer: true };
+  const { cluster, properties: given, profile } = await connection({ ...flags }, defaults);
   await using _ = cluster;
+  const properties = propertiesOf(flags, given);
   const print = hasRegistry(flags)
     ? await (await import("../schemas/decoding.ts")).decodingPrinter(flags, printing, profile)
     : undefined;

@@ -124,5 +124,5 @@ function decoderOf(flags: DumpFlags): RecordDecoder | undefined {
   if (flags.printDataLog !== true && (key ?? value) === undefined) return undefined;
   const named = (name: string | true | undefined) =>
     contentText(name === undefined || name === true ? "string" : name);
-  return contentDecoder(named(key), named(value));
+  return contentDecoder(named(key), named(value), flags.json);
 }

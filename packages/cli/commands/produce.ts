@@ -3,19 +3,25 @@
 import { Admin, type Cluster, Producer, type ProducerSettings } from "@odradek/client";
 import { CODECS } from "@odradek/protocol/records/compression";
 import { Option } from "commander";
+import { producerSettings } from "../client_properties/producer.ts";
 import type { CliCommand } from "../command.ts";
 import { checkFixedParts, type FixedParts, gatherHeader } from "../console/fixed_parts.ts";
 import { LineReader, lineReaderOptions } from "../console/line_reader.ts";
 import { LineSender, withoutTrailingBlanks } from "../console/line_sender.ts";
 import { type LineLimit, readByteLines } from "../console/lines.ts";
+import { JsonRecordReader } from "../console/record_json.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
-import { producerSettings } from "../flags/producer_settings.ts";
 import { readProperties } from "../flags/text_file.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
-import { addEncodingFlags, type EncodingFlags, wantsEncoding } from "../schemas/encoding_flags.ts";
+import {
+  addEncodingFlags,
+  type EncodingFlags,
+  encodedParts,
+  wantsEncoding,
+} from "../schemas/encoding_flags.ts";
 import { Silence } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
 import { isMissingTopic } from "../topics/missing.ts";
@@ -27,6 +33,7 @@ interface ProduceFlags extends EncodingFlags {
   readonly header?: FixedParts["header"];
   readonly sync?: boolean;
   readonly binary?: boolean;
+  readonly json?: boolean;
   readonly compressionCodec?: string | true;
   readonly batchSize?: number;
   readonly maxPartitionMemoryBytes?: number;
@@ -35,6 +42,7 @@ interface ProduceFlags extends EncodingFlags {
   readonly requestTimeoutMs?: number;
   readonly requestRequiredAcks?: string;
   readonly maxBlockMs?: number;
+  readonly messageSendMaxRetries?: string;
   readonly lineReader?: string;
   readonly readerConfig?: string;
   readonly readerProperty?: ReadonlyMap<string, string>;
@@ -56,6 +64,7 @@ export const produce: CliCommand = {
   examples: [
     "odradek produce --topic orders < orders.txt",
     "odradek produce --topic orders --key 17 --value paid --header source=shop",
+    "odradek produce --topic orders --json < saved.jsonl",
     "odradek produce --topic orders --schema-registry http://localhost:8081 < orders.jsonl",
   ],
   describe(program, terminal) {
@@ -66,6 +75,7 @@ export const produce: CliCommand = {
       .option("--key <text>", "the key of every record")
       .option("--value <text>", "send this single record instead of reading stdin")
       .option("--header <name=value>", "header to add to every record; repeatable", gatherHeader)
+      .option("--json", "read keys, values and headers from the lines of consume --json")
       .option("--binary", "send lines byte for byte, even after a byte-order mark")
       .option("--sync", "send records synchronously, one at a time")
       .option("--compression-codec [codec]", `${CODECS.join(", ")}; gzip without a value`)
@@ -94,9 +104,15 @@ export const produce: CliCommand = {
 };
 
 async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
-  const readerOptions = lineReaderOptions(await readerProperties(flags));
+  const given = await readerProperties(flags);
+  if (flags.json === true && (given.size > 0 || flags.key !== undefined)) {
+    throw new Failure("--json cannot be used with --key or reader properties");
+  }
+  const readerOptions = lineReaderOptions(given);
   checkFixedParts(flags, readerOptions);
-  const reader = new LineReader(readerOptions);
+  const reader = flags.json === true
+    ? new JsonRecordReader(encodedParts(flags))
+    : new LineReader(readerOptions);
   if (flags.lineReader !== undefined && !flags.lineReader.endsWith(LINE_READER)) {
     throw new Failure(`Unknown line reader ${flags.lineReader}: only ${LINE_READER} is supported`);
   }
@@ -111,12 +127,14 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
     : undefined;
   await tellOfNewTopic(cluster, flags.topic, terminal);
   await using producer = new Producer(cluster, settings);
-  const sender = new LineSender({ producer, reader, encode, terminal, flags });
+  const recordBytesMax = settings.requestBytesMax;
+  const sender = new LineSender({ producer, reader, encode, terminal, flags, recordBytesMax });
   const [limit, encoding] = [lineLimit(settings), { isBinary: flags.binary === true }];
   const linesOf: ReadLines = (input) => {
     const lines = readByteLines(input, limit, encoding);
-    // With a schema a blank line is an error, unless it stands for null.
-    const isBlankInvalid = encode !== undefined && readerOptions.nullMarker?.trim() !== "";
+    // In JSON a blank line is an error, unless it stands for null.
+    const isJson = encode !== undefined || flags.json === true;
+    const isBlankInvalid = isJson && readerOptions.nullMarker?.trim() !== "";
     return isBlankInvalid && !terminal.isInputTyped ? withoutTrailingBlanks(lines) : lines;
   };
   try {
@@ -200,6 +218,7 @@ function settingsOf(
       "batch.size": flags.batchSize ?? flags.maxPartitionMemoryBytes,
       "buffer.memory": flags.maxMemoryBytes,
       "max.block.ms": flags.maxBlockMs,
+      "retries": flags.messageSendMaxRetries,
     })
   ) if (value !== undefined) given.set(name, String(value));
   const settings = producerSettings(given, { lingerMs: LINGER_MS });

@@ -1,8 +1,10 @@
 // odradek share-consume: prints the records that a member of a share group acquires
 // (kafka-console-share-consumer).
 
+import { shellWord } from "@odradek/base/texts/shell_word";
 import { bytes, type Queue, Rejected, topic } from "@odradek/client";
 import { Option } from "commander";
+import { consumerProperties } from "../client_properties/consumer.ts";
 import type { CliCommand } from "../command.ts";
 import {
   addFormatFlags,
@@ -15,7 +17,6 @@ import {
 import type { PrintedRecord } from "../console/formatter.ts";
 import { untilIdle } from "../console/idle.ts";
 import { readable } from "../console/readable.ts";
-import { groupOf } from "../console/record_source.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
@@ -37,6 +38,20 @@ interface ShareConsumeFlags extends FormatFlags {
 const NAME = "console-share-consumer";
 /** The default of the Java client's `max.poll.records`. */
 const RECORDS_MAX = 500;
+/** Kafka's share consumer rejects the properties of both lists too. */
+const GROUP_CONFIGS = [
+  "auto.offset.reset",
+  "isolation.level",
+  "session.timeout.ms",
+  "heartbeat.interval.ms",
+];
+const CONSUMER_GROUP_ONLY = [
+  "enable.auto.commit",
+  "group.instance.id",
+  "group.protocol",
+  "group.remote.assignor",
+  "partition.assignment.strategy",
+];
 
 export const shareConsume: CliCommand = {
   name: "share-consume",
@@ -66,15 +81,13 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
   const isLenient = flags.rejectMessageOnError === true;
   const printer = new Printer(flags, { formatter: await formatterOf(flags), isLenient, terminal });
   const ignoredWarnings = ["ODRADEK_RETRY", "ODRADEK_REJECTED", "ODRADEK_LAST_DELIVERY"] as const;
-  const defaults = { terminal, clientId: NAME, ignoredWarnings };
-  const { cluster, properties } = await connection({ ...flags }, defaults);
+  const defaults = { terminal, clientId: NAME, isConsumer: true, ignoredWarnings };
+  const { cluster, properties: given } = await connection({ ...flags }, defaults);
   await using _ = cluster;
-  const group = groupOf(flags, properties) ?? NAME;
-  rejectGroupSettings({ ...flags, group }, properties);
-  const queue = cluster.queue(group, {
-    rack: properties.get("client.rack"),
-    isolationLevel: "group",
-  });
+  const properties = consumerProperties(given, flags);
+  const group = properties["group.id"] ?? NAME;
+  rejectGroupSettings({ ...flags, group }, given);
+  const queue = cluster.queue(group, { rack: properties["client.rack"], isolationLevel: "group" });
   await reach(cluster, terminal, flags.timeoutMs);
   const idle = untilIdle(flags.timeoutMs);
   const signal = AbortSignal.any([terminal.interruption(), idle.signal, printer.signal]);
@@ -112,17 +125,20 @@ function checkedTopic(flags: ShareConsumeFlags): string {
 
 /** Throws Failure for a consumer's setting that a share group takes from its own configs. */
 function rejectGroupSettings(
-  { group, fromBeginning }: ShareConsumeFlags,
+  { group = NAME, fromBeginning }: ShareConsumeFlags,
   properties: ReadonlyMap<string, string>,
 ): void {
   const reject = (what: string, config: string): never => {
-    const remedy = `odradek configs --alter --group ${group} --add-config share.${config}`;
-    throw new Failure(`${what} does not apply to a share group: use \`${remedy}\``);
+    const change = `--group ${shellWord(group)} --add-config ${shellWord(config)}`;
+    const remedy = `use \`odradek configs --alter ${change}\``;
+    throw new Failure(`${what} does not apply to a share group: ${remedy}`);
   };
-  if (fromBeginning === true) reject("--from-beginning", "auto.offset.reset=earliest");
-  for (const key of ["auto.offset.reset", "isolation.level"]) {
-    if (properties.has(key)) reject(key, `${key}=${properties.get(key)}`);
+  if (fromBeginning === true) reject("--from-beginning", "share.auto.offset.reset=earliest");
+  for (const key of GROUP_CONFIGS) {
+    if (properties.has(key)) reject(key, `share.${key}=${properties.get(key)?.trim()}`);
   }
+  const key = CONSUMER_GROUP_ONLY.find((one) => properties.has(one));
+  if (key !== undefined) throw new Failure(`${key} does not apply to a share group: remove it`);
 }
 
 /** Explains why no record arrives. */

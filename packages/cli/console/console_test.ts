@@ -4,7 +4,7 @@ import type { ConsumerRecord, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Failure } from "../failure.ts";
-import { checkConsumeFlags, type ConsumeFlags, positionOf } from "./consume_flags.ts";
+import { checkConsumeFlags, type ConsumeFlags, propertiesOf, startOf } from "./consume_flags.ts";
 import { contentText } from "./content_text.ts";
 import { checkFixedParts, gatherHeader, withFixedParts } from "./fixed_parts.ts";
 import { formatterNamed } from "./formatters.ts";
@@ -271,17 +271,13 @@ test("checkConsumeFlags refuses flags that contradict each other", () => {
   checkConsumeFlags({ ...FLAGS, partition: 0, offset: "1" });
 });
 
-test("positionOf begins at the end unless told otherwise", () => {
-  const at = (flags: Partial<ConsumeFlags>) => positionOf({ ...FLAGS, ...flags });
-  assert.equal(at({}).offset, "latest");
-  assert.equal(at({ fromBeginning: true }), {
-    offset: "earliest",
-    reset: "earliest",
-    isolationLevel: "read_uncommitted",
-  });
-  assert.is(at({ offset: "42" }).offset, 42);
+test("the flags of consume name a start and an isolation level", () => {
+  const at = (flags: Partial<ConsumeFlags>) => startOf({ ...FLAGS, ...flags });
+  const starts = [at({}), at({ fromBeginning: true }), at({ offset: "42" })];
+  assert.equal(starts, [undefined, "earliest", 42]);
   assert.throws(() => at({ offset: "-1" }), /'-1' is incorrect/);
-  assert.throws(() => at({ isolationLevel: "dirty" }), /isolation-level/);
+  const dirty = { ...FLAGS, isolationLevel: "dirty" };
+  assert.throws(() => propertiesOf(dirty, new Map()), /--isolation-level must be/);
 });
 
 test("LineSender names the lines that failed among those that were written", async () => {

@@ -1,6 +1,13 @@
 // The flags of `consume`, and which of them can stand together.
 
-import type { ConsumeOptions, StartOffset } from "@odradek/client";
+import type { StartOffset } from "@odradek/client";
+import {
+  type ConsumerProperties,
+  consumerProperties,
+  resetByFlag,
+} from "../client_properties/consumer.ts";
+import { parseValue } from "../client_properties/parse.ts";
+import { CLIENT_PROPERTIES } from "../client_properties/table.ts";
 import { Failure } from "../failure.ts";
 import type { RegistryFlags } from "../schemas/registry_flags.ts";
 import { checkFormatFlags, type FormatFlags } from "./formatters.ts";
@@ -18,7 +25,7 @@ export interface ConsumeFlags extends FormatFlags, RegistryFlags {
   readonly key?: string;
   readonly maxMessages?: number;
   readonly timeoutMs?: number;
-  readonly isolationLevel: string;
+  readonly isolationLevel?: string;
   readonly skipMessageOnError?: boolean;
 }
 
@@ -43,16 +50,30 @@ export function checkConsumeFlags(flags: ConsumeFlags): void {
   }
 }
 
-/** Where to begin, and what counts as read. Failure for values that mean nothing. */
-export function positionOf(
+/** The properties with the flags that replace them. Throws Failure if they contradict. */
+export function propertiesOf(
   flags: ConsumeFlags,
-): Required<Pick<ConsumeOptions, "offset" | "reset" | "isolationLevel">> {
-  const offset = flags.fromBeginning === true ? "earliest" : parseOffset(flags.offset ?? "latest");
-  const { isolationLevel } = flags;
-  if (isolationLevel !== "read_committed" && isolationLevel !== "read_uncommitted") {
-    throw new Failure("--isolation-level must be read_committed or read_uncommitted");
+  given: ReadonlyMap<string, string>,
+): ConsumerProperties {
+  const properties = consumerProperties(given, flags);
+  if (flags.partition !== undefined && "group.id" in properties) {
+    throw new Failure("The property group.id and --partition cannot be specified together.");
   }
-  return { offset, reset: offset === "earliest" ? "earliest" : "latest", isolationLevel };
+  const { type } = CLIENT_PROPERTIES.consumer["isolation.level"];
+  const { isolationLevel: level, fromBeginning } = flags;
+  return {
+    ...properties,
+    ...(level !== undefined && { "isolation.level": parseValue("--isolation-level", level, type) }),
+    ...(fromBeginning === true && {
+      "auto.offset.reset": resetByFlag("--from-beginning", "earliest", properties),
+    }),
+  };
+}
+
+/** The start that the flags name, if any. Throws Failure for an invalid `--offset`. */
+export function startOf({ offset, fromBeginning }: ConsumeFlags): StartOffset | undefined {
+  if (fromBeginning === true) return "earliest";
+  return offset === undefined ? undefined : parseOffset(offset);
 }
 
 function parseOffset(text: string): StartOffset {

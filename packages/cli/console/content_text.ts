@@ -1,8 +1,10 @@
 // Keys, values and headers as text. Bytes that are no UTF-8 show as U+FFFD; numbers are big-endian.
 
+import { isUtf8 } from "node:buffer";
 import { reason } from "@odradek/base";
 import { NUMBER_FORMATS, type NumberFormat } from "@odradek/operations/records/number_formats";
 import { Failure } from "../failure.ts";
+import { compactJson } from "../input/json_source.ts";
 
 /** What turns bytes into what is shown. */
 export type ContentText = (bytes: Uint8Array) => string;
@@ -26,7 +28,10 @@ export const asString: ContentText = (bytes) => utf8.decode(bytes);
 
 function asJson(bytes: Uint8Array): string {
   try {
-    return JSON.stringify(JSON.parse(utf8.decode(bytes)));
+    if (!isUtf8(bytes)) throw new SyntaxError("it is not valid UTF-8");
+    const text = utf8.decode(bytes);
+    JSON.parse(text);
+    return compactJson(text);
   } catch (error) {
     throw new Failure(`Cannot read JSON: ${reason(error)}`, { cause: error });
   }
@@ -48,8 +53,13 @@ const TEXTS: Readonly<Record<string, ContentText>> = {
  * Failure if there is none.
  */
 export function contentText(name: string): ContentText {
-  const short = name.replace(/^.*\./, "").replace(/(Deserializer|Decoder)$/, "").toLowerCase();
-  const found = TEXTS[short];
+  const short = decoderName(name);
+  const found = Object.hasOwn(TEXTS, short) ? TEXTS[short] : undefined;
   if (found !== undefined) return found;
   throw new Failure(`Unknown decoder ${name}: use ${Object.keys(TEXTS).join(", ")}`);
+}
+
+/** The short name of a decoder or deserializer class. */
+export function decoderName(name: string): string {
+  return name.replace(/^.*\./, "").replace(/(Deserializer|Decoder)$/, "").toLowerCase();
 }

@@ -18,7 +18,7 @@ import {
   lineFormatter,
   type PrintedRecord,
 } from "./formatter.ts";
-import { jsonFormatter } from "./json_formatter.ts";
+import { jsonFormatter } from "./record_json.ts";
 
 export type { Formatter } from "./formatter.ts";
 

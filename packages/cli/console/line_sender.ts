@@ -2,6 +2,7 @@
 
 import { isUtf8 } from "node:buffer";
 import type { Producer, ProducerRecord } from "@odradek/client";
+import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { type FixedParts, withFixedParts } from "./fixed_parts.ts";
 import type { LineReader } from "./line_reader.ts";
@@ -18,9 +19,11 @@ export type LineRecord = Omit<ProducerRecord, "topic">;
 
 export interface LineSenderOptions {
   readonly producer: Pick<Producer, "send">;
-  readonly reader: LineReader;
+  readonly reader: Pick<LineReader, "read">;
   /** Encodes the key and value with their schemas. Throws Failure. */
   readonly encode?: ((record: LineRecord, lineNumber: number) => LineRecord) | undefined;
+  /** `max.request.size`, if it is set. */
+  readonly recordBytesMax?: number | undefined;
   readonly terminal: Pick<Terminal, "remark">;
   readonly flags: FixedParts & {
     readonly topic: string;
@@ -50,11 +53,11 @@ export class LineSender {
 
   /** Throws Failure for a malformed line; with `--sync`, also if the record is rejected. */
   async send(line: Buffer): Promise<void> {
-    const { producer, reader, encode, flags } = this.#options;
+    const { reader, encode, flags } = this.#options;
     const given = withFixedParts(reader.read(line), flags);
     const record = encode?.(given, this.#lines + 1) ?? given;
     if (flags.binary !== true) this.#checkEncoding(line);
-    const sent = producer.send({ topic: flags.topic, ...record });
+    const sent = this.#write(record);
     if (flags.sync === true) await sent;
     const number = ++this.#lines;
     const inFlight = this.#inFlight;
@@ -94,6 +97,15 @@ export class LineSender {
     return `${this.#failedText()}. The other ${others} written, so retry only what failed`;
   }
 
+  #write(record: LineRecord): Promise<unknown> {
+    const { producer, flags, recordBytesMax } = this.#options;
+    if (recordBytesMax !== undefined && sizeOf(record) > recordBytesMax) {
+      const problem = `A record is larger than max.request.size=${recordBytesMax}`;
+      return Promise.reject(new Failure(`${problem}: raise or remove the property`));
+    }
+    return producer.send({ topic: flags.topic, ...record });
+  }
+
   #failedText(): string {
     const ranges: { readonly first: number; last: number }[] = [];
     for (const line of this.#failedLines.toSorted((a, b) => a - b)) {
@@ -128,6 +140,11 @@ export class LineSender {
     if (!this.#reported.has(problem)) this.#options.terminal.remark(problem, "bad");
     this.#reported.add(problem);
   }
+}
+
+function sizeOf({ key, value, headers = [] }: LineRecord): number {
+  const parts = [key, value, ...headers.flatMap((header) => [header.key, header.value])];
+  return parts.reduce((sum: number, part) => sum + Buffer.byteLength(part ?? ""), 0);
 }
 
 /** For input in which a blank line is an error: of several in a row, only the first is yielded. */

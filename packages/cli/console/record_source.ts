@@ -1,36 +1,28 @@
-// Where `consume` gets its records from: partitions as they are, or as a member of a group.
+// The source of the records of `consume`: partitions read directly, or a group membership.
 
+import { type Cluster, Consumer, type ConsumerRecord, type StartOffset } from "@odradek/client";
 import {
-  type Cluster,
-  Consumer,
-  type ConsumerRecord,
-  GroupConsumer,
-  type GroupConsumerOptions,
-} from "@odradek/client";
+  fetchSettings,
+  groupConsumer,
+  resetOption,
+  startTime,
+} from "../client_properties/consumer.ts";
+import type { OffsetReset } from "../client_properties/values.ts";
 import { Failure } from "../failure.ts";
-import { milliseconds } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
-import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
-import { protocolSettings } from "./group_protocol.ts";
+import { startOf } from "./consume_flags.ts";
 import { groupRecords } from "./group_records.ts";
 import { existingRecords, matchingRecords, type SelectionOptions } from "./selection.ts";
 
 export interface RecordSource extends AsyncDisposable {
   readonly records: AsyncIterable<ConsumerRecord>;
-  /** The group whose member has nothing to read at the moment. */
+  /** The group, while the member has no partitions. */
   readonly waitsForGroup: string | undefined;
 }
 
-export interface SourceOptions extends SelectionOptions {
-  /** Client properties. */
-  readonly properties: ReadonlyMap<string, string>;
-}
-
-export function recordSource(cluster: Cluster, options: SourceOptions): RecordSource {
-  const { flags, readable, properties, signal } = options;
-  const { areNew } = readable;
-  const position = positionOf(flags);
-  const groupId = groupOf(flags, properties);
+export function recordSource(cluster: Cluster, options: SelectionOptions): RecordSource {
+  const { flags, properties, signal } = options;
+  const groupId = properties["group.id"];
   if (groupId === undefined) {
     const records = limited(recordsWithoutGroup(cluster, options), flags.maxMessages);
     return { records, waitsForGroup: undefined, [Symbol.asyncDispose]: () => Promise.resolve() };
@@ -40,15 +32,7 @@ export function recordSource(cluster: Cluster, options: SourceOptions): RecordSo
     const why = "which would commit the records that are skipped";
     throw new Failure(`--${selecting} cannot be used with a group, ${why}`);
   }
-  const { isolationLevel } = position;
-  const reset = resetOf(flags, properties);
-  const consumer = new GroupConsumer(cluster, {
-    groupId,
-    isolationLevel,
-    reset: areNew && reset === "latest" ? "earliest" : reset,
-    ...protocolSettings(properties),
-    ...memberSettings(properties),
-  });
+  const consumer = groupConsumer(cluster, properties, { groupId, reset: resetOf(options) });
   return {
     records: groupRecords(consumer, flags, signal),
     get waitsForGroup() {
@@ -58,26 +42,42 @@ export function recordSource(cluster: Cluster, options: SourceOptions): RecordSo
   };
 }
 
+/** All records of a topic that was created while the command waited are new. */
+function resetOf({ properties, readable }: SelectionOptions): OffsetReset {
+  const { "auto.offset.reset": reset = "latest" } = properties;
+  return readable.areNew && reset === "latest" ? "earliest" : reset;
+}
+
 function recordsWithoutGroup(
   cluster: Cluster,
   options: SelectionOptions,
 ): AsyncIterable<ConsumerRecord> {
-  const { flags, filter, readable, signal } = options;
+  const { flags, filter, properties, signal } = options;
   if (flags.tail !== undefined || flags.until !== undefined) {
     return existingRecords(cluster, options);
   }
   const { sinceMs, key } = filter;
-  const position = positionOf(flags);
-  const start = readable.areNew && position.offset === "latest" ? "earliest" : position.offset;
+  const offset = sinceMs === undefined ? firstOffset(cluster, options) : new Date(sinceMs);
+  const isAtEnd = offset === "latest" || typeof offset === "number";
   const records = new Consumer(cluster).consume({
     topic: flags.topic ?? topicPattern(flags.include ?? ""),
     partition: flags.partition,
-    ...position,
-    offset: sinceMs === undefined ? start : new Date(sinceMs),
-    reset: sinceMs === undefined ? position.reset : "earliest",
+    ...fetchSettings(properties),
+    offset,
+    reset: resetOption(properties["auto.offset.reset"] ?? (isAtEnd ? "latest" : "earliest")),
     signal,
   });
   return sinceMs === undefined && key === undefined ? records : matchingRecords(records, options);
+}
+
+function firstOffset(cluster: Cluster, options: SelectionOptions): StartOffset {
+  const { flags, readable } = options;
+  // As in Kafka's tool, --partition implies --offset latest.
+  const named = startOf(flags) ?? (flags.partition === undefined ? undefined : "latest");
+  if (named !== undefined) return readable.areNew && named === "latest" ? "earliest" : named;
+  const reset = resetOf(options);
+  if (reset !== "none") return typeof reset === "string" ? reset : startTime(reset, cluster);
+  throw new Failure("auto.offset.reset=none needs a position: use --group, --offset or --since");
 }
 
 /** Ends after the last record, without waiting for the next one. */
@@ -91,52 +91,4 @@ async function* limited(
     yield record;
     if (--left <= 0) return;
   }
-}
-
-/** The group of the flag or the property, if any. Throws Failure if they differ. */
-export function groupOf(
-  { group, partition }: Pick<ConsumeFlags, "group" | "partition">,
-  properties: ReadonlyMap<string, string>,
-): string | undefined {
-  const property = properties.get("group.id");
-  if (group !== undefined && property !== undefined && group !== property) {
-    throw new Failure(`--group "${group}" and the property group.id "${property}" conflict`);
-  }
-  return partition === undefined ? group ?? property : undefined;
-}
-
-/** Where to begin when nothing is committed. Failure if flag and property differ. */
-function resetOf(
-  { fromBeginning = false }: ConsumeFlags,
-  properties: ReadonlyMap<string, string>,
-): "earliest" | "latest" | "fail" {
-  const property = properties.get("auto.offset.reset");
-  if (fromBeginning && property !== undefined && property !== "earliest") {
-    throw new Failure(`--from-beginning and auto.offset.reset=${property} conflict`);
-  }
-  switch (property ?? (fromBeginning ? "earliest" : "latest")) {
-    case "earliest":
-      return "earliest";
-    case "latest":
-      return "latest";
-    case "none":
-      return "fail";
-    default:
-      throw new Failure(`auto.offset.reset must be earliest, latest or none, not "${property}"`);
-  }
-}
-
-/** As the properties of Kafka's consumer have them. */
-function memberSettings(
-  properties: ReadonlyMap<string, string>,
-): Partial<GroupConsumerOptions> {
-  const rebalanceTimeoutMs = milliseconds(properties, "max.poll.interval.ms");
-  const everyMs = milliseconds(properties, "auto.commit.interval.ms");
-  const isOff = properties.get("enable.auto.commit") === "false";
-  const autoCommitMs = isOff ? false as const : everyMs;
-  return {
-    instanceId: properties.get("group.instance.id"),
-    ...(rebalanceTimeoutMs === undefined ? {} : { rebalanceTimeoutMs }),
-    ...(autoCommitMs === undefined ? {} : { autoCommitMs }),
-  };
 }

@@ -1,15 +1,17 @@
 // The flags by which `consume` selects records: --tail, --since, --until and --key.
 
 import type { Cluster, ConsumerRecord } from "@odradek/client";
+import { offlineError } from "@odradek/operations/groups/log_offsets";
 import {
   lastRecords,
   matches,
   type RecordFilter,
   searchRecords,
 } from "@odradek/operations/records/search";
+import type { ConsumerProperties } from "../client_properties/consumer.ts";
 import { Failure } from "../failure.ts";
 import { parseDatetime } from "../groups/reset_times.ts";
-import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
+import { type ConsumeFlags, startOf } from "./consume_flags.ts";
 import type { Readable } from "./readable.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -59,6 +61,7 @@ function timeOf(flag: string, text: string, nowMs: number): number {
 
 export interface SelectionOptions {
   readonly flags: ConsumeFlags;
+  readonly properties: ConsumerProperties;
   readonly filter: RecordFilter;
   readonly readable: Readable;
   /** Ends the records. */
@@ -67,18 +70,22 @@ export interface SelectionOptions {
   readonly onRead: () => void;
 }
 
-/** The records of --tail or --until, which end by themselves. */
+/** The records of --tail or --until. Throws after the last one if a partition is offline. */
 export async function* existingRecords(
   cluster: Cluster,
-  { flags, filter, readable, signal, onRead }: SelectionOptions,
+  { flags, properties, filter, readable, signal, onRead }: SelectionOptions,
 ): AsyncGenerator<ConsumerRecord> {
-  const { offset, isolationLevel } = positionOf(flags);
-  const partitions = readable.topics.flatMap(({ name: topic, partitions: all }) =>
+  const offset = startOf(flags);
+  const { "isolation.level": isolationLevel = "read_uncommitted" } = properties;
+  const selected = readable.topics.flatMap(({ name: topic, partitions: all }) =>
     all
       .filter(({ partition }) => partition === (flags.partition ?? partition))
-      .map(({ partition }) => ({ topic, partition })),
+      .map(({ partition, leader }) => ({ topic, partition, leader })),
   );
-  const fromOffset = typeof offset === "number" ? offset : flags.offset === "latest" ? Infinity : 0;
+  const { online: partitions = [], offline } = Object.groupBy(selected, ({ leader }) =>
+    leader === undefined ? "offline" : "online",
+  );
+  const fromOffset = typeof offset === "number" ? offset : offset === "latest" ? Infinity : 0;
   const search = { ...filter, partitions, fromOffset, isolationLevel, signal, onRead };
   try {
     if (flags.tail === undefined) yield* searchRecords(cluster, search);
@@ -86,6 +93,7 @@ export async function* existingRecords(
   } catch (error) {
     if (!signal.aborted) throw error;
   }
+  if (offline !== undefined) throw offlineError(offline);
 }
 
 export async function* matchingRecords(

@@ -7,6 +7,11 @@ import {
   misspeltProperties,
 } from "@odradek/metadata/configs/security/misspelt_properties";
 import { type Command, Option } from "commander";
+import {
+  type ClientProperties,
+  parseProperties,
+  withoutUndefined,
+} from "../client_properties/parse.ts";
 import { Failure } from "../failure.ts";
 import {
   type ConnectionProfile,
@@ -86,12 +91,14 @@ export interface ConnectionDefaults extends ClusterSettings, IgnoredWarnings {
   readonly terminal: Terminal;
   /** The command tells by itself who does not answer. */
   readonly isQuiet?: boolean;
+  /** Whether `allow.auto.create.topics` applies. */
+  readonly isConsumer?: boolean;
 }
 
 /** Nothing is connected before it is used. Failure for what cannot be worked with. */
 export async function connection(
   flags: Readonly<Record<string, unknown>>,
-  { terminal, isQuiet = false, ...settings }: ConnectionDefaults,
+  { terminal, isQuiet = false, isConsumer = false, ...settings }: ConnectionDefaults,
 ): Promise<ConnectedCluster> {
   if (flags["zookeeper"] !== undefined) {
     throw new Failure("--zookeeper is not supported: use --bootstrap-server host:port");
@@ -103,15 +110,20 @@ export async function connection(
   if (flags["bootstrapServer"] !== undefined && flags["bootstrapController"] !== undefined) {
     throw new Failure("Only one of --bootstrap-server and --bootstrap-controller can be specified");
   }
+  const own = parseProperties("connection", properties);
+  const autoCreateTopics = isConsumer
+    ? parseProperties("consumer", properties)["allow.auto.create.topics"]
+    : undefined;
   const servers = String(
     flags["bootstrapController"] ?? flags["bootstrapServer"] ?? flags["brokerList"] ??
-      properties.get("bootstrap.servers") ?? terminal.environment[SERVER_VARIABLE] ??
+      own["bootstrap.servers"] ?? terminal.environment[SERVER_VARIABLE] ??
       DEFAULT_SERVER,
   );
   const cluster = new PatientCluster({
     callTimeoutMs: CALL_TIMEOUT_MS,
     ...settings,
-    ...settingsOf(properties),
+    ...settingsOf(own),
+    ...withoutUndefined({ autoCreateTopics }),
     ofControllers: flags["bootstrapController"] !== undefined,
     ...await securityOf(await withTypedPassword(properties, terminal), terminal),
     bootstrap: parseAddresses(servers),
@@ -200,30 +212,15 @@ async function clientProperties(
   return properties;
 }
 
-function settingsOf(properties: ReadonlyMap<string, string>): ClusterSettings {
-  const clientId = properties.get("client.id");
-  const callTimeoutMs = milliseconds(properties, "default.api.timeout.ms");
-  const metadataAgeMsMax = milliseconds(properties, "metadata.max.age.ms");
-  // Brokers hold what they cannot hand to a controller for as long as a request says.
-  const requestTimeoutMs = milliseconds(properties, "request.timeout.ms") ??
-    (callTimeoutMs === undefined ? undefined : Math.min(callTimeoutMs, CALL_TIMEOUT_MS));
-  const isUnchecked = /^\s*false\s*$/i.test(properties.get("metadata.cluster.check.enable") ?? "");
-  return {
-    ...(isUnchecked && { clusterCheck: "off" }),
-    ...(clientId === undefined ? {} : { clientId }),
-    ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),
-    ...(callTimeoutMs === undefined ? {} : { callTimeoutMs }),
-    ...(metadataAgeMsMax === undefined ? {} : { metadataAgeMsMax }),
-  };
-}
-
-/** Of a client property, if it is given. Failure if it is no number. */
-export function milliseconds(
-  properties: ReadonlyMap<string, string>,
-  name: string,
-): number | undefined {
-  const text = properties.get(name);
-  if (text === undefined) return undefined;
-  if (!/^\d+$/.test(text.trim())) throw new Failure(`${name} must be a number, not "${text}"`);
-  return Number(text);
+function settingsOf(properties: ClientProperties<"connection">): ClusterSettings {
+  const callTimeoutMs = properties["default.api.timeout.ms"];
+  return withoutUndefined({
+    clientId: properties["client.id"],
+    clusterCheck: properties["metadata.cluster.check.enable"] === false ? "off" : undefined,
+    callTimeoutMs,
+    // Brokers hold a request that they cannot forward to a controller until its timeout.
+    requestTimeoutMs: properties["request.timeout.ms"] ??
+      (callTimeoutMs && Math.min(callTimeoutMs, CALL_TIMEOUT_MS)),
+    metadataAgeMsMax: properties["metadata.max.age.ms"],
+  });
 }

@@ -1,8 +1,14 @@
 // odradek perf consume: reads so many records as a member of a group, and tells how fast they came
 // (kafka-consumer-perf-test).
 
-import { GroupConsumer, type RecordBatch } from "@odradek/client";
+import type { GroupConsumer, RecordBatch } from "@odradek/client";
 import { Option } from "commander";
+import {
+  type ConsumerProperties,
+  consumerProperties,
+  groupConsumer,
+  resetByFlag,
+} from "../client_properties/consumer.ts";
 import type { CliCommand } from "../command.ts";
 import { untilIdle } from "../console/idle.ts";
 import { groupAwaited } from "../console/awaited.ts";
@@ -25,7 +31,7 @@ interface PerfConsumeFlags {
   readonly numRecords?: number;
   readonly messages?: number;
   readonly group?: string;
-  readonly fetchSize: number;
+  readonly fetchSize?: number;
   readonly fromLatest?: boolean;
   readonly timeout: number;
   readonly showDetailedStats?: boolean;
@@ -45,7 +51,7 @@ export const perfConsume: CliCommand = {
       .option("--include <pattern>", "consume all topics that match a regular expression")
       .option("--num-records <n>", "number of records", integer)
       .option("--group <name>", "the group to join (default: perf-consumer-N)")
-      .option("--fetch-size <bytes>", "maximum fetch size per partition", integer, 1_048_576)
+      .option("--fetch-size <bytes>", "maximum fetch size per partition (default: 1 MiB)", integer)
       .option("--from-latest", "start at the latest offset")
       .option("--timeout <ms>", "exit if no record arrives for this long", integer, 10_000)
       .option("--show-detailed-stats", "print a line for each interval instead of one at the end")
@@ -67,9 +73,10 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
     throw new Failure("Specify exactly one of --topic and --include");
   }
   const timeText = dateFormat(flags.dateFormat);
-  const clientId = "perf-consumer-client";
-  const { cluster, properties } = await connection({ ...flags }, { terminal, clientId });
+  const defaults = { terminal, clientId: "perf-consumer-client", isConsumer: true };
+  const { cluster, properties: given } = await connection({ ...flags }, defaults);
   await using _ = cluster;
+  const properties = propertiesOf(flags, given);
   await reach(cluster, terminal);
   const isJson = flags.json === true;
   const received = new Received((line) => terminal.print(line), {
@@ -79,15 +86,10 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   if (flags.hideHeader !== true && !isJson) {
     terminal.print(terminal.paint("title", received.header));
   }
-  const groupId = flags.group ?? properties.get("group.id") ??
-    `perf-consumer-${Math.floor(Math.random() * 100_000)}`;
-  await using consumer = new GroupConsumer(cluster, {
+  const groupId = properties["group.id"] ?? `perf-consumer-${Math.floor(Math.random() * 100_000)}`;
+  await using consumer = groupConsumer(cluster, properties, {
     groupId,
-    // As in Kafka's tool. The rebalance time below assumes that all partitions are revoked.
-    assignors: ["range", "cooperative-sticky"],
-    isolationLevel: "read_uncommitted",
-    partitionBytesMax: flags.fetchSize,
-    reset: flags.fromLatest === true ? "latest" : "earliest",
+    reset: properties["auto.offset.reset"] ?? "earliest",
     onRebalance: ({ type }) => (type === "assigned" ? received.joined() : received.left()),
   });
   const idle = untilIdle(flags.timeout);
@@ -117,6 +119,20 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   }
   if (isJson) terminal.print(JSON.stringify(received.totals));
   else received.end();
+}
+
+function propertiesOf(
+  flags: PerfConsumeFlags,
+  given: ReadonlyMap<string, string>,
+): ConsumerProperties {
+  const properties = consumerProperties(given, flags);
+  return {
+    ...properties,
+    ...(flags.fetchSize !== undefined && { "max.partition.fetch.bytes": flags.fetchSize }),
+    ...(flags.fromLatest === true && {
+      "auto.offset.reset": resetByFlag("--from-latest", "latest", properties),
+    }),
+  };
 }
 
 /** Counts up to `max` records of the batch, and returns their number. */

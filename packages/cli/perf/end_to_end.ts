@@ -3,16 +3,16 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import {
-  type Cluster,
   Consumer,
   type ConsumerRecord,
   Producer,
   type ProducerRecord,
 } from "@odradek/client";
+import { consumerProperties, fetchSettings } from "../client_properties/consumer.ts";
+import { producerSettings } from "../client_properties/producer.ts";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
-import { producerSettings } from "../flags/producer_settings.ts";
 import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
@@ -72,7 +72,8 @@ async function run(flags: EndToEndFlags, terminal: Terminal): Promise<void> {
   const given = new Map([...properties, ["acks", flags.producerAcks]]);
   await using producer = new Producer(cluster, producerSettings(given, { lingerMs: 0 }));
   const stop = new AbortController();
-  const line = new Line({ cluster, producer, topic: flags.topic, signal: stop.signal });
+  const consumer = new Consumer(cluster, fetchSettings(consumerProperties(properties, {})));
+  const line = new Line({ consumer, producer, topic: flags.topic, signal: stop.signal });
   try {
     await line.open();
     const latencies = new Histogram();
@@ -137,15 +138,14 @@ class Line {
   readonly #topic: string;
   readonly #records: AsyncIterator<ConsumerRecord, void>;
 
-  constructor({ cluster, producer, topic, signal }: {
-    readonly cluster: Cluster;
+  constructor({ consumer, producer, topic, signal }: {
+    readonly consumer: Consumer;
     readonly producer: Producer;
     readonly topic: string;
     readonly signal: AbortSignal;
   }) {
     this.#producer = producer;
     this.#topic = topic;
-    const consumer = new Consumer(cluster, { isolationLevel: "read_uncommitted" });
     this.#records = consumer.consume({ topic, signal })[Symbol.asyncIterator]();
   }
 

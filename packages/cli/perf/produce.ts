@@ -9,11 +9,11 @@ import {
   type ProducerSettings,
 } from "@odradek/client";
 import { Option } from "commander";
+import { producerSettings } from "../client_properties/producer.ts";
 import type { CliCommand } from "../command.ts";
 import { sendFailure } from "../console/send_failure.ts";
 import { Failure } from "../failure.ts";
-import { addConnectionFlags, connection, milliseconds, reach } from "../flags/connection.ts";
-import { producerSettings } from "../flags/producer_settings.ts";
+import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { NO_CLIENT_METRICS, rejectFlag } from "../flags/unsupported.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
@@ -81,10 +81,10 @@ async function run(flags: PerfProduceFlags, terminal: Terminal): Promise<void> {
   const given = { ...flags, commandProperty: propertiesOf(flags) };
   const { cluster, properties } = await connection(given, defaults);
   await using _ = cluster;
-  const { durationMs, ...transactional } = transactionsOf(flags, properties);
-  const settings = { ...producerSettings(properties, { lingerMs: LINGER_MS }), ...transactional };
+  const settings = producerSettings(properties, { lingerMs: LINGER_MS, hasTransactions: true });
+  const { durationMs, ...transactional } = transactionsOf(flags, settings);
   await reach(cluster, terminal);
-  await using producer = new Producer(cluster, settings);
+  await using producer = new Producer(cluster, { ...settings, ...transactional });
   // What the first transaction takes to get an id is not measured.
   if (durationMs !== undefined) await producer.transaction(() => undefined);
   const { warmupRecords, reportingInterval: intervalMs } = flags;
@@ -162,10 +162,7 @@ async function sendAll(
   }
 }
 
-interface PerfTransactions extends Pick<
-  ProducerSettings,
-  "transactionalId" | "transactionTimeoutMs"
-> {
+interface PerfTransactions extends Pick<ProducerSettings, "transactionalId"> {
   /** How long a transaction gathers records; undefined: there are none. */
   readonly durationMs?: number | undefined;
 }
@@ -173,15 +170,13 @@ interface PerfTransactions extends Pick<
 /** An id or a duration is enough to ask for transactions, as with Kafka's tool. */
 function transactionsOf(
   { transactionalId, transactionDurationMs }: PerfProduceFlags,
-  properties: ReadonlyMap<string, string>,
+  settings: ProducerSettings,
 ): PerfTransactions {
-  const id = transactionalId ?? properties.get("transactional.id");
+  const id = transactionalId ?? settings.transactionalId;
   if (id === undefined && transactionDurationMs === undefined) return {};
-  const transactionTimeoutMs = milliseconds(properties, "transaction.timeout.ms");
   return {
     transactionalId: id ?? `performance-producer-${randomUUID()}`,
     durationMs: transactionDurationMs ?? TRANSACTION_MS,
-    ...(transactionTimeoutMs === undefined ? {} : { transactionTimeoutMs }),
   };
 }
 

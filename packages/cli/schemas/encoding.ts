@@ -10,7 +10,7 @@ import type { LineRecord } from "../console/line_sender.ts";
 import { Failure } from "../failure.ts";
 import type { ConnectionProfile } from "../profiles/selection.ts";
 import { hasMoreValues, noteInput } from "../input/memory.ts";
-import type { EncodingFlags } from "./encoding_flags.ts";
+import { type EncodingFlags, encodedParts } from "./encoding_flags.ts";
 import { openRegistry } from "./open_registry.ts";
 import { throwAsFailure } from "./registry_failure.ts";
 import { readSchema } from "./schema_file.ts";
@@ -29,7 +29,7 @@ export async function lineEncoder(
   profile?: ConnectionProfile,
 ): Promise<(record: LineRecord, lineNumber: number) => LineRecord> {
   const registry = await openRegistry(flags, profile);
-  const hasKeySchema = (flags.keySchema ?? flags.keySubject ?? flags.keyMessage) !== undefined;
+  const hasKeySchema = encodedParts(flags).includes("key");
   const encoderOf = (part: "key" | "value"): Promise<PartEncoder> =>
     partEncoder(registry, part, flags).catch(throwAsFailure);
   const key = hasKeySchema ? await encoderOf("key") : undefined;

@@ -40,3 +40,10 @@ export function wantsEncoding(flags: EncodingFlags): boolean {
   if (given === undefined) return false;
   throw new Failure(`--${given.replace(/[A-Z]/, "-$&").toLowerCase()} requires --schema-registry`);
 }
+
+/** The parts of a record that are encoded with a schema. */
+export function encodedParts(flags: EncodingFlags): ("key" | "value")[] {
+  if (!wantsEncoding(flags)) return [];
+  const hasKeySchema = (flags.keySchema ?? flags.keySubject ?? flags.keyMessage) !== undefined;
+  return hasKeySchema ? ["key", "value"] : ["value"];
+}

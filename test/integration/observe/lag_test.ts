@@ -61,7 +61,7 @@ test("the lag is the age of the record at the committed offset", async () => {
     done: [0, 0],
     compressed: [2, 7],
     large: [3, 2],
-    expired: [3, 5],
+    expired: [1, 5],
     marker: [0, 0],
   };
   assert.equal(await lagsOf(meter), expected);

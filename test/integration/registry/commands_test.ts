@@ -116,7 +116,7 @@ test("produce encodes JSON, and consume decodes it exactly", async (setup) => {
   );
   assert.match(
     await output(setup, `${consume} --json`),
-    '"key":7,"value":{"total":9007199254740993}}',
+    '"key":7,"keyFormat":"schema","value":{"total":9007199254740993}',
   );
   assert.match(await output(setup, `${consume} --value-deserializer hex`), /\n00[\da-f]{8}04$/);
 });

@@ -1,16 +1,16 @@
 // odradek perf workload: runs producers and their consumers together, against any Kafka cluster.
 
 import { InvalidArgumentError } from "commander";
+import { parseProperties } from "../../client_properties/parse.ts";
+import { producerSettings } from "../../client_properties/producer.ts";
 import type { CliCommand } from "../../command.ts";
 import { Failure } from "../../failure.ts";
 import { addConnectionFlags, connection, reach } from "../../flags/connection.ts";
-import { producerSettings } from "../../flags/producer_settings.ts";
 import { gather, integer } from "../../flags/values.ts";
 import { EXIT_CODES } from "../../signals.ts";
 import type { Terminal } from "../../terminal.ts";
 import { brokerUsage } from "./broker_usage.ts";
 import { BASIC_WORKLOADS, type Workload, WORKLOADS } from "./catalog.ts";
-import { ignoredPropertyWarnings } from "./ignored_properties.ts";
 import { listenForInterruption } from "./interruption.ts";
 import { RecordValues } from "./record_values.ts";
 import { Resources } from "./resources.ts";
@@ -87,6 +87,13 @@ function workloadsNamed(text: string, before: readonly Workload[] = []): Workloa
   return [...before, ...named];
 }
 
+/** A result must not be attributed to a setting that had no effect. */
+function rejectWorkloadSettings(properties: ReadonlyMap<string, string>): void {
+  const ofConsumers = Object.keys(parseProperties("consumer", properties));
+  const name = ["compression.type", "linger.ms", ...ofConsumers].find((one) => properties.has(one));
+  if (name !== undefined) throw new Failure(`--workload determines ${name}: remove the property`);
+}
+
 async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
   const { workload: workloads = WORKLOADS.slice(0, 1), brokerPid = [], logDir = [] } = flags;
   // A wrong pid fails here, not after the warm-up.
@@ -94,9 +101,7 @@ async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
   const connected = await connection({ ...flags }, { terminal, clientId: "perf-workload" });
   await using cluster = connected.cluster;
   const producer = producerSettings(connected.properties, { lingerMs: 0 });
-  for (const warning of ignoredPropertyWarnings(connected.properties)) {
-    terminal.remark(warning, "warning");
-  }
+  rejectWorkloadSettings(connected.properties);
   await reach(cluster, terminal);
   if (logDir.length === 0 && workloads.some(({ hasBacklog }) => hasBacklog)) {
     const warning = "without --log-dir, the backlog may be read from the page cache, not from disk";

@@ -143,7 +143,9 @@ export class WorkloadRun {
     });
     await evictTopic(name, this.#options.logDirs);
     const read = async (): Promise<void> => {
-      const batches = this.#resources.client().read(topic(name), { signal: this.#signal });
+      const batches = this.#resources
+        .client()
+        .read(topic(name), { ...READ_UNCOMMITTED, signal: this.#signal });
       for await (const { size } of batches) this.#backlogRead += size;
     };
     return () => {
