@@ -218,7 +218,10 @@ export class Dispatch {
     if (api.response.isFrequent || clock === undefined) return this.#answered(opened, answer);
     const encoder = StepwiseEncoder.of(api.response, opened.version);
     const isLarge = typeof answer === "object" && answer !== null && encoder.isLarge(answer);
-    if (!isLarge || TIME_CRITICAL.test(api.name)) return this.#answered(opened, answer);
+    // An abort drops a sliced response, but ends only the wait of a ShareFetch.
+    if (!isLarge || TIME_CRITICAL.test(api.name) || api.name === "ShareFetch") {
+      return this.#answered(opened, answer);
+    }
     const encode = async () => await runSliced(clock, encoder.encodeArrays(answer), context);
     return encode().then(
       (encoded) => this.#answered(opened, encoded),

@@ -5,6 +5,7 @@ import type { Steps } from "@odradek/base/steps";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import { Writer } from "@odradek/protocol/wire/writer";
 import { RequestHeader } from "@odradek/protocol/header";
+import { ShareFetch } from "@odradek/protocol/messages/share_fetch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { LargeRequests } from "../bounds/large_requests.ts";
@@ -105,6 +106,25 @@ test("Dispatch encodes a large response in slices, to the same bytes", async () 
     const outcome = await dispatch.run(dispatch.open(frame), gone);
     assert.equal(outcome, { answer: undefined, version, closes: false });
   }
+});
+
+test("a ShareFetch whose wait was ended early still gets its large response", async () => {
+  const partitions = Array.from({ length: 5000 }, () => ({ acquiredRecords: [] }));
+  const response = { responses: [{ partitions }] } as never;
+  const served = endpoint(ShareFetch, { handle: () => response, refuse: () => response });
+  const dispatch = new Dispatch({
+    endpoints: [served],
+    hooks: allowAll,
+    logger: undefined as never,
+    fatal: () => assert.unreachable(),
+    largeRequests: new LargeRequests(undefined as never, turnsOf([])),
+  });
+  const writer = new Writer();
+  const header = { requestApiKey: ShareFetch.key, requestApiVersion: 1 };
+  RequestHeader.codec(2).write(writer, { ...header, correlationId: 1, clientId: "" });
+  ShareFetch.request.codec(1).write(writer, ShareFetch.request.type.zero);
+  const context = { signal: AbortSignal.abort() } as RequestContext;
+  assert.is((await dispatch.run(dispatch.open(writer.finishWhole()), context)).answer, response);
 });
 
 test.run();
