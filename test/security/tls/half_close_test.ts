@@ -74,6 +74,8 @@ async function connect(protocol: string, { idleMsMax = 600_000 } = {}) {
     ? tls.connect({ ...address, rejectUnauthorized: false })
     : net.connect(address);
   await once(client, isTls ? "secureConnect" : "connect");
+  // A close with unread session tickets resets the connection, and drops what is still unsent.
+  client.setNoDelay();
   return { client, served: ended.then(() => listener.close()).then(() => started) };
 }
 
