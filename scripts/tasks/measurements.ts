@@ -179,6 +179,14 @@ export const BENCH_CASES: readonly Task[] = [
     smoke: { runs: ["--quick --only frames,readers"], seconds: 10 },
   },
   {
+    name: "bench overload",
+    purpose: "Measures throughput and memory at ten times the load that saturates a node",
+    module: "test/measure/overload.ts",
+    usage: "[--batch-bytes N,…] [--seconds N]",
+    needs: ["Linux"],
+    smoke: { runs: ["--batch-bytes 16000 --seconds 1"], seconds: 30, isLoadTest: true },
+  },
+  {
     name: "bench slow-syncs",
     purpose: "Measures an unrelated client while 16 fsyncs take 2 s each",
     module: "test/measure/slow_syncs.ts",

@@ -10,6 +10,8 @@ import type { Address } from "@odradek/base";
 export interface LoadAddress extends Address {
   /** Over TLS, with any certificate. Default: false. */
   readonly isTls?: boolean;
+  /** The client's own address. Default: the kernel chooses it. */
+  readonly localAddress?: string;
 }
 
 /** What a connection's owner does with what comes in. */
@@ -62,6 +64,11 @@ export class RawConnection {
   /** The frame must not change before it is answered. */
   send(frame: Uint8Array): void {
     this.#socket.write(frame);
+  }
+
+  /** Stops reading permanently. */
+  stall(): void {
+    this.#socket.pause();
   }
 
   /** What is sent until `uncork` leaves together. */

@@ -81,7 +81,7 @@ export function metadataFrame(): Uint8Array {
   return frameOf(Metadata, VERSIONS.metadata, body);
 }
 
-function frameOf(api: AnyApi, version: number, body: Uint8Array): Uint8Array {
+export function frameOf(api: AnyApi, version: number, body: Uint8Array): Uint8Array {
   const header = RequestHeader.encode({
     requestApiKey: api.key,
     requestApiVersion: version,
