@@ -83,7 +83,7 @@ export const FAULT_TASKS: readonly Task[] = [
     purpose: "Runs a scenario of faults on real processes, and checks for lost records",
     module: "test/faults/main.ts",
     usage: "SCENARIO [--short] [--seed N] [--plant-loss] [OPTION …]",
-    needsRootFor: ["kernel-faults", "power-loss"],
+    needsRootFor: ["kernel-faults", "power-loss", "overload"],
     smoke: {
       // test/faults/runner_test.ts has the short runs of the two loops.
       runs: [
@@ -91,6 +91,7 @@ export const FAULT_TASKS: readonly Task[] = [
         "chaos-random --short",
         "kernel-faults --short --separate-metadata",
         "power-loss --short",
+        "overload --short",
         "soak --short",
         "tiered-faults --short",
         "mirror-drill --short",
@@ -108,6 +109,7 @@ export const FAULT_TASKS: readonly Task[] = [
       "chaos-random --minutes 15 --faults 50 --seed {seed}",
       "kernel-faults",
       "power-loss --seed {seed}",
+      "overload",
       "soak --minutes 60 --mb-per-second 5 --seed {seed}",
       "soak --minutes 60 --tls --mb-per-second 5 --seed {seed}",
       "soak-features --minutes 120 --fault-seconds 180 --seed {seed}",

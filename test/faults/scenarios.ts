@@ -13,6 +13,7 @@ import { CHAOS } from "./rows/chaos/chaos.ts";
 import { CHAOS_RANDOM } from "./rows/chaos_random.ts";
 import { KERNEL_FAULTS } from "./rows/kernel_faults.ts";
 import { KILL_LOOP, REPLICATED_LOOP } from "./rows/loops.ts";
+import { OVERLOAD } from "./rows/overload/overload.ts";
 import { POWER_LOSS } from "./rows/power_loss.ts";
 import { ROLLING_UPGRADE } from "./rows/soak/rolling_upgrade.ts";
 import { SOAK, SOAK_FEATURES } from "./rows/soak/soak.ts";
@@ -25,6 +26,7 @@ export const SCENARIOS: readonly Scenario[] = [
   CHAOS_RANDOM,
   KERNEL_FAULTS,
   POWER_LOSS,
+  OVERLOAD,
   SOAK,
   SOAK_FEATURES,
   ROLLING_UPGRADE,

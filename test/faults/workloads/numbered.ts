@@ -20,6 +20,9 @@ export interface NumberedOptions {
   readonly group?: GroupOptions;
   /** Default: "application". */
   readonly endpoint?: "application" | "operator";
+  /** Default: `REQUEST_MS_MAX`. */
+  readonly requestTimeoutMs?: number;
+  readonly onAcknowledged?: (partition: number) => void;
 }
 
 /** A paused node never responds, so the clients time out early. */
@@ -32,9 +35,10 @@ export function numbered(options: NumberedOptions): Workload {
 
 function start(load: Load, options: NumberedOptions & { readonly name: string }): ActiveWorkload {
   const { name, topic, recordsPerSecond, valueBytes = 200 } = options;
+  const { requestTimeoutMs = REQUEST_MS_MAX } = options;
   const { history, timeline } = load.run;
   const { addresses, options: access } = load.site[options.endpoint ?? "application"];
-  const connection = { ...access, requestTimeoutMs: REQUEST_MS_MAX };
+  const connection = { ...access, requestTimeoutMs };
   /** By partition: the offset after the last acknowledged record. */
   const ends = new Map<number, number>();
   const writing: LoadOptions = {
@@ -42,12 +46,13 @@ function start(load: Load, options: NumberedOptions & { readonly name: string })
     ...(recordsPerSecond ? { recordsPerSecond } : { partitions: topic.partitions ?? 1 }),
     valueBytes,
     connection,
-    producer: { replicationTimeoutMs: REQUEST_MS_MAX, ...options.producer },
+    producer: { replicationTimeoutMs: requestTimeoutMs, ...options.producer },
     history,
     timeline: {
       acknowledged(dueAt, partition, offset) {
         timeline.acknowledged(dueAt, partition);
         advance(ends, partition, offset + 1);
+        options.onAcknowledged?.(partition);
       },
       failed: (operation, error) => timeline.failed(operation, error),
     },

@@ -15,16 +15,23 @@ export interface SlowCalls {
   readonly isOnce?: boolean;
   /** Only those for these files. */
   readonly paths?: readonly string[];
+  /** Only those of the threads with this name. A traced thread is slower in all its calls. */
+  readonly threadName?: string;
 }
 
 /** `pid`: of a process, or of a thread. Resolves with what ends it. */
 export async function slowCalls(
   pid: number,
-  { calls, delayMs, isOnce = false, paths = [] }: SlowCalls,
+  { calls, delayMs, isOnce = false, paths = [], threadName }: SlowCalls,
 ): Promise<() => Promise<void>> {
   const injected = `inject=${calls.join(",")}:delay_enter=${delayMs * 1000}`;
   const rule = isOnce ? `${injected}:when=1` : injected;
-  const whom = [...isOnce ? [] : ["-f"], "-p", `${pid}`, ...paths.flatMap((path) => ["-P", path])];
+  const ids = threadName === undefined ? [pid] : await threadsNamed(pid, threadName);
+  const whom = [
+    ...(isOnce || threadName !== undefined ? [] : ["-f"]),
+    ...ids.flatMap((id) => ["-p", `${id}`]),
+    ...paths.flatMap((path) => ["-P", path]),
+  ];
   const args = ["-q", ...whom, "-e", `trace=${calls.join(",")}`, "-e", rule];
   const strace = spawn("strace", [...args, "-o", "/dev/null"], {
     stdio: ["ignore", "ignore", "pipe"],
@@ -46,11 +53,18 @@ function textOf({ stderr }: ChildProcess): () => string {
   return () => text.trim();
 }
 
-/** Of a process, by the name that it gave that thread. */
+/** The id of the first thread with this name. */
 export async function threadNamed(pid: number, name: string): Promise<number> {
+  return (await threadsNamed(pid, name))[0] as number;
+}
+
+/** Throws if the process has none. */
+async function threadsNamed(pid: number, name: string): Promise<number[]> {
+  const threads: number[] = [];
   for (const thread of await readdir(`/proc/${pid}/task`)) {
     const found = await readFile(`/proc/${pid}/task/${thread}/comm`, "utf8").catch(() => "");
-    if (found.trim() === name) return Number(thread);
+    if (found.trim() === name) threads.push(Number(thread));
   }
-  throw new Error(`Process ${pid} has no thread "${name}"`);
+  if (threads.length === 0) throw new Error(`Process ${pid} has no thread "${name}"`);
+  return threads;
 }

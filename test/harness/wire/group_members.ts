@@ -2,15 +2,18 @@
 // connection, heartbeats at the broker's interval, and acknowledges a new assignment at once.
 
 import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, systemClock, uuidFromBytes } from "@odradek/base";
 import { Link } from "@odradek/client/cluster/link";
+import { tlsTransport } from "@odradek/client/tls_connecting";
 import { tcpTransport } from "@odradek/network/transport";
 import { errorName } from "@odradek/protocol/errors";
 import {
   ConsumerGroupHeartbeat,
   type ConsumerGroupHeartbeatRequest,
 } from "@odradek/protocol/messages/consumer_group_heartbeat";
+import { pemFile } from "../security.ts";
 
 /** Connections that are opened at the same time; Kafka's listen backlog is 50. */
 const OPENING_MAX = 25;
@@ -108,9 +111,12 @@ export async function connectMembers(
   return members;
 }
 
-export function openLink(address: Address): Promise<Link> {
+/** With `isTls`, it trusts the CA of the test certificates. */
+export function openLink(target: Address & { readonly isTls?: boolean }): Promise<Link> {
+  const { isTls, ...address } = target;
+  const tcp = tcpTransport();
   return Link.open(address, {
-    transport: tcpTransport(),
+    transport: isTls ? tlsTransport(tcp, { ca: readFileSync(pemFile("ca")) }) : tcp,
     clock: systemClock,
     clientId: "bench",
     connectTimeoutMs: 60_000,
