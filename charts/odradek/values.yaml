@@ -155,7 +155,8 @@ podSecurityContext:
 
 outside:
   # Creates a Service for each broker: NodePort, LoadBalancer, or ClusterIP behind your own gateway.
-  # If empty, there is no external access.
+  # If empty, there is no external access. It requires users.secret, or tls.secret and
+  # `ssl.client.auth: required` in config.
   type: ""
   # The advertised host name; {id} is replaced by the broker id. With NodePort it may be empty, to
   # advertise the address of the broker's Kubernetes node.
@@ -199,11 +200,11 @@ console:
 # ---- Monitoring ----
 
 monitoring:
-  # A Secret whose key `token` is the bearer token for metrics. If it is empty, a cluster with an
-  # authorizer gets the Secret NAME-metrics with a random token, which upgrades keep. Set it if a tool
-  # such as Argo CD renders the chart: `helm template` generates another token each time.
+  # A Secret whose key `token` is the bearer token for metrics. If it is empty, a cluster with
+  # authentication or ACLs gets the Secret NAME-metrics with a random token, which upgrades keep. Set it if
+  # a tool such as Argo CD renders the chart: `helm template` generates another token each time.
   tokenSecret: ""
-  # Serves metrics without a token despite an authorizer. They name topics, groups and users.
+  # Serves metrics without a token on a secured cluster. They name topics, groups and users.
   allowUnauthenticated: false
   # For the Prometheus operator: a ServiceMonitor, and a PrometheusRule with the alerts.
   serviceMonitor: false

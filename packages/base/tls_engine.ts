@@ -23,9 +23,17 @@ export interface TlsEngineOptions {
   /** A certificate that the peer sends must be trusted. The caller verifies its host name. */
   readonly peerCertificate: "required" | "requested" | "none";
   readonly servername?: string | undefined;
-  /** Called during the handshake with each certificate of the verified chain, in DER. */
-  readonly isRevoked?: ((certificate: Uint8Array) => boolean) | undefined;
+  readonly review?: ReviewChain | undefined;
 }
+
+/**
+ * Called during the handshake with OpenSSL's problem with the peer's chain, if it has one. Returns
+ * the problem that counts. `sent` returns the peer's certificates in DER, its own first.
+ */
+export type ReviewChain = (
+  problem: string | undefined,
+  sent: () => readonly Uint8Array[],
+) => string | undefined;
 
 /** A protocol error. `code` and `reason` are as in the TLS errors of Node.js. */
 export interface TlsError extends Error {

@@ -11,6 +11,7 @@ import {
   type NodeConfig,
   readListenerTls,
   readUsableLogins,
+  followPlainUsers,
   requestLimits,
   silenceMsMax,
   type ResolvedConfig,
@@ -125,7 +126,9 @@ export class ControllerListeners {
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
     const listenerIndex = listeners.findIndex(({ name }) => name === place.name);
     const ports = { counters: dispatch.counters, listenerIndex, signal: this.#closing.signal };
-    return await offeredLogins({ ...this.#options, ...logins, ...ports });
+    const sources = { ...loginSources, newest: config };
+    const plainUsers = followPlainUsers(sources, place.name, (line) => logger.error(line));
+    return await offeredLogins({ ...this.#options, ...logins, ...ports, plainUsers });
   }
 
   #common({ name, securityProtocol }: Pick<ControllerPlace, "name" | "securityProtocol">) {

@@ -266,6 +266,16 @@ export class Listener implements Entrance {
     return true;
   }
 
+  #closeRemovedUsers(): void {
+    for (const connection of this.#connections) {
+      const { login } = connection.facts;
+      if (login?.isRemoved !== true) continue;
+      login.reportRemoval();
+      this.#ended(connection);
+      connection.destroy();
+    }
+  }
+
   #left(connection: Connection, state: MovingState): void {
     this.#connections.delete(connection);
     this.#usage.ended(connection);
@@ -329,6 +339,7 @@ export class Listener implements Entrance {
         nowMs: clock.monotonic(),
       };
       this.#options.shared?.admission.trim(this);
+      if (this.#options.login !== undefined) this.#closeRemovedUsers();
       sweepBlocking(swept);
       const isDue = sinceMs + waitMs >= silenceMs;
       if (isDue) sweepSilent(swept, { idleMsMax, stalledMsMax });

@@ -72,6 +72,7 @@ import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts
 import { THREAD_STALL_MS } from "./watchdog/watchdog.ts";
 import { watchDisks } from "./volumes/failed_disks.ts";
 import { probeFileSystems } from "./volumes/file_system_probe.ts";
+import { makePrivate } from "./volumes/private_directory.ts";
 
 export interface NodeOptions {
   readonly hosts: Hosts;
@@ -184,6 +185,7 @@ async function startConfigured(
     directory: node.metadataLogDir,
     logger,
   });
+  await Promise.all(prepared.watched.map(({ path }) => makePrivate(path, logger)));
   const audit = startAudit?.();
   options.writers.audit = audit?.writer;
   const { brokers, controllers } = prepared.places;

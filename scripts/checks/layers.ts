@@ -134,7 +134,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/http\/server\//,
   /^packages\/kafkajs\/(connection\/transport|types\/kafka)\.ts$/,
   /^packages\/network\/security\/tls\/(alert|handshake|material|peer_check|tls_stream)\.ts$/,
-  /^packages\/network\/security\/tls\/validation\/trial_handshake\.ts$/,
+  /^packages\/network\/security\/tls\/(validation\/trial_handshake|trust\/node_client)\.ts$/,
   /^packages\/broker\/reactors\/(jobs|calls|link\/storage_link)\.ts$/,
   /^packages\/(broker|controller)\/main\.ts$/,
   /^packages\/protocol\/records\/compression\.ts$/,

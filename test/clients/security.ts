@@ -43,7 +43,8 @@ export const BY_TOKEN: ClientSecurity = {
   name: "OAUTHBEARER",
   protocol: "SASL_SSL",
   settings: [
-    `oauthbearer.sasl.jaas.config=${MODULES}.oauthbearer.OAuthBearerLoginModule required;`,
+    `oauthbearer.sasl.jaas.config=${MODULES}.oauthbearer.OAuthBearerLoginModule required ` +
+      "unsecuredValidatorScopeClaimName=scope;",
   ],
   environment: { TLS_CA: file("ca"), SASL_TOKEN: `${token}.` },
 };

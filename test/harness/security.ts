@@ -23,7 +23,7 @@ const LOGIN_MODULES = {
   plain: `plain.PlainLoginModule required ${PLAIN_USERS.join(" ")}`,
   "scram-sha-256": "scram.ScramLoginModule required",
   "scram-sha-512": "scram.ScramLoginModule required",
-  oauthbearer: "oauthbearer.OAuthBearerLoginModule required",
+  oauthbearer: "oauthbearer.OAuthBearerLoginModule required unsecuredValidatorScopeClaimName=scope",
 };
 const PROTOCOLS = ["PLAINTEXT", ...Object.keys(SECURE_LISTENERS)].map((name) => `${name}:${name}`);
 

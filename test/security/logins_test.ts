@@ -235,7 +235,6 @@ test("SCRAM takes the users of the cluster, as soon as they are there", async ({
   const deletions = [{ name, mechanism: SCRAM_MECHANISMS["SCRAM-SHA-256"] }];
   assert.equal(await alter(house, { deletions, upsertions: [] }), ["NONE"]);
   assert.is(await scram(name, "SCRAM-SHA-256"), refused);
-  assert.is.not(await client.ask(Metadata, 9, { topics: null }), "closed", "it goes on");
 });
 
 test.run();

@@ -52,6 +52,9 @@
 {{- if and (has .type (list "LoadBalancer" "ClusterIP")) (not (contains "{id}" .host)) }}
 {{- fail (printf "outside.type=%s needs outside.host with {id} in it, such as kafka-{id}.example.org: each broker needs its own address" .type) }}
 {{- end }}
+{{- if and .type (not (include "odradek.authenticates" (list $ "outside"))) }}
+{{- fail (printf "outside.type=%s needs users.secret, or tls.secret and ssl.client.auth=required in config: otherwise everyone who reaches a broker's address has full access" .type) }}
+{{- end }}
 {{- end }}
 {{- include "odradek.checkFixed" . }}
 {{- include "odradek.checkRunning" . }}

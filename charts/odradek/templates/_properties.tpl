@@ -40,6 +40,8 @@ advertised.listeners={{ join "," $advertised }}
 listener.security.protocol.map={{ join "," $protocols }}
 inter.broker.listener.name=NODES
 controller.listener.names=CONTROLLERS
+# The kubelet probes this port. A secured node has a token for its metrics.
+odradek.metrics.listener=:9404
 {{- include "odradek.security" .root }}
 {{- range $logins }}
 listener.name.{{ . }}.sasl.enabled.mechanisms=SCRAM-SHA-512

@@ -2,16 +2,24 @@
 
 {{/*
 The name of the Secret with the metrics token; empty if the chart sets no token. Metrics name topics, groups and
-users, so they are protected wherever ACLs hide these names.
+users, so they are protected wherever authentication or ACLs hide these names.
 */}}
 {{- define "odradek.tokenSecret" -}}
 {{- $values := .Values }}
 {{- $given := include "odradek.givenKeys" . | fromJsonArray }}
-{{- $hasAuthorizer := or $values.users.secret (has "authorizer.class.name" $given) }}
+{{- $isSecured := or (include "odradek.authenticates" (list . "clients")) (has "authorizer.class.name" $given) }}
 {{- if $values.monitoring.tokenSecret }}{{ $values.monitoring.tokenSecret }}
-{{- else if and $hasAuthorizer (not $values.monitoring.allowUnauthenticated) (not (has "odradek.metrics.token.file" $given)) }}
+{{- else if and $isSecured (not $values.monitoring.allowUnauthenticated) (not (has "odradek.metrics.token.file" $given)) }}
 {{- include "odradek.name" . }}-metrics
 {{- end }}
+{{- end }}
+
+{{/* Not empty if the clients of a listener need a password or a certificate. Takes the root and its name. */}}
+{{- define "odradek.authenticates" -}}
+{{- $values := (first .).Values }}
+{{- $config := $values.config | default dict }}
+{{- $auth := get $config (printf "listener.name.%s.ssl.client.auth" (last .)) | default (get $config "ssl.client.auth") }}
+{{- if or $values.users.secret (and $values.tls.secret (eq (toString $auth) "required")) }}true{{ end }}
 {{- end }}
 
 {{/* The keys that secretConfig and extraEnv set, as a JSON list. */}}

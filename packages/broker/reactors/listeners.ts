@@ -9,6 +9,7 @@ import {
   type NodeConfig,
   readListenerTls,
   readUsableLogins,
+  followPlainUsers,
   requestLimits,
   silenceMsMax,
   type ResolvedConfig,
@@ -151,7 +152,10 @@ export class Listeners {
     const { counters } = options.dispatch;
     const listenerIndex = node.listeners.findIndex(({ name }) => name === place.name);
     const { signal } = this.#closing;
-    return await offeredLogins({ ...options, ...logins, counters, listenerIndex, signal });
+    const sources = { ...node.loginSources, newest: options.config };
+    const plainUsers = followPlainUsers(sources, place.name, (line) => options.logger.error(line));
+    const parts = { counters, listenerIndex, signal, plainUsers };
+    return await offeredLogins({ ...options, ...logins, ...parts });
   }
 
   #listener(

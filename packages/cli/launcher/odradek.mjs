@@ -181,7 +181,8 @@ function makeDirectory(path) {
   const missing = makeDirectory(dirname(path));
   if (missing !== undefined) return missing;
   try {
-    mkdirSync(path);
+    // The mode of base/file_modes.ts.
+    mkdirSync(path, 0o750);
     return undefined;
   } catch (error) {
     if (/** @type {NodeJS.ErrnoException} */ (error).code === undefined) throw error;

@@ -1,6 +1,7 @@
-// Users' SCRAM credentials are set and deleted (KIP-554). Open connections stay as they are.
+// Users' SCRAM credentials are set and deleted (KIP-554).
 
 import { type ClusterImage, scramCredentialOf } from "@odradek/metadata";
+import { scramCredentialsOfUser } from "@odradek/metadata/access/scram_users";
 import { errors } from "@odradek/protocol/errors";
 import type {
   AlterUserScramCredentialsResponse,
@@ -51,6 +52,9 @@ export function decideAlterUserScramCredentials(
         throw new Refusal("DUPLICATE_RESOURCE", why);
       }
       records.push(record);
+      if (record.type === "RemoveUserScramCredentialRecord") {
+        for (const removal of tokenRemovals(next, user)) records.push(removal);
+      }
       return { user, errorCode: errors.NONE.code, errorMessage: null };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -68,6 +72,14 @@ function removed(image: ClusterImage, credential: Named): MetadataRecordDraft {
   }
   const why = "Attempt to delete a user credential that does not exist";
   throw new Refusal("RESOURCE_NOT_FOUND", why);
+}
+
+/** A user who loses the last credential must not return with a delegation token. */
+function tokenRemovals(image: ClusterImage, user: string): MetadataRecordDraft[] {
+  if (scramCredentialsOfUser(image, user).length > 1) return [];
+  return [...image.delegationTokens.values()]
+    .filter(({ owner }) => owner === `User:${user}`)
+    .map(({ tokenId }) => ({ type: "RemoveDelegationTokenRecord", tokenId }));
 }
 
 /** Throws Refusal if the credential is invalid. */

@@ -3,6 +3,7 @@
 import net from "node:net";
 import tls from "node:tls";
 import { type Address, type Socket, type Transport, Unreached } from "@odradek/base";
+import { reviewServerChain } from "@odradek/network/security/tls/trust/node_client";
 import { adoptStream, tcpTransport } from "@odradek/network/transport";
 import type { ISocketFactory, KafkaConfig } from "../types/kafka.ts";
 
@@ -24,6 +25,7 @@ export const plainOrTlsSockets: ISocketFactory = ({ host, port, ssl, onConnect }
   const socket = ssl
     ? tls.connect({ host, port, ...name, ...ssl }, onConnect)
     : net.connect({ host, port }, onConnect);
+  if (ssl) reviewServerChain(socket as tls.TLSSocket, ssl);
   socket.setKeepAlive(true, KEEP_ALIVE_MS);
   return socket;
 };

@@ -14,6 +14,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import type { DirectoryEntry, Files } from "@odradek/base";
+import { DIRECTORY_MODE, FILE_MODE } from "@odradek/base/file_modes";
 import { syncWholeNow } from "@odradek/native/files/sync";
 import { DiskFile } from "./data_file.ts";
 import { errorCode, onDisk } from "./errors.ts";
@@ -28,7 +29,7 @@ export function blockingFiles(options: DiskOptions): Files {
   return {
     ...others,
     open: async (path, { create = false } = {}) => {
-      if (create) onDisk("open", path, () => closeSync(openSync(path, "a+", 0o644)));
+      if (create) onDisk("open", path, () => closeSync(openSync(path, "a+", FILE_MODE)));
       return new DiskFile(path, onDisk("open", path, () => statSync(path).size), context);
     },
     known: (path, size) => new DiskFile(path, size, context),
@@ -40,7 +41,7 @@ export function blockingFiles(options: DiskOptions): Files {
     // What cannot be made at once is made, or refused in words, as other threads do.
     makeDirectory: (path) => {
       try {
-        mkdirSync(path);
+        mkdirSync(path, DIRECTORY_MODE);
         return Promise.resolve();
       } catch {
         return others.makeDirectory(path);
@@ -81,7 +82,7 @@ function readPlain(path: string, bytesMax?: number): Uint8Array {
 }
 
 function writeWhole(path: string, content: Uint8Array, isSynced: boolean): void {
-  const fd = openSync(path, "w", 0o644);
+  const fd = openSync(path, "w", FILE_MODE);
   try {
     writeFileSync(fd, content);
     if (isSynced) syncWholeNow(fd);

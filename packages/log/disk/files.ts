@@ -11,6 +11,7 @@ import {
   type FileLock,
   type Files,
 } from "@odradek/base";
+import { DIRECTORY_MODE, FILE_MODE } from "@odradek/base/file_modes";
 import { atMost } from "@odradek/base/async/at_most";
 import { isUnsupported } from "@odradek/native/files/failures";
 import { type Kernel, kernel } from "@odradek/native/files/kernel";
@@ -75,7 +76,7 @@ export function diskFiles(options: DiskOptions): Files {
         const handle = await open(
           path,
           constants.O_RDWR | constants.O_CREAT,
-          0o644,
+          FILE_MODE,
         );
         const { size } = await handle.stat();
         await handle.close();
@@ -173,7 +174,7 @@ async function readPlain(path: string, bytesMax?: number): Promise<Uint8Array> {
 }
 
 async function writeWhole(path: string, content: Uint8Array, isSynced: boolean): Promise<void> {
-  const handle = await open(path, "w", 0o644);
+  const handle = await open(path, "w", FILE_MODE);
   try {
     await handle.writeFile(content);
     if (isSynced) await syncWhole(handle.fd);
@@ -188,7 +189,7 @@ async function writeWhole(path: string, content: Uint8Array, isSynced: boolean):
  */
 async function makeDirectories(path: string): Promise<void> {
   try {
-    await mkdir(path);
+    await mkdir(path, DIRECTORY_MODE);
   } catch (error) {
     // Node's permissions refuse a directory itself, though not what is in it, beside another one
     // whose name begins with its own: /data1 beside /data10.
@@ -241,7 +242,7 @@ async function syncDirectory(path: string): Promise<void> {
 }
 
 function lockFile(path: string): FileLock {
-  const fd = onDisk("lock", path, () => openSync(path, "a+", 0o644));
+  const fd = onDisk("lock", path, () => openSync(path, "a+", FILE_MODE));
   const code = tryLock(fd);
   if (code === undefined) return { release: () => Promise.resolve(closeSync(fd)) };
   closeSync(fd);

@@ -186,6 +186,11 @@ function attemptOf(request: Omit<AccessQuestion, "resource">): ClientAttempt {
   };
 }
 
+/** Creating or describing a user's delegation token yields its password, even a super user's. */
+function grantsIdentity(type: number): boolean {
+  return type === ACL_RESOURCE_TYPES.User || type === ACL_RESOURCE_TYPES.DelegationToken;
+}
+
 function decideFor(
   { superUsers, isOpenWithoutAcls, acls }: AccessRules,
   attempt: ClientAttempt,
@@ -193,7 +198,9 @@ function decideFor(
 ): AccessDecision {
   if (superUsers.has(attempt.principal)) return SUPER_USER;
   const covering = acls.covering(type, name);
-  if (covering.length === 0) return isOpenWithoutAcls ? DEFAULT_ALLOW : DEFAULT_DENY;
+  if (covering.length === 0) {
+    return isOpenWithoutAcls && !grantsIdentity(type) ? DEFAULT_ALLOW : DEFAULT_DENY;
+  }
   let rule: AclImage | undefined;
   const { membership } = attempt;
   for (const one of covering) {

@@ -54,8 +54,9 @@ export {
 export type { PrincipalMapping } from "./security/mapping_rules.ts";
 export * from "./security/node_routes.ts";
 export * from "./security/node_tls.ts";
-export { readUsableLogins } from "./security/stored_settings.ts";
+export { followPlainUsers, readUsableLogins } from "./security/stored_settings.ts";
 export * from "./security/tls.ts";
 export { shownValue } from "./describing/shown_value.ts";
 export * from "./topic_config.ts";
 export * from "./node/http/console.ts";
+export { readRegistryListener } from "./node/http/registry.ts";

@@ -24,6 +24,7 @@ import { type QuorumConfig, quorumWarnings, readQuorum } from "./node/quorum.ts"
 import { refuseKeys } from "./node/refuse.ts";
 import { readRoles, type Roles } from "./node/roles.ts";
 import { unconfigured } from "./node/unconfigured.ts";
+import { checkEnforced } from "./node/unenforced.ts";
 import { refuseZooKeeper } from "./node/zookeeper.ts";
 import { resolveConfig } from "./resolve.ts";
 import type { ResolvedConfig } from "./resolved_config.ts";
@@ -120,7 +121,8 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     readListeners(config, roles, sources.insideContainer);
   const logDirs = readLogDirs(config);
   const stack = { listeners, prefersIpv4: prefersIpv4(sources.environment) };
-  const metrics = readMetricsListener(config, isConfigured);
+  checkEnforced(config, listeners);
+  const metrics = readMetricsListener(config, isConfigured ? listeners : []);
   const state = readStateAddresses(config);
   const node: NodeConfig = {
     nodeId: id,

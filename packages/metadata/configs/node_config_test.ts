@@ -182,7 +182,7 @@ test("readNodeConfig reads a combined node", () => {
     bootstrapServers: [{ host: "localhost", port: 9093 }],
   });
   assert.equal(node.logDirs, ["/tmp/kafka-logs"]);
-  assert.equal(node.metricsListener, { host: "", port: 9404, isAskedFor: false });
+  assert.equal(node.metricsListener, { host: "127.0.0.1", port: 9404, isAskedFor: false });
   assert.is(node.interBrokerListener, "PLAINTEXT");
 });
 

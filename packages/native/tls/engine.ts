@@ -4,6 +4,7 @@ import { assert } from "@odradek/base";
 import type { Decrypted, TlsEngine, TlsError } from "@odradek/base/tls_engine";
 import { NOTHING, type TlsBuffers } from "./buffers.ts";
 import { type OpenSsl, takeError, tlsError } from "./openssl.ts";
+import { problemName } from "./verify_callback.ts";
 
 const SSL_ERROR_WANT_READ = 2;
 const SSL_ERROR_ZERO_RETURN = 6;
@@ -19,20 +20,6 @@ const READS_PER_UPDATE = 2;
  */
 const UPDATE_CREDIT_MAX = 1024 * READS_PER_UPDATE;
 const RECORD_BYTES_LOG2 = 14;
-
-/** The names that Node.js has for the usual verification results. */
-const CERTIFICATE_PROBLEMS: Readonly<Record<number, string>> = {
-  2: "UNABLE_TO_GET_ISSUER_CERT",
-  7: "CERT_SIGNATURE_FAILURE",
-  9: "CERT_NOT_YET_VALID",
-  10: "CERT_HAS_EXPIRED",
-  18: "DEPTH_ZERO_SELF_SIGNED_CERT",
-  19: "SELF_SIGNED_CERT_IN_CHAIN",
-  20: "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
-  21: "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
-  23: "CERT_REVOKED",
-  26: "INVALID_PURPOSE",
-};
 
 export class OpenSslEngine implements TlsEngine {
   isHandshakeComplete = false;
@@ -126,9 +113,7 @@ export class OpenSslEngine implements TlsEngine {
     const error = takeError(this.#openSsl);
     const result = this.#openSsl.SSL_get_verify_result(this.#ssl);
     if (result === 0) return error;
-    const certificateProblem =
-      CERTIFICATE_PROBLEMS[result] ?? `${this.#openSsl.X509_verify_cert_error_string(result)}`;
-    return Object.assign(error, { certificateProblem });
+    return Object.assign(error, { certificateProblem: problemName(this.#openSsl, result) });
   }
 
   encrypt(bytes: Uint8Array): Uint8Array {

@@ -6,7 +6,7 @@ import { TlsBuffers } from "./buffers.ts";
 import { createContext } from "./context.ts";
 import { OpenSslEngine } from "./engine.ts";
 import { bindOpenSsl, checked, type OpenSsl } from "./openssl.ts";
-import { RevocationCallback } from "./revocation_callback.ts";
+import { VerifyCallback } from "./verify_callback.ts";
 
 const SSL_CTRL_SET_TLSEXT_HOSTNAME = 55;
 const SSL_VERIFY_PEER = 1;
@@ -39,26 +39,26 @@ class OpenSslEngines implements TlsEngines {
   readonly #contexts = new WeakMap<TlsContextOptions, bigint>();
   /** Each SSL object has its own reference, so it outlives a replaced certificate. */
   readonly #finalizer: FinalizationRegistry<bigint>;
-  #callback: RevocationCallback | undefined;
+  readonly #callback: VerifyCallback;
 
   constructor(openSsl: OpenSsl) {
     this.#openSsl = openSsl;
     this.#buffers = new TlsBuffers(openSsl);
+    this.#callback = new VerifyCallback(openSsl);
     this.#finalizer = new FinalizationRegistry((context) => openSsl.SSL_CTX_free(context));
   }
 
   create(context: TlsContextOptions, options: TlsEngineOptions): OpenSslEngine {
     const openSsl = this.#openSsl;
-    const { isServer, peerCertificate, servername, isRevoked } = options;
-    const callback = isRevoked && (this.#callback ??= new RevocationCallback(openSsl));
+    const { isServer, peerCertificate, servername, review } = options;
     openSsl.ERR_clear_error();
     const ssl = checked(openSsl, openSsl.SSL_new(this.#contextOf(context)));
     if (isServer) openSsl.SSL_set_accept_state(ssl);
     else openSsl.SSL_set_connect_state(ssl);
-    openSsl.SSL_set_verify(ssl, VERIFY_MODES[peerCertificate], callback?.pointer ?? null);
+    openSsl.SSL_set_verify(ssl, VERIFY_MODES[peerCertificate], null);
     if (servername) openSsl.SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, 0, servername);
     const engine = new OpenSslEngine(openSsl, this.#buffers, ssl);
-    if (isRevoked && callback) engine.handshakeStep = (own) => callback.handshake(own, isRevoked);
+    if (review) engine.handshakeStep = (own) => this.#callback.handshake(own, review);
     return engine;
   }
 
@@ -72,6 +72,7 @@ class OpenSslEngines implements TlsEngines {
     let context = this.#contexts.get(options);
     if (context === undefined) {
       context = createContext(this.#openSsl, options);
+      this.#openSsl.SSL_CTX_set_cert_verify_callback(context, this.#callback.pointer, null);
       this.#contexts.set(options, context);
       this.#finalizer.register(options, context);
     }

@@ -3,6 +3,7 @@
 import { close, closeSync, constants, open, openSync, write, writeSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { promisify } from "node:util";
+import { FILE_MODE } from "@odradek/base/file_modes";
 import type { LineSink } from "../output/queue_writer.ts";
 import { KEPT_BYTES, keptLogName } from "./kept_log_files.ts";
 
@@ -36,7 +37,7 @@ export class KeptLogSink implements LineSink {
     const at = this.#next;
     const { piece, offset } = at;
     if (this.#file?.piece !== piece) {
-      const fd = await openAsync(this.#path(piece), FLAGS);
+      const fd = await openAsync(this.#path(piece), FLAGS, FILE_MODE);
       if (this.#file !== undefined) close(this.#file.fd, () => undefined);
       this.#file = { piece, fd };
       if (piece > PIECES) await rm(this.#path(piece - PIECES - 1), { force: true });
@@ -50,7 +51,7 @@ export class KeptLogSink implements LineSink {
 
   writeSync(bytes: Uint8Array): number {
     const at = this.#next;
-    const fd = openSync(this.#path(at.piece), FLAGS);
+    const fd = openSync(this.#path(at.piece), FLAGS, FILE_MODE);
     try {
       const count = writeSync(fd, bytes, 0, lengthFor(at, bytes), at.offset);
       this.#advance(bytes, count);

@@ -14,6 +14,8 @@ export interface OfferedMechanism {
   begin(): ServerExchange;
   /** `connections.max.reauth.ms`; 0: a session lasts as long as its credentials. */
   readonly sessionMsMax: number;
+  /** Whether the user, or the delegation token, no longer exists. Absent: that is unknown. */
+  readonly isRemoved?: ((user: string, tokenId: string | undefined) => boolean) | undefined;
 }
 
 /** How clients of a listener authenticate. */
@@ -41,6 +43,7 @@ type Stage =
 export interface MovedLogin {
   readonly mechanism: string;
   readonly user: string;
+  readonly tokenId?: string | undefined;
   /** Until the session expires; Infinity: it does not. */
   readonly leftMs: number;
 }
@@ -75,6 +78,8 @@ export class LoginState {
   #takesBareTokens = false;
   /** Whose last login succeeded. */
   #user: string | undefined;
+  /** The delegation token of that authentication. */
+  #tokenId: string | undefined;
   #expiresAtMs = Number.POSITIVE_INFINITY;
   #repeatedAtMs = Number.NEGATIVE_INFINITY;
   /** Whether a SASL request is in progress. Nothing else is read meanwhile. */
@@ -87,12 +92,20 @@ export class LoginState {
     this.#stage = "over";
     this.#mechanism = before.mechanism;
     this.#user = before.user;
+    this.#tokenId = before.tokenId;
     this.#expiresAtMs = offered.clock.monotonic() + before.leftMs;
   }
 
   /** Whether the client has authenticated, and is not re-authenticating. */
   get isOver(): boolean {
     return this.#stage === "over";
+  }
+
+  /** Whether the user or the delegation token with which the client authenticated is gone. */
+  get isRemoved(): boolean {
+    if (this.#user === undefined) return false;
+    const mechanism = this.#offered.mechanisms.get(this.#mechanism);
+    return mechanism?.isRemoved?.(this.#user, this.#tokenId) ?? false;
   }
 
   /** Whether tokens come as frames without a header: after version 0 of SaslHandshake. */
@@ -169,6 +182,12 @@ export class LoginState {
     this.#ended?.(this.isOver ? "expired" : failure, why, { mechanism: this.#mechanism, user });
   }
 
+  /** Reports that the connection closes because `isRemoved` holds. */
+  reportRemoval(): void {
+    const what = this.#tokenId === undefined ? "credential" : "delegation token";
+    this.turnedAway(`the ${what} of user ${JSON.stringify(this.#user)} no longer exists`);
+  }
+
   /** Fails the authentication. Resolves after the delay that slows down password guessing. */
   fail(why: string): Promise<void> {
     const { clock, failureDelayMs } = this.#offered;
@@ -180,10 +199,10 @@ export class LoginState {
   /** Exports the state for another thread. Call it only after authentication has completed. */
   takeOut(): MovedLogin {
     const leftMs = this.#expiresAtMs - this.#offered.clock.monotonic();
-    return { mechanism: this.#mechanism, user: this.#user ?? "", leftMs };
+    return { mechanism: this.#mechanism, user: this.#user ?? "", tokenId: this.#tokenId, leftMs };
   }
 
-  #finish({ user, lifetimeMs = Number.POSITIVE_INFINITY }: LoggedIn): void {
+  #finish({ user, tokenId, lifetimeMs = Number.POSITIVE_INFINITY }: LoggedIn): void {
     const result = this.#isRepeated ? "successful reauthentication" : "successful authentication";
     this.#ended?.(result, "", { mechanism: this.#mechanism, user });
     const { mechanisms, clock } = this.#offered;
@@ -191,6 +210,7 @@ export class LoginState {
     this.#expiresAtMs = clock.monotonic() + Math.max(0, Math.min(lifetimeMs, sessionMsMax));
     this.#exchange = undefined;
     this.#user = user;
+    this.#tokenId = tokenId;
     this.#stage = "over";
   }
 

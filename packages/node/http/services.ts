@@ -6,7 +6,7 @@ import {
   type NodeConfig,
   nodeTls,
   readConsoleListener,
-  readHttpListener,
+  readRegistryListener,
 } from "@odradek/metadata/configs/mod";
 import { heapBytes } from "../hosts.ts";
 import { heapLimits } from "../memory/heap_limits.ts";
@@ -30,11 +30,7 @@ export interface ConfiguredService extends Omit<ServiceDefinition, "listener"> {
 export const REGISTRY = "registry";
 
 const SERVICES: readonly ServiceDefinition[] = [
-  {
-    name: REGISTRY,
-    listener: (node) => readHttpListener(node, "odradek.schema.registry"),
-    start: "with the node",
-  },
+  { name: REGISTRY, listener: readRegistryListener, start: "with the node" },
   { name: "console", listener: readConsoleListener, start: "at first connection" },
 ];
 

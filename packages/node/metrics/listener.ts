@@ -1,7 +1,7 @@
 // Serves metrics and health at `odradek.metrics.listener`. If the port is in use, that is an error
 // for a configured address, and a warning for the default one.
 
-import { type Address, addressText, Fault } from "@odradek/base";
+import { type Address, addressText, Fault, reason } from "@odradek/base";
 import type { MetricsListener } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import { type Answering, healthAnswer } from "./health.ts";
@@ -46,12 +46,15 @@ export async function listenForMetrics(
   });
   try {
     refuseOwnPort({ host, port }, taken);
-    const listening = await serveHttp({ host, port }, pagesOf(metrics, who), security);
+    const pages = pagesOf(metrics, who);
+    const listening = await serveHttp({ host, port }, pages, security);
     logger.debug(`Metrics are served on ${addressText(listening.address)}`);
-    if (listener.hasAuthorizer && listener.tokenFile === undefined) {
-      logger.warn(exposureWarning(listening.address));
-    }
-    return listening;
+    const serve = (other: Address) => serveHttp(other, pages, security);
+    const others = await serveOnHosts(listener, serve, logger);
+    const close = async (): Promise<void> => {
+      await Promise.all([listening, ...others].map((one) => one.close()));
+    };
+    return { address: listening.address, close };
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
     if (isAskedFor) {
@@ -65,9 +68,24 @@ export async function listenForMetrics(
   }
 }
 
-function exposureWarning(address: Address): string {
-  return `Metrics on ${addressText(address)} need no authentication and expose names of topics, ` +
-    `groups and users regardless of ACLs; set odradek.metrics.token.file`;
+/** Binds the `otherHosts`. One that fails does not disable the others. */
+async function serveOnHosts(
+  { host, otherHosts = [], port }: MetricsListener,
+  serve: (address: Address) => Promise<HttpListening>,
+  logger: Logger,
+): Promise<HttpListening[]> {
+  const all: HttpListening[] = [];
+  const bound = new Set([host]);
+  for (const name of otherHosts) {
+    try {
+      const { address } = await process.getBuiltinModule("node:dns").promises.lookup(name);
+      if (!bound.has(address)) all.push(await serve({ host: address, port }));
+      bound.add(address);
+    } catch (error) {
+      logger.warn(`Metrics are not served on ${name}: ${reason(error)}; set ${KEY}`);
+    }
+  }
+  return all;
 }
 
 /** Throws Fault "configuration" for files that cannot be used: nothing is served openly then. */

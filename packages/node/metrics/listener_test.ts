@@ -5,8 +5,6 @@ import { connect, createServer, type Server } from "node:net";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
-import { AUTHORIZER_CLASSES } from "@odradek/metadata/access/settings";
-import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import pino from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -198,26 +196,25 @@ test("listenForMetrics shows metrics only to who has the token, and health to al
     }
   }));
 
-test("listenForMetrics warns if a node with an authorizer serves metrics without a token", () =>
-  inTemporaryDirectory(async (directory) => {
-    const tokenFile = join(directory, "token");
-    await writeFile(tokenFile, "token");
-    const warningsWith = async (...settings: string[]): Promise<string[]> => {
-      const overrides = ["odradek.metrics.listener=127.0.0.1:0", ...settings];
-      const listener = readNodeConfig({ environment: {}, overrides }).node.metricsListener;
-      const before = warnings.length;
-      await (await listenForMetrics(told(), { ...place(), listener }))?.close();
-      return warnings.splice(before);
-    };
-    const authorizer = `authorizer.class.name=${AUTHORIZER_CLASSES[0]}`;
-    assert.match(
-      (await warningsWith(authorizer)).join("\n"),
-      /^Metrics on 127.0.0.1:\d+ need no authentication .*; set odradek.metrics.token.file$/,
+test("listenForMetrics binds the other hosts too, each once, and no further one", async () => {
+  const probe = createServer().listen(0, "127.0.0.1");
+  await once(probe, "listening");
+  const { port } = probe.address() as { readonly port: number };
+  await once(probe.close(), "close");
+  const otherHosts = ["127.0.0.2", "127.0.0.1", "127.0.0.2"];
+  const listener = { host: "127.0.0.1", port, otherHosts, isAskedFor: false };
+  const before = warnings.length;
+  const listening = await listenForMetrics(told(), { ...place(), listener });
+  const served = (): Promise<boolean[]> =>
+    Promise.all(
+      [1, 2, 3].map((last) =>
+        fetch(`http://127.0.0.${last}:${port}/livez`).then(({ ok }) => ok, () => false),
+      ),
     );
-    assert.equal(await warningsWith(), []);
-    assert.equal(await warningsWith(authorizer, `odradek.metrics.token.file=${tokenFile}`), []);
-    assert.equal(await warningsWith(authorizer, "odradek.metrics.listener="), []);
-  }));
+  const whileOpen = await served().finally(() => listening?.close());
+  assert.equal([whileOpen, await served()], [[true, true, false], [false, false, false]]);
+  assert.is(warnings.length, before);
+});
 
 test("listenForMetrics serves nothing where it is switched off", async () => {
   assert.is(await listenForMetrics(told(), { ...place(), listener: undefined }), undefined);

@@ -4,6 +4,7 @@
 
 import { type FileHandle, open, unlink, utimes } from "node:fs/promises";
 import { join } from "node:path";
+import { FILE_MODE } from "@odradek/base/file_modes";
 import { errorCode } from "@odradek/log/disk/errors";
 import { isUnsupported } from "@odradek/native/files/failures";
 import { volumeSpace } from "@odradek/native/files/space";
@@ -65,7 +66,7 @@ async function probe(directory: string, report: (lack: string) => void): Promise
     report("does not report its size: the disk reserve is off, so monitor its free space");
   }
   const path = join(directory, PROBE_FILE);
-  const file = await open(path, "a+", 0o644);
+  const file = await open(path, "a+", FILE_MODE);
   try {
     for (const { operation, consequence, run } of CHECKS) {
       const code = await run(path, file).catch(errorCode);

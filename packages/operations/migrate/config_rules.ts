@@ -61,11 +61,20 @@ export function odradekFileFindings(file: NodeFile, facts: MigrationFacts): Find
 }
 
 function readNodeFile(file: NodeFile): NodeReading {
-  const reading =
-    "problem" in file
-      ? { settings: new Map<string, string>(), errors: [file.problem], warnings: [] }
-      : { ...readConfiguration(file.sources, true), environment: file.sources.environment };
-  return { ...reading, id: nodeIdIn(reading.settings), path: file.path };
+  const { path } = file;
+  if ("problem" in file) {
+    return { settings: new Map(), errors: [file.problem], warnings: [], id: undefined, path };
+  }
+  const { sources, tls } = file;
+  const reading = readConfiguration(sources, true);
+  return {
+    ...reading,
+    errors: [...reading.errors, ...(tls?.errors ?? [])],
+    warnings: [...reading.warnings, ...(tls?.warnings ?? [])],
+    environment: sources.environment,
+    id: nodeIdIn(reading.settings),
+    path,
+  };
 }
 
 export function nodeIdIn(settings: ReadonlyMap<string, string>): number | undefined {
@@ -98,7 +107,9 @@ function readingFindings(reading: NodeReading, facts: MigrationFacts): Finding[]
       ? "Restart Kafka with the change, or pass the changed server.properties to this command"
       : `Change ${path}`;
   const isStale = (facts.features.get(KRAFT_VERSION) ?? 0) > 0 && !!settings.get(VOTERS)?.trim();
-  const others = warnings.filter((message) => !isStale || !message.startsWith(VOTERS));
+  const others = [...warnings, ...tokenWarnings(reading)].filter(
+    (message) => !isStale || !message.startsWith(VOTERS),
+  );
   const findings: Finding[] = [
     ...errors.map((message) => migrationFinding("rejected-config", { nodes, message, remedy })),
     ...others.map((message) =>
@@ -124,6 +135,12 @@ function readingFindings(reading: NodeReading, facts: MigrationFacts): Finding[]
   const message = `Odradek has other defaults: ${changes.join(", ")}`;
   const keep = "To keep Kafka's values, set them in server.properties";
   return [...findings, migrationFinding("changed-default", { nodes, message, remedy: keep })];
+}
+
+function tokenWarnings({ node }: NodeReading): string[] {
+  const key = "allow.everyone.if.no.acl.found";
+  if (!node?.config.value(key) || !node.config.value("delegation.token.secret.key")) return [];
+  return [`Despite ${key}, creating or describing another user's delegation tokens needs an ACL`];
 }
 
 /** Unlike Kafka, Odradek formats a missing directory, and would start without the node's data. */
@@ -214,7 +231,8 @@ function uncheckedFindings(readings: readonly NodeReading[], { nodes }: Migratio
   return [
     ...finding(
       withoutFile.flatMap(({ id }) => id ?? []),
-      "Kafka does not reveal JVM options, JAAS entries, config providers or unknown keys' values",
+      "Kafka does not reveal JVM options, JAAS entries, certificates, config providers or " +
+        "unknown keys' values",
       "Run this command on each node, with its KAFKA_OPTS and its server.properties as an argument",
     ),
     ...strangers,

@@ -31,8 +31,16 @@ export type NodeFile =
       readonly sources: NodeConfigSources;
       /** The log and metadata directories that the file names, as found on this machine. */
       readonly directories?: readonly NodeDirectory[];
+      /** The result of opening its keystores and truststores on this machine. */
+      readonly tls?: TlsFindings | undefined;
     }
   | { readonly path: string; readonly problem: string };
+
+export interface TlsFindings {
+  /** Each prevents the start. */
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+}
 
 export interface NodeDirectory {
   readonly path: string;

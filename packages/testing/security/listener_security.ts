@@ -61,7 +61,8 @@ function saslConfig(prefix: string, users: ReadonlyMap<string, string>): Record<
     "PLAIN": `plain.PlainLoginModule required ${passwords.join(" ")}`,
     "SCRAM-SHA-256": "scram.ScramLoginModule required",
     "SCRAM-SHA-512": "scram.ScramLoginModule required",
-    "OAUTHBEARER": "oauthbearer.OAuthBearerLoginModule required",
+    "OAUTHBEARER":
+      "oauthbearer.OAuthBearerLoginModule required unsecuredValidatorScopeClaimName=scope",
   };
   const entries = Object.entries(modules).map(([mechanism, module]) => [
     `${prefix}.${mechanism.toLowerCase()}.sasl.jaas.config`,

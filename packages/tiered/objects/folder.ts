@@ -5,6 +5,7 @@ import { createHash, randomUUID } from "node:crypto";
 import * as fs from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "@odradek/base";
+import { DIRECTORY_MODE, FILE_MODE } from "@odradek/base/file_modes";
 import { diskFault, errorCode } from "@odradek/log/disk/errors";
 import { readInto } from "@odradek/log/disk/pinned_file";
 import { atMost } from "@odradek/base/async/at_most";
@@ -141,7 +142,7 @@ export class FolderObjects implements Objects {
   async #createTemporary(key: string): Promise<string> {
     if (!this.#isPrepared) await this.#names(() => this.#prepare());
     const path = join(this.#incomplete, `${hashOf(key)}-${randomUUID()}`);
-    await fs.writeFile(path, "", { flag: "wx" });
+    await fs.writeFile(path, "", { flag: "wx", mode: FILE_MODE });
     return path;
   }
 
@@ -180,7 +181,7 @@ async function writeSynced(path: string, bytes: Uint8Array, position: number): P
 async function makeSyncedFolder(path: string): Promise<void> {
   if ((await unlessAbsent(fs.stat(path))) !== undefined) return;
   await makeSyncedFolder(dirname(path));
-  await fs.mkdir(path);
+  await fs.mkdir(path, DIRECTORY_MODE);
   await syncFolder(dirname(path));
 }
 

@@ -149,7 +149,6 @@ export const CHAPTERS: readonly Chapter[] = [
       );
     },
   },
-  { title: "External access", check: () => Promise.resolve() },
   {
     title: "Kafka Connect and Kafka Streams",
     async check(space) {

@@ -30,6 +30,11 @@ const POOLS = {
   },
 };
 const SECURE = { tls: { secret: "certificates" }, users: { secret: "passwords" } };
+const MUTUAL_TLS = {
+  tls: SECURE.tls,
+  config: { "ssl.client.auth": "required" },
+  outside: { type: "NodePort" },
+};
 
 /** The configuration of a node, read by what reads it in a node. */
 function configOf({ properties }: Rendered, pod: string, variables: object = {}) {
@@ -162,17 +167,11 @@ helmTest("with secrets everybody but clients shows a certificate, and clients lo
   assert.is(configOf(apart, "kafka-broker-0").listeners.length, 2);
 });
 
-helmTest("clients outside are told where each broker is", () => {
-  const ports = render({ outside: { type: "NodePort" } });
+helmTest("clients outside are told where each broker is", async () => {
+  const ports = render({ ...SECURE, outside: { type: "NodePort" } });
   assert.is(addressOf(ports, "kafka-node-2", "OUTSIDE"), "10.0.0.7:30902");
   assert.match(textOf(ports, "Service/kafka-node-2-outside"), "nodePort: 30902");
-  const names = render({
-    outside: {
-      type: "LoadBalancer",
-      host: "kafka-{id}.example.org",
-      annotations: { "external-dns.alpha.kubernetes.io/hostname": "kafka-{id}.example.org" },
-    },
-  });
+  const names = render(await valuesIn("External access"));
   assert.is(addressOf(names, "kafka-node-2", "OUTSIDE"), "kafka-2.example.org:9095");
   assert.match(textOf(names, "Service/kafka-node-2-outside"), ": kafka-2.example.org\n");
 });
@@ -246,13 +245,19 @@ helmTest("with an authorizer, metrics need a token, which the ServiceMonitor sen
       {},
       "kafka-metrics",
     ],
+    [MUTUAL_TLS, {}, "kafka-metrics"],
     [SECURE, { allowUnauthenticated: true }, undefined],
     [SECURE, { tokenSecret: "own" }, "own"],
     [{}, { tokenSecret: "own" }, "own"],
   ];
   for (const [values, monitoring, name] of cases) {
     const rendered = render({ ...values, monitoring: { ...monitoring, serviceMonitor: true } });
-    const file = configOf(rendered, "kafka-node-0").metricsListener?.tokenFile;
+    const {
+      host,
+      port,
+      tokenFile: file,
+    } = configOf(rendered, "kafka-node-0").metricsListener ?? {};
+    assert.equal([host, port], ["", 9404], "Prometheus and the kubelet use the pod's address");
     assert.is(file, name && "/etc/odradek/metrics/token");
     assert.is(secretAt(rendered, "/etc/odradek/metrics"), name);
     const [{ authorization }] = parse(textOf(rendered, "ServiceMonitor/kafka")).spec.endpoints;
@@ -344,6 +349,8 @@ const REFUSED: readonly (readonly [object, RegExp])[] = [
   [{ users: { secret: "passwords" } }, /users\.secret needs tls\.secret/],
   [{ serviceAccount: { annotations: { a: "b" } } }, /needs serviceAccount\.create/],
   [{ maxUnavailable: "half" }, /maxUnavailable.*want integer/],
+  [{ outside: { type: "NodePort" } }, /outside\.type=NodePort needs users\.secret/],
+  [{ tls: SECURE.tls, outside: { type: "LoadBalancer", host: "k{id}" } }, /needs users\.secret/],
   [{ outside: { type: "LoadBalancer" } }, /needs outside\.host with \{id\} in it/],
   [{ config: { "node.id": 7 } }, /config has node\.id, which the chart sets itself/],
   [{ extraEnv: [{ name: "KAFKA_NODE_ID", value: "7" }] }, /sets node\.id, which the chart sets/],

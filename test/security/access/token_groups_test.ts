@@ -17,7 +17,8 @@ const DENIED = "TOPIC_AUTHORIZATION_FAILED";
 const OAUTH = {
   "sasl.enabled.mechanisms": "PLAIN,OAUTHBEARER",
   "listener.name.clients.oauthbearer.sasl.jaas.config":
-    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
+    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required " +
+    "unsecuredValidatorScopeClaimName=scope;",
 };
 const GROUPS = { "listener.name.clients.oauthbearer.odradek.oauth.groups.claim": "groups" };
 const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1000 }];

@@ -14,8 +14,10 @@ import { eventually, until } from "../../harness/wait.ts";
 import { TestCertificate } from "./pki.ts";
 
 const root = new TestCertificate("Root CA");
-/** The only entry of the truststore. */
+/** The truststore has this CA, a renewed one of the same name, and an expired one. */
 const issuing = new TestCertificate("Issuing CA", root);
+const renewed = new TestCertificate("Issuing CA", root);
+const expired = new TestCertificate("Expired CA", undefined, -1);
 const issue = (name: string, ca = issuing, days = 90) => new TestCertificate(name, ca, days);
 const [team, revokedCa, leavingCa] = [issue("Team CA"), issue("Revoked CA"), issue("Leaving CA")];
 const [own, valid, revoked, leaving] = [issue("node"), issue("a"), issue("b"), issue("leaving")];
@@ -28,6 +30,8 @@ const SERVED = /^served$/;
 const REVOKED = /alert certificate revoked/;
 const CASES: readonly (readonly [string, ConnectionOptions, RegExp])[] = [
   ["a certificate of the issuing CA", as(valid), SERVED],
+  ["one of the renewed CA", as(issue("j", renewed)), SERVED],
+  ["one of an expired trusted CA", as(issue("k", expired)), SERVED],
   ["one of an intermediate", as(issue("e", team)), SERVED],
   ["one of another CA of the root", as(issue("f", issue("Other CA", root))), /alert.*unknown/],
   ["an expired one", as(issue("g", issuing, -1)), /alert certificate expired/],
@@ -104,7 +108,7 @@ for (const isNative of [true, false]) {
       ],
       ...servers.slice(2).map((one) => `${one.name}=127.0.0.1:${one.port}`),
       `ssl.keystore.location=${await put("keystore", own.key + own.chain)}`,
-      `ssl.truststore.location=${await put("truststore", issuing.pem)}`,
+      `ssl.truststore.location=${await put("truststore", issuing.pem + renewed.pem + expired.pem)}`,
       `odradek.ssl.crl.location=${await put("crl", crls())}`,
       ...["ssl.client.auth=required", `odradek.ssl.native.enable=${isNative}`],
       ...["odradek.reactors=3", "odradek.reactor.balancing.enable=false"],

@@ -222,7 +222,7 @@ test("only connections for users trust the listener's own chain", async () => {
   const peer = new TestCertificate("peer", team);
   await using server = await serve(peer.key, peer.chain);
   await using stranger = await serve(ann.key, ann.chain);
-  for (const more of [{}, { trustStore: undefined }]) {
+  for (const more of [{}, { trustStore: undefined, clientAuth: "none" } as const]) {
     const { connector } = await load({ truststore: other.pem }, { ...more, crl: undefined });
     const forUsers = connector({ sendsCertificate: false });
     const socket = await forUsers.connect(server.address);

@@ -2,12 +2,13 @@
 
 import { join, resolve } from "node:path";
 import { Fault } from "@odradek/base";
-import { directoriesOf } from "@odradek/operations/migrate/config_reading";
+import { directoriesOf, readConfiguration } from "@odradek/operations/migrate/config_reading";
 import type { NodeDirectory, NodeFile } from "@odradek/operations/migrate/facts";
 import type { Software } from "@odradek/operations/migrate/nodes";
 import { readKafkaFile } from "@odradek/operations/migrate/rollback/kafka_file";
 import { withReferencedFiles } from "../../flags/references.ts";
 import { readProperties, readText } from "../../flags/text_file.ts";
+import { readTlsFindings } from "./tls_findings.ts";
 
 /** kafka-server-start.sh takes no settings from the environment, but config providers read it. */
 export async function readNodeFile(path: string, target: Software): Promise<NodeFile> {
@@ -20,7 +21,9 @@ export async function readNodeFile(path: string, target: Software): Promise<Node
         ? await withReferencedFiles(fileOnly, process.env)
         : await (await import("../../flags/node_sources.ts")).readSources(path, []);
     const paths = target === "kafka" ? readKafkaFile(sources).directories : directoriesOf(sources);
-    return { path, sources, directories: await Promise.all(paths.map(readDirectory)) };
+    const node = target === "kafka" ? undefined : readConfiguration(sources, false).node;
+    const tls = node && (await readTlsFindings(node));
+    return { path, sources, tls, directories: await Promise.all(paths.map(readDirectory)) };
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
     return { path, problem: error.message };

@@ -3,6 +3,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { checkMigration } from "@odradek/operations/migrate/check";
 import { readKafkaFile } from "@odradek/operations/migrate/rollback/kafka_file";
 import { migrationStatus } from "@odradek/operations/migrate/status";
 import { factsWith, fileWith, nodeWith } from "@odradek/operations/testing/migration_facts";
@@ -56,6 +57,38 @@ test("a mistyped directory, key or port blocks a rollback", async () => {
     assert.is(await blockersWith(folder, "/typo"), "wrong-directory");
     assert.is(await blockersWith("log.dirs", "log.dirz"), "wrong-directory");
     assert.is(await blockersWith("broker-1:9092", "127.0.0.1:abc"), "rejected-config");
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+});
+
+test("a certificate with which Odradek would not start blocks the migration", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "odradek-node-file-"));
+  const path = join(folder, "server.properties");
+  const testdata = (name: string): string =>
+    join(import.meta.dirname, "../../../network/testdata/tls", name);
+  const rejectionsWith = async (keystore: string, truststore: string): Promise<string> => {
+    const draft = fileWith(1, {
+      "listener.security.protocol.map": "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT",
+      "inter.broker.listener.name": "PLAINTEXT",
+      "ssl.client.auth": "required",
+      "ssl.keystore.location": testdata(keystore),
+      "ssl.truststore.location": truststore && testdata(truststore),
+    });
+    assert.ok("sources" in draft);
+    await writeFile(path, draft.sources.properties ?? "");
+    const { blockers } = checkMigration(
+      factsWith({ files: [await readNodeFile(path, "odradek")] }),
+    );
+    return blockers
+      .flatMap(({ code, message }) => (code === "rejected-config" ? message : []))
+      .join();
+  };
+  try {
+    assert.is(await rejectionsWith("server.pem", "ca.pem"), "");
+    assert.match(await rejectionsWith("server.pem", ""), /any public CA/);
+    assert.match(await rejectionsWith("ca.pem", "ca.pem"), /it has no private key/);
+    assert.match(await rejectionsWith("server.pem", "client.pem"), /does not trust its own/);
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -36,7 +36,7 @@ export function dynamicConfigWarnings(
         if (text === undefined) continue;
         const shown = mayBeSecretName(name, text) ? HIDDEN : name;
         warnings.push(() => `Dynamic config ${shown} has no effect: ${problem()}`);
-      } else if (before !== undefined && brokerDefinition(name)?.applies === "restart") {
+      } else if (before !== undefined && needsRestart(name)) {
         const effect = "the old value stays in effect until this node restarts";
         warnings.push(() => `Dynamic config ${name} has changed, but ${effect}`);
       }
@@ -45,6 +45,11 @@ export function dynamicConfigWarnings(
   const lines = warnings.slice(0, WARNINGS_MAX).map((line) => line());
   const more = warnings.length - lines.length;
   return more === 0 ? lines : [...lines, `${more} more dynamic configs are not in effect`];
+}
+
+/** Listeners follow the users of PLAIN, unlike other JAAS options. */
+function needsRestart(name: string): boolean {
+  return brokerDefinition(name)?.applies === "restart" && !name.endsWith(".plain.sasl.jaas.config");
 }
 
 /** Kafka and earlier releases store this key without validating it. */

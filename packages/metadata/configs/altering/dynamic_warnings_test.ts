@@ -7,7 +7,7 @@ import { dynamicConfigWarnings } from "./dynamic_warnings.ts";
 
 const test = suite("configs/dynamic_warnings");
 
-const JAAS = "listener.name.mtls.plain.sasl.jaas.config";
+const JAAS = "listener.name.mtls.gssapi.sasl.jaas.config";
 
 function stored(values: Record<string, string>): ResolvedConfig {
   const broker = new Map(Object.entries(values));
@@ -21,6 +21,8 @@ test("a changed or deleted SASL config needs a restart, except at startup", () =
   assert.equal(dynamicConfigWarnings(stored({}), config), [warning]);
   assert.equal(dynamicConfigWarnings(config, stored({})), [warning]);
   assert.equal(dynamicConfigWarnings(undefined, config), []);
+  const plain = stored({ [JAAS.replace("gssapi", "plain")]: "hush" });
+  assert.equal(dynamicConfigWarnings(stored({}), plain), []);
 });
 
 test("a key without effect is logged when it is set and at startup", () => {

@@ -1,12 +1,13 @@
 // The keys that begin with "odradek." and the levels of loggers, as typed values.
 
 import { type Address, Fault } from "@odradek/base";
-import { hasAuthorizer } from "../../access/settings.ts";
 import type { EnvironmentReading } from "../sources/environment.ts";
 import { named } from "../resolve.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
 import type { Setting } from "../sources/setting.ts";
-import { parseAddress } from "./endpoints.ts";
+import { isWildcard, parseAddress } from "./endpoints.ts";
+import { metricsHosts } from "./exposure.ts";
+import type { ListenerConfig } from "./listeners.ts";
 import { refuseKeys } from "./refuse.ts";
 
 /** Whether a replica confirms records only when they are on disk, or as `log.flush.*` says. */
@@ -23,8 +24,8 @@ export interface MetricsListener extends Address {
   readonly allowsPlaceholder?: true;
   /** The file with the key and the certificates. Without one it is plain HTTP. */
   readonly tlsFile?: string;
-  /** Set if ACLs may hide names of topics and groups, which metrics contain. */
-  readonly hasAuthorizer?: true;
+  /** Further hosts to bind, with the same port. */
+  readonly otherHosts?: readonly string[];
 }
 
 export interface Logging {
@@ -42,10 +43,10 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 const METRICS_PORT = 9404;
 
-/** Undefined: switched off. Without a configuration only this machine may ask. */
+/** Undefined: disabled. By default, metrics are served on loopback and where `listeners` allow. */
 export function readMetricsListener(
   config: ResolvedConfig,
-  isConfigured: boolean,
+  listeners: readonly ListenerConfig[],
 ): MetricsListener | undefined {
   const key = "odradek.metrics.listener";
   const text = config.value(key);
@@ -58,11 +59,15 @@ export function readMetricsListener(
       allowsPlaceholder: true as const,
     }),
     ...(tlsFile && { tlsFile }),
-    ...(hasAuthorizer(config) && { hasAuthorizer: true as const }),
   };
   if (text === null) {
-    const host = isConfigured ? "" : "127.0.0.1";
-    return { host, port: METRICS_PORT, isAskedFor: false, ...security };
+    const otherHosts = metricsHosts(config, listeners);
+    const common = { port: METRICS_PORT, isAskedFor: false, ...security };
+    const wildcards = otherHosts.filter(isWildcard);
+    if (wildcards.length > 0) {
+      return { host: wildcards.join() === "0.0.0.0" ? "0.0.0.0" : "", ...common };
+    }
+    return { host: "127.0.0.1", ...(otherHosts.length > 0 && { otherHosts }), ...common };
   }
   const address = parseAddress(text);
   if (address === undefined) refuseKeys(config, [key], "it is not of the form host:port");

@@ -7,7 +7,7 @@ import { brokerDefinition, withoutListener } from "../catalogue.ts";
 import type { NodeConfig } from "../node_config.ts";
 import { rulesWithMissingGroups } from "./mapping_rules.ts";
 import { quotingNearMiss } from "./misspelt_properties.ts";
-import { isSaslMechanism, readJaas } from "./sasl.ts";
+import { isSaslMechanism, isUnused, readJaas } from "./sasl.ts";
 
 /** A setting, with its name taken apart: `listener.name.<listener>.<mechanism>.<key>`. */
 interface Subject {
@@ -25,7 +25,6 @@ const JAAS_KEY = "sasl.jaas.config";
 const CHECKS: readonly Check[] = [
   superUsers,
   withoutAuthorizer,
-  forgeableTokens,
   misplacedPrefix,
   unusedMechanism,
   unusedByProtocol,
@@ -58,21 +57,8 @@ function superUsers({ key, listener }: Subject, { config }: NodeConfig): string[
 }
 
 function withoutAuthorizer({ key, text }: Subject, { config }: NodeConfig): string | undefined {
-  const expectsAcls =
-    (key === "super.users" && text !== "") ||
-    (key === "allow.everyone.if.no.acl.found" && text.toLowerCase() === "false");
-  if (!expectsAcls || hasAuthorizer(config)) return undefined;
+  if (key !== "super.users" || text === "" || hasAuthorizer(config)) return undefined;
   return "has no effect, and every client has all permissions; set authorizer.class.name";
-}
-
-function forgeableTokens({ key, text }: Subject, { config }: NodeConfig): string | undefined {
-  if (key !== "delegation.token.secret.key" || text === "") return undefined;
-  if (!hasAuthorizer(config) || !config.value("allow.everyone.if.no.acl.found")) return undefined;
-  return (
-    "with allow.everyone.if.no.acl.found=true lets every user create a delegation token for a " +
-    "super user; prevent it with an ACL on all users: odradek acls --add --user-principal '*' " +
-    "--operation CreateTokens --allow-principal User:<administrator>"
-  );
 }
 
 function misplacedPrefix(subject: Subject, { config }: NodeConfig): string | undefined {
@@ -143,7 +129,12 @@ function ofJaasUsers({ config, listeners, loginSources }: NodeConfig): string[] 
   return secured.flatMap(({ name: listener }) =>
     config.valueFor(listener, "sasl.enabled.mechanisms").flatMap((mechanism) => {
       if (!isSaslMechanism(mechanism)) return [];
-      const { options } = readJaas({ ...loginSources, config }, { listener, mechanism });
+      const sources = { ...loginSources, config };
+      if (isUnused(sources, { listener, mechanism })) {
+        const key = `listener.name.${listener.toLowerCase()}.sasl.enabled.mechanisms`;
+        return `Listener ${listener} omits ${mechanism}, which has no JAAS entry; set ${key}`;
+      }
+      const { options } = readJaas(sources, { listener, mechanism });
       const problem = problemOfUsers(mechanism, [...options.keys()]);
       if (problem === undefined) return [];
       return `The JAAS entry of ${mechanism} on listener ${listener} ${problem}`;

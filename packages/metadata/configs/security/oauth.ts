@@ -65,6 +65,12 @@ const PACKAGE = "org.apache.kafka.common.security.oauthbearer";
 const SIGNED = `${PACKAGE}.OAuthBearerValidatorCallbackHandler`;
 const SIGNED_ALSO = [SIGNED, `${PACKAGE}.secured.OAuthBearerValidatorCallbackHandler`];
 const UNSECURED = `${PACKAGE}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
+/** These have an effect only on signed tokens. */
+const SIGNED_KEYS = [
+  "sasl.oauthbearer.jwks.endpoint.url",
+  "sasl.oauthbearer.expected.issuer",
+  "sasl.oauthbearer.expected.audience",
+] as const;
 
 /** Throws Fault "configuration". */
 export function readTokens(sources: TokenSources): TokenConfig {
@@ -86,9 +92,16 @@ function readValidation(sources: TokenSources): TokenConfig {
   if (handler !== null && handler !== UNSECURED) {
     throw securityRefusal(handlerKey, `Java classes cannot be loaded; use ${SIGNED}`);
   }
-  if (value("sasl.oauthbearer.jwks.endpoint.url") !== null) {
-    const why = "without it, unsigned tokens are accepted although a JWKS endpoint is set";
+  const signedKey = SIGNED_KEYS.find((key) => String(value(key) ?? "").trim() !== "");
+  if (signedKey !== undefined) {
+    const why = `without it, unsigned tokens are accepted although ${signedKey} is set`;
     throw securityRefusal(handlerKey, `${why}; set it to ${SIGNED}`);
+  }
+  const options = [...sources.options.keys()].filter((name) => name !== "debug");
+  const isForTests = options.length > 0 && options.every((name) => name.startsWith("unsecured"));
+  if (handler === null && !isForTests) {
+    const why = "without it, any client can authenticate under any name with an unsigned token";
+    throw securityRefusal(handlerKey, `${why}; set it to ${SIGNED}, or for tests to ${UNSECURED}`);
   }
   return readUnsecured(sources);
 }

@@ -41,6 +41,7 @@ const MODULES = {
   "OAUTHBEARER": `${PACKAGE}.oauthbearer.OAuthBearerLoginModule`,
   "GSSAPI": KERBEROS_MODULE,
 } as const;
+const PASSWORD_MODULES: readonly string[] = [MODULES.PLAIN, MODULES["SCRAM-SHA-512"]];
 
 export interface SaslMechanismConfig {
   readonly name: SaslMechanism;
@@ -91,13 +92,8 @@ export function checkLogins(
   if (unusable !== undefined) throw securityRefusal(unusable.name, unusable.problem);
   return listeners.flatMap(({ name, protocol }) => {
     const logins = readLogins(sources, { name, securityProtocol: protocol });
-    const isOpen = logins?.mechanisms.some(({ tokens }) => tokens?.kind === "unsecured") === true;
     const plain = logins?.mechanisms.find((mechanism) => mechanism.name === "PLAIN");
-    const warnings = plain === undefined ? [] : nonAsciiWarnings(name, plain.passwords);
-    if (!isOpen) return warnings;
-    const what = `ANY client can authenticate under any name on listener ${name}`;
-    const why = "OAUTHBEARER accepts unsecured tokens, which are for tests only";
-    return [...warnings, `${what}: ${why}`];
+    return plain === undefined ? [] : nonAsciiWarnings(name, plain.passwords);
   });
 }
 
@@ -109,12 +105,28 @@ function readMechanisms(sources: SaslSources, listener: string): SaslMechanismCo
   if (names.size === 0) {
     refuseKeys(config, [key], `listener ${listener} needs a SASL mechanism; set one of ${known}`);
   }
-  return [...names].map((name) => {
-    if (!isSaslMechanism(name)) {
-      refuseKeys(config, [key], `"${name}" is not a SASL mechanism; expected one of ${known}`);
-    }
-    return readMechanism(sources, { listener, mechanism: name });
+  const places = [...names].map((name) => {
+    if (isSaslMechanism(name)) return { listener, mechanism: name };
+    return refuseKeys(config, [key], `"${name}" is not a SASL mechanism; expected one of ${known}`);
   });
+  const served = places.filter((place) => !isUnused(sources, place));
+  // Without any usable mechanism, reading the first one names what it lacks.
+  return (served.length > 0 ? served : places).map((place) => readMechanism(sources, place));
+}
+
+/**
+ * Whether a mechanism is enabled only because listeners share `sasl.enabled.mechanisms`: this
+ * one's JAAS section has other modules, and the mechanism cannot work without its own.
+ */
+export function isUnused(sources: SaslSources, place: MechanismPlace): boolean {
+  const { config, jaasFile } = sources;
+  const { listener, mechanism } = place;
+  if (jaasFile === undefined || PASSWORD_MODULES.includes(MODULES[mechanism])) return false;
+  const hasKey = (name: string): boolean =>
+    config.read(`${prefixOf(place)}.${name}`).value !== null;
+  if (hasKey(JAAS_CONFIG) || hasKey(HANDLER)) return false;
+  const entries = entriesFor(listener, jaasFile);
+  return entries.length > 0 && entries.every(({ module }) => module !== MODULES[mechanism]);
 }
 
 function readMechanism(sources: SaslSources, place: MechanismPlace): SaslMechanismConfig {
@@ -180,13 +192,18 @@ export function problemOfLogin(name: string, text: string): string | undefined {
   }
 }
 
-/** `user_alice="secret"` */
-function passwordsOf(options: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const prefix = "user_";
+const USER_PREFIX = "user_";
+
+function isUser(option: string): boolean {
+  return option.startsWith(USER_PREFIX);
+}
+
+/** The users of PLAIN, from options such as `user_alice="secret"`. */
+export function passwordsOf(options: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   return new Map(
     [...options]
-      .filter(([key]) => key.startsWith(prefix))
-      .map(([key, password]) => [key.slice(prefix.length), password]),
+      .filter(([key]) => isUser(key))
+      .map(([key, password]) => [key.slice(USER_PREFIX.length), password]),
   );
 }
 
@@ -211,7 +228,8 @@ function prefixOf({ listener, mechanism }: MechanismPlace): string {
 }
 
 /** The entry of the listener's own key, else of its section in the file, else of KafkaServer. */
-export function readJaas({ config, jaasFile }: SaslSources, place: MechanismPlace): JaasEntry {
+export function readJaas(sources: SaslSources, place: MechanismPlace): JaasEntry {
+  const { config, jaasFile } = sources;
   const key = `${prefixOf(place)}.${JAAS_CONFIG}`;
   const module = MODULES[place.mechanism];
   const text = config.read(key).value;
@@ -221,24 +239,41 @@ export function readJaas({ config, jaasFile }: SaslSources, place: MechanismPlac
     throw securityRefusal(key, `the login module of ${place.mechanism} is ${module}`);
   }
   const entries = jaasFile === undefined ? [] : entriesFor(place.listener, jaasFile);
-  const found = entries.find((one) => one.module === module);
-  if (jaasFile !== undefined && found !== undefined) {
+  const found = entryAmong(entries, module);
+  if (jaasFile !== undefined && found !== undefined && !isUnused(sources, place)) {
     const { path, properties = new Map() } = jaasFile;
     const entry = parsed(path, () => withJavaProperties(found, properties));
     return checked(path, entry, config);
-  }
-  // As in Kafka, a section with other modules suffices: a SCRAM listener needs no options.
-  if (entries[0] !== undefined && place.mechanism.startsWith("SCRAM")) {
-    return { ...entries[0], module, options: new Map() };
   }
   const why = `listener ${place.listener} enables ${place.mechanism} and has no JAAS entry for it`;
   const inFile =
     jaasFile === undefined
       ? `name a JAAS file with -D${JAAS_FILE}=… in KAFKA_OPTS`
-      : `add that entry to the section KafkaServer of ${jaasFile.path}`;
+      : `add that entry to the section of ${jaasFile.path} that the listener reads`;
   const remedy = `set the key to "${module} required …;", or ${inFile}`;
   const hint = place.mechanism === "GSSAPI" ? `. ${KERBEROS_BY_DEFAULT}` : "";
   throw securityRefusal(key, `${why}; ${remedy}${hint}`);
+}
+
+/**
+ * As in Kafka, a section with other modules suffices, and the users of all PLAIN entries count. A
+ * node's own name and password may be in the entry of either password mechanism.
+ */
+function entryAmong(entries: readonly JaasEntry[], module: string): JaasEntry | undefined {
+  const own = entries.filter((entry) => entry.module === module);
+  const [first = entries[0], ...later] = own;
+  if (first === undefined) return undefined;
+  if (own.length > 0) {
+    const users = later.flatMap(({ options }) => [...options]).filter(([name]) => isUser(name));
+    const added = users.filter(([name]) => !first.options.has(name)).reverse();
+    return { ...first, options: new Map([...first.options, ...added]) };
+  }
+  const hasPassword = (name: string): boolean => PASSWORD_MODULES.includes(name);
+  const other = entries.find((entry) => hasPassword(module) && hasPassword(entry.module));
+  const identity = [...(other?.options ?? [])].filter(([name]) =>
+    /^(username|password)$/.test(name),
+  );
+  return { ...first, module, options: new Map(identity) };
 }
 
 function checked(source: string, entry: JaasEntry, config: ResolvedConfig): JaasEntry {

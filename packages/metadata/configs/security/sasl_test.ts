@@ -80,6 +80,18 @@ test("readLogins falls back to the file: its section for the listener, then Kafk
   );
 });
 
+test("a section needs only the modules that its listener uses", () => {
+  const shown = (mechanisms: string, section: string) =>
+    read({ "sasl.enabled.mechanisms": mechanisms }, `KafkaServer { ${section} };`)?.mechanisms.map(
+      ({ name, passwords }) => `${name} ${[...passwords]}`.trim(),
+    );
+  const all = "GSSAPI,OAUTHBEARER,PLAIN,SCRAM-SHA-512";
+  assert.equal(shown(all, `${SCRAM} required;`), ["PLAIN", "SCRAM-SHA-512"]);
+  const two = `${PLAIN} required user_a="x"; ${PLAIN} required user_a="y" user_b="z";`;
+  assert.equal(shown("PLAIN", two), ["PLAIN a,x,b,z"]);
+  assert.throws(() => shown("GSSAPI", two), /enables GSSAPI and has no JAAS entry/);
+});
+
 test("readLogins refuses a listener to which no client could log in, and names the key", () => {
   const key = "listener.name.out.plain.sasl.jaas.config";
   const plain = { "sasl.enabled.mechanisms": "PLAIN" };
@@ -136,21 +148,29 @@ test("readLogins reads which tokens of a provider count", () => {
   });
 });
 
-test("checkLogins warns of unsecured tokens, and refuses them where signed ones are meant", () => {
+test("checkLogins accepts unsecured tokens only on request", () => {
   const listeners = [
     { name: "OUT", protocol: "SASL_SSL" },
     { name: "IN", protocol: "PLAINTEXT" },
   ];
   const warnings = (given: Given): string[] =>
     checkLogins({ config: configOf(given), jaasFile: undefined, allowedUrls: [KEYS] }, listeners);
-  assert.match(
-    warnings(BEARER).join(),
-    /^ANY client can authenticate under any name on listener OUT:/,
-  );
+  const withOptions = (options: string): Given => ({
+    ...BEARER,
+    [`${PREFIX}.sasl.jaas.config`]: `${OAUTH}.OAuthBearerLoginModule required ${options};`,
+  });
+  const forTests = withOptions('unsecuredLoginStringClaim_sub="a"');
+  const unsecured = `${OAUTH}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`;
+  assert.equal(warnings(forTests), []);
+  assert.equal(warnings({ ...BEARER, [HANDLER]: unsecured }), []);
   assert.equal(warnings(SIGNED), []);
   const without = (key: string): Given =>
     Object.fromEntries(Object.entries(SIGNED).filter(([name]) => name !== key));
   const table: [given: Given, why: RegExp][] = [
+    [BEARER, /handler\.class: without it, any client can authenticate under any name/],
+    [withOptions('unsecuredLoginStringClaim_sub="a" oauth.jwks.endpoint.uri="x"'), /any name/],
+    [{ ...forTests, "sasl.oauthbearer.expected.issuer": "x" }, /although .*issuer is set/],
+    [{ ...forTests, "sasl.oauthbearer.expected.audience": "x" }, /although .*audience is set/],
     [without(HANDLER), /handler\.class: without it, unsigned tokens are accepted/],
     [without("sasl.oauthbearer.jwks.endpoint.url"), /jwks\.endpoint\.url: it must be the .* URL/],
     [without(`${PREFIX}.sasl.oauthbearer.expected.audience`), /expected\.audience: set it to the/],

@@ -6,7 +6,11 @@ import { brokerDefinition, withoutListener } from "../catalogue.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
 import { usesGroups } from "./oauth.ts";
 import {
+  isSaslMechanism,
+  isUnused,
   type ListenerLogins,
+  passwordsOf,
+  readJaas,
   readLogins,
   type SaslMechanismConfig,
   type SaslSources,
@@ -63,8 +67,11 @@ export function readUsableLogins(
   const mechanisms: SaslMechanismConfig[] = [];
   const errors: string[] = [];
   const names = [...new Set(config.valueFor(listener.name, MECHANISMS_KEY))];
+  const isIntact = unreadableKeys(config, listener.name).length === 0;
   for (const name of names.length === 0 ? [""] : names) {
     try {
+      const place = isSaslMechanism(name) && { listener: listener.name, mechanism: name };
+      if (isIntact && names.length > 1 && place && isUnused(sources, place)) continue;
       mechanisms.push(...readMechanism(sources, listener, name));
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
@@ -97,4 +104,36 @@ function readMechanism(
   const broker = new Map(config.dynamic.broker).set(prefix + MECHANISMS_KEY, mechanism);
   const alone = config.withDynamic({ ...config.dynamic, broker });
   return readLogins({ ...sources, config: alone }, listener)?.mechanisms ?? [];
+}
+
+/**
+ * Returns a function for the PLAIN users of a listener under the newest configuration. While its
+ * JAAS config is unusable there are none, and `report` gets the cause once.
+ */
+export function followPlainUsers(
+  sources: Omit<SaslSources, "config"> & { readonly newest: () => ResolvedConfig },
+  listener: string,
+  report: (message: string) => void,
+): () => ReadonlyMap<string, string> {
+  const read = (config: ResolvedConfig): ReadonlyMap<string, string> => {
+    try {
+      const prefix = `${prefixOf(listener)}plain.`;
+      const unreadable = unreadableKeys(config, listener).filter((key) => key.startsWith(prefix));
+      if (unreadable.length > 0) throw new Fault("configuration", unreadableText(unreadable));
+      return passwordsOf(
+        readJaas({ ...sources, config }, { listener, mechanism: "PLAIN" }).options,
+      );
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      const cause = error.message.replace(/^Cannot start with/, "Cannot use");
+      report(`Listener ${listener} has no PLAIN users until its config is corrected. ${cause}`);
+      return new Map();
+    }
+  };
+  let last: { config: ResolvedConfig; users: ReadonlyMap<string, string> } | undefined;
+  return () => {
+    const config = sources.newest();
+    if (last?.config !== config) last = { config, users: read(config) };
+    return last.users;
+  };
 }

@@ -88,10 +88,17 @@ export function checkListenerTls(
   securityProtocol: string,
 ): void {
   const keys = readListenerTls(config, { name, securityProtocol })?.settings(config);
-  if (keys === undefined || keys.keyStore !== undefined) return;
-  const why = `listener ${name} is ${securityProtocol} and has no certificate`;
-  const remedy = "set it to the file with the listener's key and certificates";
-  refuseKeys(config, ["ssl.keystore.location"], `${why}; ${remedy}`);
+  if (keys === undefined) return;
+  if (keys.keyStore === undefined) {
+    const why = `listener ${name} is ${securityProtocol} and has no certificate`;
+    const remedy = "set it to the file with the listener's key and certificates";
+    refuseKeys(config, ["ssl.keystore.location"], `${why}; ${remedy}`);
+  }
+  if (keys.clientAuth !== "none" && keys.trustStore === undefined) {
+    const why = `a certificate of any public CA would authenticate a client of listener ${name}`;
+    const both = [nameFor(config, name, "ssl.client.auth"), "ssl.truststore.location"] as const;
+    refuseKeys(config, both, `${why}; set a truststore with the CAs of your clients`);
+  }
 }
 
 interface TlsListener {
@@ -113,15 +120,6 @@ export function tlsWarnings(config: ResolvedConfig, listeners: readonly TlsListe
         warnings.push(
           `${key} has no effect on ${name}, where clients authenticate with SASL; set ${own}`,
         );
-      }
-      const { clientAuth, trustStore } =
-        readListenerTls(config, {
-          name,
-          securityProtocol: protocol,
-        })?.settings(config) ?? {};
-      if (trustStore === undefined && (clientAuth ?? "none") !== "none") {
-        const why = "a certificate from any public CA authenticates a client";
-        warnings.push(`${name} requests client certificates without a truststore: ${why}`);
       }
       const versions = config.valueFor(name, "ssl.enabled.protocols");
       const old = versions.filter((version) => !["TLSv1.2", "TLSv1.3"].includes(version));

@@ -49,7 +49,7 @@ test("a listener without TLS has no such settings", () => {
 
 test("ssl.client.auth of the node does not count where clients authenticate with SASL", () => {
   const authOf = (key: string): string | undefined => {
-    const { config } = read({ [key]: "required" });
+    const { config } = read({ [key]: "required", "ssl.truststore.location": "/ca.pem" });
     const listener = { name: "OUTSIDE", securityProtocol: "SASL_SSL" };
     return readListenerTls(config, listener)?.settings(config).clientAuth;
   };
@@ -59,6 +59,7 @@ test("ssl.client.auth of the node does not count where clients authenticate with
 
 test("settings that do less than they seem to cause warnings", () => {
   const { config } = read({
+    "ssl.truststore.location": "/ca.pem",
     "ssl.client.auth": "required",
     "ssl.enabled.protocols": "TLSv1.3,TLSv1.1",
   });
@@ -68,10 +69,6 @@ test("settings that do less than they seem to cause warnings", () => {
     "OUTSIDE does not enable TLSv1.1, which is insecure",
   ]);
   assert.equal(tlsWarnings(config, [{ name: "INSIDE", protocol: "PLAINTEXT" }]), []);
-  assert.match(
-    tlsWarnings(config, [{ name: "OUTSIDE", protocol: "SSL" }])[0] ?? "",
-    "OUTSIDE requests client certificates without a truststore",
-  );
 });
 
 const REFUSED: readonly [more: Readonly<Record<string, string>>, message: RegExp][] = [

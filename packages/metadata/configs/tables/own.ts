@@ -91,8 +91,9 @@ export const OWN = table({
       "as in Kafka."),
   "odradek.metrics.listener": string(null,
     { validity: form("host:port, :port, or nothing", /^$|^(\[.+\]|[^:]*):\d{1,5}$/) },
-    "Address, as host:port, of the HTTP listener for metrics and health checks. Defaults to " +
-      "port 9404 if it is free; an empty value disables the listener."),
+    "Address, as host:port, of the HTTP listener for metrics and health checks. Empty disables " +
+      "it. The default is port 9404, if it is free: on loopback, and on the hosts of the " +
+      "listeners that need neither authentication nor ACLs. With a token, all listeners count."),
   "odradek.metrics.token.file": string(null, {},
     "File whose first line is a bearer token. Metrics requests must then send `Authorization: " +
       "Bearer <token>`; `/livez` and `/readyz` need no authentication."),

@@ -23,7 +23,7 @@ export const SASL = table({
     "SASL mechanism with which nodes authenticate to controllers."),
   "sasl.jaas.config": password(null, { scope: "per-broker", applies: "restart" },
     "JAAS configuration with the users and credentials of a mechanism. Prefix the key with the " +
-      "listener and the mechanism."),
+      "listener and the mechanism. A dynamic change of the users of PLAIN needs no restart."),
   "connections.max.reauth.ms": long(0, {},
     "Session lifetime, in ms, after which a client must reauthenticate; 0: unlimited."),
   "sasl.server.max.receive.size": int(524_288, {},
@@ -31,8 +31,8 @@ export const SASL = table({
   "sasl.client.callback.handler.class": javaClass(null, { noEffect: true },
     "Java class of the SASL client callback handler."),
   "sasl.server.callback.handler.class": javaClass(null, {},
-    "Selects OAUTHBEARER token validation: Kafka's validator class for signed tokens, or unset " +
-      "for unsecured tokens in tests."),
+    "Selects OAUTHBEARER token validation: Kafka's validator class for signed tokens, or its " +
+      "unsecured one for tests. Required unless the JAAS entry has only `unsecured…` options."),
   "sasl.login.callback.handler.class": javaClass(null, {},
     "Selects how a node obtains its OAUTHBEARER token. Only Kafka's class names are recognized."),
   "sasl.login.class": javaClass(null, {}, "Custom Java login class. Rejected if set."),

@@ -29,6 +29,8 @@ export interface LoggedIn {
   readonly lifetimeMs?: number | undefined;
   /** Whether a delegation token was shown (KIP-48). */
   readonly isByToken?: boolean | undefined;
+  /** The id of that token. */
+  readonly tokenId?: string | undefined;
   readonly groups?: PrincipalGroups | undefined;
   readonly displayName?: string | undefined;
 }

@@ -4,11 +4,11 @@
 import { isIP, type Socket as NetSocket } from "node:net";
 import { connect, type PeerCertificate, TLSSocket } from "node:tls";
 import { type Address, addressText, Fault, reason, type Socket } from "@odradek/base";
-import type { TlsEngineOptions, TlsError } from "@odradek/base/tls_engine";
+import type { ReviewChain, TlsEngineOptions, TlsError } from "@odradek/base/tls_engine";
 import { HAS_HANDLES, TcpSocket } from "../../sockets/tcp_socket.ts";
 import { TlsSocket } from "../../sockets/tls_socket.ts";
 import { contextOf, engineContextOf, type TlsMaterial } from "./material.ts";
-import { parseCertificate, PeerCheck } from "./peer_check.ts";
+import { parseCertificate, PeerCheck, sentCertificates } from "./peer_check.ts";
 import { TlsStream, type TlsStreamOptions, type Undeclared } from "./tls_stream.ts";
 
 /**
@@ -32,7 +32,7 @@ export function serverOptions(material: TlsMaterial): Omit<TlsStreamOptions, "on
  * which the connection is closed.
  */
 export function acceptTls(socket: Socket, material: TlsMaterial): Promise<Socket> {
-  const check = new PeerCheck(material);
+  const check = new PeerCheck(material, "client");
   const secured = underEngine(socket, check, {
     isServer: true,
     peerCertificate: material.clientAuth,
@@ -58,7 +58,7 @@ export function acceptHttpTls(
   material: TlsMaterial,
   serve: (stream: TLSSocket, certificateIds: Socket["certificateIds"]) => void,
 ): Promise<void> {
-  const check = new PeerCheck(material);
+  const check = new PeerCheck(material, "client");
   const remote = { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 };
   const stream = new TLSSocket(socket, { ...serverOptions(material), ALPNProtocols: ["http/1.1"] });
   const own = stream as unknown as Undeclared;
@@ -94,7 +94,7 @@ export function connectTls(
   const secureContext = contextOf(material);
   // Server name indication does not allow IP addresses (RFC 6066).
   const servername = isIP(host) === 0 ? host : undefined;
-  const check = new PeerCheck(material);
+  const check = new PeerCheck(material, "server");
   const rejection = (problem: string | undefined, certificate: PeerCertificate | undefined) =>
     check.serverRejection(problem, certificate, checksHost ? host : undefined);
   const role = { isServer: false, servername };
@@ -118,7 +118,9 @@ export function connectTls(
     tcp.coverWhole((below) => connect({ socket: below, ...options }));
   return shakeHands(socket, { make, done: "secureConnect", check }, (stream) => () => {
     const problem = stream.authorized ? undefined : String(stream.authorizationError);
-    return rejection(problem, stream.getPeerCertificate());
+    const certificate = stream.getPeerCertificate();
+    const sent = () => [...sentCertificates(stream.getPeerX509Certificate())];
+    return rejection(check.review(problem, sent), certificate);
   });
 }
 
@@ -132,9 +134,9 @@ function underEngine(
   if (!(socket instanceof TcpSocket)) return undefined;
   // The default CAs depend on options of Node.js, such as --use-openssl-ca.
   if (options.peerCertificate !== "none" && material.trusted === undefined) return undefined;
-  const isRevoked =
-    material.revocations && ((der: Uint8Array) => check.isRevoked(parseCertificate(der)));
-  const engine = socket.tlsEngines?.create(engineContextOf(material), { ...options, isRevoked });
+  const review: ReviewChain = (problem, sent) =>
+    check.review(problem, () => sent().map(parseCertificate));
+  const engine = socket.tlsEngines?.create(engineContextOf(material), { ...options, review });
   return engine && new TlsSocket(socket, engine);
 }
 

@@ -12,6 +12,7 @@ import tls, {
 import { Fault, reason } from "@odradek/base";
 import type { TlsContextOptions } from "@odradek/base/tls_engine";
 import type { Revocations } from "./revocation/revocations.ts";
+import { TrustAnchors } from "./trust/anchors.ts";
 
 export type ClientAuth = "required" | "requested" | "none";
 
@@ -104,6 +105,15 @@ function noSupportedSuite(ciphers: readonly string[]): UnusableSetting {
   return new UnusableSetting("ciphers", `none of ${ciphers.join(", ")} is supported; ${remedy}`);
 }
 
+const anchors = new WeakMap<TlsMaterial, TrustAnchors>();
+
+/** Empty without a truststore. */
+export function anchorsOf(material: TlsMaterial): TrustAnchors {
+  const known = anchors.get(material) ?? new TrustAnchors(material.trusted ?? "");
+  anchors.set(material, known);
+  return known;
+}
+
 /** PEM: the CAs that apply without a truststore. */
 export function defaultTrust(): string {
   return tls.getCACertificates().join("\n");
@@ -144,7 +154,7 @@ export function contextOptions(material: TlsMaterial): SecureContextOptions {
     );
   }
   return {
-    ...(key !== undefined && { key, cert: certificates ?? "" }),
+    ...(key !== undefined && { key, cert: anchorsOf(material).completed(certificates ?? "") }),
     ...(trusted !== undefined && { ca: trusted }),
     ...(suites.length > 0 && { ciphers: suites.join(":") }),
     // Without parameters a server silently leaves out the DHE suites.

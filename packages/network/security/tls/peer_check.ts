@@ -5,18 +5,21 @@ import { X509Certificate } from "node:crypto";
 import { checkServerIdentity, type PeerCertificate, type TLSSocket } from "node:tls";
 import { reason } from "@odradek/base";
 import { ALERTS, alertsFor } from "./alert.ts";
-import type { TlsMaterial } from "./material.ts";
+import { anchorsOf, type TlsMaterial } from "./material.ts";
 import { pemOf } from "./stores/store.ts";
 import type { Undeclared } from "./tls_stream.ts";
+import type { PeerRole } from "./trust/path.ts";
 
 /** The check of one handshake. A `problem` is OpenSSL's reason for not trusting the chain. */
 export class PeerCheck {
   readonly material: TlsMaterial;
+  readonly #role: PeerRole;
   readonly #ids = new Set<string>();
   #revocation: string | undefined;
 
-  constructor(material: TlsMaterial) {
+  constructor(material: TlsMaterial, role: PeerRole) {
     this.material = material;
+    this.#role = role;
   }
 
   /** For `Socket.certificateIds`. */
@@ -24,11 +27,23 @@ export class PeerCheck {
     return this.#ids.size === 0 ? undefined : [...this.#ids];
   }
 
-  isRevoked(certificate: X509Certificate, sent?: readonly X509Certificate[]): boolean {
+  /** The problem that counts, given OpenSSL's. `read` returns the certificates of the peer. */
+  review(problem: string | undefined, read: () => readonly X509Certificate[]): string | undefined {
     const { revocations } = this.material;
-    for (const id of revocations?.idsOf(certificate, sent) ?? []) this.#ids.add(id);
-    this.#revocation = revocations?.find(this.#ids);
-    return this.#revocation !== undefined;
+    if (problem === undefined && revocations === undefined) return undefined;
+    try {
+      const sent = read();
+      const context = { role: this.#role, nowMs: Date.now() };
+      const remaining = problem && anchorsOf(this.material).review(problem, sent, context);
+      if (remaining !== undefined || revocations === undefined) return remaining;
+      const [leaf, ...others] = sent;
+      if (leaf === undefined) return "CERT_REVOKED";
+      for (const id of revocations.idsOf(leaf, others)) this.#ids.add(id);
+      this.#revocation = revocations.find(this.#ids);
+      return this.#revocation && "CERT_REVOKED";
+    } catch (error) {
+      return problem ?? `cannot check its revocation: ${reason(error)}`;
+    }
   }
 
   /**
@@ -36,14 +51,9 @@ export class PeerCheck {
    * 26.8, only the first `getPeerX509Certificate` returns the chain: pass its result as `peer`.
    */
   problemOf(stream: TLSSocket, peer?: X509Certificate): string | undefined {
-    const problem = (stream as unknown as Undeclared)._handle?.verifyError()?.code;
-    if (problem !== undefined || this.material.revocations === undefined) return problem;
-    try {
-      const [leaf, ...sent] = sentCertificates(peer ?? stream.getPeerX509Certificate());
-      return leaf === undefined || this.isRevoked(leaf, sent) ? "CERT_REVOKED" : undefined;
-    } catch (error) {
-      return `cannot check its revocation: ${reason(error)}`;
-    }
+    const error = (stream as unknown as Undeclared)._handle?.verifyError();
+    const read = () => [...sentCertificates(peer ?? stream.getPeerX509Certificate())];
+    return this.review(error ? (error.code ?? error.message) : undefined, read);
   }
 
   /** Why a client is rejected, if it is. */
@@ -74,6 +84,7 @@ export class PeerCheck {
    */
   guard(stream: TLSSocket, send: (record: Uint8Array) => void): () => string | undefined {
     if (this.material.clientAuth === "none") return () => undefined;
+    deferVerificationErrors(stream);
     const alertOf = alertsFor(stream);
     return () => {
       const peer = stream.getPeerX509Certificate();
@@ -93,13 +104,30 @@ export class PeerCheck {
   }
 }
 
+/**
+ * A failed signature check of a client's chain stays in OpenSSL's error queue. Node.js would take
+ * it for a fatal error while it waits for the rest of the handshake, before the chain is reviewed.
+ */
+export function deferVerificationErrors(stream: TLSSocket): void {
+  const handle = (stream as unknown as Undeclared)._handle;
+  if (handle === null) return;
+  const { onerror } = handle;
+  // Only the first error can be that one. If it is fatal after all, OpenSSL does not continue, and
+  // the handshake times out. `verifyError` cannot tell: in mid-handshake it crashes Node.js.
+  handle.onerror = (error) => {
+    handle.onerror = onerror;
+    if ((error.library ?? "SSL routines") === "SSL routines") onerror.call(handle, error);
+  };
+  stream.once("secure", () => (handle.onerror = onerror));
+}
+
 const ALERT_CODES: Readonly<Record<string, number>> = {
   CERT_HAS_EXPIRED: ALERTS.certificateExpired,
   CERT_REVOKED: ALERTS.certificateRevoked,
 };
 
 /** Node links the certificates in the order in which they were sent, not by their issuers. */
-function* sentCertificates(leaf: X509Certificate | undefined): Generator<X509Certificate> {
+export function* sentCertificates(leaf: X509Certificate | undefined): Generator<X509Certificate> {
   for (let next = leaf; next; next = next.issuerCertificate) yield next;
 }
 

@@ -31,7 +31,8 @@ export interface Undeclared {
   readonly _tlsOptions: { readonly below: unknown };
   readonly _handle: {
     readonly _parent: unknown;
-    verifyError(): NodeJS.ErrnoException | null;
+    onerror: (error: Error & { readonly library?: string }) => void;
+    verifyError: () => NodeJS.ErrnoException | null;
   } | null;
   setServername(name: string): void;
   _releaseControl(): void;

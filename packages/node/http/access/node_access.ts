@@ -13,6 +13,7 @@ import { type ClusterImage, scramLogins, tokenLogins } from "@odradek/metadata";
 import type { AccessDecision } from "@odradek/metadata/access/authorizer";
 import { hasAuthorizer, LiveAuthorizer } from "@odradek/metadata/access/live_authorizer";
 import {
+  followPlainUsers,
   type HttpListener,
   type ListenerTlsKeys,
   type NodeConfig,
@@ -78,8 +79,12 @@ export class NodeAccess implements AppAccess {
     const secret = config.value("delegation.token.secret.key");
     const tokens = tokenLogins(image, { secret, now: () => ports.clock.now() });
     const scramUsers = withTokens(scramLogins(image, clusterId), tokens);
-    const logins = await offeredLogins({ ...ports, ...usable, scramUsers, logger, signal });
-    return new NodeAccess(options, new SignIns({ ...ports, logins, image, logger }));
+    const sources = { ...node.loginSources, newest: options.config };
+    const plainUsers = followPlainUsers(sources, name, (line) => logger.error(line));
+    const users = { scramUsers, plainUsers };
+    const logins = await offeredLogins({ ...ports, ...usable, ...users, logger, signal });
+    const signIns = new SignIns({ ...ports, logins, image, config: options.config, logger });
+    return new NodeAccess(options, signIns);
   }
 
   get mechanisms(): readonly string[] {

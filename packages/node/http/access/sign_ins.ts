@@ -14,6 +14,8 @@ import { principalAfter } from "@odradek/network/security/sasl/mechanism";
 export interface SignInOptions {
   readonly logins: OfferedLogins;
   readonly image: () => Pick<ClusterImage, "scramUsers" | "delegationTokens">;
+  /** A new object after each change, which may have changed the users of PLAIN. */
+  readonly config?: () => object;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -43,6 +45,7 @@ export class SignIns {
   /** When each bearer token was cached, oldest first. Tokens are large, and soon replaced. */
   readonly #tokenTimes = new Map<string, number>();
   #users: ReturnType<SignInOptions["image"]>;
+  #config: object | undefined;
   readonly #turns = new Turns();
   readonly #allFailures = new RateLimiter();
   /** By address. `lastMs` is monotonic. */
@@ -94,7 +97,10 @@ export class SignIns {
   #followUsers(): void {
     const { scramUsers, delegationTokens } = this.#options.image();
     const before = this.#users;
-    if (scramUsers === before.scramUsers && delegationTokens === before.delegationTokens) return;
+    const config = this.#options.config?.();
+    const isSame = scramUsers === before.scramUsers && delegationTokens === before.delegationTokens;
+    if (isSame && config === this.#config) return;
+    this.#config = config;
     this.#users = { scramUsers, delegationTokens };
     this.#cache.clear();
   }

@@ -29,6 +29,8 @@ export interface MechanismOptions {
 export interface LoginOptions {
   readonly mechanisms: readonly MechanismOptions[];
   readonly scramUsers: ScramUsers;
+  /** The current passwords of PLAIN, by user. Default: those of the mechanism. */
+  readonly plainUsers?: () => ReadonlyMap<string, string>;
   readonly failureDelayMs: number;
   readonly gss?: LoadGss | undefined;
   readonly files: Files;
@@ -54,10 +56,20 @@ export async function offeredLogins(options: LoginOptions): Promise<OfferedLogin
     const { name, sessionMsMax } = mechanism;
     const plain = await beginning(mechanism, options);
     const begin = options.usesGroups ? () => withGroups(plain(), name) : plain;
-    mechanisms.set(name, { begin, sessionMsMax });
+    mechanisms.set(name, { begin, sessionMsMax, isRemoved: removalCheck(mechanism, options) });
   }
   if (options.errors?.length) reporter("config", options)("failing");
   return { mechanisms, failureDelayMs, clock };
+}
+
+function removalCheck(
+  { name }: MechanismOptions,
+  { scramUsers, plainUsers }: LoginOptions,
+): OfferedMechanism["isRemoved"] {
+  if (isScramMechanism(name)) {
+    return (user, tokenId) => !scramUsers.find(name, tokenId ?? user, tokenId !== undefined);
+  }
+  return name === "PLAIN" && plainUsers ? (user) => !plainUsers().has(user) : undefined;
 }
 
 function reporter(
@@ -101,7 +113,7 @@ async function beginning(
     const report = reporter("keytab", options);
     return await gssapiExchanges(kerberos, { gss, warn, clock, signal, report });
   }
-  if (tokens === undefined) return () => plainExchange(passwords);
+  if (tokens === undefined) return () => plainExchange(options.plainUsers?.() ?? passwords);
   const refused = (why: string): void =>
     lines.write("token", { level: "info", fields: {}, text: `A token was rejected: ${why}` });
   const unknownGroups = (user: string, why: string): void => {

@@ -107,6 +107,7 @@ export class ScramExchange implements ServerExchange {
       token: Buffer.from(`v=${Buffer.from(signature).toString("base64")}`),
       user: tokenOwner ?? user,
       isByToken: tokenOwner !== undefined,
+      ...(tokenOwner !== undefined && { tokenId: user }),
       lifetimeMs,
     };
   }

@@ -49,7 +49,14 @@ export function withTokens(users: ScramUsers, { secret, find }: TokenSource): Sc
       const token = find(name);
       if (token === undefined) return undefined;
       const { owner: tokenOwner, lifetimeMs } = token;
-      return { credential: credentialOf(mechanism, name), tokenOwner, lifetimeMs };
+      return {
+        // Open connections only check that the token exists.
+        get credential() {
+          return credentialOf(mechanism, name);
+        },
+        tokenOwner,
+        lifetimeMs,
+      };
     },
   };
 }

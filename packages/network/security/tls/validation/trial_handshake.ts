@@ -5,17 +5,14 @@ import { duplexPair } from "node:stream";
 import { connect, TLSSocket } from "node:tls";
 import { handshakeErrorText, serverOptions } from "../handshake.ts";
 import { contextOf, type TlsMaterial } from "../material.ts";
+import { deferVerificationErrors, PeerCheck } from "../peer_check.ts";
+import type { PeerRole } from "../trust/path.ts";
 
 export interface TrialFailure {
   /** "handshake": it did not complete. Otherwise the end whose certificate is not trusted. */
   readonly of: "handshake" | "server" | "client";
   /** For a certificate, OpenSSL's verification code, such as CERT_HAS_EXPIRED. */
   readonly reason: string;
-}
-
-/** The verification result, which Node exposes only on sockets of its own `tls.Server`. */
-interface WithVerifyError {
-  readonly _handle: { verifyError(): NodeJS.ErrnoException | null };
 }
 
 /** Resolves to undefined if the handshake completes and each end trusts the other. */
@@ -25,6 +22,7 @@ export async function trialHandshake(
 ): Promise<TrialFailure | undefined> {
   const [near, far] = duplexPair();
   const accepting = new TLSSocket(far, serverOptions(server));
+  deferVerificationErrors(accepting);
   const connecting = connect({
     socket: near,
     secureContext: contextOf(client),
@@ -33,7 +31,7 @@ export async function trialHandshake(
   });
   try {
     await Promise.all([completion(accepting, "secure"), completion(connecting, "secureConnect")]);
-    return untrusted(connecting, "server") ?? untrusted(accepting, "client");
+    return untrusted(connecting, client, "server") ?? untrusted(accepting, server, "client");
   } catch (error) {
     return { of: "handshake", reason: handshakeErrorText(error as Error) };
   } finally {
@@ -50,9 +48,15 @@ function completion(socket: TLSSocket, event: string): Promise<void> {
   });
 }
 
-function untrusted(verifier: TLSSocket, of: "server" | "client"): TrialFailure | undefined {
+function untrusted(
+  verifier: TLSSocket,
+  material: TlsMaterial,
+  of: PeerRole,
+): TrialFailure | undefined {
+  const peer = verifier.getPeerX509Certificate();
   // A client may present no certificate; where one is required, the handshake has failed already.
-  if (of === "client" && verifier.getPeerX509Certificate() === undefined) return undefined;
-  const error = (verifier as unknown as WithVerifyError)._handle.verifyError();
-  return error === null ? undefined : { of, reason: error.code ?? error.message };
+  if (of === "client" && peer === undefined) return undefined;
+  const check = new PeerCheck({ ...material, revocations: undefined }, of);
+  const reason = check.problemOf(verifier, peer);
+  return reason === undefined ? undefined : { of, reason };
 }

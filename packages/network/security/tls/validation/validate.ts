@@ -4,7 +4,7 @@
 import { Fault } from "@odradek/base";
 import { subjectOf } from "../distinguished_name.ts";
 import { storeName, type TlsSettings } from "../load_material.ts";
-import { type TlsMaterial, unsupportedSuites } from "../material.ts";
+import { anchorsOf, type TlsMaterial, unsupportedSuites } from "../material.ts";
 import { usageProblem } from "./key_usage.ts";
 import { checkSuccessor, type SuccessionRules } from "./succession.ts";
 import { type TrialFailure, trialHandshake } from "./trial_handshake.ts";
@@ -40,6 +40,11 @@ export async function validateMaterial(
   context: ValidationContext,
 ): Promise<void> {
   if (!context.listens) return;
+  if (material.clientAuth !== "none" && material.trusted === undefined) {
+    const why = "a certificate of any public CA would authenticate a client";
+    const what = `Listener ${context.listener} cannot request certificates without a truststore`;
+    reject(`${what}: ${why}; set ssl.truststore.location, and restart the node`);
+  }
   const failure = await trialHandshake(material, material);
   if (failure === undefined) return;
   if (failure.of === "handshake" || context.peers === "brokers") {
@@ -100,6 +105,9 @@ export async function materialWarnings(
   );
   const unusable = serverUsageText(material, context);
   if (unusable !== undefined) warnings.push(`${prefix}${unusable}; see ${keystoreName(settings)}`);
+  for (const problem of anchorsOf(material).unusable(nowMs)) {
+    warnings.push(`${prefix}${problem}; replace it in ${settings.trustStore?.keys.store}`);
+  }
   const unsupported = unsupportedSuites(material.ciphers);
   if (unsupported.length > 0) {
     warnings.push(`${prefix}unsupported cipher suites are ignored: ${unsupported.join(", ")}`);

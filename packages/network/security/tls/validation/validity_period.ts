@@ -2,7 +2,12 @@
 
 import { X509Certificate } from "node:crypto";
 import { subjectOf } from "../distinguished_name.ts";
-import type { TlsMaterial } from "../material.ts";
+
+/** The certificates of a keystore and a truststore, in PEM. */
+interface Stores {
+  readonly certificates?: string | undefined;
+  readonly trusted?: string | undefined;
+}
 
 /** The same lead time as the alert CertificateExpiration. */
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
@@ -20,7 +25,7 @@ export function certificatesIn(pem = ""): X509Certificate[] {
 }
 
 /** When the first certificate of the keystore's chain expires. Undefined without a keystore. */
-export function expiryMs({ certificates }: TlsMaterial): number | undefined {
+export function expiryMs({ certificates }: Stores): number | undefined {
   const all = certificatesIn(certificates).map(({ validToDate }) => validToDate.getTime());
   return all.length === 0 ? undefined : Math.min(...all);
 }
@@ -34,7 +39,7 @@ export function periodProblem(certificate: X509Certificate, nowMs: number): stri
 }
 
 /** One line for each certificate of the chain that is not valid, or expires within 30 days. */
-export function periodWarnings(material: TlsMaterial, nowMs: number): string[] {
+export function periodWarnings(material: Stores, nowMs: number): string[] {
   return chainWithIssuer(material).flatMap((certificate) => {
     const { validToDate: to } = certificate;
     const expiresSoon = to.getTime() - nowMs < EXPIRY_WARNING_MS;
@@ -47,12 +52,12 @@ export function periodWarnings(material: TlsMaterial, nowMs: number): string[] {
  * The keystore's chain, and the CA of the truststore that issued it. Other entries of the
  * truststore are left out, because bundles of public CAs always contain expired ones.
  */
-export function chainWithIssuer({ certificates, trusted }: TlsMaterial): X509Certificate[] {
+export function chainWithIssuer({ certificates, trusted }: Stores): X509Certificate[] {
   const chain = certificatesIn(certificates);
   const last = chain.at(-1);
   if (last === undefined || last.issuer === last.subject) return chain;
   const issuers = certificatesIn(trusted)
-    .filter((ca) => last.checkIssued(ca))
+    .filter((ca) => last.checkIssued(ca) && last.verify(ca.publicKey))
     .sort((a, b) => b.validToDate.getTime() - a.validToDate.getTime());
   return [...chain, ...issuers.slice(0, 1)];
 }
