@@ -16,6 +16,8 @@ export function addressText({ host, port }: Address): string {
 
 /** The owner of a socket, which handles its input. */
 export interface Receiver {
+  /** Whether its large writes do not take turns with those of other sockets. */
+  readonly isUrgent?: boolean;
   /** Handles input. `bytes` are valid during this call only, since their buffer is reused. */
   received(bytes: Uint8Array): void;
   /**
@@ -54,6 +56,8 @@ export interface Socket {
   write(parts: readonly Uint8Array[], leases?: readonly Lease[]): boolean;
   /** Bytes that are written and not yet taken by the peer or the kernel. */
   readonly pendingBytes: number;
+  /** Whether the pending bytes wait for this thread, and not for the peer. */
+  readonly awaitsTurn?: boolean;
   /** Whether the socket still refers to written parts. Absent: it may. */
   readonly holdsParts?: boolean;
   /** Stops input until `resume`. */

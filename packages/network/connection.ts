@@ -136,6 +136,10 @@ export class Connection implements Receiver {
     return this.#hasEnded;
   }
 
+  get isUrgent(): boolean {
+    return this.facts.isFollower === true;
+  }
+
   get usage(): CountedConnection["usage"] {
     return this.#writer;
   }

@@ -56,6 +56,8 @@ export interface ConnectionFacts {
   affinity?: Affinity;
   /** Set by a handler that needs `DispatchOptions.connectionEnded`. It survives a move. */
   reportsEnd?: boolean;
+  /** Set by a follower's fetch. Its responses do not queue behind the large ones of consumers. */
+  isFollower?: boolean;
 }
 
 export interface RequestContext {

@@ -218,6 +218,7 @@ export class FetchReading {
     if (isFollower && !services.hooks.authorize(context, "ClusterAction", CLUSTER)) {
       return "TOPIC_AUTHORIZATION_FAILED";
     }
+    if (isFollower) context.connection.isFollower = true;
     const operation = isFollower ? PREAUTHORIZED : "Read";
     const id = usesIds ? topicId : undefined;
     const topic = resolveTopic(services, context, { operation, name, id });

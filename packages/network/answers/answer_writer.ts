@@ -62,7 +62,8 @@ export class AnswerWriter {
 
   /** Since when the client has read nothing of its answers, in monotonic ms. */
   stalledSinceMs(nowMs: number): number {
-    return this.#stall.sinceMs(nowMs, this.#socket.pendingBytes);
+    const socket = this.#socket;
+    return this.#stall.sinceMs(nowMs, socket.awaitsTurn === true ? 0 : socket.pendingBytes);
   }
 
   /** Called when the client has read everything that was written. */

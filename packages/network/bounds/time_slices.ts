@@ -20,6 +20,12 @@ const LONG_TURN_MS = 10;
 const OVERLOAD_MS = 100;
 /** Requests of so many bytes are soon carried out. */
 const BRIEF_BYTES = 16 * 1024;
+/**
+ * One connection that blocks others continues for each such interval of the previous turn. A thread
+ * that is busy with responses has few turns, and still has to receive what it has admitted.
+ */
+const BLOCKING_INTERVAL_MS = 4;
+const BLOCKING_PER_TURN_MAX = 16;
 
 export class TimeSlices {
   readonly #clock: Clock;
@@ -39,6 +45,8 @@ export class TimeSlices {
   /** Who has little left to do, and who has not. */
   readonly #brief: (() => void)[] = [];
   readonly #long: (() => void)[] = [];
+  /** Connections whose unfinished request holds memory that others wait for. */
+  readonly #blocking: (() => void)[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -97,9 +105,17 @@ export class TimeSlices {
     this.#long.push(again);
   }
 
+  /** Like `rest`, but the connection does not queue behind large responses. */
+  restBlocking(again: () => void): void {
+    this.#blocking.push(again);
+  }
+
   #next(): void {
+    const intervals = (this.#clock.monotonic() - this.#turnSinceMs) / BLOCKING_INTERVAL_MS;
     this.#workedMs = 0;
     while (this.#brief.length > 0 && !this.isOver) this.#goOn(this.#brief);
+    const blocking = Math.min(this.#blocking.length, BLOCKING_PER_TURN_MAX);
+    for (let i = 0; i < blocking && (i === 0 || i < intervals); i++) this.#goOn(this.#blocking);
     // However many of those there are, the others get on.
     do {
       this.#goOn(this.#long);
@@ -109,7 +125,8 @@ export class TimeSlices {
     this.#workedMs = 0;
     this.#turnSinceMs = this.#clock.monotonic();
     if (this.#brief.length === 0) this.#isOverloaded = false;
-    if (this.#brief.length + this.#long.length > 0) this.#clock.soon(() => this.#next());
+    const resting = this.#brief.length + this.#blocking.length + this.#long.length;
+    if (resting > 0) this.#clock.soon(() => this.#next());
     else this.#isOneTurn = false;
   }
 

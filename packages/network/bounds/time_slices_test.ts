@@ -63,4 +63,17 @@ test("Turns lets no more go on than can read in the next turn", async () => {
   assert.equal([...after, gone], [4, 8]);
 });
 
+test("a connection that blocks others does not wait behind large responses", async () => {
+  const { clock, turns, work } = over(3);
+  const order: string[] = [];
+  const resume = (name: string) => (): void => {
+    work();
+    order.push(name);
+  };
+  for (let i = 0; i < 3; i++) turns.rest(LONG, resume("long"));
+  for (let i = 0; i < 2; i++) turns.restBlocking(resume("blocking"));
+  await clock.runUntil(1);
+  assert.equal(order, ["blocking", "long", "blocking", "long", "long"]);
+});
+
 test.run();

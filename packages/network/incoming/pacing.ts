@@ -163,10 +163,10 @@ export class Pacing {
     this.#isResting = true;
     const isLong = expectsMuch || this.#answers.queue.isLarge;
     const leftBytes = isLong ? Infinity : this.#held.inFlight + this.#frames.leftBytes;
-    const { turns, clock, counters } = this.#connection;
+    const { turns, clock, counters, facts } = this.#connection;
     const sinceMs = clock.monotonic();
     counters.queued(1);
-    turns.rest(leftBytes, () => {
+    const resume = (): void => {
       counters.queued(-1);
       this.#isResting = false;
       this.#held.incoming?.excuse();
@@ -174,7 +174,9 @@ export class Pacing {
       this.queueMs = this.resumedAtMs - sinceMs;
       this.#connection.goOn();
       this.queueMs = 0;
-    });
+    };
+    if (this.#held.incoming?.isWanted) turns.restBlocking(resume);
+    else turns.rest(facts.isFollower === true ? 0 : leftBytes, resume);
   }
 
   /** Updates the node's pools with what the connection holds now. */

@@ -5,8 +5,9 @@
 // Large ranges of records go from the page cache to the socket without a copy.
 
 import net from "node:net";
-import type { Lease } from "@odradek/base";
+import type { Lease, Receiver } from "@odradek/base";
 import { isBrokenPipe } from "./broken_pipe.ts";
+import { queueSlice } from "./slice_queue.ts";
 
 export const SLICE_BYTES = 512 * 1024;
 /** A response with one partition of the default fetch size is written at once. */
@@ -62,6 +63,9 @@ export function withLeases(
 }
 
 export class SlicedStream extends net.Socket {
+  receiver: Pick<Receiver, "isUrgent"> | undefined;
+  /** As `Socket.awaitsTurn`. */
+  awaitsTurn = false;
   #waitingBytes = 0;
 
   /** The bytes of the current write that are not handed to the kernel yet. Node omits them. */
@@ -111,7 +115,11 @@ export class SlicedStream extends net.Socket {
     if (rest.length === 0) return done();
     if (transfer.budget === 0) {
       transfer.budget = SLICE_BYTES;
-      return void setImmediate(() => this.#send(transfer));
+      this.awaitsTurn = true;
+      return queueSlice(() => {
+        this.awaitsTurn = false;
+        this.#send(transfer);
+      }, this.receiver?.isUrgent);
     }
     const chunks =
       copiedBytes > 0 ? [this.#take(transfer, copiedBytes)] : this.#takeCopied(transfer);

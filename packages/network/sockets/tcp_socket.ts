@@ -254,6 +254,7 @@ export class TcpSocket implements Socket {
 
   receive(receiver: Receiver): void {
     this.#receiver = receiver;
+    if (this.#socket instanceof SlicedStream) this.#socket.receiver = receiver;
     const early = this.#early;
     this.#early = undefined;
     if (early !== undefined) receiver.received(new Uint8Array(early));
@@ -306,6 +307,10 @@ export class TcpSocket implements Socket {
       this.#leases.add(lease);
     }
     socket.write(NOTHING, () => this.#release(leases));
+  }
+
+  get awaitsTurn(): boolean {
+    return this.#socket instanceof SlicedStream && this.#socket.awaitsTurn;
   }
 
   get holdsParts(): boolean {

@@ -4,6 +4,7 @@ import type { Address, Lease, Receiver, Socket, SocketHandle } from "@odradek/ba
 import type { TlsEngine } from "@odradek/base/tls_engine";
 import { NOT_TLS, NOT_TLS_ALERT } from "./not_tls.ts";
 import { PlaintextQueue } from "./plaintext_queue.ts";
+import { queueSlice } from "./slice_queue.ts";
 import { SLICE_BYTES } from "./sliced_stream.ts";
 import { BACKLOG_BYTES, type TcpSocket } from "./tcp_socket.ts";
 
@@ -158,7 +159,7 @@ export class TlsSocket implements Socket {
     while (this.#waits === 0 && !this.#queue.isEmpty) {
       if (budget <= 0) {
         this.#waits++;
-        return void setImmediate(() => this.#endWait());
+        return this.#endWaitInTurn();
       }
       const slice = this.#queue.take(completed);
       if (slice.length > 0 && this.#engine) this.#send(this.#engine.encrypt(slice));
@@ -173,13 +174,15 @@ export class TlsSocket implements Socket {
     const bytes = records.slice(sent);
     this.#waits++;
     // The TCP socket may release the lease before `write` returns.
-    const release = (): void => void setImmediate(() => this.#endWait());
+    const release = (): void => this.#endWaitInTurn();
     this.#tcp.write([bytes], [{ bytes, release }]);
   }
 
-  #endWait(): void {
-    this.#waits--;
-    this.#resumeOutput();
+  #endWaitInTurn(): void {
+    queueSlice(() => {
+      this.#waits--;
+      this.#resumeOutput();
+    }, this.#receiver?.isUrgent);
   }
 
   #resumeOutput(): void {
@@ -192,6 +195,10 @@ export class TlsSocket implements Socket {
   get pendingBytes(): number {
     if (this.#waits === 0 || this.#hasEnded) return 0;
     return Math.max(1, this.#queue.bytes + this.#tcp.pendingBytes);
+  }
+
+  get awaitsTurn(): boolean {
+    return this.#waits > 0 && this.#tcp.pendingBytes === 0;
   }
 
   get isOpen(): boolean {
