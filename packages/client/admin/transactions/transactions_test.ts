@@ -97,6 +97,7 @@ test("Admin.abortTransaction has the partition's leader write the end", async ()
       topics: [{ name: "t", partitionIndexes: [1] }],
       coordinatorEpoch: 0,
       transactionVersion: 0,
+      timestamp: -1n,
     },
   ]);
   const refused = run(admin.abortTransaction({ ...hanging, producerId: 9 }));
