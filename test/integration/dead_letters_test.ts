@@ -16,6 +16,9 @@ import {
   text,
   topic,
 } from "@odradek/client";
+import type { Letter } from "@odradek/operations/dead_letters/letter";
+import { SourceRecords } from "@odradek/operations/dead_letters/source_records";
+import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
@@ -238,6 +241,15 @@ test("a broker's dead letter gets its headers back, or a warning", async (house)
     others.map(({ headers }) => headers.length),
     [0, 0, 0],
   );
+});
+
+test("a missing permission does not cost a dead letter its headers", async () => {
+  await using broker = await startBroker({ topics: ["jobs"] });
+  using sources = new SourceRecords(broker.connect());
+  broker.refuse("ListOffsets", "TOPIC_AUTHORIZATION_FAILED");
+  const letter = { topic: "jobs", partition: 0, offset: 0 } as Letter;
+  const outcome = await sources.restore(letter, new AbortController().signal).catch(String);
+  assert.match(String(outcome), "jobs-0 at offset 0: its headers need the Read permission");
 });
 
 test.run();

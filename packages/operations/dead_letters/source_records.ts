@@ -15,10 +15,6 @@ import { lookUpOffsets } from "../groups/log_offsets.ts";
 import { OperationFailed } from "../operation.ts";
 import type { Letter } from "./letter.ts";
 
-const UNREADABLE: ReadonlySet<string> = new Set([
-  "OFFSET_OUT_OF_RANGE",
-  "TOPIC_AUTHORIZATION_FAILED",
-]);
 const READ_TIMEOUT_MS = 30_000;
 /** The number of partitions whose last fetch is kept for the following letters. */
 const CACHED_MAX = 32;
@@ -44,7 +40,7 @@ export class SourceRecords implements Disposable {
     this.#fetcher.close();
   }
 
-  /** Undefined if the source record is gone or may not be read. Throws if it is unavailable. */
+  /** Undefined if the source record is gone. Throws if it is unavailable or may not be read. */
   async restore(letter: Letter, signal: AbortSignal): Promise<Letter | undefined> {
     const { record, offset } = letter;
     if (offset === undefined) return undefined;
@@ -88,9 +84,12 @@ export class SourceRecords implements Disposable {
       return records.get(offset);
     } catch (error) {
       signal.throwIfAborted();
-      if (error instanceof BrokerRefused && UNREADABLE.has(error.error)) return undefined;
+      const code = error instanceof BrokerRefused ? error.error : undefined;
+      if (code === "OFFSET_OUT_OF_RANGE") return undefined;
       const what = `the original record in ${topic}-${partition} at offset ${offset}`;
-      throw new OperationFailed(`Cannot read ${what}: ${reason(error)}`);
+      const isDenied = code === "TOPIC_AUTHORIZATION_FAILED";
+      const cause = isDenied ? "its headers need the Read permission on that topic" : reason(error);
+      throw new OperationFailed(`Cannot read ${what}: ${cause}`);
     } finally {
       fetcher.unassign(which);
     }
