@@ -193,4 +193,20 @@ test("a new leader that has compacted past the cut makes the point start again",
   assert.is(await counter.restored(1), 40);
 });
 
+test("a former leader compacts again once the next point begins", async () => {
+  const counter = await Counter.start({ brokers: 3, configs: COMPACTED });
+  const { backups } = counter;
+  const { cluster } = backups;
+  await counter.commit(10);
+  const { created, release } = await backups.createUntilPut(new RegExp(cluster.leader.topicId));
+  const { highWatermark, log } = cluster.leader;
+  await cluster.elect(2);
+  release();
+  await cluster.run(created);
+  await counter.commit(30);
+  await backups.create();
+  await cluster.pass(2000);
+  assert.ok(Number(log.compactedTo) > highWatermark);
+});
+
 test.run();

@@ -60,6 +60,8 @@ export class PartitionJobs {
 
   announce(pointId: number): void {
     if (pointId === this.#announced.pointId) return;
+    // A replica keeps its hold if it lost the leadership, or the last point ended without it.
+    this.#holds.releaseAll();
     const startOffsets = new Map<string, number>();
     for (const one of this.#context.partitions())
       startOffsets.set(idKeyOf(one), one.log.logStartOffset);
@@ -118,6 +120,7 @@ export class PartitionJobs {
     const partition = context.partition(poll);
     if (this.#isStopped || partition === undefined) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
     partition.check("lead", poll.leaderEpoch);
+    this.announce(pointId);
     if (partition.topic === TRANSACTIONS.topic.name) {
       return await readTransactions(context, poll, signal);
     }
@@ -130,7 +133,6 @@ export class PartitionJobs {
       this.#holds.renew();
     };
     const delayed = (problem: string | null): void => void (job.delay = problem);
-    this.announce(pointId);
     const startOffset =
       this.#announced.startOffsets.get(idKeyOf(poll)) ?? partition.log.logStartOffset;
     const options = { ...poll, pointId, startOffset, signal, progress, delayed };
