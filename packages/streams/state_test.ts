@@ -169,6 +169,15 @@ test("keys that cannot match are reported, and others are not", async () => {
     decode: (bytes) => `${Buffer.from(bytes.subarray(5))}`,
     ready: () => Promise.resolve(),
   });
+  // Like an Avro record that starts with its first enum symbol, with the id in a header.
+  const unframed: Serde<string> = {
+    encode: (key, context) => {
+      context.setHeader?.("__key_schema_id", Buffer.from([0, 0, 0, 0, 1]));
+      return Buffer.from(`\0${key}`);
+    },
+    decode: (bytes) => `${Buffer.from(bytes.subarray(1))}`,
+    ready: () => Promise.resolve(),
+  };
   const padded: Serde<number> = {
     encode: (key) => `0${key}`,
     decode: (bytes) => Number(`${Buffer.from(bytes)}`),
@@ -182,6 +191,8 @@ test("keys that cannot match are reported, and others are not", async () => {
     [json(), { a: { c: 1 }, b: 1, c: 1 }, json(), { a: null, b: 1, c: 1 }, /^$/],
     [text, "1", json(), 1, /^$/],
     [framed(1), "a", framed(1), "b", /^$/],
+    [unframed, "alice", unframed, "carol", /^$/],
+    [unframed, "alice", framed(1), "alice", /Equal keys have different bytes/],
   ];
   for (const [leftSerde, leftKey, rightSerde, rightKey, expected] of cases) {
     const left = topic("left", { key: leftSerde, value: text });

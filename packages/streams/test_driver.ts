@@ -172,7 +172,7 @@ export class TestDriver {
       const input = this.#plan.inputs.get(raw.topic) as PlannedInput;
       const record = await decodeInput(input, raw);
       const isStateful = subtopology.operators.length > 0;
-      const conflict = isStateful && raw.key && driven.keys.observe(input, raw.key, record.key);
+      const conflict = isStateful && driven.keys.observe(input, raw, record.key);
       if (conflict) throw conflict;
       const time = input.advancesTime ? this.#wall.timeOf(record.timestamp) : -1;
       if (input.advancesTime) driven.lastRecordMs = driven.advancedToMs = this.#nowMs;

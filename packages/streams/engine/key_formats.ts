@@ -2,13 +2,15 @@
 // the records, because two serdes may write the same bytes, and producers may use others.
 
 import { inspect } from "node:util";
-import { Fault, type Serde } from "@odradek/client";
+import { type ConsumerRecord, Fault, headerBytes } from "@odradek/client";
 import { isJson } from "../operators/structured.ts";
 import { toBinary } from "../storage/row.ts";
 import type { PlannedInput } from "./plan.ts";
 
 const TRAITS_MAX = 1000;
 const KEY_BYTES_MAX = 1000;
+/** A key with this header has no prefix, although its first byte may be 0. */
+const SCHEMA_ID_HEADER = "__key_schema_id";
 const COMPLETE = { sorted: true, depth: null, maxArrayLength: null };
 
 /** The keys that one subtopology has seen. */
@@ -16,9 +18,10 @@ export class KeyFormats {
   readonly #seen = new Map<string, { readonly topic: string; readonly form: string }>();
 
   /** Returns the error that must stop the application, if the key conflicts with an earlier one. */
-  observe({ name, topic }: PlannedInput, bytes: Uint8Array, key: unknown): Fault | undefined {
-    if (bytes.length > KEY_BYTES_MAX) return undefined;
-    for (const [trait, form] of traitsOf(topic.key, Buffer.from(bytes), key)) {
+  observe({ name, topic }: PlannedInput, raw: ConsumerRecord, key: unknown): Fault | undefined {
+    if (raw.key === null || raw.key.length > KEY_BYTES_MAX) return undefined;
+    const mayHavePrefix = topic.key.ready !== undefined && !headerBytes(raw, SCHEMA_ID_HEADER);
+    for (const [trait, form] of traitsOf(Buffer.from(raw.key), key, mayHavePrefix)) {
       const first = this.#seen.get(trait) ?? { topic: name, form };
       if (this.#seen.size < TRAITS_MAX) this.#seen.set(trait, first);
       if (first.form === form) continue;
@@ -37,14 +40,14 @@ export class KeyFormats {
 
 /** Each trait must have one form in all keys. */
 function* traitsOf(
-  serde: Serde<unknown, never>,
   bytes: Buffer,
   key: unknown,
+  mayHavePrefix: boolean,
 ): Generator<[trait: string, form: string]> {
   if (ArrayBuffer.isView(key)) return;
   const text = bytes.toString();
   const isObject = typeof key === "object";
-  if (serde.ready !== undefined && bytes.length >= 5 && bytes[0] === 0) {
+  if (mayHavePrefix && bytes.length >= 5 && bytes[0] === 0) {
     yield ["format", `with schema id ${bytes.readInt32BE(1)}`];
   } else if (!isObject && text === String(key)) {
     yield ["format", "as plain text"];

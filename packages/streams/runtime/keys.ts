@@ -70,7 +70,8 @@ export class KeyChecker {
   }
 
   /** Checks the format of a key. The record's own step reports an error of the serde. */
-  async sampleRecord(spec: TaskSpec, { topic, key, headers }: ConsumerRecord): Promise<void> {
+  async sampleRecord(spec: TaskSpec, record: ConsumerRecord): Promise<void> {
+    const { topic, key, headers } = record;
     const { plan, abandon } = this.#context;
     if (!spec.isStateful || key === null) return;
     this.#sample(spec, key);
@@ -82,7 +83,7 @@ export class KeyChecker {
     } catch {
       return;
     }
-    const conflict = this.#of(spec.definition).formats.observe(input, key, decoded);
+    const conflict = this.#of(spec.definition).formats.observe(input, record, decoded);
     if (conflict !== undefined) abandon(conflict);
   }
 
