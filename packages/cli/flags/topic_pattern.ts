@@ -23,7 +23,7 @@ export function topicPattern(text: string): (topic: string) => boolean {
  * A valid topic name selects only itself, even if no such topic exists: otherwise, repeating the
  * deletion of `orders.v1` would delete `orders-v1`.
  */
-function withLiteralNames(source: string): string {
+export function withLiteralNames(source: string): string {
   // A "|" may be inside a group, a class or a quotation.
   if (/[([]|\\[Q|]/.test(source)) return source;
   const literal = (part: string) =>

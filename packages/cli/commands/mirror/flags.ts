@@ -5,6 +5,7 @@ import type { LinkChange } from "@odradek/operations/mirroring/links";
 import type { OperationContext } from "@odradek/operations/operation";
 import { type Command, InvalidArgumentError } from "commander";
 import { connection } from "../../flags/connection.ts";
+import { withLiteralNames } from "../../flags/topic_pattern.ts";
 import { gather, gatherProperty, integer } from "../../flags/values.ts";
 import { OperationDisplay } from "../../operations/operation_display.ts";
 import type { OperationFlags } from "../../operations/run_operation.ts";
@@ -83,11 +84,12 @@ function replicas(text: string): number {
 /** The settings whose flags are given. */
 export function settingsOf(flags: SettingFlags): LinkChange {
   const { topicConfig } = flags;
+  const patternOf = (text: string | undefined) => text && withLiteralNames(text);
   const settings: { [Key in keyof LinkChange]?: LinkChange[Key] | undefined } = {
-    topicPattern: flags.topics,
-    excludedTopicPattern: flags.excludeTopics,
-    groupPattern: flags.groups,
-    excludedGroupPattern: flags.excludeGroups,
+    topicPattern: patternOf(flags.topics),
+    excludedTopicPattern: patternOf(flags.excludeTopics),
+    groupPattern: patternOf(flags.groups),
+    excludedGroupPattern: patternOf(flags.excludeGroups),
     startTimeMs: flags.startTime,
     allowDataLoss: flags.allowDataLoss,
     allowLockout: flags.allowLockout,
