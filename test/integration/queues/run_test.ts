@@ -57,6 +57,28 @@ test("a dead letter that cannot be written fails the run, and releases the recor
   assert.equal([worker.acknowledged, worker.queue.health], [["0 release"], "ended"]);
 });
 
+test("an oversized record leaves a dead letter with its offset in its last delivery", async () => {
+  await using b = await QueueBench.start({
+    records: 0,
+    group: { "share.delivery.count.limit": "2" },
+  });
+  await b.kafka.admin.createTopics([
+    { name: "jobs.dead", configs: { "max.message.bytes": "999" } },
+  ]);
+  await using producer = b.kafka.producer();
+  await producer.send(JOBS, { key: "k", value: "x".repeat(1000) });
+  for (const letterCount of [0, 1]) {
+    const worker = b.worker({ deadLetters: "jobs.dead" });
+    (await worker.call(0)).reject(new Rejected("no address"));
+    assert.match((await errorOf(worker.running)).message, "Raise max.message.bytes");
+    await worker.queue.close();
+    assert.is((await b.broker.records("jobs.dead")).length, letterCount);
+  }
+  const [letter] = await b.broker.records("jobs.dead");
+  assert.equal([letter?.value, letter?.headers["__dlq.errors.offset"]], [null, "0"]);
+  assert.match(`${letter?.headers["__dlq.errors.message"]}`, "no address (without its value");
+});
+
 test("a worker that may not write dead letters takes no record", async () => {
   const config = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -127,7 +127,17 @@ export function isTooLarge(error: unknown): boolean {
   return cause instanceof BrokerRefused && cause.error === "MESSAGE_TOO_LARGE";
 }
 
-/** Releases up to 0.5.0 dropped a value that was too large, and said so in the message header. */
+const WITHOUT_VALUE = " (without its value, which is too large for this topic)";
+const SHORT_REASON_LENGTH = 200;
+
+/** The headers of this letter still locate the original. */
+export function withoutValue(letter: DeadLetter): DeadLetter {
+  const { record, failure } = letter;
+  const error = reason(failure.error).slice(0, SHORT_REASON_LENGTH) + WITHOUT_VALUE;
+  return { ...letter, record: { ...record, value: null }, failure: { ...failure, error } };
+}
+
+/** Whether a dead letter with this message is from `withoutValue`. */
 export function isWithoutValue(message: string): boolean {
-  return message.endsWith(" (without its value, which is too large for this topic)");
+  return message.endsWith(WITHOUT_VALUE);
 }

@@ -7,7 +7,12 @@ import type { Connections } from "../../cluster/connections.ts";
 import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import { writeDeadLetter } from "../../groups/running/dead_letter_retries.ts";
 import { DeadLetterTopic, NEEDS_CREATE } from "../../groups/running/dead_letter_topic.ts";
-import { type DeadLetter, sendLetter } from "../../groups/running/dead_letters.ts";
+import {
+  type DeadLetter,
+  isTooLarge,
+  sendLetter,
+  withoutValue,
+} from "../../groups/running/dead_letters.ts";
 import { Producer } from "../../producer/producer.ts";
 import { BrokerRefused, refusalOf } from "../../refused.ts";
 
@@ -60,17 +65,28 @@ export class QueueDeadLetters {
     await cluster.persist(attempt, { signal, timeoutMs: Number.POSITIVE_INFINITY });
   }
 
-  /** Throws RecordError if the dead letter is not written. */
-  async write(letter: DeadLetter): Promise<void> {
+  /** Throws RecordError if the dead letter is not written in full. */
+  async write(letter: DeadLetter, isLastDelivery: boolean): Promise<void> {
     const { events, topic } = this.#options;
-    await this.#topic.use(() =>
-      writeDeadLetter(letter, { ...this.#options, write: (one) => this.#send(one) }),
-    );
+    try {
+      await this.#write(letter);
+    } catch (error) {
+      // The group skips the record even though the run fails, so its offset must be kept.
+      const isOversized = error instanceof Error && isTooLarge(error.cause);
+      if (isLastDelivery && isOversized) await this.#write(withoutValue(letter));
+      throw error;
+    }
     events.deadLettered(letter.record, topic, letter.failure.error);
   }
 
   async close(): Promise<void> {
     await this.#producer?.close();
+  }
+
+  #write(letter: DeadLetter): Promise<void> {
+    return this.#topic.use(() =>
+      writeDeadLetter(letter, { ...this.#options, write: (one) => this.#send(one) }),
+    );
   }
 
   async #send(letter: DeadLetter): Promise<void> {

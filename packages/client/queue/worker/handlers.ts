@@ -312,11 +312,8 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   async #deadLetter(task: QueueTask, failure: HandlerFailure): Promise<void> {
     this.#dispatcher.block(task);
     try {
-      await this.#deadLetters?.write({
-        record: task.record,
-        failure,
-        isCancelled: () => task.isLost,
-      });
+      const letter = { record: task.record, failure, isCancelled: () => task.isLost };
+      await this.#deadLetters?.write(letter, this.#isLast(task));
       this.#finish(task, "accept");
     } catch (error) {
       task.isGivenUp = false;
