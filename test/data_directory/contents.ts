@@ -20,10 +20,11 @@ const SOURCES = { topic: 1, static: 4, default: 5 } as const;
 /** Timestamps and checksums of batches that were written after `sinceMs` are omitted. */
 export async function readContents(
   addresses: string,
-  { has = ALL_FEATURES, sinceMs = Infinity } = {},
+  { has = ALL_FEATURES, sinceMs = Infinity, resendsMarkers = false } = {},
 ): Promise<Contents> {
   await using cluster = connect(addresses);
   const admin = new Admin(cluster);
+  const times = { sinceMs, resendsMarkers };
   const contents: Contents = {
     clusterId: (await admin.describeCluster()).clusterId,
     features: (await admin.apiVersions()).finalizedFeatures,
@@ -45,7 +46,7 @@ export async function readContents(
     resources.push({ type: "topic", name });
     for (const { partition } of partitions) {
       const one = { topic: name, partition };
-      contents[`partition ${nameOf(one)}`] = await partitionContents(cluster, one, sinceMs);
+      contents[`partition ${nameOf(one)}`] = await partitionContents(cluster, one, times);
     }
   }
   for (const [{ type, name }, entries] of await admin.describeConfigs(resources)) {

@@ -19,7 +19,7 @@ for (const kind of ["clean", "unclean", "torn"]) {
     const [name, isSecure] = [`kafka/directories/${kind}`, kind === "clean"];
     const { contents, ...options } = await readArchived(name);
     await using node = await openArchive(name, { isSecure }, addLeftovers);
-    const found = await readContents(node.addresses, options);
+    const found = await readContents(node.addresses, { ...options, resendsMarkers: true });
     assertSameContents({ ...found, segments: segmentsOf(node.folderOf(1)) }, contents);
     assert.deepEqual(globSync("od-deleted-0/*.deleted", { cwd: node.folderOf(1) }), []);
     if (isSecure) await checkAlice(node, contents);

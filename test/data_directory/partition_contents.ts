@@ -14,10 +14,9 @@ export function nameOf({ topic, partition }: TopicPartition): string {
 export async function partitionContents(
   cluster: Cluster,
   partition: TopicPartition,
-  sinceMs: number,
+  { sinceMs, resendsMarkers }: { readonly sinceMs: number; readonly resendsMarkers: boolean },
 ): Promise<object> {
   const admin = new Admin(cluster);
-  const recorded = (ms: number): number | string => (ms > sinceMs ? "later" : ms);
   const find = async (timestamp: number, isolationLevel: IsolationLevel = "read_uncommitted") => {
     const query = { ...partition, timestamp };
     return unwrap((await admin.listOffsets([query], { isolationLevel })).get(query));
@@ -29,7 +28,15 @@ export async function partitionContents(
     return { ...log, to, records: recordsOf(log, from) };
   };
   const [all, committed] = [await read("read_uncommitted"), await read("read_committed")];
-  const batches = all.batches.filter((batch) => batch.maxTimestamp <= sinceMs);
+  // A marker that the start has written has the earlier time of its transaction's decision.
+  const { leaderEpoch: currentEpoch } = await find(OFFSET_TIMES.latest);
+  const resent = all.batches.filter(
+    (batch) => resendsMarkers && batch.isControl && batch.leaderEpoch === currentEpoch,
+  );
+  const isLater = (ms: number): boolean =>
+    ms > sinceMs || resent.some(({ maxTimestamp }) => maxTimestamp === ms);
+  const recorded = (ms: number): number | string => (isLater(ms) ? "later" : ms);
+  const batches = all.batches.filter((one) => one.maxTimestamp <= sinceMs && !resent.includes(one));
   const times = all.records.map((record) => record.timestamp).filter((ms) => ms <= sinceMs);
   const samples = [0, times.length >> 1, times.length - 1].map((i) => times[i] ?? 0);
   const queries = [OFFSET_TIMES["max-timestamp"], ...samples, ...samples.map((ms) => ms + 1)];
