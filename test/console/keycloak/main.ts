@@ -46,6 +46,7 @@ await using nodes = await startCluster({
     "odradek.oauth.groups.claim=groups",
     "odradek.oauth.display.name.claim=name",
     "offsets.topic.num.partitions=1",
+    "listener.name.sasl_ssl.sasl.enabled.mechanisms=PLAIN",
   ],
   configOf: (id) => (id === 1 ? consoleConfig : []),
 });

@@ -54,6 +54,7 @@ test.before(async () => {
     "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms=1000",
     "listener.name.sasl_plaintext.odradek.oauth.groups.claim=groups",
     "odradek.console.required.groups=staff",
+    "listener.name.sasl_ssl.sasl.enabled.mechanisms=PLAIN",
   ];
   const { software } = issuer;
   nodes = cleanup.use(await startCluster({ nodes: 1, isSecure: true, software, config }));
