@@ -266,7 +266,9 @@ export class Listener implements Entrance {
     return true;
   }
 
-  #closeRemovedUsers(): void {
+  /** Runs periodically. Call it after a change too, since the user may soon be created again. */
+  closeRemovedUsers(): void {
+    if (this.#options.login === undefined) return;
     for (const connection of this.#connections) {
       const { login } = connection.facts;
       if (login?.isRemoved !== true) continue;
@@ -339,7 +341,7 @@ export class Listener implements Entrance {
         nowMs: clock.monotonic(),
       };
       this.#options.shared?.admission.trim(this);
-      if (this.#options.login !== undefined) this.#closeRemovedUsers();
+      this.closeRemovedUsers();
       sweepBlocking(swept);
       const isDue = sinceMs + waitMs >= silenceMs;
       if (isDue) sweepSilent(swept, { idleMsMax, stalledMsMax });

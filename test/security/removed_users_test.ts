@@ -103,6 +103,17 @@ test("deleting a SCRAM user closes its connections and those of its tokens", asy
   assert.ok(alice.isOpen && ofAlice.peer.isOpen, "a new password closes nothing");
 });
 
+test("a user that is created again at once loses its old connections", async () => {
+  const create = ["--user", "frank", "--add-config", `${SCRAM}=[password=frank-secret]`];
+  await alter(...create);
+  for (let round = 0; round < 3; round++) {
+    const frank = await connectAs("frank", SCRAM);
+    await alter("--user", "frank", "--delete-config", SCRAM);
+    await alter(...create);
+    await until("frank is disconnected", () => !frank.isOpen);
+  }
+});
+
 test("expiring a delegation token closes only its connections", async () => {
   const carol = await connectAs("carol", "PLAIN");
   const [first, second] = [await connectWithToken(carol), await connectWithToken(carol)];

@@ -118,6 +118,10 @@ export class Listeners {
     else if (socket !== undefined) listener.resume(socket, connection);
   }
 
+  closeRemovedUsers(): void {
+    for (const listener of this.#all) listener.closeRemovedUsers();
+  }
+
   async clientTotals(): Promise<ClientTotals[]> {
     return (await Promise.all(this.#all.map((listener) => listener.clientTotals()))).flat();
   }

@@ -278,7 +278,10 @@ export class Reactor {
         this.#coordinators.apply(image);
         this.#growth.follow(image);
       },
-      applied,
+      applied: (endOffset) => {
+        this.#serving.followUsers();
+        applied(endOffset);
+      },
       warn,
     });
   }

@@ -95,6 +95,8 @@ export class Serving {
   readonly #dispatch: Dispatch;
   readonly #quotas: ClientQuotas;
   readonly #quotaFollower: QuotaFollower;
+  /** The parts of the last image that define users. */
+  #users: Pick<ClusterImage, "scramUsers" | "configs"> | undefined;
   readonly #listeners: Listeners;
   readonly #self: SelfConnections;
   readonly #sessions: SessionCache;
@@ -178,6 +180,14 @@ export class Serving {
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
     if (shareVersion(image) === 0) this.shareSessions.closeAll();
+  }
+
+  /** Call it once an image is applied. */
+  followUsers(): void {
+    const { scramUsers, configs } = this.#options.metadata.image;
+    if (scramUsers === this.#users?.scramUsers && configs === this.#users.configs) return;
+    this.#users = { scramUsers, configs };
+    this.#listeners.closeRemovedUsers();
   }
 
   /** Takes connections from now on. Fault "in use". */

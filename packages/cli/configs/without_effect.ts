@@ -2,7 +2,7 @@
 // documentation of each key, which also keeps it silent about keys that Kafka does apply.
 
 import { type Admin, BrokerRefused, type ConfigEntry, type ConfigResource } from "@odradek/client";
-import { unknownKeyProblem } from "@odradek/metadata/configs/altering/dynamic_warnings";
+import { hasPlainUsers, unknownKeyProblem } from "@odradek/metadata/configs/altering/dynamic_warnings";
 import { brokerDefinition, withoutListener } from "@odradek/metadata/configs/catalogue";
 import { DELAYED_EFFECTS } from "@odradek/metadata/configs/definition";
 import {
@@ -44,7 +44,7 @@ export async function warnWithoutEffect(
     const problem = problemOf(key, meaning(key), listeners);
     if (problem !== undefined) {
       if (set.includes(key)) warn(`Set, but has no effect: ${key}: ${problem}`);
-    } else if (meaning(key).includes(DELAYED_EFFECTS.restart)) {
+    } else if (meaning(key).includes(DELAYED_EFFECTS.restart) && !hasPlainUsers(key)) {
       warn(`Not in effect yet: broker ${resource.name} uses the old ${key} until you restart it`);
     }
   }

@@ -22,8 +22,9 @@ async function warningsOf(changed: ChangedKeys): Promise<string> {
   return terminal.remarks.join("\n");
 }
 
-test("a SASL config that is set or deleted needs a restart", async () => {
-  for (const key of [JAAS, "sasl.enabled.mechanisms"]) {
+test("a SASL config that is set or deleted needs a restart, except PLAIN's users", async () => {
+  assert.is(await warningsOf({ set: [JAAS] }), "");
+  for (const key of [JAAS.replace(".plain.", ".gssapi."), "sasl.enabled.mechanisms"]) {
     const expected = `Not in effect yet: broker 1 uses the old ${key} until you restart it`;
     assert.match(await warningsOf({ set: [key] }), expected);
     assert.match(await warningsOf({ set: [], deleted: [key] }), expected);

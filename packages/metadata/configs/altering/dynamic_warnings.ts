@@ -47,9 +47,13 @@ export function dynamicConfigWarnings(
   return more === 0 ? lines : [...lines, `${more} more dynamic configs are not in effect`];
 }
 
-/** Listeners follow the users of PLAIN, unlike other JAAS options. */
 function needsRestart(name: string): boolean {
-  return brokerDefinition(name)?.applies === "restart" && !name.endsWith(".plain.sasl.jaas.config");
+  return brokerDefinition(name)?.applies === "restart" && !hasPlainUsers(name);
+}
+
+/** Listeners follow the users of PLAIN, unlike other JAAS options. */
+export function hasPlainUsers(key: string): boolean {
+  return key.endsWith(".plain.sasl.jaas.config");
 }
 
 /** Kafka and earlier releases store this key without validating it. */
