@@ -2,7 +2,10 @@
 // documentation of each key, which also keeps it silent about keys that Kafka does apply.
 
 import { type Admin, BrokerRefused, type ConfigEntry, type ConfigResource } from "@odradek/client";
-import { hasPlainUsers, unknownKeyProblem } from "@odradek/metadata/configs/altering/dynamic_warnings";
+import {
+  hasPlainUsers,
+  unknownKeyProblem,
+} from "@odradek/metadata/configs/altering/dynamic_warnings";
 import { brokerDefinition, withoutListener } from "@odradek/metadata/configs/catalogue";
 import { DELAYED_EFFECTS } from "@odradek/metadata/configs/definition";
 import {
