@@ -11,7 +11,7 @@ import { BrokerRefused, refusalOf } from "../../refused.ts";
 import type { PartitionCursor } from "../fetched.ts";
 
 export interface PositionCheckOptions {
-  /** Where to continue in a topic if the log no longer has what was read. */
+  /** With "fail", a position that is no longer in the log is an error. */
   readonly resetOf: (topic: string) => "earliest" | "latest" | "fail";
   readonly failed: (one: PartitionCursor, error: unknown) => void;
 }
@@ -58,8 +58,8 @@ export function isUnchecked(one: PartitionCursor, leaderEpoch: number): boolean 
 }
 
 /**
- * Asks the leaders. Positions that are not in the log move to the first offset that differs, with a
- * warning. Where the reset is "fail", they fail with OFFSET_OUT_OF_RANGE.
+ * Moves positions that are not in the leader's log to the first diverging offset, or to the log
+ * start if that is unknown, with a warning. With the reset "fail", they get OFFSET_OUT_OF_RANGE.
  */
 export async function checkPositions(
   cluster: Connections,
@@ -85,12 +85,13 @@ export async function checkPositions(
           failed(one, new BrokerRefused("OFFSET_OUT_OF_RANGE", why));
           continue;
         }
-        one.position = isFound ? end.endOffset : reset;
+        // Without a known divergence any retained record may be unread, so "latest" could skip it.
+        one.position = isFound ? end.endOffset : "earliest";
         one.leaderEpoch = isFound ? end.leaderEpoch : -1;
         const place = `${one.topic}-${one.partition}`;
         const message =
           `Read ${place} up to offset ${position}, but ${why}. Resuming from ` +
-          (isFound ? `${end.endOffset}` : `its ${reset} offset`);
+          (isFound ? `${end.endOffset}` : "its earliest offset");
         cluster.meter.consumerEvent("reset", one.topic);
         cluster.settings.onWarning({ code: "ODRADEK_TRUNCATED", message });
       }

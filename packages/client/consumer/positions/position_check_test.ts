@@ -65,6 +65,17 @@ test("a consumer reads on where the log of a new leader differs, and says so", a
   assert.is(committed[0]?.offset, 9);
 });
 
+test("a leader that does not know the epoch skips no backlog, even with reset latest", async () => {
+  const { fake, told, read, elect } = await behind((cluster) =>
+    new Consumer(cluster).consume({ topic: "orders", offset: "earliest", reset: "latest" }),
+  );
+  elect(0);
+  const backlog = [..."ABCDEFGH"].map((value) => ({ value: Buffer.from(value) }));
+  fake.log("orders").append(buildBatch(backlog), 1);
+  assert.is(await read(8), "ABCDEFGH");
+  assert.match(String(told[0]?.message), /Resuming from its earliest offset$/);
+});
+
 test("a consumer that must not be reset fails instead", async () => {
   const { read, write, elect } = await behind((cluster) =>
     new Consumer(cluster).consume({ topic: "orders", offset: "earliest", reset: "fail" }),
