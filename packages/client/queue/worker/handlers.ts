@@ -55,6 +55,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   /** Set while the worker leaves the records that it has handed over to other workers. */
   #handover: Timer | undefined;
   #configuring: Promise<void> | undefined;
+  #isStuckOnIsolation = false;
   #sequence = 0;
   #hasReportedOutage = false;
   #onIdle: (() => void) | undefined;
@@ -88,6 +89,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   }
 
   get isStuck(): boolean {
+    if (this.#isStuckOnIsolation) return true;
     const hasFailed = this.#retrying.size > 0 || this.#handover !== undefined;
     return this.#serdes.isStuck || this.#dispatcher.isStuck || (hasFailed && this.#isOutage);
   }
@@ -101,9 +103,14 @@ export class QueueHandlers implements TaskSource<QueueTask> {
 
   /** The worker has reached its coordinator. It has no capacity before that. */
   joined(): void {
-    const { cluster, groupId, readsCommitted, stopping, freed, failed } = this.#options;
+    const { cluster, events, groupId, readsCommitted, stopping, freed, failed } = this.#options;
+    const stuck = (message: string): void => {
+      this.#isStuckOnIsolation = true;
+      events.warn("ODRADEK_STUCK", message);
+    };
     this.#configuring ??= (async () => {
-      if (readsCommitted) await requireIsolation(cluster, groupId, stopping);
+      if (readsCommitted) await requireIsolation(cluster, groupId, { signal: stopping, stuck });
+      this.#isStuckOnIsolation = false;
       await this.configs.load();
     })().then(freed, (error: unknown) => (stopping.aborted ? undefined : failed(error)));
   }

@@ -1,13 +1,14 @@
 // Makes a share group skip aborted records. A ShareFetch response does not say which transactions
 // are aborted, so only the group config can do that.
 
-import { reason, sleep } from "@odradek/base";
+import { reason, sleep, unlessAborted } from "@odradek/base";
 import { within } from "@odradek/base/async/deadline";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import { alterConfigs } from "../../admin/alter_configs.ts";
 import { describeConfigs, RESOURCE_TYPES } from "../../admin/configs.ts";
 import { unwrap } from "../../admin/outcome.ts";
 import type { Connections } from "../../cluster/connections.ts";
+import { STUCK_MS } from "../../dispatch/dispatcher.ts";
 import { BrokerRefused } from "../../refused.ts";
 
 const KEY = "share.isolation.level";
@@ -16,11 +17,17 @@ const LEVEL = "read_committed";
 const PROPAGATION_MS_MAX = 2000;
 const POLL_MS = 20;
 
+export interface IsolationOptions {
+  readonly signal: AbortSignal;
+  /** Called once if the level is not confirmed within STUCK_MS. */
+  readonly stuck: (message: string) => void;
+}
+
 /** Sets the level unless the group has one. Throws BrokerRefused, and retries other failures. */
 export async function requireIsolation(
   cluster: Connections,
   groupId: string,
-  signal: AbortSignal,
+  { signal, stuck }: IsolationOptions,
 ): Promise<void> {
   const group = { type: "group", name: groupId } as const;
   const change = { ...group, set: { [KEY]: LEVEL } };
@@ -33,8 +40,19 @@ export async function requireIsolation(
     const applied = nodes.map((node) => untilApplied(cluster, groupId, node));
     await within(cluster.clock, PROPAGATION_MS_MAX, Promise.allSettled(applied));
   };
+  let cause = `no response within ${STUCK_MS} ms`;
+  const noteCause = (error: unknown): never => {
+    cause = reason(error);
+    throw error;
+  };
+  const timer = cluster.clock.schedule(STUCK_MS, () => {
+    const what = `The worker fetches no records until it has verified or set ${KEY}`;
+    const remedy = 'Check the brokers and controllers, or pass isolationLevel: "group" to queue()';
+    stuck(`${what}: ${cause}. ${remedy}`);
+  });
   try {
-    await cluster.persist(attempt, { signal, timeoutMs: Number.POSITIVE_INFINITY });
+    const options = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+    await cluster.persist(() => unlessAborted(attempt().catch(noteCause), signal), options);
   } catch (error) {
     if (!(error instanceof BrokerRefused)) throw error;
     const what = `Cannot verify or set ${KEY}=${LEVEL} for group "${groupId}": ${reason(error)}`;
@@ -42,6 +60,8 @@ export async function requireIsolation(
       "Grant DescribeConfigs and AlterConfigs on the group. Or set the config as an " +
       'administrator, and then grant DescribeConfigs or pass isolationLevel: "group" to queue()';
     throw new BrokerRefused(error.error, `${what}. ${remedy}`);
+  } finally {
+    timer.cancel();
   }
 }
 
