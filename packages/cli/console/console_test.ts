@@ -201,6 +201,12 @@ test("formatterNamed json has all of a record, and JSON in it where that is aske
   assert.is(shown("key.deserializer=hex").key, "31");
 });
 
+test("formatterNamed json rejects a header name whose bytes were replaced", () => {
+  const key = new TextDecoder().decode(Uint8Array.of(0x68, 0xff));
+  const record = { ...RECORD, headers: [{ key, value: null }] };
+  assert.throws(() => formatterNamed("json", new Map())(record), /header name.*without --json/);
+});
+
 test("formatterNamed shows records of internal topics as JSON, and leaves out the others", () => {
   const key = Uint8Array.fromHex("0001" + "000167" + "000174" + "00000002");
   const value = Uint8Array.fromHex(

@@ -25,7 +25,7 @@ export function jsonFormatter(properties: ReadonlyMap<string, string>): Formatte
     const { keyJson, valueJson } = record;
     const head = { topic, partition, offset, timestamp, timestampType, deliveryCount };
     const headers = record.headers.map(
-      (one) => `{"key":${JSON.stringify(one.key)},${header("value", one.value)}}`,
+      (one) => `{"key":${headerName(one.key)},${header("value", one.value)}}`,
     );
     const members = [
       JSON.stringify(head).slice(1, -1),
@@ -37,6 +37,14 @@ export function jsonFormatter(properties: ReadonlyMap<string, string>): Formatte
     ];
     return encodeText(`{${members.join(",")}}\n`);
   };
+}
+
+/** The client decodes names as UTF-8, so U+FFFD may stand for bytes that it has replaced. */
+function headerName(name: string): string {
+  if (!name.includes("\ufffd")) return JSON.stringify(name);
+  const problem = `the header name "${excerpt(name)}" has invalid UTF-8 or U+FFFD`;
+  const remedy = "Print the record without --json, or skip it with consume --skip-message-on-error";
+  throw new Failure(`${problem}, so JSON may not have its exact bytes. ${remedy}`);
 }
 
 /** `json` is inserted as text, because parsing it would round its numbers. */

@@ -1,7 +1,7 @@
 // dead-letters show: dead letters whole, as `consume` prints records.
 
 import { DEAD_LETTER_HEADERS } from "@odradek/client";
-import { formatterNamed } from "../console/formatters.ts";
+import { formatterNamed, printRecord } from "../console/formatters.ts";
 import { choiceOf } from "./choice.ts";
 import type { DeadLettersContext } from "./context.ts";
 import { storedLetters, stretchesOf } from "@odradek/operations/dead_letters/stored_letters";
@@ -27,7 +27,7 @@ export async function showLetters({ cluster, flags, terminal }: DeadLettersConte
     // A stack trace has many lines, and the text format has one line per record.
     const { record } = letter;
     const headers = record.headers.filter(({ key }) => json || key !== DEAD_LETTER_HEADERS.stack);
-    terminal.write(format({ ...record, headers }));
+    printRecord({ ...record, headers }, { formatter: format, isLenient: false, terminal });
     if (--left <= 0) return;
   }
 }
