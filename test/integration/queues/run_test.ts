@@ -79,6 +79,24 @@ test("an oversized record leaves a dead letter with its offset in its last deliv
   assert.match(`${letter?.headers["__dlq.errors.message"]}`, "no address (without its value");
 });
 
+test("a last delivery leaves a dead letter if the key and headers are oversized too", async () => {
+  const group = { "share.delivery.count.limit": "2" };
+  await using b = await QueueBench.start({ records: 0, group });
+  const configs = { "max.message.bytes": "999" };
+  await b.kafka.admin.createTopics([{ name: "jobs.dead", configs }]);
+  await using producer = b.kafka.producer();
+  const large = "x".repeat(1000);
+  await producer.send(JOBS, { key: large, value: "v", headers: [{ key: "h", value: large }] });
+  for (let delivery = 1; delivery <= 2; delivery++) {
+    const worker = b.worker({ deadLetters: "jobs.dead" });
+    (await worker.call(0)).reject(new Rejected("no address"));
+    assert.match((await errorOf(worker.running)).message, "Raise max.message.bytes");
+    await worker.queue.close();
+  }
+  const [letter] = await b.broker.records("jobs.dead");
+  assert.equal([letter?.key, letter?.headers["__dlq.errors.offset"]], [null, "0"]);
+});
+
 test("a worker that may not write dead letters takes no record", async () => {
   const config = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

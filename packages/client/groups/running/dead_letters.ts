@@ -6,9 +6,9 @@ import type { Connections } from "../../cluster/connections.ts";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 import type { Delivery, ProducerRecord } from "../../producer/record.ts";
 import { RecordError } from "../../record_error.ts";
-import { BrokerRefused } from "../../refused.ts";
 import { headerTexts } from "../../telemetry/trace_headers.ts";
 import { TransactionError } from "../../transactions/transaction_error.ts";
+import { isTooLarge as isBatchTooLarge } from "../../producer/fate.ts";
 
 /**
  * The headers added to a dead letter; their values are strings. Kafka's share groups write the same
@@ -124,17 +124,18 @@ export function unwrittenLetter(record: ConsumerRecord, cause: unknown): RecordE
 
 export function isTooLarge(error: unknown): boolean {
   const cause = error instanceof TransactionError ? error.cause : error;
-  return cause instanceof BrokerRefused && cause.error === "MESSAGE_TOO_LARGE";
+  return cause instanceof Error && isBatchTooLarge(cause);
 }
 
 const WITHOUT_VALUE = " (without its value, which is too large for this topic)";
 const SHORT_REASON_LENGTH = 200;
 
-/** The headers of this letter still locate the original. */
+/** Also drops the original key and headers. The letter's own headers locate the record. */
 export function withoutValue(letter: DeadLetter): DeadLetter {
   const { record, failure } = letter;
   const error = reason(failure.error).slice(0, SHORT_REASON_LENGTH) + WITHOUT_VALUE;
-  return { ...letter, record: { ...record, value: null }, failure: { ...failure, error } };
+  const empty = { ...record, key: null, value: null, headers: [] };
+  return { ...letter, record: empty, failure: { ...failure, error } };
 }
 
 /** Whether a dead letter with this message is from `withoutValue`. */
