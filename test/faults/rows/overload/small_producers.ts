@@ -24,7 +24,7 @@ export class SmallProducers {
     this.#producer(TOPICS.acksAll, { acks: -1, isTimed: false }),
   ];
 
-  /** Judges the whole seconds from `sinceMs` until now. */
+  /** Checks each complete second after `sinceMs`. */
   judge(verdicts: Verdicts, sinceMs: number): void {
     const nowMs = performance.now();
     const seconds = Array.from({ length: Math.floor((nowMs - sinceMs) / 1000) }, (_, i) => i);
