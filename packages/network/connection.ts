@@ -226,6 +226,15 @@ export class Connection implements Receiver {
     this.#endIfDone();
   }
 
+  /** Like `close`, but starts no further request and limits waits. False if already closing. */
+  dismiss(): boolean {
+    const wasOpen = !this.#frames.isClosed;
+    this.#stop();
+    this.#signal.limitWait(this.#answers.newest);
+    this.#endIfDone();
+    return wasOpen;
+  }
+
   /** Closes the connection without waiting for the requests of a client that has sent EOF. */
   expire(): void {
     if (this.#isIdle) this.close();

@@ -271,10 +271,8 @@ export class Listener implements Entrance {
     if (this.#options.login === undefined) return;
     for (const connection of this.#connections) {
       const { login } = connection.facts;
-      if (login?.isRemoved !== true) continue;
-      login.reportRemoval();
-      this.#ended(connection);
-      connection.destroy();
+      // A user that deletes itself must still get the response.
+      if (login?.isRemoved && connection.dismiss()) login.reportRemoval();
     }
   }
 

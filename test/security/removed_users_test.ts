@@ -6,6 +6,7 @@ import { dial } from "@odradek/network/outgoing/dial";
 import type { Peer } from "@odradek/network/peer";
 import { type SaslCredentials, saslLogin } from "@odradek/network/security/sasl/client/credentials";
 import { tcpTransport } from "@odradek/network/transport";
+import { AlterUserScramCredentials } from "@odradek/protocol/messages/alter_user_scram_credentials";
 import { CreateDelegationToken } from "@odradek/protocol/messages/create_delegation_token";
 import { ExpireDelegationToken } from "@odradek/protocol/messages/expire_delegation_token";
 import { suite } from "uvu";
@@ -111,6 +112,17 @@ test("a user that is created again at once loses its old connections", async () 
     await alter("--user", "frank", "--delete-config", SCRAM);
     await alter(...create);
     await until("frank is disconnected", () => !frank.isOpen);
+  }
+});
+
+test("a user that deletes itself gets the response, and is then disconnected", async () => {
+  for (let round = 0; round < 5; round++) {
+    await alter("--user", "grace", "--add-config", `${SCRAM}=[password=grace-secret]`);
+    const grace = await connectAs("grace", SCRAM);
+    const body = { deletions: [{ name: "grace", mechanism: 2 }], upsertions: [] };
+    const { results } = await grace.ask(AlterUserScramCredentials, { version: 0, body }, TIMEOUT);
+    assert.is(results[0]?.errorCode, 0);
+    await until("grace is disconnected", () => !grace.isOpen);
   }
 });
 

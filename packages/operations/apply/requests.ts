@@ -7,7 +7,12 @@ import {
   type NewTopic,
   type Outcome,
 } from "@odradek/client";
-import { randomSalt, saltedPassword } from "@odradek/network/security/sasl/scram";
+import { refusalOf } from "@odradek/client/refused";
+import { randomSalt, SCRAM_MECHANISMS, saltedPassword } from "@odradek/network/security/sasl/scram";
+import { AlterUserScramCredentials } from "@odradek/protocol/messages/alter_user_scram_credentials";
+import type { UserCredential } from "../assessment/change.ts";
+import { isInUse } from "../assessment/credentials.ts";
+import { readPrincipals } from "../assessment/reads.ts";
 import type { ApplyAction, PasswordCredential, Requests } from "./actions.ts";
 
 export interface Rejection {
@@ -78,16 +83,16 @@ export async function sendRequests(
     () => 1,
   );
   await run("deleteTopic", (items) => admin.deleteTopics(items));
-  await run(
-    "deleteCredential",
-    oneByOne((credential) => deleteCredential(admin, credential)),
-  );
+  const inUse = await credentialsInUse(cluster, actions);
+  const deleteOne = oneByOne<UserCredential>((credential) => deleteCredential(admin, credential));
+  await run("deleteCredential", (items) => deleteOne(items.filter((one) => !inUse.has(one))));
   await run(
     "deleteAcl",
     (items) => admin.deleteAcls(items),
     () => 1,
   );
-  return rejections;
+  // No request can follow this one, since it closes the caller's or the nodes' connections.
+  return inUse.size === 0 || rejections.length > 0 ? rejections : deleteTogether(cluster, inUse);
 }
 
 function ownedBy<K extends keyof Requests>(
@@ -137,9 +142,35 @@ function setCredential({ admin, random }: Cluster, credential: PasswordCredentia
   return admin.alterScramUser({ user, set: [{ mechanism, ...salting, saltedPassword: salted }] });
 }
 
-function deleteCredential(
-  admin: Admin,
-  { user, mechanism }: Requests["deleteCredential"],
-): Promise<void> {
+function deleteCredential(admin: Admin, { user, mechanism }: UserCredential): Promise<void> {
   return admin.alterScramUser({ user, unset: [mechanism] });
+}
+
+async function credentialsInUse(
+  cluster: Cluster,
+  actions: readonly ApplyAction[],
+): Promise<Map<UserCredential, ApplyAction>> {
+  const deletions = actions.flatMap((action) => ownedBy(action, "deleteCredential"));
+  if (deletions.length === 0) return new Map();
+  const principals = await readPrincipals(cluster);
+  return new Map(deletions.filter(([credential]) => isInUse(credential, principals)));
+}
+
+/** Sends one request for all credentials. */
+async function deleteTogether(
+  cluster: Cluster,
+  actions: ReadonlyMap<UserCredential, ApplyAction>,
+): Promise<Rejection[]> {
+  const deletions = [...actions.keys()].map(({ user, mechanism }) => ({
+    name: user,
+    mechanism: SCRAM_MECHANISMS[mechanism],
+  }));
+  const { results } = await cluster.persist(() =>
+    cluster.ask("any", AlterUserScramCredentials, { deletions, upsertions: [] }),
+  );
+  return [...actions].flatMap(([credential, action]) => {
+    const result = results.find(({ user }) => user === credential.user);
+    const error = result && refusalOf(result.errorCode, result.errorMessage);
+    return error ? [{ action, error }] : [];
+  });
 }

@@ -43,6 +43,11 @@ export async function assessCredentials(
   findings.unknown.push({ subject: "configs", cause: "response", names, message });
 }
 
+/** Whether deleting the credential closes the connections of the caller or of the nodes. */
+export function isInUse(credential: UserCredential, principals: ClusterPrincipals): boolean {
+  return roleOf([credential], principals, false) !== undefined;
+}
+
 /** Who depends on these credentials of one user. A super user may use any of its mechanisms. */
 function roleOf(
   credentials: readonly UserCredential[],
