@@ -2,7 +2,7 @@
 // in files of their own and change it: appending (log.ts), rolling, removal, truncation and
 // compaction. Nothing outside of the package uses the core.
 
-import { assert, type Clock, type Files, wallTime } from "@odradek/base";
+import { assert, type Clock, Fault, type Files, wallTime } from "@odradek/base";
 import type { CompactionConfig, TombstoneExpiry } from "./compaction/range.ts";
 import {
   Confirmation,
@@ -14,7 +14,14 @@ import { formatEpochs, LEADER_EPOCH_FILE, replaceFile } from "./directories/chec
 import { Durability } from "./durability.ts";
 import type { LeaderEpochs } from "./epochs.ts";
 import { ProducerStates } from "./producers/producers.ts";
-import { RecentWriters } from "./producers/recent_writers.ts";
+import {
+  ALL_RECENT,
+  FEW_PRODUCERS,
+  type RecentWriters,
+  writeFirstRecentOffset,
+  writersAfterTruncation,
+  writersAtCheck,
+} from "./producers/recent_writers.ts";
 import type { RetentionLimits } from "./retention.ts";
 import type { RollConfig } from "./segments/roll.ts";
 import type { Segment } from "./segments/segment.ts";
@@ -59,6 +66,8 @@ export interface LogState {
   readonly segments: readonly Segment[];
   /** Undefined: the log has no producers. */
   readonly producers: ProducerStates | undefined;
+  /** Default: all appends count as recent. */
+  readonly recentWriters?: RecentWriters;
   readonly epochs: LeaderEpochs;
   /** Whether `epochs` differ from their file. */
   readonly hasNewEpochs: boolean;
@@ -138,8 +147,8 @@ export class LogCore {
   startOffsetMin: number;
   /** The checkpoints on disk have at least this log start offset, or the segments imply it. */
   checkpointedStart: number;
+  recentWriters: RecentWriters;
   #localStartOffset: number;
-  #recentWriters: RecentWriters | undefined;
   #endOffset: number;
 
   constructor(state: LogState, files: Files, clock: Clock) {
@@ -147,6 +156,7 @@ export class LogCore {
     this.config = state.config;
     this.list = new SegmentList(state.segments);
     this.#producers = state.producers;
+    this.recentWriters = state.recentWriters ?? ALL_RECENT;
     this.epochs = state.epochs;
     this.#localStartOffset = state.localStartOffset;
     this.startOffsetMin = state.startOffsetMin ?? state.localStartOffset;
@@ -268,10 +278,22 @@ export class LogCore {
   /** Forgets producers that have been idle for `idleMsMax`. */
   expireProducers(idleMsMax: number): void {
     if (this.#producers === undefined) return;
-    const { clock, endOffset } = this;
-    this.#recentWriters ??= new RecentWriters(this.#producers.all());
-    const keptOffset = this.#recentWriters.firstOffset(endOffset, clock.monotonic(), idleMsMax);
-    this.#producers.expire(wallTime(clock), idleMsMax, keptOffset);
+    const { clock, endOffset, producerCount } = this;
+    const check = { endOffset, monotonicMs: clock.monotonic(), idleMsMax };
+    const writers = writersAtCheck(this.recentWriters, check);
+    this.#producers.expire(wallTime(clock), idleMsMax, writers.firstOffset);
+    const expiredCount = writers.expiredCount + producerCount - this.producerCount;
+    this.recentWriters = { ...writers, expiredCount };
+    if (expiredCount <= FEW_PRODUCERS || this.closing !== undefined) return;
+    this.durability.later(async () => {
+      try {
+        await writeFirstRecentOffset(this.files, this.directory, this.recentWriters.firstOffset);
+        this.recentWriters = { ...this.recentWriters, expiredCount: 0 };
+      } catch (error) {
+        // A hint must not fail the log, as on a full volume. The next check writes it again.
+        if (!(error instanceof Fault)) throw error;
+      }
+    });
   }
 
   get segments(): readonly Segment[] {
@@ -285,8 +307,9 @@ export class LogCore {
 
   /** Moves the ends of the log, between which records can be read. */
   publish({ localStartOffset = this.#localStartOffset, endOffset = this.#endOffset }): void {
-    // A truncated log uses its offsets again.
-    if (endOffset < this.#endOffset) this.#recentWriters = undefined;
+    if (endOffset < this.#endOffset) {
+      this.recentWriters = writersAfterTruncation(this.recentWriters, endOffset);
+    }
     this.#localStartOffset = localStartOffset;
     if (localStartOffset < this.startOffsetMin) this.startOffsetMin = localStartOffset;
     this.#endOffset = endOffset;

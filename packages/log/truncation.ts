@@ -16,6 +16,7 @@ import { removeGaplessMark } from "./opening/gapless_mark.ts";
 import { withTruncationMark } from "./opening/roll_marks.ts";
 import { loadProducers } from "./producers/load.ts";
 import { ProducerStates } from "./producers/producers.ts";
+import { lowerFirstRecentOffset } from "./producers/recent_writers.ts";
 import { removeSnapshots } from "./producers/snapshot_files.ts";
 import { discard } from "./removal.ts";
 import { makeSegment } from "./rolling.ts";
@@ -132,4 +133,5 @@ async function forget(core: LogCore, endOffset: number): Promise<void> {
   core.epochs.truncateFromEnd(endOffset);
   core.writeEpochs();
   await removeSnapshots(core.files, core.directory, (offset) => offset > endOffset);
+  await lowerFirstRecentOffset(core.files, core.directory, core.endOffset);
 }

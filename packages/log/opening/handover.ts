@@ -37,6 +37,7 @@ export function handOver(core: LogCore): LogHandover {
     directory,
     segments: core.segments.map(segmentHandover),
     producers: core.hasProducers ? core.producers.handOver() : undefined,
+    recentWriters: core.recentWriters,
     epochs: core.epochs.entries,
     hasNewEpochs: durability.areEpochsUnwritten,
     localStartOffset: core.localStartOffset,

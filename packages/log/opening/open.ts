@@ -8,7 +8,7 @@ import { LeaderEpochs } from "../epochs.ts";
 import { type LogConfig, PartitionLog } from "../log.ts";
 import { emptySegment, makeDirectory } from "./making.ts";
 import { ProducerStates } from "../producers/producers.ts";
-import { firstRecentOffset } from "../producers/recent_writers.ts";
+import { FEW_PRODUCERS, readFirstRecentOffset } from "../producers/recent_writers.ts";
 import { openSegment, reopenSegment } from "../segments/segment_files.ts";
 import type { TierState } from "../tier/state.ts";
 import {
@@ -144,7 +144,9 @@ export async function openLog(
   if (found?.syncedMarks) await removeSyncedMarks(files, directory, found.syncedMarks);
   const known = found?.producers ?? [];
   const producers = known.length === 0 ? undefined : new ProducerStates(known);
-  producers?.expire(wallTime(clock), config.producerIdleMsMax, firstRecentOffset(known));
+  const isMany = known.length > FEW_PRODUCERS;
+  const keptOffset = isMany ? await readFirstRecentOffset(files, directory) : 0;
+  producers?.expire(wallTime(clock), config.producerIdleMsMax, keptOffset);
   const localStartOffset = Math.max(logStartOffset, segments[0]?.baseOffset ?? 0);
   return new PartitionLog(
     {

@@ -9,6 +9,7 @@ import { loadEpochs } from "../epoch_file.ts";
 import { LeaderEpochs } from "../epochs.ts";
 import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
+import { hasFirstRecentOffset, lowerFirstRecentOffset } from "../producers/recent_writers.ts";
 import { removeSnapshots, snapshotOffsetsAmong } from "../producers/snapshot_files.ts";
 import { repairTransactions } from "../producers/transaction_repair.ts";
 import { recoverLog, type Recovered, type RecoveryRequest } from "./recovery.ts";
@@ -189,6 +190,7 @@ async function complete(
     // end on are used again, so a later truncation must not load these snapshots.
     await removeSnapshots(files, directory, (offset) => offset > endOffset);
   }
+  if (hasFirstRecentOffset(entries)) await lowerFirstRecentOffset(files, directory, endOffset);
   const { fromOffset = Number.POSITIVE_INFINITY } = recovered ?? {};
   const epochs = recovered === undefined
     ? await loadEpochs(files, directory)
