@@ -14,7 +14,7 @@ export interface LeadershipServices {
   readonly sessionEndMs?: (() => number) | undefined;
 }
 
-/** Whether the controller cannot fence this broker for missing heartbeats within `marginMs`. */
-export function hasSession({ clock, sessionEndMs }: LeadershipServices, marginMs = 0): boolean {
-  return clock.monotonic() + marginMs < (sessionEndMs?.() ?? Number.POSITIVE_INFINITY);
+/** Whether the controller cannot have fenced this broker for missing heartbeats. */
+export function hasSession({ clock, sessionEndMs }: LeadershipServices): boolean {
+  return clock.monotonic() < (sessionEndMs?.() ?? Number.POSITIVE_INFINITY);
 }

@@ -5,28 +5,21 @@
 // 3. After an abort, its consumer seeks to the offsets that the former coordinator returns.
 // 4. The application repeats transactions that it has committed.
 //
-// A successor commits nothing while this broker is in the ISR without following it. So a broker
-// needs its followers' confirmation only if it may be fenced. Early fencing and a new controller
-// can shorten its session, so that is the case as soon as a heartbeat is overdue.
+// A successor is elected from the in-sync and the eligible leader replicas. So if none of them is
+// in a later leader epoch now, no other broker has committed records. A controller session is no
+// such proof: early fencing ends it at once, without this broker's knowledge.
 
 import { Fault, type NodeId } from "@odradek/base";
 import { withTimeout } from "@odradek/base/async/deadline";
 import type { PartitionImage } from "@odradek/metadata";
-import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { errors } from "@odradek/protocol/errors";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { hasSession, type LeadershipServices } from "../cluster/controller_session.ts";
 import { placeOf } from "./route.ts";
 
-export interface ConfirmationServices extends LeadershipServices {
-  readonly config: ResolvedConfig;
-}
-
 type Verdict = "confirmed" | "replaced" | "unknown";
 
-/** The number of heartbeat intervals after which the next heartbeat is overdue. */
-const OVERDUE_INTERVALS = 1.5;
 /**
  * The client's heartbeats wait behind the request. If one times out, which can take only a second,
  * librdkafka drops the connection, and during a rebalance never fetches its offsets again.
@@ -45,32 +38,35 @@ const REPLACED: readonly unknown[] = [errors.NONE.code, FENCED];
  * successor is known, or if this broker's session has ended and another replica is electable.
  */
 export async function confirmCoordinator(
-  services: ConfirmationServices,
+  services: LeadershipServices,
   topic: string,
   key: string,
 ): Promise<void> {
-  const { nodeId, image, config, clock } = services;
-  const overdueMs = OVERDUE_INTERVALS * config.value("broker.heartbeat.interval.ms");
-  const marginMs = Math.max(0, config.value("broker.session.timeout.ms") - overdueMs);
-  if (hasSession(services, marginMs)) return;
+  const { nodeId, image, clock } = services;
   const placed = placeOf(image(), topic, key)?.partition;
   if (placed?.leader !== nodeId) throw new Refusal("NOT_COORDINATOR");
-  const { replicas, isr, eligibleLeaderReplicas } = placed;
-  if (replicas.length === 1 || (isr.length === 1 && hasSession(services))) return;
+  const electable = electableFollowers(placed);
+  // Without them, only an unclean election can replace this broker.
+  if (placed.replicas.length === 1 || (electable.length === 0 && hasSession(services))) return;
   const probing = probeFollowers(services, topic, placed);
   const verdict = await withTimeout(probing, { clock, timeoutMs: CONFIRMATION_MS_MAX });
   if (verdict === "confirmed") return;
-  const mayBeReplaced = !hasSession(services) && isr.length + eligibleLeaderReplicas.length > 1;
+  const mayBeReplaced = !hasSession(services) && electable.length > 0;
   if (verdict === "replaced" || mayBeReplaced) throw new Refusal("NOT_COORDINATOR");
   throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS");
 }
 
-/** Resolves as soon as one in-sync follower has seen a later epoch, even if others are silent. */
+function electableFollowers({ leader, isr, eligibleLeaderReplicas }: PartitionImage): NodeId[] {
+  return [...isr, ...eligibleLeaderReplicas].filter((id) => id !== leader);
+}
+
+/** Resolves as soon as one follower has seen a later epoch, even if others are silent. */
 function probeFollowers(
-  { nodeId, links }: ConfirmationServices,
+  { nodeId, links }: LeadershipServices,
   topic: string,
-  { partition, isr, leaderEpoch }: PartitionImage,
+  placed: PartitionImage,
 ): Promise<Verdict> {
+  const { partition, leaderEpoch } = placed;
   const errorAt = async (id: NodeId, currentLeaderEpoch: number): Promise<number | undefined> => {
     const partitions = [{ partition, currentLeaderEpoch, leaderEpoch }];
     const body = { replicaId: nodeId, topics: [{ topic, partitions }] };
@@ -91,7 +87,7 @@ function probeFollowers(
     }
     return false;
   };
-  Promise.all(isr.filter((id) => id !== nodeId).map(isFollowing)).then((all) => {
+  Promise.all(electableFollowers(placed).map(isFollowing)).then((all) => {
     resolve(all.length > 0 && all.every(Boolean) ? "confirmed" : "unknown");
   }, reject);
   return promise;

@@ -10,15 +10,16 @@ import {
   type OffsetFetchResponse,
 } from "@odradek/protocol/messages/offset_fetch";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { LeadershipServices } from "../cluster/controller_session.ts";
 import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
-import { type ConfirmationServices, confirmCoordinator } from "../coordinators/leadership.ts";
+import { confirmCoordinator } from "../coordinators/leadership.ts";
 import { placeOf } from "../coordinators/route.ts";
 import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import { describeInSlices, RepeatLimit } from "../calls/long_lists.ts";
 import { resolveTopic } from "./topics.ts";
 
-type OffsetFetchServices = GroupServices & ConfirmationServices;
+type OffsetFetchServices = GroupServices & LeadershipServices;
 type GroupAnswer = NonNullable<OffsetFetchResponse["groups"]>[number];
 type TopicAnswer = GroupAnswer["topics"][number];
 

@@ -9,13 +9,14 @@ import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import type { Properties } from "../node/properties.ts";
 import { BROKERS, CONTROLLER, ScriptedCluster } from "./scripted_cluster.ts";
 
 const test = suite("a former group coordinator");
 
 /** Broker 1 is the coordinator, and the group has committed offset 1. */
-async function committedGroup(replicas = [1, 2, 3]) {
-  const nodes = new ScriptedCluster(1, { "offsets.topic.num.partitions": 1 });
+async function committedGroup(replicas = [1, 2, 3], settings: Properties = {}) {
+  const nodes = new ScriptedCluster(1, { "offsets.topic.num.partitions": 1, ...settings });
   for (const id of [CONTROLLER, ...BROKERS]) await nodes.start(id);
   const cluster = nodes.connect("client");
   const drafts = ["t", "__consumer_offsets"].map((name) => ({ name, replicas: [replicas] }));
@@ -55,6 +56,39 @@ for (const [from, ids] of [
     await commit(2, 2n);
     assert.is(await fetchFromFirst(true), "NOT_COORDINATOR");
     assert.is(await fetchFromFirst(false), 1n, "tools can still read its offsets");
+  });
+}
+
+for (const isLastInSync of [false, true]) {
+  const which = isLastInSync ? "the last in-sync replica" : "a coordinator";
+  test(`${which} that is fenced early returns no outdated offsets`, async () => {
+    const timeouts = { "broker.session.timeout.ms": 60_000, "broker.heartbeat.interval.ms": 8000 };
+    const settings = { ...timeouts, "replica.lag.time.max.ms": 2000, "min.insync.replicas": 2 };
+    const group = await committedGroup([1, 2, 3], settings);
+    const { nodes, cluster, commit, fetchFromFirst, cutOff } = group;
+    await nodes.within(sleep(nodes.world.clock, 2000));
+    if (isLastInSync) {
+      cutOff([2, 3]);
+      // A follower leaves the ISR only if it lacks a record.
+      const partitions = [{ partitionIndex: 0, committedOffset: 1n, committedMetadata: "" }];
+      const topics = [{ name: "t", topicId: nodes.replica(1, "t")?.topicId as never, partitions }];
+      const request = { groupId: "g", memberId: "", topics };
+      await nodes.within(cluster.ask({ node: 1 }, OffsetCommit, request));
+      const isAlone = () => nodes.replica(1, "__consumer_offsets")?.inSyncCount === 1;
+      await nodes.until("1 is the last in-sync replica", isAlone);
+    }
+    // A firewall rejects the connections of the cluster, and then admits the client again.
+    nodes.world.network.unplug((owner) => owner.startsWith("node-1."), { isRefused: true });
+    cutOff([]);
+    const startMs = nodes.world.clock.monotonic();
+    const successor = () =>
+      [2, 3].find((id) => nodes.replica(id, "__consumer_offsets")?.role === "leader");
+    await nodes.until("1 is replaced", () => successor() !== undefined);
+    await commit(successor() as number, 2n);
+    assert.ok(nodes.world.clock.monotonic() - startMs < 4000, "it was fenced early");
+    cutOff([2, 3, CONTROLLER]);
+    nodes.world.network.unplug(() => false);
+    assert.is(await fetchFromFirst(true), "COORDINATOR_LOAD_IN_PROGRESS");
   });
 }
 
@@ -124,7 +158,7 @@ test("clients stay with an unconfirmed coordinator until its session ends", asyn
     results.add(await fetchFromFirst(true));
     await nodes.within(sleep(nodes.world.clock, 250));
   }
-  assert.equal([...results], [1n, "COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR"]);
+  assert.equal([...results], ["COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR"]);
 });
 
 test.run();
