@@ -28,10 +28,13 @@ test("a topic name selects only itself, also in a list", () => {
   const selected = (text: string): string[] => topics.filter(topicPattern(text));
   assert.equal(selected("orders.v1"), ["orders.v1"]);
   assert.equal(selected("orders.v."), []);
-  for (const list of ["orders.v1,audit", "au.*|orders.v1"]) {
+  const lists = ["orders.v1,audit", "au.*|orders.v1", "orders.v1,(a|b)udit"];
+  for (const list of [...lists, "[a(|]udit|orders.v1", "\\Q(|\\E|orders.v1|audit"]) {
     assert.equal(selected(list), ["orders.v1", "audit"]);
   }
-  for (const pattern of ["(orders.v1)", "orders.v.*"]) assert.is(selected(pattern).length, 3);
+  for (const pattern of ["(orders.v1)", "(a|orders.v1|b)", "orders.v.*"]) {
+    assert.is(selected(pattern).length, 3);
+  }
   assert.not(partitionPattern("orders.v1", "0")({ topic: "orders-v1", partition: 0 }));
 });
 

@@ -2,8 +2,8 @@
 // comma means "or", and blanks and surrounding quotes are dropped.
 
 import { JavaPattern } from "@odradek/base/patterns/java/java_pattern";
+import { withLiteralNames } from "@odradek/base/patterns/literal_names";
 import { PatternError } from "@odradek/base/patterns/pattern_error";
-import { problemOfTopicName } from "@odradek/metadata/topic_names";
 import { Failure } from "../failure.ts";
 
 /** Throws Failure if `text` is not a regular expression in Java's syntax. */
@@ -17,16 +17,4 @@ export function topicPattern(text: string): (topic: string) => boolean {
     if (!(error instanceof PatternError)) throw error;
     throw new Failure(`${text} is an invalid regex: ${error.message}`);
   }
-}
-
-/**
- * A valid topic name selects only itself, even if no such topic exists: otherwise, repeating the
- * deletion of `orders.v1` would delete `orders-v1`.
- */
-export function withLiteralNames(source: string): string {
-  // A "|" may be inside a group, a class or a quotation.
-  if (/[([]|\\[Q|]/.test(source)) return source;
-  const literal = (part: string) =>
-    problemOfTopicName(part) === undefined ? part.replaceAll(".", "\\.") : part;
-  return source.split("|").map(literal).join("|");
 }

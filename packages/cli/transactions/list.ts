@@ -1,12 +1,14 @@
 // transactions list: the transactional ids of all coordinators.
 
+import { withLiteralNames } from "@odradek/base/patterns/literal_names";
 import { printTabbed, type TransactionsContext, trying } from "./context.ts";
 
 const TITLES = ["TransactionalId", "Coordinator", "ProducerId", "TransactionState"];
 
 export async function listTransactions(context: TransactionsContext): Promise<void> {
   const { admin, flags, terminal } = context;
-  const { durationFilter = -1, transactionalIdPattern: pattern } = flags;
+  const { durationFilter = -1, transactionalIdPattern } = flags;
+  const pattern = transactionalIdPattern && withLiteralNames(transactionalIdPattern);
   const openForMs = durationFilter < 0 ? undefined : durationFilter;
   const transactions = await trying("Failed to list transactions", () =>
     admin.listTransactions({ openForMs, pattern }),

@@ -1,6 +1,7 @@
 // What a link copies: which topics and groups, and which configs of a topic. Pure.
 
 import { LinearPattern } from "@odradek/base/patterns/linear_pattern";
+import { alternativesOf } from "@odradek/base/patterns/literal_names";
 import { PatternError } from "@odradek/base/patterns/pattern_error";
 import type { LinkSettings, SourceTopic } from "@odradek/protocol/messages/odradek/mirrors";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
@@ -86,9 +87,16 @@ export function patternFilter(settings: LinkSettings): (topic: string) => boolea
 
 export function groupFilter(settings: LinkSettings): (groupId: string) => boolean {
   const { groupPattern, excludedGroupPattern } = settings;
-  const included = compile(groupPattern);
-  const excluded = excludedGroupPattern ? compile(excludedGroupPattern) : undefined;
-  return (groupId) => included.matches(groupId) && excluded?.matches(groupId) !== true;
+  const isIncluded = groupMatcher(groupPattern);
+  const isExcluded = excludedGroupPattern ? groupMatcher(excludedGroupPattern) : undefined;
+  return (groupId) => isIncluded(groupId) && isExcluded?.(groupId) !== true;
+}
+
+/** A group id can contain operators, as `$Default` does, and must still match itself. */
+function groupMatcher(pattern: string): (groupId: string) => boolean {
+  const compiled = compile(pattern);
+  const ids = new Set([pattern, ...alternativesOf(pattern)]);
+  return (groupId) => ids.has(groupId) || compiled.matches(groupId);
 }
 
 /** -1 for the whole log. A compacted topic is a table, which needs its old records too. */

@@ -1,11 +1,11 @@
 // The flags that the subcommands of odradek mirror share.
 
+import { withLiteralNames } from "@odradek/base/patterns/literal_names";
 import type { OverrideOptions } from "@odradek/operations/assessment/change";
 import type { LinkChange } from "@odradek/operations/mirroring/links";
 import type { OperationContext } from "@odradek/operations/operation";
 import { type Command, InvalidArgumentError } from "commander";
 import { connection } from "../../flags/connection.ts";
-import { withLiteralNames } from "../../flags/topic_pattern.ts";
 import { gather, gatherProperty, integer } from "../../flags/values.ts";
 import { OperationDisplay } from "../../operations/operation_display.ts";
 import type { OperationFlags } from "../../operations/run_operation.ts";
