@@ -34,8 +34,9 @@ async function copy(name: string, records: readonly Contents[], flags = "") {
   const read = async (from: string) => {
     const all: unknown[] = [];
     for await (const batch of kafka.read(topic(from, { key: bytes }), { until: "end" })) {
-      for (const { key, value, headers } of batch) {
-        all.push([key?.toHex(), value?.toHex(), headers.map((h) => [h.key, h.value?.toHex()])]);
+      for (const { key, value, headers, timestamp } of batch) {
+        const pairs = headers.map((one) => [one.key, one.value?.toHex()]);
+        all.push([key?.toHex(), value?.toHex(), pairs, timestamp]);
       }
     }
     assert.is(all.length, records.length);
@@ -84,6 +85,8 @@ test("a line that does not give exact contents is rejected with the remedy", asy
     ['{"value":"0g","valueEncoding":"hex"}', "pairs of hex digits"],
     ['{"value":"7","valueFormat":"long"}', "export it without a deserializer"],
     ['{"value":{},"valueFormat":"schema"}', "--value-subject"],
+    ['{"value":"a","timestamp":"today"}', "milliseconds since 1970"],
+    ['{"value":"a","timestamp":9007199254740993}', "below 2^53"],
     ['{"value":"a","valueTruncated":true}', "it is truncated"],
   ] as const) {
     const { status, errors } = await odradek("produce --topic empty --json", line);

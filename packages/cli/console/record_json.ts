@@ -67,9 +67,9 @@ function partWriter(deserializer: string): PartWriter {
 const HEADER_FIELDS = new Set(["key", "value", "valueEncoding", "valueFormat"]);
 const RECORD_FIELDS = new Set([
   ...HEADER_FIELDS,
-  ...["keyEncoding", "keyFormat", "headers"],
+  ...["keyEncoding", "keyFormat", "headers", "timestamp"],
   // These describe where the record was, and are not written.
-  ...["topic", "partition", "offset", "timestamp", "timestampType", "deliveryCount", "state"],
+  ...["topic", "partition", "offset", "timestampType", "deliveryCount", "state"],
 ]);
 
 /** The source text of an object's members. */
@@ -93,7 +93,8 @@ export class JsonRecordReader {
       JSON.parse(text);
       const members = objectMembers(text, RECORD_FIELDS);
       const content = (part: Part) => contentOf(members, part, this.#encodedParts.includes(part));
-      return { key: content("key"), value: content("value"), headers: headersOf(members) };
+      const contents = { key: content("key"), value: content("value") };
+      return { ...contents, headers: headersOf(members), ...timestampOf(members) };
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
       throw new Failure(`Line ${this.#lineNumber} is not a record of --json: ${reason(error)}`);
@@ -114,6 +115,17 @@ function objectMembers(json: string, known: ReadonlySet<string>): Members {
   }
   if (!members.has("value")) throw new SyntaxError('"value" is missing; a tombstone has null');
   return members;
+}
+
+/** A record without a timestamp, which Kafka reports as -1, gets the current time. */
+function timestampOf(members: Members): Pick<LineRecord, "timestamp"> {
+  const timestamp: unknown = JSON.parse(members.get("timestamp") ?? "null");
+  if (timestamp === null || timestamp === -1) return {};
+  if (typeof timestamp === "number" && Number.isSafeInteger(timestamp) && timestamp >= 0) {
+    return { timestamp };
+  }
+  const remedy = "remove it to use the current time";
+  throw new SyntaxError(`"timestamp" must be milliseconds since 1970, below 2^53; ${remedy}`);
 }
 
 function headersOf(members: Members): NonNullable<LineRecord["headers"]> {
