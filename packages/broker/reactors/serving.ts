@@ -159,6 +159,7 @@ export class Serving {
       quotas,
     });
     this.#self = new SelfConnections({ node, dispatch: this.#dispatch, clock, logger });
+    this.mirrors.holdCleanup();
     if (options.reactor.index === 0) {
       options.data.features.attach("balancing", this.#makeLoadReporter(services));
     }

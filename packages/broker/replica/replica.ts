@@ -97,6 +97,8 @@ export class Replica implements ConfirmationListener {
   tiering: ReplicaTiering | undefined;
   /** Compaction stays below this offset. A backup lowers it until it has uploaded the log. */
   compactionLimit = Number.POSITIVE_INFINITY;
+  /** Until when retention and compaction wait, in monotonic ms: see `isCleanupHeld`. */
+  cleanupHeldUntilMs = Number.NEGATIVE_INFINITY;
   readonly #context: ReplicaContext;
   #role: ReplicaRole = "leaderless";
   #config: TopicConfig;

@@ -4,6 +4,7 @@ import type { ClusterImage } from "@odradek/metadata";
 import { allState } from "@odradek/metadata/extensions/stored";
 import { EXTENSION_STATE } from "@odradek/metadata/extensions/table";
 import type { MirrorParts } from "./context.ts";
+import { FailoverHolds } from "./failover_holds.ts";
 import type { ReactorMirrors } from "./reactor_mirrors.ts";
 import type { MirrorService } from "./service.ts";
 
@@ -15,13 +16,19 @@ export async function loadMirroring(): Promise<typeof ReactorMirrors> {
 }
 
 export interface LazyMirrors extends MirrorService {
+  /** Call it before any replica is opened. */
+  holdCleanup(): void;
   start(): Promise<unknown>;
 }
 
 export function lazyMirrors(parts: () => MirrorParts): LazyMirrors {
   let starting: Promise<ReactorMirrors> | undefined;
-  const start = (): Promise<ReactorMirrors> => (starting ??= attachMirrors(parts()));
+  let holds: FailoverHolds | undefined;
+  const start = (): Promise<ReactorMirrors> => (starting ??= attachMirrors(parts(), holds));
   return {
+    holdCleanup: () => {
+      holds = attachHolds(parts());
+    },
     start,
     report: async () => (await start()).report(),
     // The console polls every cluster for links, which must not load the modules.
@@ -40,9 +47,21 @@ function hasMirrors(image: ClusterImage): boolean {
   return allState(image).some(({ kind }) => kind === link || kind === mirror);
 }
 
-async function attachMirrors(parts: MirrorParts): Promise<ReactorMirrors> {
+function attachHolds({ reactor, data }: MirrorParts): FailoverHolds | undefined {
+  const { config } = reactor.broker.node;
+  const links = [...new Set(config.value("odradek.mirror.links"))];
+  if (links.length === 0) return undefined;
+  const checkIntervalMs = config.value("log.retention.check.interval.ms");
+  const [{ clock }, { logger }] = [reactor.ports, reactor.diagnostics];
+  const holds = new FailoverHolds({ links, checkIntervalMs, clock, logger });
+  data.features.attach("failover holds", holds);
+  return holds;
+}
+
+async function attachMirrors(parts: MirrorParts, holds?: FailoverHolds): Promise<ReactorMirrors> {
   const Mirrors = await loadMirroring();
   const mirrors = new Mirrors(parts);
   parts.data.features.attach("mirroring", mirrors, parts.data.partitions.all());
+  holds?.start(mirrors.readPromoted);
   return mirrors;
 }

@@ -18,11 +18,13 @@ import type { ReplicaFeature } from "../../replica/feature.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { allows } from "../../replica/states.ts";
 import { failureText, type MirrorContext, type MirrorParts } from "./context.ts";
+import type { ReadPromoted } from "./failover_holds.ts";
 import { LinkFetchers } from "./records/link_fetchers.ts";
 import { ProgressFiles } from "./records/progress_file.ts";
 import { recordProgress } from "./records/progress_recorder.ts";
 import { verifySlice } from "./records/verify.ts";
 import type { LinkReport, MirrorService } from "./service.ts";
+import { readPromotedTopics } from "./source/promoted_topics.ts";
 import { SourceCluster } from "./source/source_cluster.ts";
 import { describeLink } from "./status.ts";
 import { compareLog } from "./switch/divergence.ts";
@@ -128,6 +130,8 @@ export class ReactorMirrors implements MirrorService, ReplicaFeature {
     outcomeOf(() =>
       compareLog(this.#context, this.#running.get(call.link)?.source, { ...ref, ...call }),
     );
+
+  readonly readPromoted: ReadPromoted = (link) => readPromotedTopics(this.#context, link);
 
   #start(name: string, clusterId: string): void {
     const stopping = new AbortController();

@@ -15,7 +15,7 @@ import type {
 import { isFull } from "../../directories/free_space.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { replaceLog } from "../../replica/writing/copy.ts";
-import { auditDeletion } from "../../replica/writing/removal.ts";
+import { auditDeletion, isCleanupHeld } from "../../replica/writing/removal.ts";
 import { QUERY_WAIT_MS, resultOf, type TieringContext } from "./context.ts";
 import { compareHistories, divergence, type HistoryComparison, missingRange } from "./lineage.ts";
 import { rewriteLostMarkers } from "./lost_markers.ts";
@@ -178,6 +178,7 @@ export class ManifestWriter {
     const { config } = partition.log;
     const { ms = -1, bytes = -1 } = config.tiering?.retention ?? {};
     if (state === undefined || this.#isUnconfirmed || (ms < 0 && bytes < 0)) return;
+    if (isCleanupHeld(partition, clock)) return;
     // Segments below the log start offset still expire, which ends that conflict.
     if (this.conflict !== undefined && state.endOffset >= partition.log.logStartOffset) return;
     const retentionMs = ms < 0 ? Number.POSITIVE_INFINITY : ms;

@@ -12,7 +12,7 @@ import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { Slices } from "../../calls/slices.ts";
 import { isExhausted, scratchVolumeOf } from "../../directories/free_space.ts";
 import type { Replica } from "../../replica/replica.ts";
-import { applyRetention, closeOverdue } from "../../replica/writing/removal.ts";
+import { applyRetention, closeOverdue, isCleanupHeld } from "../../replica/writing/removal.ts";
 
 export interface CompactorOptions {
   readonly jobs: Jobs;
@@ -224,6 +224,7 @@ export class Compactor {
   #isEligible(partition: Replica): boolean {
     const { clock, isPaused } = this.#options;
     if (partition.log.config.compaction === undefined || partition.isGone) return false;
+    if (isCleanupHeld(partition, clock)) return false;
     // Compaction needs free space before it releases any.
     if (isExhausted(partition.directory) || isPaused?.(partition) === true) return false;
     const backoff = this.#backoffs.get(partition);

@@ -7,7 +7,7 @@ import { CompactionShare } from "@odradek/log";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ReplicaFeature } from "../../replica/feature.ts";
 import type { Replica } from "../../replica/replica.ts";
-import { applyRetention } from "../../replica/writing/removal.ts";
+import { applyRetention, isCleanupHeld } from "../../replica/writing/removal.ts";
 import { type CompactionTotals, Compactor } from "./compactor.ts";
 import type { Partitions } from "../partitions.ts";
 import { Slices } from "../../calls/slices.ts";
@@ -53,7 +53,7 @@ export class Upkeep implements ReplicaFeature {
 
   constructor(options: UpkeepOptions) {
     this.#options = options;
-    const { config, partitions } = options;
+    const { config, partitions, clock } = options;
     const compactor = new Compactor({
       ...options,
       share: options.compactionShare ?? new CompactionShare(),
@@ -63,7 +63,11 @@ export class Upkeep implements ReplicaFeature {
     });
     this.#compactor = compactor;
     this.#loops = [
-      this.#each("log.retention.check.interval.ms", (one) => applyRetention(one)),
+      this.#each("log.retention.check.interval.ms", (one) => {
+        // A tiered log removes only uploaded segments here. Its leader checks the hold.
+        const isHeld = one.tiering === undefined && isCleanupHeld(one, clock);
+        return isHeld ? undefined : applyRetention(one);
+      }),
       this.#each("producer.id.expiration.check.interval.ms", ({ log }) => {
         log.expireProducers(config().value("producer.id.expiration.ms"));
         return undefined;

@@ -1,6 +1,7 @@
 // Removes records from the beginning of a partition, because a client deletes them or the topic's
 // retention does not keep them.
 
+import type { Clock } from "@odradek/base";
 import type { RetentionDeletion } from "@odradek/log/retention";
 import { Refusal } from "@odradek/protocol/refusal";
 import { isFull } from "../../directories/free_space.ts";
@@ -31,6 +32,11 @@ export function applyRetention(replica: Replica): Promise<void> | undefined {
   if (replica.isGone) return undefined;
   if (replica.tiering !== undefined) return replica.tiering.retain();
   return isFull(replica.directory) ? freeSpace(replica) : removeExpired(replica);
+}
+
+/** Whether a feature postpones retention and compaction. A full volume overrides that. */
+export function isCleanupHeld({ cleanupHeldUntilMs, directory }: Replica, clock: Clock): boolean {
+  return cleanupHeldUntilMs > clock.monotonic() && !isFull(directory);
 }
 
 async function freeSpace(replica: Replica): Promise<void> {

@@ -12,8 +12,8 @@ export const MIRRORING = table({
   "odradek.log.cleanup.enable": boolean(
     true,
     {},
-    "If false, neither retention nor compaction removes records. For an old primary until its " +
-      "failback.",
+    "If false, neither retention nor compaction removes records. For an old primary that " +
+      "cannot reach the new one, until its failback.",
   ),
 });
 

@@ -7,7 +7,7 @@ import { JoinGroup } from "@odradek/protocol/messages/join_group";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
-import { PARTITION, type Site } from "../site.ts";
+import { isBetweenSites, PARTITION, type Site } from "../site.ts";
 import { commit, committed, link, SAVE, split, THREE } from "./steps.ts";
 
 const test = suite("failback of a compacted topic");
@@ -103,8 +103,11 @@ for (const [means, setPolicy] of Object.entries(POLICY_SETTERS)) {
     async (a, b) => {
       await link(a, b);
       await split(b, async () => {});
+      // A broker that restarts and learns of the failover would not compact.
+      a.world.network.sever(isBetweenSites);
       await setPolicy(a, "compact");
       await divergeAndCopy(a);
+      a.world.network.sever(() => false);
       await setPolicy(a, "delete");
       if (a.leader().nodeId !== 3) await a.restart(a.leader().nodeId);
       await a.inSync();

@@ -8,7 +8,7 @@ import { planReplay, replay } from "@odradek/operations/mirroring/switch/replay"
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { assertFails, assertIdentical, scenariosOf } from "../scenario.ts";
-import { PARTITION, type Site, WITH_STORE } from "../site.ts";
+import { isBetweenSites, PARTITION, type Site, WITH_STORE } from "../site.ts";
 import { imitate, REDPANDA } from "../vendors.ts";
 import { commit, committed, interruptedAt, link, SAVE, split, THREE } from "./steps.ts";
 
@@ -155,28 +155,49 @@ const EXPIRING = {
   tiered: { a: { settings: WITH_STORE }, configs: { ...BRIEF, "remote.storage.enable": "true" } },
 };
 for (const [kind, options] of Object.entries(EXPIRING)) {
-  for (const cleans of [true, false]) {
-    scenario(
-      `expired ${kind} records are ${cleans ? "counted" : "saved"}`,
-      options,
-      async (a, b) => {
-        await link(a, b);
-        await split(b, () => a.produce("xy"));
-        await b.configure({ "retention.ms": "-1" });
-        await b.produce("def");
-        a.settings["odradek.log.cleanup.enable"] = cleans;
-        await a.restart(1, () => a.pass(70_000));
-        await a.pass(40_000);
-        const { warnings } = await planReversal(b.context, b.reversalOf(a));
-        assert.is(/deleted at least 2 offsets of topic orders/.test(warnings.join()), cleans);
-        const { saved, lost } = await b.reverse(a, SAVE);
-        assert.equal(
-          [saved[0]?.records, lost[0]?.offsets],
-          cleans ? [undefined, 2] : [2, undefined],
-        );
-      },
-    );
+  for (const isReachable of [true, false]) {
+    const outcome = isReachable ? "saved" : "counted if the new primary is unreachable";
+    scenario(`expired ${kind} records are ${outcome}`, options, async (a, b) => {
+      await link(a, b);
+      await split(b, () => a.produce("xy"));
+      await b.configure({ "retention.ms": "-1" });
+      await b.produce("def");
+      if (!isReachable) a.world.network.sever(isBetweenSites);
+      await a.restart(1, () => a.pass(70_000));
+      await a.pass(40_000);
+      a.world.network.sever(() => false);
+      const { warnings } = await planReversal(b.context, b.reversalOf(a));
+      assert.is(/deleted at least 2 offsets of topic orders/.test(warnings.join()), !isReachable);
+      const { saved, lost } = await b.reverse(a, SAVE);
+      const expected = isReachable ? [2, undefined] : [undefined, 2];
+      assert.equal([saved[0]?.records, lost[0]?.offsets], expected);
+      assert.is(a.leader().cleanupHeldUntilMs, -Infinity);
+    });
   }
+}
+
+scenario("a primary that has a mirror keeps its retention", { configs: BRIEF }, async (a, b) => {
+  await link(a, b);
+  await a.restart(1, () => a.pass(70_000));
+  await a.pass(15_000);
+  assert.is(a.leader().log.logStartOffset, a.leader().log.endOffset);
+});
+
+for (const end of ["the copy is deleted", "producers continue"]) {
+  scenario(`a rehearsal suspends retention until ${end}`, { configs: BRIEF }, async (a, b) => {
+    await link(a, b);
+    await split(b, async () => undefined);
+    await a.restart(1, () => a.pass(70_000));
+    await a.pass(40_000);
+    assert.is(a.leader().log.logStartOffset, 0);
+    if (end === "the copy is deleted")
+      (await b.admin.deleteTopics([PARTITION.topic])).forEach(unwrap);
+    for (let round = 0; round < 4; round++) {
+      if (end === "producers continue") await a.produce("z");
+      await a.pass(11_000);
+    }
+    assert.ok(a.leader().log.logStartOffset > 0);
+  });
 }
 
 for (const [policy, days] of Object.entries({ delete: 8, "compact,delete": 30 })) {
