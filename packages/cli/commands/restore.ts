@@ -77,7 +77,7 @@ export const restore: CliCommand = {
       .option("--keep-expired", "set retention.ms=-1 on the topics whose records would expire")
       .option("--allow-incomplete", "accept an incomplete point, and skip damaged records")
       .option("--allow-unconfirmed", "also restore records that it only copied from earlier points")
-      .option("--allow-access", "restore even if a principal that was denied can then read --topic")
+      .option("--allow-access", "restore even if more clients can then read the records")
       .addOption(new Option("--without-secrets", "do not restore SCRAM users").conflicts("topic"))
       .action((flags: RestoreFlags) => run(flags, terminal));
   },

@@ -5,23 +5,48 @@ import type { Cluster } from "@odradek/client";
 import { type AclContent, aclKey, coversName } from "@odradek/metadata/access/acl_patterns";
 import { ACL_PERMISSIONS, ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
 import { liftsGroupDenial, readAcls, verdictOf } from "../assessment/access_changes.ts";
+import { principalsAt } from "../assessment/reads.ts";
 import { counted } from "../texts.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
+
+/** A way in which clients could read records that the point's ACLs kept from them. */
+interface Exposure {
+  readonly risk: string;
+  readonly remedy: string;
+}
+
+export const NO_AUTHORIZER: Exposure = {
+  risk: "The backup has ACLs, but this cluster has no authorizer, so every client has full access",
+  remedy: "Set authorizer.class.name",
+};
+
+export function addExposure(
+  { risk, remedy }: Exposure,
+  { allowAccess }: Pick<RestoreRequest, "allowAccess">,
+  { warnings, obstacles }: RestoreFindings,
+): void {
+  if (allowAccess) warnings.push(risk);
+  else obstacles.push(`${risk}. ${remedy}, or add --allow-access`);
+}
 
 /** A restore of one topic changes no ACL, so its records get those that match its name now. */
 export async function assessTopicAccess(
   cluster: Cluster,
-  { source, topic = "", as: name = topic, allowAccess }: RestoreRequest,
-  { warnings, obstacles }: RestoreFindings,
+  request: RestoreRequest,
+  findings: RestoreFindings,
 ): Promise<void> {
+  const { source, topic = "", as: name = topic } = request;
+  const { warnings } = findings;
   if (source.image.acls.size === 0) return;
   const before = [...source.image.acls.values()].filter(
     (acl) => acl.resourceType === ACL_RESOURCE_TYPES.Topic && coversName(acl, topic),
   );
   const now = await readAcls(cluster, name);
-  if (now === undefined) {
-    warnings.push(`This cluster has no authorizer, so no ACL keeps a client from reading ${name}`);
-    return;
+  if (now === undefined) return addExposure(NO_AUTHORIZER, request, findings);
+  const losesAcls = name !== topic && before.length > 0 && now.length === 0;
+  if (losesAcls && (await isOpenWithoutAcls(cluster))) {
+    const risk = `No ACL matches ${name}, so allow.everyone.if.no.acl.found opens it to everyone`;
+    addExposure({ risk, remedy: "First add its ACLs" }, request, findings);
   }
   const principals = [...new Set([...before, ...now].map(({ principal }) => principal))].sort();
   for (const operation of ["Read", "Write"] as const) {
@@ -39,15 +64,23 @@ export async function assessTopicAccess(
     const denied = principals.filter((one) => was(one) === "denied" && isOpen(one));
     const change = (verb: string, some: string[]): string =>
       `By the current ACLs, ${counted("principal", some)} will ${verb} ${operation} on ${name}`;
-    if (gaining.length > 0) warnings.push(change("gain", gaining));
+    // The ACLs of the same name were written for these records, but those of another were not.
+    if (gaining.length > 0 && operation === "Read" && name !== topic) {
+      const exposure = { risk: change("gain", gaining), remedy: "Choose another name" };
+      addExposure(exposure, request, findings);
+    } else if (gaining.length > 0) warnings.push(change("gain", gaining));
     if (losing.length > 0) warnings.push(change("lose", losing));
     if (operation !== "Read" || denied.length === 0) continue;
     const past = `In the backup, an ACL denies Read to ${counted("principal", denied)}`;
     const risk = `${past}, but none does for ${name} now`;
-    const remedy = "First add it with odradek acls --add --deny-principal, or add --allow-access";
-    if (allowAccess) warnings.push(risk);
-    else obstacles.push(`${risk}. ${remedy}`);
+    const remedy = "First add it with odradek acls --add --deny-principal";
+    addExposure({ risk, remedy }, request, findings);
   }
+}
+
+async function isOpenWithoutAcls(cluster: Cluster): Promise<boolean> {
+  const principals = await cluster.persist(() => principalsAt(cluster, "any"));
+  return Boolean(principals?.isOpenWithoutAcls);
 }
 
 /** A restore adds the point's ACLs, including those that were deleted since, and removes none. */

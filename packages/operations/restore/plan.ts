@@ -104,7 +104,7 @@ async function planParts(
 ): Promise<PlannedWork> {
   const { source, only = [] } = request;
   const hasSettings = only.some((part) => part !== "offsets");
-  const all = hasSettings ? await planSettings(cluster, source, { ...findings, only }) : undefined;
+  const all = hasSettings ? await planSettings(cluster, request, findings) : undefined;
   const existing = only.includes("offsets")
     ? await findExistingTopics(cluster, request, findings)
     : [];
@@ -125,7 +125,7 @@ async function planWithTopics(
   const { cluster } = context;
   const { source } = request;
   const isCluster = request.topic === undefined;
-  const allSettings = isCluster ? await planSettings(cluster, source, findings) : undefined;
+  const allSettings = isCluster ? await planSettings(cluster, request, findings) : undefined;
   const all = await planKeptTopics(context, { ...request, ...allSettings }, findings);
   const topics = all.filter(({ state }) => state !== "complete");
   // Settings precede the first complete topic, and may have been changed deliberately since.

@@ -16,9 +16,10 @@ import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import { CopyScramCredentials } from "@odradek/protocol/messages/odradek/copies";
 import type { OperationContext } from "../operation.ts";
 import { counted } from "../texts.ts";
+import { addExposure, NO_AUTHORIZER } from "./access.ts";
 import { persist, send } from "./requests.ts";
-import type { RestorePart, RestoreSelection } from "./selection.ts";
-import type { RestoreFindings, RestoreSource } from "./source.ts";
+import type { RestorePart } from "./selection.ts";
+import type { RestoreFindings, RestoreRequest, RestoreSource } from "./source.ts";
 
 export interface RestoredSettings {
   readonly clusterConfigs: Readonly<Record<string, string>>;
@@ -38,17 +39,16 @@ const ITEMS_PER_REQUEST = 500;
 
 export async function planSettings(
   cluster: Cluster,
-  source: RestoreSource,
-  { warnings, only }: RestoreFindings & Pick<RestoreSelection, "only">,
+  request: RestoreRequest,
+  findings: RestoreFindings,
 ): Promise<RestoredSettings> {
+  const { source, only } = request;
+  const { warnings } = findings;
   const { image, hasSecrets } = source;
   const has = (part: RestorePart): boolean => only?.includes(part) ?? true;
   let acls = has("acls") ? [...image.acls.values()] : [];
   if (acls.length > 0 && !(await hasAuthorizer(cluster))) {
-    warnings.push(
-      "ACLs are not restored, so every client can read every topic: " +
-        "this cluster has no authorizer.class.name",
-    );
+    addExposure(NO_AUTHORIZER, request, findings);
     acls = [];
   }
   if (has("users") && !hasSecrets) {

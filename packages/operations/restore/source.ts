@@ -60,7 +60,7 @@ export interface RestoreRequest extends RestoreSelection {
   readonly discardWrites?: boolean | undefined;
   /** Whether a point with exceptions is accepted, and damaged ranges are skipped. */
   readonly allowIncomplete?: boolean | undefined;
-  /** Whether `topic` is restored although a principal that was denied can then read it. */
+  /** Whether records are restored although clients can then read what the point's ACLs denied. */
   readonly allowAccess?: boolean | undefined;
   /** Whether the topics whose records would expire at once get `retention.ms=-1`. */
   readonly keepExpired?: boolean | undefined;

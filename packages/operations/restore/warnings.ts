@@ -11,7 +11,7 @@ import type { TopicRestore } from "./topics.ts";
 import { hasWholeTransactions } from "./transactions.ts";
 
 export function* contentWarnings(
-  { source, topic, as }: RestoreRequest,
+  { source, topic }: RestoreRequest,
   topics: readonly TopicRestore[],
 ): Generator<string> {
   const { skippedTopics, excludedTopics } = source.point;
@@ -21,9 +21,6 @@ export function* contentWarnings(
   if (topic === undefined && skippedTopics.length > 0) {
     const skipped = counted("topic", skippedTopics);
     yield `The point lacks ${skipped}, deleted or being restored at the time`;
-  }
-  if (as !== undefined && as !== topic && source.image.acls.size > 0) {
-    yield `The ACLs of ${topic} do not protect its records in ${as}: check who may read that topic`;
   }
   const namesOf = (matches: (partition: BackedUpPartition) => boolean, among = topics): string[] =>
     among.flatMap(({ name, stored }) =>
