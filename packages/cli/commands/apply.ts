@@ -20,7 +20,6 @@ import type { Terminal } from "../terminal.ts";
 interface ApplyFlags extends OperationFlags, ManifestFlags, OverrideOptions, UnknownOptions {
   readonly prune?: string | true;
   readonly passwordDir?: string;
-  readonly rewriteSecrets?: boolean;
   readonly check?: boolean;
 }
 
@@ -42,7 +41,6 @@ export const apply: CliCommand = {
       .option("--strimzi <cluster>", "only Strimzi resources of this cluster; repeatable", gather)
       .option("--prune [prefix]", "delete what is not declared, or only names with this prefix")
       .option("--password-dir <directory>", "password files, each named after its user")
-      .option("--rewrite-secrets", "write passwords and sensitive configs without comparing them")
       .option(...ALLOW_LOCKOUT)
       .option(...ALLOW_DATA_LOSS)
       .addOption(
@@ -54,7 +52,7 @@ export const apply: CliCommand = {
 };
 
 async function run(flags: ApplyFlags, terminal: Terminal): Promise<void> {
-  const { prune, rewriteSecrets = false } = flags;
+  const { prune } = flags;
   // An unset shell variable must not widen the deletion to the whole cluster.
   if (prune === "") throw new Failure("The prefix of --prune is empty; omit it to prune all names");
   const manifest = await readManifests(flags);
@@ -63,7 +61,6 @@ async function run(flags: ApplyFlags, terminal: Terminal): Promise<void> {
     mode: flags.execute ? "execute" : flags.check ? "check" : "plan",
     prune: prune === undefined ? undefined : { prefix: prune === true ? "" : prune },
     passwords: await readPasswords(manifest.users, flags.passwordDir, terminal),
-    rewritesSecrets: rewriteSecrets,
   } as const;
   let prepared: PreparedApply | undefined;
   await runOperation(flags, terminal, {

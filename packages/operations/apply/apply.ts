@@ -18,7 +18,7 @@ import { readState } from "./read_state.ts";
 import { type Rejection, sendRequests } from "./requests.ts";
 import type { ClusterState, DeclaredState, UserState } from "./state.ts";
 
-export type ApplyOptions = Omit<DifferenceOptions, "changedPasswords"> & ApplyCheckOptions;
+export type ApplyOptions = Pick<DifferenceOptions, "passwords"> & ApplyCheckOptions;
 
 export interface ApplyPlan extends OperationPlan {
   readonly changes: readonly ResourceChange[];
@@ -52,7 +52,14 @@ export async function prepareApply(
     comparePasswords(cluster, sharedUsers(manifest, state), options),
     signal,
   );
-  const difference = differenceOf(manifest, state, { ...options, changedPasswords: changed });
+  // A secret that cannot be compared is written. A check would then never report a match.
+  const rewritesSecrets = options.mode !== "check";
+  const changedPasswords = new Set(rewritesSecrets ? [...changed, ...unknown] : changed);
+  const difference = differenceOf(manifest, state, {
+    ...options,
+    changedPasswords,
+    rewritesSecrets,
+  });
   const { actions, kept } = difference;
   const checks = await unlessAborted(
     checkApply(cluster, { manifest, state, actions }, options),
@@ -70,7 +77,7 @@ export async function prepareApply(
       ...keptWarnings("--prune would delete", kept),
       ...keptWarnings("outside the prefix of --prune, KafkaUsers keep", difference.outOfScope),
       ...prefixWarnings(options, [manifest, state]),
-      ...passwordWarnings(unknown),
+      ...(rewritesSecrets ? [] : uncomparedWarnings(unknown, difference.uncompared)),
     ],
     obstacles: [...difference.obstacles, ...rejections.map(rejectionText), ...checks.obstacles],
     unknown: checks.unknown,
@@ -134,25 +141,24 @@ function sharedUsers(manifest: DeclaredState, { users }: ClusterState): UserStat
 async function comparePasswords(
   cluster: Cluster,
   users: readonly UserState[],
-  { passwords, rewritesSecrets }: ApplyOptions,
-): Promise<{ changed: Set<string>; unknown: string[] }> {
-  const changed = new Set<string>();
+  { passwords }: ApplyOptions,
+): Promise<{ changed: string[]; unknown: string[] }> {
+  const changed: string[] = [];
   const unknown: string[] = [];
   for (const { name: user, credentials } of users) {
     const password = passwords.get(user);
     if (password === undefined) continue;
     const check = { user, password, mechanisms: [...credentials.keys()] };
-    const result = rewritesSecrets ? "different" : await checkPassword(cluster, check);
-    if (result === "different") changed.add(user);
+    const result = await checkPassword(cluster, check);
+    if (result === "different") changed.push(user);
     else if (result === "unknown") unknown.push(user);
   }
   return { changed, unknown };
 }
 
-function passwordWarnings(users: readonly string[]): string[] {
-  if (users.length === 0) return [];
-  const what = `the passwords of ${counted("user", users)} were not compared`;
-  return [`${what}, since this listener lacks their mechanisms; --rewrite-secrets sets them`];
+function uncomparedWarnings(users: readonly string[], configs: readonly string[]): string[] {
+  const secrets = [...users.map((user) => `the password of ${user}`), ...configs];
+  return secrets.length === 0 ? [] : [`--check cannot compare ${counted("secret", secrets)}`];
 }
 
 /** The prefix may be a pattern, or a file name that lacks its -f. */

@@ -36,6 +36,8 @@ export interface StateDifference {
   readonly kept: ResourceChange[];
   /** What a KafkaUser no longer declares, but the prefix of `prune` excludes. */
   readonly outOfScope: ResourceChange[];
+  /** The declared sensitive configs that are already set, and may have another value. */
+  readonly uncompared: string[];
   /** Differences that `apply` cannot resolve. */
   readonly obstacles: string[];
 }
@@ -72,7 +74,13 @@ const DEFINITIONS = {
 } as const;
 
 class Comparison {
-  readonly difference: StateDifference = { actions: [], kept: [], outOfScope: [], obstacles: [] };
+  readonly difference: StateDifference = {
+    actions: [],
+    kept: [],
+    outOfScope: [],
+    uncompared: [],
+    obstacles: [],
+  };
   readonly #options: DifferenceOptions;
 
   constructor(options: DifferenceOptions) {
@@ -118,6 +126,8 @@ class Comparison {
     const { type, name } = wanted;
     const set = [...wanted.config].filter(([key, value]) => {
       const before = current.config.get(key);
+      if (before === null)
+        this.difference.uncompared.push(`${key} of ${type} ${name || "default"}`);
       if (before === null) return this.#options.rewritesSecrets;
       return before === undefined || canonical(type, key, before) !== canonical(type, key, value);
     });

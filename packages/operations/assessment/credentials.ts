@@ -78,7 +78,7 @@ async function replacedPassword(
   const result = await checkPassword(cluster, { user, password, mechanisms });
   if (result === "same") return [];
   const message = `A new password for ${user} locks out ${role} until their JAAS config has it`;
-  return [{ kind: "lockout", needsOverride: result === "different", message }];
+  return [{ kind: "lockout", needsOverride: true, message }];
 }
 
 /** An application's user has ACLs. A super user needs none, and a node needs ClusterAction. */

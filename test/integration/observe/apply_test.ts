@@ -1,11 +1,15 @@
 // odradek apply and odradek export, against embedded brokers with an authorizer.
 
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { BrokerRefused } from "@odradek/client";
+import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { prepareApply } from "@odradek/operations/apply/apply";
 import { parseManifest } from "@odradek/operations/apply/files/manifest";
+import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { textOf } from "../../harness/commands.ts";
 import { withBench } from "./apply_bench.ts";
 
 const test = suite("odradek apply and export");
@@ -105,7 +109,6 @@ test("a changed password is detected and written", () =>
     await bench.execute("users: [{name: alice, mechanisms: SCRAM-SHA-256, password: other}]");
     await bench.execute(user("first"));
     assert.match(await bench.apply(user("first")), NOTHING);
-    assert.match(await bench.apply(user("first"), "--rewrite-secrets"), "Alter user alice");
     assert.match(
       await bench.apply(user("next")),
       "Alter user alice: password [hidden] -> [hidden]",
@@ -114,6 +117,25 @@ test("a changed password is detected and written", () =>
     assert.ok(await bench.canAuthenticate("alice", "next"));
     assert.match(await bench.apply(user(`"\${PASSWORD}"`)), /line 1: .* contains a placeholder/);
   }));
+
+test("a secret that cannot be compared is written, and --check names it", async () => {
+  await using broker = await startBroker();
+  await inTemporaryDirectory(async (folder) => {
+    const file = join(folder, "a.yaml");
+    const apply = async (secret: string, flag: string): Promise<string> => {
+      const users = `users: [{name: alice, password: ${secret}}]`;
+      await writeFile(file, `${users}\nbrokers: [{id: 1, config: {plugin.token: ${secret}}}]`);
+      return await textOf("apply", "-f", file, flag, "--bootstrap-server", broker.address);
+    };
+    assert.match(await apply("first", "--execute"), /Done\.\n$/);
+    const rotation = await apply("next", "--execute");
+    assert.match(rotation, "Alter user alice: password [hidden] -> [hidden]", rotation);
+    assert.match(rotation, /plugin.token \[hidden\] -> \[hidden\].*Done\.\n$/s);
+    const uncompared = "2 secrets (the password of alice, plugin.token of broker 1)";
+    const check = await apply("next", "--check");
+    assert.is(check, `${NOTHING}Warning: --check cannot compare ${uncompared}\n`);
+  });
+});
 
 test("only --prune deletes, within the sections of the files and its prefix", () =>
   withBench(async (bench) => {
@@ -215,7 +237,6 @@ test("a change that times out is not reported as rejected", () =>
       mode: "execute",
       prune: { prefix: "" },
       passwords: new Map(),
-      rewritesSecrets: false,
     });
     const result = await prepared.execute(context).then(() => "Done", String);
     assert.match(result, /did not confirm 1 change \(topic old\).*may still take effect/);
