@@ -140,7 +140,7 @@ test("a grown stateful input commits no wrong result, and a repartition keeps th
     await f.output(20);
     await grow(f, 3);
     await f.write(KEYS);
-    assert.match(`${await first.ended}`, "repartition() of 2 partitions");
+    assert.match(`${await first.ended}`, /repartition\(.*(of 2 partitions|partitions: 2,)/);
     assert.is((await f.output(20)).length, 20);
     const next = await f.running({ topology: rerouted() });
     assert.equal([await countsOf(f, next), next.warnings], [allAt(2), []]);
@@ -194,7 +194,7 @@ test("a producer that changes its partitioner stops the run, and a repartition h
     await f.prepare(KEYS);
     await f.write(KEYS.map((key) => ({ key, value: "", partition: crc32(key) % 2 })));
     const stopped = f.start({ run: { deadLetters: "dead" } });
-    assert.match(`${await stopped.ended}`, "through a repartition() of 2 partitions");
+    assert.match(`${await stopped.ended}`, 'repartition("letters", { partitions: 2,');
     assert.equal(await countsOf(f, await f.running({ topology: rerouted() })), allAt(2));
   }));
 

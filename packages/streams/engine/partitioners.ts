@@ -15,10 +15,12 @@ export type KeyPartitioner = "murmur2" | "crc32" | "manual" | PartitionFunction;
 /** More misplaced keys indicate another partitioner, which misplaces at least half of them. */
 export const STRAY_SHARE_MAX = 0.2;
 
+export const byCrc32: PartitionFunction = (key, partitions) => crc32(key) % partitions;
+
 /** Throws Fault "configuration", as does the function if it selects no partition. */
 export function partitionFunctionOf(given: KeyPartitioner = "murmur2"): PartitionFunction {
   if (given === "murmur2" || given === "manual") return partitionOfKey;
-  if (given === "crc32") return (key, partitions) => crc32(key) % partitions;
+  if (given === "crc32") return byCrc32;
   if (typeof given !== "function") {
     throw wrongArgument("partitioner", given, '"murmur2", "crc32", "manual" or a function');
   }

@@ -26,9 +26,9 @@ import type { CommittedTime } from "../time/group_time.ts";
 import { TaskTime } from "../time/task_time.ts";
 import { reportDrop } from "./drops.ts";
 import { InputQueue } from "./input_queue.ts";
-import type { KeyChecker, KeyCheckerContext } from "./keys.ts";
+import type { KeyChecker, KeyCheckerContext } from "./keys/checker.ts";
 import type { LocalStore } from "./local_state.ts";
-import type { InstanceContext } from "./options.ts";
+import { resetOf } from "./options.ts";
 import type { StreamTaskStatus } from "./status.ts";
 import { QueuedStep, StepQueue } from "./step_queue.ts";
 
@@ -296,15 +296,6 @@ export class ActiveTask {
       headers: entry.fires ? callbackHeaders(operator, row) : [],
     };
   }
-}
-
-/** Tables and repartition topics must be read completely. */
-export function resetOf(
-  { plan, settings }: InstanceContext,
-  topic: string,
-): "earliest" | "latest" | "fail" {
-  const isStream = plan.externalInputs.includes(topic) && !plan.inputs.get(topic)?.isTable;
-  return isStream ? settings.consumer.reset : "earliest";
 }
 
 function callbackHeaders(operator: Operator, row: DueRow["row"]): ConsumerRecord["headers"] {

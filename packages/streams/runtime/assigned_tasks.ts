@@ -9,13 +9,13 @@ import { keyOf } from "@odradek/base";
 import { type Coordinator, Fetcher, OutputSerializer } from "@odradek/client/internal";
 import type { Holding, Holdings, TaskRoles } from "../group/assignor.ts";
 import type { TaskSpec } from "../group/topics.ts";
-import { ActiveTask, resetOf } from "./active_task.ts";
+import { ActiveTask } from "./active_task.ts";
 import type { TransactionBudget } from "./budget.ts";
 import { ChangelogReader } from "./changelog_reader.ts";
 import type { InputQueue } from "./input_queue.ts";
-import { KeyChecker } from "./keys.ts";
+import { KeyChecker } from "./keys/checker.ts";
 import { LocalState } from "./local_state.ts";
-import type { InstanceContext } from "./options.ts";
+import { type InstanceContext, resetOf } from "./options.ts";
 import { checkRemovedRepartitions } from "./removed_repartitions.ts";
 import { checkpointsOf, restoreTask } from "./restore.ts";
 import { StepScheduler } from "./scheduler.ts";
@@ -199,6 +199,15 @@ export class AssignedTasks {
     );
     if (signal.aborted || context.signal.aborted) return;
     this.keys.sampleStores(spec, context.stores);
+    await this.keys
+      .compareInputs([spec], {
+        signal: AbortSignal.any([signal, context.signal]),
+        timeoutMs: Number.POSITIVE_INFINITY,
+      })
+      .catch((error: unknown) => {
+        if (!context.signal.aborted) throw error;
+      });
+    if (signal.aborted || context.signal.aborted) return;
     for (const [{ store }, writes = []] of repairs) {
       for (const row of writes) store.put(row, row.entry);
     }

@@ -70,7 +70,7 @@ export class StreamsInstance {
       budget,
     );
     this.#time = new TimePoller(context, this.tasks.scheduler, this.#membership.aside);
-    this.#writer = new TaskWriter(context, this.#membership);
+    this.#writer = new TaskWriter(context, this.#membership, this.tasks.keys);
     this.#committer = new TaskCommitter({
       ...context,
       budget,

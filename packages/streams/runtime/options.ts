@@ -140,3 +140,12 @@ export function streamsSettings(
     maxLeadRecords,
   };
 }
+
+/** Tables and repartition topics must be read completely. */
+export function resetOf(
+  { plan, settings }: InstanceContext,
+  topic: string,
+): "earliest" | "latest" | "fail" {
+  const isStream = plan.externalInputs.includes(topic) && !plan.inputs.get(topic)?.isTable;
+  return isStream ? settings.consumer.reset : "earliest";
+}

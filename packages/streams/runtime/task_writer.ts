@@ -30,6 +30,7 @@ import { encodeChange } from "../storage/row.ts";
 import type { TaskCommit } from "./active_task.ts";
 import { numberCommits } from "../group/commit_order.ts";
 import { hasDownstreamState, reportMismatch } from "./consistency.ts";
+import type { KeyChecker } from "./keys/checker.ts";
 import type { InstanceContext } from "./options.ts";
 import { type RepartitionEnd, RepartitionEnds } from "./repartition_ends.ts";
 
@@ -39,6 +40,7 @@ const ABORT_MS_MAX = 5000;
 export class TaskWriter {
   readonly #context: InstanceContext;
   readonly #membership: Membership;
+  readonly #keys: KeyChecker;
   readonly #deadLetters: DeadLetterTopic;
   readonly #closing = new AbortController();
   /** The partition counts of the output topics, since the last failure. */
@@ -48,10 +50,11 @@ export class TaskWriter {
   readonly #metadata = { bytesMax: METADATA_BYTES_MAX, longest: 0, hasWarned: false };
   #producer: Producer;
 
-  constructor(context: InstanceContext, membership: Membership) {
+  constructor(context: InstanceContext, membership: Membership, keys: KeyChecker) {
     const { cluster, run } = context;
     this.#context = context;
     this.#membership = membership;
+    this.#keys = keys;
     this.#deadLetters = new DeadLetterTopic(cluster, run.deadLetters ?? "");
     this.#producer = producerOf(context);
   }
@@ -134,7 +137,7 @@ export class TaskWriter {
   }
 
   async #fill(transaction: Transaction, commits: readonly TaskCommit[]): Promise<() => void> {
-    const { cluster, plan } = this.#context;
+    const { cluster, plan, settings } = this.#context;
     const destination = { cluster, groupId: plan.id, topic: this.#deadLetters.name };
     const repartitioning = commits.flatMap((commit) => this.#sendOutputs(transaction, commit));
     for (const { letters } of commits) {
@@ -146,6 +149,10 @@ export class TaskWriter {
     const [ends] = await Promise.all([
       Promise.all(repartitioning),
       this.#checkInputs(commits),
+      this.#keys.compareInputs(
+        commits.filter(({ stepCount }) => stepCount > 0).map(({ task }) => task.spec),
+        { signal: this.#closing.signal, timeoutMs: settings.commits.transactionTimeoutMs },
+      ),
       ...changed.map(async (changelog) => {
         const { topic, partition } = changelog.local;
         // An iterator encodes each record when it is needed, so that it is short-lived garbage.
