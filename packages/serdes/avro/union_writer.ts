@@ -2,6 +2,7 @@
 
 import { type AvroType, type AvroUnion, isNamed, typeName } from "@odradek/schemas/avro/types";
 import { excerpt } from "@odradek/schemas/invalid_schema";
+import { withoutSource } from "../exact_json.ts";
 import { classOf, isOpaque } from "../losses.ts";
 import { workOf } from "./input.ts";
 import { Mismatch, mismatch, type WriteAvro } from "./mismatch.ts";
@@ -39,9 +40,7 @@ export function unionWriter(
     };
     return { type, write };
   });
-  const byName = branchesByName(
-    prefersWrapped ? branches : branches.map((branch) => withoutJsonBytes(branch, form)),
-  );
+  const byName = branchesByName(branches);
   const byAppearance = Map.groupBy(unconvertedFirst(branches, form), ({ type }) =>
     appearanceOfType(type, form),
   );
@@ -50,8 +49,11 @@ export function unionWriter(
   );
   const expected = excerpt(names.join(" or "));
   const takesDates = union.branches.some((type) => conversionOf(type, form)?.family === "instant");
+  const decimals = branches.filter(({ type }) => conversionOf(type, form)?.family === "decimal");
+  if (form.isJson) byAppearance.getOrInsert("number", []).push(...decimals);
   return (output, value) => {
-    const appearance = takesDates && classOf(value) === "Date" ? "number" : appearanceOf(value);
+    const plain = withoutSource(value);
+    const appearance = takesDates && classOf(value) === "Date" ? "number" : appearanceOf(plain);
     const bare =
       (appearance && byAppearance.get(appearance)) ??
       (isSpelledNumber(value, form) ? byAppearance.get("number") : undefined) ??
@@ -59,9 +61,9 @@ export function unionWriter(
     const canBeWrapped = appearance === "object" && !form.isDefault;
     const wrapped = canBeWrapped ? unwrapping(value as object, byName) : undefined;
     if (wrapped === undefined && bare.length === 1) return bare[0]?.write(output, value);
-    if (wrapped === undefined && bare.length === 0) mismatch(expected, value);
+    if (wrapped === undefined && bare.length === 0) mismatch(expected, plain);
     if (form.isDefault) return void writeFirstThatFits(bare, output, value);
-    const exact = bare.filter(({ type }) => holdsExactly(type, value));
+    const exact = bare.filter(({ type }) => holdsExactly(type, plain));
     if (wrapped !== undefined) {
       writeFirstThatFits(prefersWrapped ? [wrapped, ...exact] : [...exact, wrapped], output, value);
     } else if (appearance === "object") {
@@ -71,16 +73,6 @@ export function unionWriter(
       writeFirstThatFits([...exact, ...bare], output, value);
     }
   };
-}
-
-/** Only Avro's JSON encoding wraps a decimal needlessly, and its string has the bytes. */
-function withoutJsonBytes(branch: Branch, form: ValueForm): Branch {
-  if (!form.isJson || conversionOf(branch.type, form)?.family !== "decimal") return branch;
-  const write = (): never => {
-    const remedy = 'write the amount without a wrapper, as in "12.50"';
-    throw new Mismatch(`a decimal in Avro's JSON encoding is not supported: ${remedy}`);
-  };
-  return { ...branch, write };
 }
 
 /** A bare "007" is read back unchanged from a string branch, but not from a decimal. */
