@@ -57,7 +57,8 @@ export function pathProblem(
       (hasStrongKey(certificate) ? undefined : "certificate key too weak");
     if (problem !== undefined) return problem;
   }
-  if (!path.every(hasStrongSignature)) return "CA signature digest algorithm too weak";
+  // A pinned certificate is trusted for its bytes, not for its signature.
+  if (!isPinned && !path.every(hasStrongSignature)) return "CA signature digest algorithm too weak";
   return path.map((one) => periodCode(one, nowMs)).find((code) => code !== undefined);
 }
 
