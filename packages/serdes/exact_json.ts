@@ -10,63 +10,26 @@ export const sourceJson = JSON as unknown as SourceAccess;
 /** Like `JSON.parse`, but the digits of an integer that a number cannot hold go to `exact`. */
 export function parseExactly(text: string, exact: (digits: string) => unknown = BigInt): unknown {
   const root = { value: null as unknown };
-  parseInto(root, text, (source) => numberOf(source, exact));
+  parseInto(root, text, (source) => (/^-?\d{1,20}$/.test(source) ? exact(source) : Number(source)));
   return root.value;
-}
-
-function numberOf(source: string, exact: (digits: string) => unknown): unknown {
-  return isLarge(source) && /^-?\d{1,20}$/.test(source) ? exact(source) : Number(source);
-}
-
-/** A JSON number whose digits a double may not preserve. */
-export class PreciseNumber {
-  readonly source: string;
-
-  constructor(source: string) {
-    this.source = source;
-  }
-}
-
-/** Like `parseExactly`, but a number with an exponent or over 15 digits is a PreciseNumber. */
-export function parsePrecisely(text: string): unknown {
-  const root = { value: null as unknown };
-  const isPrecise = (source: string): boolean => source.length > 15 || /e/i.test(source);
-  parseSelected(root, text, { selects: isPrecise, revive: (source) => new PreciseNumber(source) });
-  return root.value;
-}
-
-/** Converts a PreciseNumber to what `parseExactly` returns for it. */
-export function withoutSource(value: unknown): unknown {
-  return value instanceof PreciseNumber ? numberOf(value.source, BigInt) : value;
-}
-
-function isLarge(source: string): boolean {
-  return Math.abs(Number(source)) > Number.MAX_SAFE_INTEGER;
 }
 
 type Holder = Record<string | number, unknown>;
 
-/** The n-th selected number is replaced by n times this, which no remaining number can equal. */
+/** The n-th large number is replaced by n times this, which no remaining number can equal. */
 const MARKER = 1e16;
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 
-type Revive = (source: string, holder: object, key: string) => unknown;
-
-/** Sets `root.value`, with the result of `revive` for each number above 2^53. */
-export function parseInto(root: { value: unknown }, text: string, revive: Revive): void {
-  parseSelected(root, text, { selects: isLarge, revive });
-}
-
 /**
- * `selects` must accept all numbers above 2^53. A reviver of `JSON.parse` would keep the source of
- * every value, which takes several times the memory.
+ * Sets `root.value`, with the result of `revive` for each number above 2^53. A reviver of
+ * `JSON.parse` would keep the source of every value, which takes several times the memory.
  */
-function parseSelected(
+export function parseInto(
   root: { value: unknown },
   text: string,
-  { selects, revive }: { readonly selects: (source: string) => boolean; readonly revive: Revive },
+  revive: (source: string, holder: object, key: string) => unknown,
 ): void {
-  const spans = numberSpans(text, selects);
+  const spans = largeNumberSpans(text);
   try {
     root.value = JSON.parse(withMarkers(text, spans));
   } catch (error) {
@@ -87,8 +50,8 @@ function parseSelected(
   if (spans.length > 0) restore(root, "value");
 }
 
-/** The start and the end of each selected number, in one flat list. */
-function numberSpans(text: string, selects: (source: string) => boolean): number[] {
+/** The start and the end of each number above 2^53, in one flat list. */
+function largeNumberSpans(text: string): number[] {
   const spans: number[] = [];
   let isInString = false;
   for (let i = 0; i < text.length; i++) {
@@ -99,7 +62,8 @@ function numberSpans(text: string, selects: (source: string) => boolean): number
       const start = i;
       while ("0123456789.eE+-".includes(text[i + 1] ?? " ")) i++;
       const source = text.slice(start, i + 1);
-      if (selects(source) && NUMBER.test(source)) spans.push(start, i + 1);
+      const isLarge = Math.abs(Number(source)) > Number.MAX_SAFE_INTEGER;
+      if (isLarge && NUMBER.test(source)) spans.push(start, i + 1);
     }
   }
   return spans;

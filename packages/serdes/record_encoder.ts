@@ -3,7 +3,7 @@
 import { reason } from "@odradek/base";
 import { SchemaMismatch } from "@odradek/client";
 import { avroPayloadEncoder } from "./avro/payload.ts";
-import { parsePrecisely } from "./exact_json.ts";
+import { parseExactly } from "./exact_json.ts";
 import { checkChoices, Framer } from "./framing.ts";
 import { parseDocument } from "./json_schema/json_text.ts";
 import { exactValidator } from "./json_schema/validator.ts";
@@ -43,7 +43,7 @@ function payloadEncoder(
   if (parsed.type === "PROTOBUF") return jsonMessageEncoder(parsed, message);
   if (parsed.type === "AVRO") {
     const encode = avroPayloadEncoder(parsed.root, { isJson: true });
-    return { encode: (text) => encode(parseWith(parsePrecisely, text)) };
+    return { encode: (text) => encode(parseWith(parseExactly, text)) };
   }
   const validate = exactValidator(schema);
   return {

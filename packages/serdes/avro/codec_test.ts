@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import { InvalidRecord } from "../errors.ts";
 import { avroDecoder } from "./decoder.ts";
 import { avroEncoder } from "./encoder.ts";
-import { parseExactly, parsePrecisely, stringifyExactly } from "../exact_json.ts";
+import { parseExactly, stringifyExactly } from "../exact_json.ts";
 
 const test = suite("Avro codec");
 
@@ -156,90 +156,44 @@ test("JSON keeps longs, bytes, floats and NaN, and has no unknown fields", () =>
   assert.throws(() => write({ ...(parseExactly(json) as object), e: 1 }), /e: R has no such field/);
 });
 
-const decimalType = (precision: number, scale: number, size?: number): object => ({
-  ...(size === undefined ? { type: "bytes" } : { type: "fixed", name: "F", size }),
-  logicalType: "decimal",
-  precision,
-  scale,
-});
-const fromJson = (schema: unknown, json: string): Buffer =>
-  Buffer.from(avroEncoder(typeOf(schema), { isJson: true })(parsePrecisely(json)));
-const toJson = (schema: unknown, bytes: Uint8Array): string =>
-  stringifyExactly(avroDecoder(typeOf(schema), typeOf(schema), { isJson: true })(bytes));
-
-test("in JSON, a decimal keeps all its digits", () => {
-  const optional = ["null", decimalType(6, 2)];
-  for (const [schema, json, hex] of [
-    [optional, "12.50", "020404e2"],
-    [optional, "1.28", "02040080"],
-    [optional, "-0.01", "0202ff"],
-    [decimalType(6, 2, 3), "-1.28", "ffff80"],
+test("in JSON, a decimal is a string of digits", () => {
+  const decimal = { logicalType: "decimal", precision: 6, scale: 2 };
+  const bytes = typeOf(["null", { type: "bytes", ...decimal }]);
+  const fixed = typeOf({ type: "fixed", name: "F", size: 3, ...decimal });
+  for (const [type, text, hex] of [
+    [bytes, "12.50", "020404e2"],
+    [bytes, "1.28", "02040080"],
+    [bytes, "-0.01", "0202ff"],
+    [fixed, "-1.28", "ffff80"],
   ] as const) {
-    assert.is(fromJson(schema, json).toString("hex"), hex);
-    assert.is(toJson(schema, Buffer.from(hex, "hex")), `"${json}"`);
+    assert.is(Buffer.from(avroEncoder(type, { isJson: true })(text)).toString("hex"), hex);
+    assert.is(avroDecoder(type, type, { isJson: true })(Buffer.from(hex, "hex")), text);
   }
-  const long = "12345678901234567890123456.123456789012";
-  for (const [schema, json, printed = `"${json}"`] of [
-    [decimalType(38, 12), long],
-    [["null", decimalType(38, 12)], `-${long}`],
-    [["string", decimalType(38, 12)], long, `{"bytes":"${long}"}`],
-    [["double", decimalType(38, 12)], `{"bytes":${long}}`, `"${long}"`],
-    [["long", decimalType(6, 2)], "12.5", '"12.50"'],
-    [decimalType(30, 0), "9".repeat(30)],
-    [decimalType(9, 9), "0.000000100"],
-    [decimalType(2, 2), "0", '"0.00"'],
-    [decimalType(6, 2), "1.2500E+2", '"125.00"'],
-    [["null", "long"], "9007199254740993", "9007199254740993"],
-    [["float", "double"], "0.1234567890123456", '{"double":0.1234567890123456}'],
-    [array("int"), "[1e3]", "[1000]"],
-  ] as [unknown, string, string?][]) {
-    assert.is(toJson(schema, fromJson(schema, json)), printed);
-  }
-  for (const json of [
-    "12345",
-    "0.001",
-    "1.00000000000000000001",
-    "1e-400",
-    "1e999999999",
-    "true",
-  ]) {
-    assert.throws(() => fromJson(optional, json), /4 digits and 2 decimals/, json);
+  for (const value of [12.5, "12345", "0.001", "\u0004"]) {
+    assert.throws(() => avroEncoder(bytes, { isJson: true })(value), /4 digits and 2 decimals/);
   }
 });
 
 test("a decimal in Avro's JSON encoding is rejected, not read as another amount", () => {
-  for (const text of ["2", "12", "-1", "1.5", "12.50", "\u0004"]) {
-    const json = JSON.stringify(text);
-    for (const [schema, value] of [
-      [decimalType(18, 2), json],
-      [["null", decimalType(18, 2)], json],
-      [["null", decimalType(18, 2)], `{"bytes":${json}}`],
-      [["string", decimalType(18, 2)], `{"bytes":${json}}`],
-      [["long", decimalType(18, 2)], `{"bytes":${json}}`],
-    ] as const) {
-      assert.throws(() => fromJson(schema, value), /a number/, value);
-    }
+  const decimal = (scale: number) => ({
+    type: "bytes",
+    logicalType: "decimal",
+    precision: 9,
+    scale,
+  });
+  const write = (schema: object, value: unknown) =>
+    avroEncoder(typeOf(schema), { isJson: true })(value);
+  for (const bytes of ["2", "12", "1.5"]) {
+    assert.throws(() => write(["null", decimal(2)], { bytes }), /without a wrapper/);
   }
-  assert.throws(() => fromJson(decimalType(7, 1, 3), '"1.5"'), /encoding it is 322309.3: write/);
-});
-
-test("a string is a decimal's digits if it cannot be its bytes", () => {
-  for (const schema of [decimalType(9, 2), ["null", decimalType(9, 2)], decimalType(18, 2, 8)]) {
-    assert.is(toJson(schema, fromJson(schema, '"12.50"')), '"12.50"');
-  }
-});
-
-test("every printed decimal is read back, and has leading zeros only if it needs them", () => {
-  assert.is(toJson(decimalType(18, 2), fromJson(decimalType(18, 2), "-12.5")), '"-0012.50"');
-  for (const precision of [3, 5, 9, 18, 38]) {
-    for (const schema of [decimalType(precision, 0), decimalType(precision, 2, 16)]) {
-      for (let digits = 1; digits <= precision - 2; digits++) {
-        for (const amount of ["9".repeat(digits), `-${"1".repeat(digits)}`]) {
-          const bytes = fromJson(schema, amount);
-          assert.equal(fromJson(schema, toJson(schema, bytes)), bytes);
-        }
-      }
-    }
+  for (const schema of [decimal(2), decimal(0)]) assert.throws(() => write(schema, "2"), /point/);
+  assert.throws(() => write(["string", decimal(2)], { bytes: "2" }), /point/);
+  for (const [schema, value] of [
+    [decimal(0), "-12.0"],
+    [["string", decimal(2)], { bytes: "12.00" }],
+  ] as const) {
+    const type = typeOf(schema);
+    assert.equal(avroDecoder(type, type, { isJson: true })(write(schema, value)), value);
   }
 });
 

@@ -5,7 +5,7 @@ import { SchemaMismatch } from "@odradek/client";
 import type { AvroEnum, AvroField, AvroRecord, AvroType } from "@odradek/schemas/avro/types";
 import { excerpt, InvalidSchema } from "@odradek/schemas/invalid_schema";
 import { printJson } from "@odradek/schemas/json";
-import { parseExactly, withoutSource } from "../exact_json.ts";
+import { parseExactly } from "../exact_json.ts";
 import { FLOAT_PRECISION, isDistortedAsFloat, Losses, WELL_FORMED } from "../losses.ts";
 import { arrayWriter, type FieldWriter, mapWriter, recordWriter } from "./container_writers.ts";
 import { workOf } from "./input.ts";
@@ -83,15 +83,9 @@ class WriterCompiler {
   compile(type: AvroType): WriteAvro {
     const write = this.#underlying(type);
     const logical = conversionOf(type, this.#form);
-    if (logical === undefined) {
-      const takesAsIs = !this.#form.isJson || type.kind === "union";
-      return takesAsIs ? write : (output, value) => write(output, withoutSource(value));
-    }
+    if (logical === undefined) return write;
     return (output, value) =>
-      write(
-        output,
-        logical.toUnderlying(value) ?? mismatch(logical.expected, withoutSource(value)),
-      );
+      write(output, logical.toUnderlying(value) ?? mismatch(logical.expected, value));
   }
 
   #underlying(type: AvroType): WriteAvro {

@@ -2,7 +2,6 @@
 
 import { type AvroType, type AvroUnion, isNamed, typeName } from "@odradek/schemas/avro/types";
 import { excerpt } from "@odradek/schemas/invalid_schema";
-import { withoutSource } from "../exact_json.ts";
 import { classOf, isOpaque } from "../losses.ts";
 import { workOf } from "./input.ts";
 import { Mismatch, mismatch, type WriteAvro } from "./mismatch.ts";
@@ -40,7 +39,9 @@ export function unionWriter(
     };
     return { type, write };
   });
-  const byName = branchesByName(branches);
+  const byName = branchesByName(
+    prefersWrapped ? branches : branches.map((branch) => withoutJsonBytes(branch, form)),
+  );
   const byAppearance = Map.groupBy(unconvertedFirst(branches, form), ({ type }) =>
     appearanceOfType(type, form),
   );
@@ -49,11 +50,8 @@ export function unionWriter(
   );
   const expected = excerpt(names.join(" or "));
   const takesDates = union.branches.some((type) => conversionOf(type, form)?.family === "instant");
-  const decimals = branches.filter(({ type }) => conversionOf(type, form)?.family === "decimal");
-  if (form.isJson) byAppearance.getOrInsert("number", []).push(...decimals);
   return (output, value) => {
-    const plain = withoutSource(value);
-    const appearance = takesDates && classOf(value) === "Date" ? "number" : appearanceOf(plain);
+    const appearance = takesDates && classOf(value) === "Date" ? "number" : appearanceOf(value);
     const bare =
       (appearance && byAppearance.get(appearance)) ??
       (isSpelledNumber(value, form) ? byAppearance.get("number") : undefined) ??
@@ -61,9 +59,9 @@ export function unionWriter(
     const canBeWrapped = appearance === "object" && !form.isDefault;
     const wrapped = canBeWrapped ? unwrapping(value as object, byName) : undefined;
     if (wrapped === undefined && bare.length === 1) return bare[0]?.write(output, value);
-    if (wrapped === undefined && bare.length === 0) mismatch(expected, plain);
+    if (wrapped === undefined && bare.length === 0) mismatch(expected, value);
     if (form.isDefault) return void writeFirstThatFits(bare, output, value);
-    const exact = bare.filter(({ type }) => holdsExactly(type, plain));
+    const exact = bare.filter(({ type }) => holdsExactly(type, value));
     if (wrapped !== undefined) {
       writeFirstThatFits(prefersWrapped ? [wrapped, ...exact] : [...exact, wrapped], output, value);
     } else if (appearance === "object") {
@@ -73,6 +71,16 @@ export function unionWriter(
       writeFirstThatFits([...exact, ...bare], output, value);
     }
   };
+}
+
+/** Only Avro's JSON encoding wraps a decimal needlessly, and its string has the bytes. */
+function withoutJsonBytes(branch: Branch, form: ValueForm): Branch {
+  if (!form.isJson || conversionOf(branch.type, form)?.family !== "decimal") return branch;
+  const write = (): never => {
+    const remedy = 'write the amount without a wrapper, as in "12.50"';
+    throw new Mismatch(`a decimal in Avro's JSON encoding is not supported: ${remedy}`);
+  };
+  return { ...branch, write };
 }
 
 /** A bare "007" is read back unchanged from a string branch, but not from a decimal. */

@@ -3,8 +3,6 @@
 
 import type { AvroType, AvroUnion } from "@odradek/schemas/avro/types";
 import type { Losses } from "../losses.ts";
-import { decimalOf } from "./decimal.ts";
-import { jsonDecimal } from "./json_decimal.ts";
 import { type LogicalType, logicalTypeOf } from "./logical_types.ts";
 
 export interface ValueForm {
@@ -24,10 +22,29 @@ export interface ValueForm {
 
 /** In JSON, decimals are always converted: as bytes, "12.50" would stand for another amount. */
 export function conversionOf(type: AvroType, form: ValueForm): LogicalType | undefined {
-  if (form.isDefault) return undefined;
-  const decimal = form.isJson ? decimalOf(type) : undefined;
-  if (decimal !== undefined) return jsonDecimal(decimal);
-  return form.hasLogicalTypes ? logicalTypeOf(type) : undefined;
+  const logical = form.isDefault ? undefined : logicalTypeOf(type);
+  const applies = form.hasLogicalTypes || (form.isJson && logical?.family === "decimal");
+  if (!applies) return undefined;
+  return form.isJson && logical?.family === "decimal" ? withDecimalPoint(logical) : logical;
+}
+
+/**
+ * Avro's JSON encoding has a decimal's bytes in a string, where "2" is the integer 50. Digits alone
+ * could be either, so the text of a decimal always has a point, even with a scale of 0.
+ */
+function withDecimalPoint(decimal: LogicalType): LogicalType {
+  return {
+    ...decimal,
+    expected: `${decimal.expected}, written with a point as in "12.0" (not as Avro's JSON bytes)`,
+    toUnderlying: (text) =>
+      typeof text === "string" && text.includes(".")
+        ? decimal.toUnderlying(text.replace(/^(-?\d+)\.0$/, "$1"))
+        : undefined,
+    fromUnderlying(bytes) {
+      const text = decimal.fromUnderlying(bytes) as string;
+      return text.includes(".") ? text : `${text}.0`;
+    },
+  };
 }
 
 /** For an error message: what the option `logicalTypes` would accept for this type. */
