@@ -47,6 +47,8 @@ export class TimeSlices {
   readonly #long: (() => void)[] = [];
   /** Connections whose unfinished request holds memory that others wait for. */
   readonly #blocking: (() => void)[] = [];
+  /** The connections of followers. They are few, and every write with acks=all waits for them. */
+  readonly #urgent: (() => void)[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -110,13 +112,23 @@ export class TimeSlices {
     this.#blocking.push(again);
   }
 
+  /** Like `rest`, but the connection continues in the next turn, before all others. */
+  restUrgent(again: () => void): void {
+    this.#urgent.push(again);
+  }
+
   #next(): void {
     const intervals = (this.#clock.monotonic() - this.#turnSinceMs) / BLOCKING_INTERVAL_MS;
+    for (let count = this.#urgent.length; count > 0; count--) {
+      this.#workedMs = 0;
+      this.#goOn(this.#urgent);
+    }
     this.#workedMs = 0;
     while (this.#brief.length > 0 && !this.isOver) this.#goOn(this.#brief);
     const blocking = Math.min(this.#blocking.length, BLOCKING_PER_TURN_MAX);
     for (let i = 0; i < blocking && (i === 0 || i < intervals); i++) this.#goOn(this.#blocking);
-    // However many of those there are, the others get on.
+    // The others get a slice of their own: without one, they would rest again at once.
+    this.#workedMs = 0;
     do {
       this.#goOn(this.#long);
       // It will read in the next turn: so much of that one is spoken for.
@@ -125,8 +137,8 @@ export class TimeSlices {
     this.#workedMs = 0;
     this.#turnSinceMs = this.#clock.monotonic();
     if (this.#brief.length === 0) this.#isOverloaded = false;
-    const resting = this.#brief.length + this.#blocking.length + this.#long.length;
-    if (resting > 0) this.#clock.soon(() => this.#next());
+    const queues = [this.#urgent, this.#brief, this.#blocking, this.#long];
+    if (queues.some(({ length }) => length > 0)) this.#clock.soon(() => this.#next());
     else this.#isOneTurn = false;
   }
 

@@ -76,4 +76,18 @@ test("a connection that blocks others does not wait behind large responses", asy
   assert.equal(order, ["blocking", "long", "blocking", "long", "long"]);
 });
 
+test("small requests that use up a turn leave time for followers and large responses", async () => {
+  const { clock, turns, work } = over(3);
+  const order: string[] = [];
+  const resume = (name: string) => (): void => {
+    order.push(turns.isOver ? `${name} too late` : name);
+    work();
+  };
+  turns.rest(LONG, resume("long"));
+  turns.rest(0, resume("brief"));
+  turns.restUrgent(resume("follower"));
+  await clock.runUntil(1);
+  assert.equal(order, ["follower", "brief", "long"]);
+});
+
 test.run();

@@ -147,6 +147,8 @@ export class Pacing {
 
   /** Rests if there is more to do than the turn held: so many bytes were read at last. */
   restAfter(readBytes: number): void {
+    // A request that waits for memory has paused reading, and must continue as soon as it has that.
+    if (this.#held.isQueued) return;
     // After a large read more is likely to come. TLS reads 16 KB at a time, but 2 MB in one turn.
     const hasReadMuch =
       readBytes >= LARGE_BYTES ||
@@ -175,8 +177,9 @@ export class Pacing {
       this.#connection.goOn();
       this.queueMs = 0;
     };
-    if (this.#held.incoming?.isWanted) turns.restBlocking(resume);
-    else turns.rest(facts.isFollower === true ? 0 : leftBytes, resume);
+    if (facts.isFollower === true) turns.restUrgent(resume);
+    else if (this.#held.incoming?.isWanted) turns.restBlocking(resume);
+    else turns.rest(leftBytes, resume);
   }
 
   /** Updates the node's pools with what the connection holds now. */

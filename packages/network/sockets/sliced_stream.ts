@@ -10,6 +10,8 @@ import { isBrokenPipe } from "./broken_pipe.ts";
 import { queueSlice } from "./slice_queue.ts";
 
 export const SLICE_BYTES = 512 * 1024;
+/** A follower gets its response in fewer iterations, since writes with acks=all wait for it. */
+const URGENT_SLICE_BYTES = 4 * SLICE_BYTES;
 /** A response with one partition of the default fetch size is written at once. */
 const UNSLICED_BYTES_MAX = 1280 * 1024;
 /** Copying fewer bytes costs less than the additional system calls. */
@@ -40,6 +42,11 @@ interface Transfer {
   readonly done: Done;
   /** The bytes that may still be sent in this event loop iteration. */
   budget: number;
+}
+
+/** The bytes that a socket may send in one event loop iteration. */
+export function sliceBytes(receiver: Pick<Receiver, "isUrgent"> | undefined): number {
+  return receiver?.isUrgent === true ? URGENT_SLICE_BYTES : SLICE_BYTES;
 }
 
 /** Marks the parts that `SlicedStream` need not copy. `leases` must be in their order. */
@@ -96,7 +103,7 @@ export class SlicedStream extends net.Socket {
     if (!isSliced && !hasLease) return super._writev?.(chunks, done);
     this.#waitingBytes = length;
     const rest = chunks.map(({ chunk }) => chunk).reverse();
-    this.#send({ rest, done, budget: isSliced ? SLICE_BYTES : length });
+    this.#send({ rest, done, budget: isSliced ? sliceBytes(this.receiver) : length });
   }
 
   #ignoringBrokenPipe(done: Done): Done {
@@ -114,7 +121,7 @@ export class SlicedStream extends net.Socket {
     }
     if (rest.length === 0) return done();
     if (transfer.budget === 0) {
-      transfer.budget = SLICE_BYTES;
+      transfer.budget = sliceBytes(this.receiver);
       this.awaitsTurn = true;
       return queueSlice(() => {
         this.awaitsTurn = false;

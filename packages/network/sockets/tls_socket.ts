@@ -5,7 +5,7 @@ import type { TlsEngine } from "@odradek/base/tls_engine";
 import { NOT_TLS, NOT_TLS_ALERT } from "./not_tls.ts";
 import { PlaintextQueue } from "./plaintext_queue.ts";
 import { queueSlice } from "./slice_queue.ts";
-import { SLICE_BYTES } from "./sliced_stream.ts";
+import { sliceBytes } from "./sliced_stream.ts";
 import { BACKLOG_BYTES, type TcpSocket } from "./tcp_socket.ts";
 
 const NOTHING = new Uint8Array(0);
@@ -155,7 +155,7 @@ export class TlsSocket implements Socket {
   }
 
   #encryptQueue(completed: Lease[]): void {
-    let budget = SLICE_BYTES;
+    let budget = sliceBytes(this.#receiver);
     while (this.#waits === 0 && !this.#queue.isEmpty) {
       if (budget <= 0) {
         this.#waits++;
