@@ -39,7 +39,8 @@ export function readSlice(core: LogCore, request: ReadRequest): LogSlice {
   const index = core.list.indexOf(offset);
   const segment = core.segments[index];
   assert(segment !== undefined, "A read lies within the log", { offset });
-  if (offset >= upTo) return NOTHING;
+  // A full response must not load an index or a batch header from the disk.
+  if (offset >= upTo || (request.bytesMax === 0 && !request.minOneBatch)) return NOTHING;
   // The log was closed, or is being emptied, while this read waited for the disk.
   if (segment.isGone) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
   // During a truncation, the last segment contains more than the log.

@@ -1,6 +1,7 @@
 // Answers Fetch requests of consumers and followers: reads one partition after the other until the
 // answer is full. `../fetch.ts` reads a single one.
 
+import type { Clock } from "@odradek/base";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
 import {
@@ -14,14 +15,25 @@ import type { FetchAnswer, FetchCall, FetchLimits, MaybePromise, Outcomes } from
 import type { PartitionAccess } from "./partition_access.ts";
 import type { RecordMemory } from "./record_memory.ts";
 
+/** A fetch that has records reads no further partition after waiting so long for the disk. */
+export const DISK_WAIT_MS_MAX = 500;
+
+export interface FetchesOptions {
+  readonly clock: Clock;
+  /** Limits what followers fetch. */
+  readonly throttle?: Throttle | undefined;
+  readonly recordMemory?: RecordMemory | undefined;
+}
+
 export class Fetches {
+  readonly #clock: Clock;
   readonly #access: PartitionAccess;
   readonly #throttle: Throttle | undefined;
   readonly #memory: RecordMemory | undefined;
 
-  /** `throttle` limits what followers fetch. */
-  constructor(access: PartitionAccess, throttle: Throttle | undefined, memory?: RecordMemory) {
-    this.#memory = memory;
+  constructor(access: PartitionAccess, { clock, throttle, recordMemory }: FetchesOptions) {
+    this.#clock = clock;
+    this.#memory = recordMemory;
     this.#access = access;
     this.#throttle = throttle;
   }
@@ -52,9 +64,13 @@ export class Fetches {
     for (let i = answers.length; i < calls.length; i++) {
       const fetched = this.#fetch(calls[i] as FetchCall, left);
       if (fetched instanceof Promise) {
+        const clock = this.#clock;
+        left.diskDeadlineMs ??= clock.monotonic() + DISK_WAIT_MS_MAX;
+        const deadlineMs = left.diskDeadlineMs;
         return fetched.then((answer) => {
           answers.push(answer);
           subtract(answer, left);
+          if (!left.minOneBatch && clock.monotonic() >= deadlineMs) left.bytesLeft = 0;
           return this.#answerRest(calls, left, answers);
         });
       }

@@ -90,7 +90,7 @@ export class OwnPartitions implements PartitionService {
     this.#clock = clock;
     this.#access = new PartitionAccess(partitions);
     this.#appends = new Appends(this.#access, options);
-    this.#fetches = new Fetches(this.#access, throttle, options.recordMemory);
+    this.#fetches = new Fetches(this.#access, options);
     this.#dataWaits = new DataWaits({ partitions, clock, throttle });
     this.#deletions = new RecordDeletions(this.#access, clock);
     this.#ends = new TransactionEnds(this.#access, clock);

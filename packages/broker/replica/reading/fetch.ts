@@ -47,6 +47,8 @@ export interface RemainingLimits extends FetchTerms {
   /** `fetchFrom` sets it to 0 when there is no memory for a copy. */
   bytesLeft: number;
   minOneBatch: boolean;
+  /** Set at the first wait for the disk, in monotonic ms. */
+  diskDeadlineMs?: number;
   /** As `ReadRequest.memory`. */
   readonly memory?: MemoryBudget | undefined;
 }
