@@ -32,14 +32,18 @@ import {
 import { carryOutAnswer, type FollowerWatch, isNear } from "./partition_answers.ts";
 import type { Throttle } from "../replica/throttle.ts";
 
+/** A follower has up to one fetcher of each kind for a leader: see `replication.ts`. */
+export type FetcherKind = "regular" | "bulk" | "initial copy";
+
 export interface ReplicaFetcherOptions extends LeaderOptions {
   readonly leader: NodeId;
   /** Returns where the leader listens for other brokers, according to the metadata. */
   readonly address: () => Address | undefined;
   /** May be that of a fetcher that has stopped. The leader then replaces its old session. */
   readonly session: FetchSession;
-  /** Whether a reassignment adds its replicas, which are not in sync yet. */
-  readonly isInitialCopy: boolean;
+  readonly kind: FetcherKind;
+  /** Called between two fetches, for a partition whose recent responses were all large. */
+  readonly fetchedBulk?: (partition: Replica) => void;
   /** Whether this broker is fenced, as it is while it opens its replicas. */
   readonly isFenced: () => boolean;
   readonly watch?: FollowerWatch | undefined;
@@ -63,10 +67,12 @@ const BACKOFF_MS = 20;
 const INTERRUPT_MS = 5;
 /** Spaces out fetches for which the leader reads the whole session. It exceeds their duration. */
 const SPACING = { msPerPartition: 0.1, msMax: 500 } as const;
+/** A partition has bulk traffic after so many responses in a row with at least so many bytes. */
+const BULK = { responses: 3, bytes: 256 * 1024 } as const;
 
 export class ReplicaFetcher {
   readonly leader: NodeId;
-  readonly isInitialCopy: boolean;
+  readonly kind: FetcherKind;
   readonly waiters = new Waiters();
   readonly #options: ReplicaFetcherOptions;
   readonly #partitions: FollowedPartitions;
@@ -82,7 +88,7 @@ export class ReplicaFetcher {
     const { clock, throttle, session } = options;
     this.#options = options;
     this.leader = options.leader;
-    this.isInitialCopy = options.isInitialCopy;
+    this.kind = options.kind;
     // The first request must be a full one, whatever an earlier fetcher has left in the session.
     session.failed();
     this.#partitions = new FollowedPartitions({ clock, throttle, session });
@@ -202,8 +208,9 @@ export class ReplicaFetcher {
       if (named.length === 0 && !session.isOpen) return;
       for (const one of named) one.fetchOffset = one.partition.log.endOffset;
       const waitMsMax = this.#partitions.nextDueInMs;
-      const bytesMax = this.isInitialCopy ? throttle.responseBytesMax : Infinity;
-      answer = await leader.fetch(named, { session, waitMsMax, bytesMax });
+      const bytesMax = this.kind === "initial copy" ? throttle.responseBytesMax : Infinity;
+      const isBulk = this.kind === "bulk";
+      answer = await leader.fetch(named, { session, waitMsMax, bytesMax, isBulk });
     } finally {
       this.#isFetching = false;
       this.#interruption?.cancel();
@@ -218,6 +225,9 @@ export class ReplicaFetcher {
     for (const followed of answered) {
       const syncing = followed.partition.log.untilConfirmed();
       if (syncing !== undefined) await syncing.catch((error) => this.#failed(followed, error));
+    }
+    for (const { partition, largeResponses } of answered) {
+      if (largeResponses >= BULK.responses) this.#options.fetchedBulk?.(partition);
     }
   }
 
@@ -272,7 +282,10 @@ export class ReplicaFetcher {
       followed.failures = 0;
     };
     const failed = (error: unknown): void => this.#failed(followed, error);
-    this.#options.throttle.moved(partition, answer.records?.length ?? 0);
+    const sizeBytes = answer.records?.length ?? 0;
+    if (sizeBytes >= BULK.bytes) followed.largeResponses++;
+    else if (sizeBytes > 0) followed.largeResponses = 0;
+    this.#options.throttle.moved(partition, sizeBytes);
     try {
       const fetcher = { leader, watch: this.#options.watch, partitions: this.#partitions };
       const carriedOut = carryOutAnswer(followed, answer, fetcher);

@@ -53,7 +53,7 @@ function bench(isFenced = () => false) {
     transport: transport as Transport,
     throttle: { holdsBack: () => false } as unknown as Throttle,
     session: new FetchSession(),
-    isInitialCopy: false,
+    kind: "regular",
     isFenced,
     failed: () => undefined,
     warn: () => undefined,

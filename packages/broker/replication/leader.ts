@@ -39,6 +39,8 @@ interface FetchOptions {
   readonly waitMsMax: number;
   /** Lowers `replica.fetch.response.max.bytes`. */
   readonly bytesMax: number;
+  /** One partition may fill the response, unless `replica.fetch.max.bytes` is set. */
+  readonly isBulk?: boolean;
 }
 
 export type LeaderFetchResponse = Response<typeof Fetch>;
@@ -102,11 +104,12 @@ export class LeaderLink {
    */
   async fetch(
     named: readonly FollowedPartition[],
-    { session, waitMsMax, bytesMax }: FetchOptions,
+    { session, waitMsMax, bytesMax, isBulk }: FetchOptions,
   ): Promise<LeaderFetchResponse | undefined> {
     const { nodeId, brokerEpoch, config } = this.#options;
     const node = config();
-    const partitionBytesMax = node.value("replica.fetch.max.bytes");
+    const mayFill = isBulk === true && !node.isSet("replica.fetch.max.bytes");
+    const partitionBytesMax = node.value(`replica.fetch.${mayFill ? "response." : ""}max.bytes`);
     const maxWaitMs = Math.min(node.value("replica.fetch.wait.max.ms"), Math.ceil(waitMsMax));
     const next = session.next(named.map((one) => wishOf(one, partitionBytesMax)));
     const body = {

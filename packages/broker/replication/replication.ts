@@ -1,8 +1,9 @@
 // Replicates the partitions of one reactor. Those that other brokers lead are copied, by a fetcher
 // for each such broker. For those that this broker leads, the in-sync replicas are kept up to date.
 //
-// Replicas that a reassignment adds use a second fetcher until they are in sync. Their responses
-// are large and often wait for the leader's disk, which would delay those that producers wait for.
+// A fetcher waits for all records of a response to be durable, so large responses would delay the
+// producers of every other partition. Two kinds of replicas therefore have fetchers of their own:
+// those that a reassignment adds, until they are in sync, and those with bulk traffic.
 
 import type { Address, Fault, NodeId, PartitionRef, Random, Timer } from "@odradek/base";
 import { type BrokerImage, isActive, isOnDisk, type PartitionImage } from "@odradek/metadata";
@@ -12,7 +13,7 @@ import type { ReplicaFeature } from "../replica/feature.ts";
 import type { ReplicaCluster } from "../replica/isr/replica_cluster.ts";
 import type { Replica } from "../replica/replica.ts";
 import { FetchSession } from "./fetch_session.ts";
-import { ReplicaFetcher } from "./fetcher.ts";
+import { type FetcherKind, ReplicaFetcher } from "./fetcher.ts";
 import { FetcherMemory } from "./fetcher_memory.ts";
 import { InSyncChanges, type InSyncChangesOptions } from "./in_sync_changes.ts";
 import type { LeaderOptions } from "./leader.ts";
@@ -43,27 +44,35 @@ interface FetcherSlot {
   readonly session: FetchSession;
 }
 
+/** A partition returns to the regular fetcher after this time without bulk traffic. */
+export const BULK_IDLE_MS = 60_000;
+/** The fetchers' relative shares of the memory for responses. */
+const WEIGHTS: Readonly<Record<FetcherKind, number>> = { regular: 1, "initial copy": 1, bulk: 3 };
+
 export class Replication implements ReplicaFeature {
   readonly cluster: ReplicaCluster;
   /** Limits what followers fetch from this broker. */
   readonly leaderThrottle: Throttle;
   readonly #followerThrottle: Throttle;
   readonly #options: ReplicationOptions;
-  readonly #regular = new Map<NodeId, FetcherSlot>();
-  readonly #initial = new Map<NodeId, FetcherSlot>();
+  readonly #memory: FetcherMemory;
+  /** By leader and kind. */
+  readonly #slots = new Map<string, FetcherSlot>();
+  /** When each partition of a bulk fetcher last had bulk traffic, in monotonic ms. */
+  readonly #bulkMs = new Map<Replica, number>();
   readonly #followed = new Map<Replica, ReplicaFetcher>();
   readonly #ending = new Set<Promise<void>>();
   readonly #changes: InSyncChanges;
   #check: Timer | undefined;
-  #fetcherCount = 0;
+  #totalWeight = 0;
   #isStopped = false;
 
   constructor(options: ReplicationOptions) {
     const { clock, random, memory = new FetcherMemory(clock) } = options;
     const limits = setupLimits(options.config());
     const transport = limitedTransport(options.transport, { clock, random, limits });
-    const responseBytesMax = (): number => memory.responseBytesMax(this.#fetcherCount);
-    this.#options = { ...options, transport, spares: memory.spares, responseBytesMax };
+    this.#memory = memory;
+    this.#options = { ...options, transport, spares: memory.spares };
     this.#changes = new InSyncChanges(options);
     this.leaderThrottle = new Throttle({ ...options, side: "leader" });
     this.#followerThrottle = new Throttle({ ...options, side: "follower" });
@@ -92,14 +101,15 @@ export class Replication implements ReplicaFeature {
     const isFollower = partition.isFollowerIn(partition.leaderEpoch);
     const leader = isFollower ? partition.leaderId as NodeId : undefined;
     const known = this.#followed.get(partition);
-    const isInitialCopy = !partition.isInSync && this.#options.isBeingAdded(partition);
-    if (known !== undefined && (known.leader !== leader || known.isInitialCopy !== isInitialCopy)) {
+    if (leader === undefined) this.#bulkMs.delete(partition);
+    const kind = this.#kindOf(partition);
+    if (known !== undefined && (known.leader !== leader || known.kind !== kind)) {
       this.#followed.delete(partition);
       known.forget(partition);
       if (known.isIdle) this.#end(known);
     }
     if (leader === undefined || this.#isStopped) return;
-    const fetcher = this.#fetcherOf(leader, isInitialCopy);
+    const fetcher = this.#fetcherOf(leader, kind);
     this.#followed.set(partition, fetcher);
     fetcher.follow(partition);
   }
@@ -118,13 +128,37 @@ export class Replication implements ReplicaFeature {
     if (partition !== undefined) this.#followed.get(partition)?.tell(ref);
   }
 
-  #fetcherOf(leader: NodeId, isInitialCopy: boolean): ReplicaFetcher {
-    const slot = this.#slotOf({ leader, isInitialCopy });
-    if (slot.fetcher === undefined) this.#fetcherCount++;
+  #kindOf(partition: Replica): FetcherKind {
+    if (!partition.isInSync && this.#options.isBeingAdded(partition)) return "initial copy";
+    return this.#bulkMs.has(partition) ? "bulk" : "regular";
+  }
+
+  #fetchedBulk(partition: Replica): void {
+    const kind = this.#followed.get(partition)?.kind;
+    // Replicas that catch up stay: each move would interrupt the bulk fetcher, and they are many.
+    const moves = kind === "regular" && partition.isInSync;
+    if (moves || kind === "bulk") this.#bulkMs.set(partition, this.#options.clock.monotonic());
+    if (moves) this.roleChanged(partition);
+  }
+
+  #endIdleBulk(): void {
+    const nowMs = this.#options.clock.monotonic();
+    for (const [partition, lastMs] of this.#bulkMs) {
+      if (nowMs - lastMs < BULK_IDLE_MS) continue;
+      this.#bulkMs.delete(partition);
+      this.roleChanged(partition);
+    }
+  }
+
+  #fetcherOf(leader: NodeId, kind: FetcherKind): ReplicaFetcher {
+    const slot = this.#slotOf({ leader, kind });
+    if (slot.fetcher === undefined) this.#totalWeight += WEIGHTS[kind];
     return (slot.fetcher ??= new ReplicaFetcher({
       ...this.#options,
       leader,
-      isInitialCopy,
+      kind,
+      responseBytesMax: () => this.#memory.responseBytesMax(this.#totalWeight / WEIGHTS[kind]),
+      fetchedBulk: (partition) => this.#fetchedBulk(partition),
       session: slot.session,
       address: () => this.#addressOf(leader),
       isFenced: () => this.#options.broker(this.#options.nodeId)?.isFenced === true,
@@ -132,18 +166,16 @@ export class Replication implements ReplicaFeature {
     }));
   }
 
-  #slotOf(kind: Pick<ReplicaFetcher, "leader" | "isInitialCopy">): FetcherSlot {
-    const slots = kind.isInitialCopy ? this.#initial : this.#regular;
-    const slot = slots.get(kind.leader) ?? { fetcher: undefined, session: new FetchSession() };
-    slots.set(kind.leader, slot);
-    return slot;
+  #slotOf({ leader, kind }: Pick<ReplicaFetcher, "leader" | "kind">): FetcherSlot {
+    const create = (): FetcherSlot => ({ fetcher: undefined, session: new FetchSession() });
+    return this.#slots.getOrInsertComputed(`${leader} ${kind}`, create);
   }
 
   #end(fetcher: ReplicaFetcher): void {
     const slot = this.#slotOf(fetcher);
     if (slot.fetcher === fetcher) {
       slot.fetcher = undefined;
-      this.#fetcherCount--;
+      this.#totalWeight -= WEIGHTS[fetcher.kind];
     }
     const ending = fetcher.stop().finally(() => this.#ending.delete(ending));
     this.#ending.add(ending);
@@ -173,6 +205,7 @@ export class Replication implements ReplicaFeature {
       for (const partition of partitions()) {
         if (partition.hasFollowers) this.#changes.add(partition);
       }
+      this.#endIdleBulk();
       this.#planCheck();
     });
   }

@@ -1,15 +1,33 @@
 // What the leaders of a broker are told of the others: who may be in sync with them.
 
-import { type NodeId, nodeId, seededRandom, type Transport } from "@odradek/base";
+import { mock } from "node:test";
+import {
+  type Clock,
+  type NodeId,
+  nodeId,
+  seededRandom,
+  sleep,
+  type Transport,
+} from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { BrokerImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { UsageTable } from "@odradek/network";
+import { buildBatch } from "@odradek/protocol";
+import { Batch } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { Replica } from "../replica/replica.ts";
-import { type BrokerSketch, brokerImage, partitionImage, testUuid } from "../testing/images.ts";
-import { Replication } from "./replication.ts";
+import {
+  type BrokerSketch,
+  brokerImage,
+  partitionImage,
+  testTopic,
+  testUuid,
+} from "../testing/images.ts";
+import { ownedPartitions } from "../testing/owned.ts";
+import { LeaderLink } from "./leader.ts";
+import { BULK_IDLE_MS, Replication } from "./replication.ts";
 
 const test = suite("replication");
 
@@ -21,7 +39,11 @@ const ADDED = 2;
 
 const clusterOf = (brokers: readonly BrokerSketch[]) => replicationOf(brokers).cluster;
 
-function replicationOf(brokers: readonly BrokerSketch[], transport = {}): Replication {
+function replicationOf(
+  brokers: readonly BrokerSketch[],
+  transport = {},
+  clock = new SimulatedClock(),
+): Replication {
   const images = new Map<NodeId, BrokerImage>(
     brokers.map((draft) => [nodeId(draft.id), brokerImage(draft)]),
   );
@@ -32,7 +54,7 @@ function replicationOf(brokers: readonly BrokerSketch[], transport = {}): Replic
     listener: "PLAINTEXT",
     brokerEpoch: () => 10,
     config: () => config,
-    clock: new SimulatedClock(),
+    clock,
     random: seededRandom(1),
     transport: transport as Transport,
     controller: {} as never,
@@ -117,5 +139,50 @@ test("an added replica has its own connection to the leader until it is in sync"
   assert.ok(attempts.every(({ aborted }) => aborted));
   assert.is(await connectionsAfter(replicaOf(0, 0, true)), 0, "no fetcher starts after the stop");
 });
+
+test("a partition has its own fetcher while it has bulk traffic", async () => {
+  const owned = ownedPartitions();
+  const followed = { replicas: [2, 1], leader: 2 };
+  await owned.apply({ topics: [testTopic(followed, followed)] });
+  const { clock } = owned.world;
+  const replicas = [...owned.partitions.all()];
+  const value = new Uint8Array(300_000);
+  let batchesLeft = 5;
+  /** By partition: whether the last request that named it was that of a bulk fetcher. */
+  const isBulkOf: (boolean | undefined)[] = [];
+  using _ = mockLeader(async (named, { isBulk }) => {
+    for (const { partition } of named) isBulkOf[partition.partition] = isBulk;
+    const busy = named.find(({ partition }) => partition.partition === 0)?.partition;
+    if (busy === undefined || batchesLeft-- <= 0) return [];
+    const batch = new Batch(buildBatch([{ value }], { timestamp: clock.now() }));
+    batch.setBaseOffset(busy.log.endOffset);
+    batch.setLeaderEpoch(busy.leaderEpoch);
+    const offsets = { highWatermark: 0n, logStartOffset: 0n, lastStableOffset: 0n };
+    const divergingEpoch = { epoch: -1, endOffset: -1n };
+    return [{ partitionIndex: 0, errorCode: 0, records: batch.bytes, divergingEpoch, ...offsets }];
+  }, clock);
+  const endpoints = { PLAINTEXT: { host: "leader", port: 1 } };
+  const replication = replicationOf([{ id: 2, endpoints }], {}, clock);
+  for (const replica of replicas) replication.roleChanged(replica);
+  await clock.runUntil(clock.monotonic() + 5000);
+  assert.equal([isBulkOf, replicas[0]?.log.endOffset], [[true, false], 5]);
+  await clock.runUntil(clock.monotonic() + 2 * BULK_IDLE_MS);
+  assert.equal(isBulkOf, [false, false]);
+  await clock.runFor(replication.stop());
+});
+
+type Fetch = Parameters<LeaderLink["fetch"]>;
+
+/** A leader without sessions, which responds to each fetch after 100 ms. */
+function mockLeader(respond: (...args: Fetch) => Promise<object[]>, clock: Clock): Disposable {
+  const fetch = async (...args: Fetch) => {
+    const partitions = await respond(...args);
+    await sleep(clock, 100);
+    return { responses: [{ topicId: testUuid(1), partitions }] };
+  };
+  const link = { isOpen: true, destroy: () => undefined, letGo: () => undefined, fetch };
+  const reach = mock.method(LeaderLink, "reach", async () => link as unknown as LeaderLink);
+  return { [Symbol.dispose]: () => reach.mock.restore() };
+}
 
 test.run();

@@ -34,7 +34,8 @@ export const TOPICS = table({
     "Bytes at which a leader responds to a follower's fetch before replica.fetch.wait.max.ms " +
       "elapses."),
   "replica.fetch.max.bytes": int(1_048_576, { min: 0 },
-    "Maximum bytes per partition in a follower's fetch. A larger batch is still sent whole."),
+    "Maximum bytes per partition in a follower's fetch. A larger batch is still sent whole. " +
+      "Unless it is set, a partition with bulk traffic may fill the response."),
   "replica.fetch.response.max.bytes": int(10_485_760, { min: 0 },
     "Maximum bytes in a follower's fetch response. A larger batch is still sent whole. " +
       "The default is lowered if the responses of all leaders would not fit into memory."),
