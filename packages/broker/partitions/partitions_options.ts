@@ -13,7 +13,8 @@ import type { Replica } from "../replica/replica.ts";
 import type { ReplicaDisk } from "./opening/replica_log.ts";
 import type { LogConfigContext } from "./topic_configs.ts";
 
-export interface PartitionsOptions extends Pick<LogConfigContext, "compactionMemory"> {
+export interface PartitionsOptions
+  extends Pick<LogConfigContext, "compactionMemory" | "conversionMemory"> {
   readonly nodeId: NodeId;
   /** Returns the node's current configuration: the same object until something changes. */
   readonly config: () => ResolvedConfig;

@@ -12,6 +12,7 @@ import {
 } from "@odradek/metadata";
 import { type ResolvedConfig, type TopicConfig, topicConfig } from "@odradek/metadata/configs/mod";
 import { SHARE_STATE_TOPIC } from "../cluster/internal_topics/definitions.ts";
+import type { ConversionMemory } from "../replica/batches/conversion_memory.ts";
 
 /** What the node's memory plan has for the offset maps of all compactions together. */
 export interface CompactionMemory {
@@ -27,6 +28,8 @@ export interface LogConfigContext {
   readonly random: Random;
   /** Absent: only the configuration applies. */
   readonly compactionMemory?: CompactionMemory | undefined;
+  /** Its limit is also that of one request. Absent: unlimited. */
+  readonly conversionMemory?: ConversionMemory | undefined;
   readonly warn?: (message: string, error: unknown) => void;
 }
 
@@ -41,11 +44,28 @@ export class TopicConfigs {
   #topics = new WeakMap<Overrides, TopicConfig>();
   #logs = new WeakMap<TopicConfig, LogConfig>();
   readonly #tierings = new WeakMap<TopicConfig, TopicTiering | undefined>();
+  /** The values of `max.message.bytes` that were reported as too large. */
+  readonly #unreachable = new Set<number>();
 
   constructor(context: LogConfigContext) {
     this.#context = context;
     this.#node = context.config();
     this.#warnIfLimited(this.#node);
+    this.#warnIfUnreachable("message.max.bytes", this.#node.value("message.max.bytes"));
+  }
+
+  #warnIfUnreachable(setting: string, bytes: number): void {
+    const { conversionMemory, warn } = this.#context;
+    const bytesMax = conversionMemory?.bytesMax ?? Number.POSITIVE_INFINITY;
+    const isLimited = Math.min(bytes, this.#node.value("socket.request.max.bytes")) > bytesMax;
+    if (!isLimited || this.#unreachable.has(bytes)) return;
+    this.#unreachable.add(bytes);
+    warn?.(
+      `${setting} is ${bytes}, but this node has only ${bytesMax} bytes for requests, and closes ` +
+        "the connection of a larger one. Lower it, give the node more memory, or raise " +
+        "queued.max.request.bytes",
+      undefined,
+    );
   }
 
   #warnIfLimited(node: ResolvedConfig): void {
@@ -70,6 +90,7 @@ export class TopicConfigs {
     // The node's log.retention.bytes would delete snapshots of share partitions that are in use.
     const isPruned = topic === SHARE_STATE_TOPIC.name && overrides !== NO_OVERRIDES;
     if (isPruned && !overrides.has("retention.bytes")) made = { ...made, retentionBytes: -1 };
+    this.#warnIfUnreachable(`max.message.bytes of topic ${topic}`, made.messageBytesMax);
     this.#topics.set(overrides, made);
     this.#tierings.set(made, tieringOf(overrides, node));
     return made;

@@ -1,6 +1,9 @@
 // What a topic's configuration means to its partitions and their logs.
 
 import { seededRandom } from "@odradek/base";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { NodeBounds } from "@odradek/network";
+import { ConversionMemory } from "../replica/batches/conversion_memory.ts";
 import { EMPTY_IMAGE } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
@@ -26,6 +29,26 @@ test("Partitions.apply hands a changed configuration to partition and log", asyn
   assert.is.not(owned.find(SECOND).config.messageBytesMax, 777);
   await owned.apply({ topics: [testTopic({}), other] });
   assert.is(partition.config.messageBytesMax, owned.find(SECOND).config.messageBytesMax);
+});
+
+test("a size limit that exceeds the node's memory for requests is reported once", () => {
+  const bounds = NodeBounds.of({ requestBytesMax: 20e6, connectionsMax: 1 });
+  const warnings: string[] = [];
+  const node = configOf({ "message.max.bytes": "30000000" });
+  const configs = new TopicConfigs({
+    config: () => node,
+    random: seededRandom(1),
+    conversionMemory: new ConversionMemory(bounds, new SimulatedClock()),
+    warn: (message) => void warnings.push(message.replace(/, but .*/, "")),
+  });
+  for (const bytes of [20e6, 30e6, 40e6, 40e6]) {
+    const topic = { name: "t", id: FIRST, configs: { "max.message.bytes": `${bytes}` } };
+    configs.of(clusterImage({ topics: [topic] }), "t");
+  }
+  assert.equal(warnings, [
+    "message.max.bytes is 30000000",
+    "max.message.bytes of topic t is 40000000",
+  ]);
 });
 
 test("Partitions.apply opens a partition with the configuration that it has by then", async () => {

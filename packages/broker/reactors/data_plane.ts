@@ -19,6 +19,7 @@ import { shareGroupConfig } from "../groups/share/config.ts";
 import { ReplicaGuard } from "../identity/replica_guard.ts";
 import { LogDirectories } from "../directories/log_directories.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
+import { ConversionMemory } from "../replica/batches/conversion_memory.ts";
 import { RecordMemory } from "../partitions/serving/record_memory.ts";
 import { ProducerLimit } from "../partitions/serving/producer_limit.ts";
 import { Partitions } from "../partitions/partitions.ts";
@@ -299,6 +300,7 @@ export class DataPlane {
         nodeId: node.nodeId,
         config,
         compactionMemory: reactor.compactionMemory,
+        conversionMemory: shared.bounds && new ConversionMemory(shared.bounds, clock),
         fsync: node.fsync,
         owns: (topicId, partition) => this.#guard.serves(topicId, partition),
         directories: new LogDirectories(directories),

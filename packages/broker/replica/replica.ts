@@ -30,6 +30,7 @@ import {
   type ReplicaRole,
   rejectionOf,
 } from "./states.ts";
+import type { ConversionMemory } from "./batches/conversion_memory.ts";
 import type { ReplicaTiering } from "./tiering.ts";
 import type { Traffic } from "./traffic.ts";
 
@@ -42,6 +43,8 @@ export interface ReplicaContext {
   /** Undefined in tests without other brokers. */
   readonly cluster: ReplicaCluster | undefined;
   readonly audit?: AuditTrail | undefined;
+  /** Absent: unlimited. */
+  readonly conversionMemory?: ConversionMemory | undefined;
   /** The part of `ReplicaFeatures` that a replica calls. */
   readonly features: {
     mayLead(replica: Replica): boolean;
@@ -127,6 +130,10 @@ export class Replica implements ConfirmationListener {
 
   get nodeId(): NodeId {
     return this.#context.nodeId;
+  }
+
+  get conversionMemory(): ConversionMemory | undefined {
+    return this.#context.conversionMemory;
   }
 
   get clock(): Clock {

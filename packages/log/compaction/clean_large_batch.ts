@@ -33,7 +33,7 @@ export async function cleanLargeBatch(
   const isWhole = sieve.keptCount === batch.recordCount;
   if (isWhole && horizonMs === batch.deleteHorizonMs) return batch;
   const baseTimestamp = horizonMs ?? sieve.firstTimestamp ?? batch.baseTimestamp;
-  const packer = new Packer(batch.codec, { bytesMax: DECOMPRESSED_BYTES_MAX });
+  using packer = new Packer(batch.codec, { bytesMax: DECOMPRESSED_BYTES_MAX });
   const shift = timestampShift(batch, baseTimestamp);
   const again = new Sieve(batch, terms);
   for await (const some of readLargeBatch(batch)) {

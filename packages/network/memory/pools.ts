@@ -10,7 +10,9 @@ const REQUEST_SHARES = {
   /** Other requests of clients, until they have a response. */
   general: 2 / 16,
   /** Requests of clients that exceed `OVERSIZED_BYTES`, and those before authentication. */
-  oversized: 3 / 16,
+  oversized: 2 / 16,
+  /** The decoders, encoders and results of batches that are too large to decompress at once. */
+  compression: 1 / 16,
   /** Requests of the cluster's own nodes. */
   cluster: 1 / 16,
   /** Small requests and read-ahead. While it is full, a connection has only its own allowance. */

@@ -91,19 +91,22 @@ export interface PackOptions extends CompressOptions {
   readonly bytesMax: number;
 }
 
-/** Makes a payload of what it is given piece by piece. */
-export class Packer {
+/** Compresses a payload piece by piece. It copies what it keeps. */
+export class Packer implements Disposable {
+  /** The size of the payload so far. */
+  sizeBytes = 0;
   readonly #bytesMax: number;
   readonly #stream: Transform | undefined;
   readonly #pack: (piece: Uint8Array) => Uint8Array[];
   readonly #end: Uint8Array | undefined;
-  #parts: Uint8Array[] = [];
-  #bytes = 0;
+  /** Grows in place, and returns its memory to the OS when it shrinks. */
+  readonly #output: ArrayBuffer;
 
   constructor(codec: number, { level, bytesMax }: PackOptions) {
     this.#bytesMax = bytesMax;
+    this.#output = new ArrayBuffer(0, { maxByteLength: Math.max(0, bytesMax) });
     this.#stream = streamOf(codec, level);
-    // An error is told by the call that meets it.
+    // The call that meets an error reports it.
     this.#stream?.on("data", (part: Uint8Array) => this.#add(part)).on("error", () => undefined);
     const name = codecName(codec);
     this.#pack = name === "lz4" ? packLz4 : name === "snappy" ? packSnappy : (piece) => [piece];
@@ -113,7 +116,7 @@ export class Packer {
   }
 
   get isTooLarge(): boolean {
-    return this.#bytes > this.#bytesMax;
+    return this.sizeBytes > this.#bytesMax;
   }
 
   async write(piece: Uint8Array): Promise<void> {
@@ -125,29 +128,53 @@ export class Packer {
     });
   }
 
-  /** Undefined: it would be too large. */
+  /** The payload is valid until the packer is disposed of. Undefined: it would be too large. */
   async finish(): Promise<Uint8Array | undefined> {
     const stream = this.#stream;
     if (stream !== undefined && !this.isTooLarge) {
       await new Promise((resolve, reject) => stream.on("end", resolve).on("error", reject).end());
     }
     if (this.#end !== undefined) this.#add(this.#end);
-    return this.isTooLarge ? undefined : Buffer.concat(this.#parts);
+    return this.isTooLarge ? undefined : new Uint8Array(this.#output, 0, this.sizeBytes);
+  }
+
+  [Symbol.dispose](): void {
+    this.#stream?.destroy();
+    this.#output.resize(0);
   }
 
   #add(part: Uint8Array): void {
-    this.#bytes += part.length;
-    if (!this.isTooLarge) this.#parts.push(part);
-    else this.#parts = [];
+    const position = this.sizeBytes;
+    this.sizeBytes += part.length;
+    const output = this.#output;
+    if (this.isTooLarge) return output.resize(0);
+    if (this.sizeBytes > output.byteLength) {
+      output.resize(Math.min(this.#bytesMax, this.sizeBytes + PIECE_BYTES));
+    }
+    new Uint8Array(output, position, part.length).set(part);
   }
+}
+
+/** Above this level, zstd's defaults for a stream need from 12 MB to 800 MB. */
+const ZSTD_UNLIMITED_LEVEL_MAX = 8;
+
+/** The most memory that a `Packer` needs apart from its payload. */
+export function encoderBytes(codec: number, { level = 0 }: CompressOptions): number {
+  if (codecName(codec) !== "zstd") return 1024 * 1024;
+  return (level > 3 ? 14 : 4) * 1024 * 1024;
 }
 
 function streamOf(codec: number, level: number | undefined): Transform | undefined {
   switch (codecName(codec)) {
     case "gzip":
       return zlib().createGzip(level === undefined ? {} : { level });
-    case "zstd":
-      return zlib().createZstdCompress(zstdOptions(level));
+    case "zstd": {
+      const { ZSTD_c_windowLog, ZSTD_c_hashLog, ZSTD_c_chainLog } = zlib().constants;
+      const limits = { [ZSTD_c_windowLog]: 22, [ZSTD_c_hashLog]: 20, [ZSTD_c_chainLog]: 20 };
+      const isLimited = (level ?? 0) > ZSTD_UNLIMITED_LEVEL_MAX;
+      const params = { ...zstdOptions(level).params, ...(isLimited && limits) };
+      return zlib().createZstdCompress({ params });
+    }
     default:
       return undefined;
   }

@@ -57,9 +57,10 @@ export class PartitionOpener {
   constructor(options: PartitionsOptions, parts: OpenerParts) {
     this.#options = options;
     this.#parts = parts;
-    const { nodeId, context, cluster, audit, features } = options;
+    const { nodeId, context, cluster, audit, features, conversionMemory } = options;
     const { failed } = parts;
-    this.#context = { nodeId, failed, clock: context.clock, cluster, audit, features };
+    const { clock } = context;
+    this.#context = { nodeId, failed, clock, cluster, audit, features, conversionMemory };
   }
 
   /**

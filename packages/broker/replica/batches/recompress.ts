@@ -4,11 +4,13 @@
 import type { TopicCompression, TopicConfig } from "@odradek/metadata/configs/mod";
 import { Batch, BATCH_HEADER_BYTES, writeHeader } from "@odradek/protocol/records/batch";
 import { CODECS, compressTransiently } from "@odradek/protocol/records/compression";
+import { decoderMemory } from "@odradek/protocol/records/decoding/decoder_memory";
 import { strictPieces } from "@odradek/protocol/records/decoding/strict";
 import { headsOf, readLargeBatch, type SomeRecords } from "@odradek/protocol/records/large_batch";
 import { recordBytes } from "@odradek/protocol/records/record";
-import { Packer } from "@odradek/protocol/records/unpacking";
+import { encoderBytes, Packer } from "@odradek/protocol/records/unpacking";
 import { Refusal } from "@odradek/protocol/refusal";
+import { checkConversionFits, DecodedBuffers } from "./conversion_memory.ts";
 import { RecordChecks } from "./record_checks.ts";
 import { renumbered } from "./renumber.ts";
 import {
@@ -38,22 +40,37 @@ export interface LargeTerms {
   readonly now: number;
   /** Yields to other requests; rejects if the produce request was cancelled. */
   readonly pause: () => Promise<void>;
+  /** As `ConversionMemory.bytesMax`. Default: unlimited. */
+  readonly memoryBytesMax?: number | undefined;
 }
 
-/** As `asStored`, of a batch that it has begun with. */
+/** The decoded pieces that are in use, or that the decoder has prepared. */
+const PIECES_BYTES = 3 * 1024 * 1024;
+
+/** The memory to reserve for `largeAsStored`. */
+export function conversionBytes(batch: Batch, config: TopicConfig): number {
+  const { blockBytes, windowBytes } = decoderMemory(batch.codec, batch.payload);
+  const decoding = blockBytes + windowBytes + PIECES_BYTES;
+  const { codec, level } = codecFor(batch, config.compression);
+  if (codec === batch.codec) return decoding;
+  return decoding + encoderBytes(codec, level) + config.messageBytesMax;
+}
+
+/** Like `asStored`, for a batch for which that has returned undefined. */
 export async function largeAsStored(
   batch: Batch,
   config: TopicConfig,
-  { now, pause }: LargeTerms,
+  terms: LargeTerms,
 ): Promise<Batch> {
+  const { now } = terms;
   const checks = new RecordChecks(batch, config, now);
   const { codec, level } = codecFor(batch, config.compression);
-  const bytesMax = config.messageBytesMax - BATCH_HEADER_BYTES;
-  const packer = codec === batch.codec ? undefined : new Packer(codec, { ...level, bytesMax });
-  const decompress = (): AsyncIterable<Uint8Array> => pacedPieces(batch, pause);
+  const packing = { ...level, bytesMax: config.messageBytesMax - BATCH_HEADER_BYTES };
+  using packer = codec === batch.codec ? undefined : new Packer(codec, packing);
   const bodyBytesMax = batch.codec > 0 ? config.decompressedBytesMax : Infinity;
   try {
-    for await (const some of readLargeBatch(batch, bodyBytesMax, decompress)) {
+    using decoding = new Decoding(batch, terms, packer);
+    for await (const some of readLargeBatch(batch, bodyBytesMax, () => decoding.pieces())) {
       if (packer !== undefined) await pack(packer, some);
       else if (!(some instanceof Uint8Array)) await some.finish();
       for (const head of headsOf(some)) checks.see(head);
@@ -62,20 +79,46 @@ export async function largeAsStored(
     throw recordsRefused(error);
   }
   const maxTimestamp = checks.finish();
-  let stored = packer === undefined ? batch : withPayload(batch, codec, await packer.finish());
-  if (!checks.areConsecutive) {
-    const output = new Packer(codec, { ...level, bytesMax });
-    const records = readLargeBatch(batch, Infinity, decompress);
-    for await (const piece of renumbered(records)) await output.write(piece);
-    stored = withPayload(batch, codec, await output.finish());
+  const timestamp = config.timestampType === "CreateTime" ? maxTimestamp : now;
+  if (checks.areConsecutive) {
+    const stored = packer === undefined ? batch : withPayload(batch, codec, await packer.finish());
+    return finished(stored, config, timestamp);
   }
-  return finished(stored, config, config.timestampType === "CreateTime" ? maxTimestamp : now);
+  packer?.[Symbol.dispose]();
+  using output = new Packer(codec, packing);
+  using decoding = new Decoding(batch, terms, output);
+  const records = readLargeBatch(batch, Infinity, () => decoding.pieces());
+  for await (const piece of renumbered(records)) await output.write(piece);
+  return finished(withPayload(batch, codec, await output.finish()), config, timestamp);
 }
 
-async function* pacedPieces(batch: Batch, pause: LargeTerms["pause"]): AsyncGenerator<Uint8Array> {
-  for await (const piece of strictPieces(batch.codec, batch.payload)) {
-    yield piece;
-    await pause();
+/** One pass over a batch's records, within the limit on its memory. */
+class Decoding extends DecodedBuffers {
+  readonly #batch: Batch;
+  readonly #terms: LargeTerms;
+  readonly #packer: Packer | undefined;
+
+  constructor(batch: Batch, terms: LargeTerms, packer: Packer | undefined) {
+    super(batch.payload);
+    this.#batch = batch;
+    this.#terms = terms;
+    this.#packer = packer;
+  }
+
+  async *pieces(): AsyncGenerator<Uint8Array> {
+    const { codec, payload } = this.#batch;
+    const { pause, memoryBytesMax = Infinity } = this.#terms;
+    const { blockBytes, windowBytes } = decoderMemory(codec, payload);
+    checkConversionFits(blockBytes, memoryBytesMax);
+    for await (const piece of strictPieces(codec, payload)) {
+      this.add(piece);
+      const outputBytes = this.#packer?.isTooLarge === false ? this.#packer.sizeBytes : 0;
+      const decoderBytes = blockBytes + Math.min(windowBytes, this.sizeBytes);
+      checkConversionFits(Math.max(decoderBytes, outputBytes), memoryBytesMax);
+      yield piece;
+      await pause();
+    }
+    this.isComplete = true;
   }
 }
 

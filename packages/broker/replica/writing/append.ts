@@ -4,25 +4,27 @@
 
 import { duplicateOf } from "@odradek/log/producers/producer_state";
 import { atMost } from "@odradek/base/async/at_most";
-import { retain } from "@odradek/network/incoming/spare_buffers";
+import { retain, SpareBuffers } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { ArrivedBatch, RejectedFirstBatches } from "../batches/first_batches.ts";
-import { asStored, largeAsStored } from "../batches/recompress.ts";
+import { asStored, conversionBytes, largeAsStored } from "../batches/recompress.ts";
 import { claimValidation } from "../batches/validation_budget.ts";
 import { checkInSync } from "../isr/checks.ts";
 import type { Replica } from "../replica.ts";
 import type { ReplicaOperation } from "../states.ts";
 import { type Appended, type Appending, appendedBefore } from "./appended.ts";
 import { checkNoCopiedTransaction } from "./copied_producers.ts";
-import { copyOf, inTurn, takingTime } from "./in_turn.ts";
+import { inTurn, takingTime } from "./in_turn.ts";
 import type { SharedAppend } from "./shared_write.ts";
 import { store } from "./store.ts";
 import type { WriteTurn } from "./write_turn.ts";
 
 const ACKS_ALL = -1;
-/** Bounds those of a thread: each may take a few megabytes for many seconds. */
+/** Limits the large batches of a thread, each of which occupies a thread of the pool. */
 const largeBatchGate = atMost(8);
+/** Keeps no buffer: it frees that of a converted batch as soon as no write uses it. */
+const converted = new SpareBuffers(undefined, 0);
 /** Smaller batches are validated at once. */
 const BUDGETED_BYTES_MIN = 128 * 1024;
 
@@ -97,22 +99,39 @@ function arrivalOf({ topicId, partition, log, clock }: Replica, batch: Batch): A
 }
 
 function appendAdmitted(replica: Replica, batch: Batch, stored: Batch | undefined): Appending {
-  return stored === undefined
-    ? appendLarge(replica, copyOf(batch))
-    : appendOnce(replica, batch, stored);
+  return stored === undefined ? appendLarge(replica, batch) : appendOnce(replica, batch, stored);
 }
 
-async function appendLarge(replica: Replica, batch: Batch): Promise<Appended> {
-  const { clock } = replica;
+async function appendLarge(replica: Replica, borrowed: Batch): Promise<Appended> {
+  const { bytes, release } = retain(borrowed.bytes);
+  const batch = new Batch(bytes);
+  const convert = (): Promise<Appended> => convertAndAppend(replica, batch);
+  try {
+    const memory = replica.conversionMemory;
+    const wantedBytes = conversionBytes(batch, replica.config);
+    return await largeBatchGate(() => memory?.withReserved(wantedBytes, convert) ?? convert());
+  } finally {
+    release();
+  }
+}
+
+async function convertAndAppend(replica: Replica, batch: Batch): Promise<Appended> {
+  const { clock, conversionMemory } = replica;
   const stored = await takingTime(replica, "any", (checkLed) => {
     const pause = async (): Promise<void> => {
       await new Promise<void>((resolve) => clock.soon(resolve));
       checkLed();
     };
-    const terms = { now: clock.now(), pause };
-    return largeBatchGate(() => largeAsStored(batch, replica.config, terms));
+    const terms = { now: clock.now(), pause, memoryBytesMax: conversionMemory?.bytesMax };
+    return largeAsStored(batch, replica.config, terms);
   });
-  return await appendOnce(replica, batch, stored);
+  if (stored === batch) return await appendOnce(replica, batch, stored);
+  converted.lend(stored.bytes);
+  try {
+    return await appendOnce(replica, batch, stored);
+  } finally {
+    converted.give(stored.bytes);
+  }
 }
 
 /** Appends `stored`, which was made from `batch`, unless the producer has sent `batch` before. */

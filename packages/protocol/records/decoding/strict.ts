@@ -86,12 +86,16 @@ function* lz4Blocks(payload: Uint8Array): Generator<Uint8Array> {
   );
   const checksum = new Xxh32();
   let contentBytes = 0;
-  while (frame.nextBlock()) {
-    const input = payload.subarray(frame.blockStart, frame.blockEnd);
-    const block = frame.isBlockCompressed ? lz4Block(space, input, blockBytesMax) : input;
-    if (frame.hasContentChecksum) checksum.update(block);
-    contentBytes += block.length;
-    yield block;
+  try {
+    while (frame.nextBlock()) {
+      const input = payload.subarray(frame.blockStart, frame.blockEnd);
+      const block = frame.isBlockCompressed ? lz4Block(space, input, blockBytesMax) : input;
+      if (frame.hasContentChecksum) checksum.update(block);
+      contentBytes += block.length;
+      yield block;
+    }
+  } finally {
+    (space.bytes.buffer as ArrayBuffer).transfer(0);
   }
   frame.finish(contentBytes, checksum.digest());
 }

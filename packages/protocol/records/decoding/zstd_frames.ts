@@ -3,6 +3,7 @@
 
 import { Malformed } from "../../wire/malformed.ts";
 import { Reader } from "../../wire/reader.ts";
+import { zstdLength } from "../framing.ts";
 
 const MAGIC = 0xfd2f_b528;
 /** Skippable frames have any value in the lowest four bits of their magic number. */
@@ -64,6 +65,30 @@ export function withoutUnverifiedSizes(payload: Uint8Array): Uint8Array | undefi
     if (!(error instanceof Malformed)) throw error;
   }
   return copied === 0 ? undefined : Buffer.concat([...parts, payload.subarray(copied)]);
+}
+
+/** The most earlier output that a decoder keeps for any frame. */
+export function largestZstdWindow(payload: Uint8Array): number {
+  const reader = new Reader(payload);
+  let bytes = 0;
+  try {
+    while (reader.remaining > 0) {
+      const frame = payload.subarray(reader.position);
+      if (littleEndian(reader, 4) !== MAGIC) {
+        reader.skip(littleEndian(reader, 4));
+        continue;
+      }
+      skipFrame(reader);
+      const [descriptor = 0, window = 0] = frame.subarray(4);
+      const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;
+      bytes = Math.max(bytes, isSingleSegment ? zstdLength(frame) : zstdWindowBytes(window));
+    }
+  } catch (error) {
+    if (!(error instanceof Malformed)) throw error;
+    // The decoder accepts more than `skipFrame` does.
+    return WINDOW_BYTES_MAX;
+  }
+  return bytes;
 }
 
 /** `frame` begins after the magic number, and declares a size. */

@@ -92,7 +92,7 @@ async function compressedBatch(
   if (codec === 0 || sizeOf(record) > destination.decompressedBytesMax) return undefined;
   const batch = new Batch(buildBatch([record], { timestamp: clock.now() }));
   const bytesMax = destination.bytesMax - BATCH_HEADER_BYTES;
-  const packer = new Packer(codec, { ...level, bytesMax });
+  using packer = new Packer(codec, { ...level, bytesMax });
   for (let at = 0; at < batch.payload.length && !packer.isTooLarge; at += PIECE_BYTES) {
     await packer.write(batch.payload.subarray(at, at + PIECE_BYTES));
     await new Promise<void>((resolve) => clock.soon(resolve));
