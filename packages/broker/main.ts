@@ -92,6 +92,8 @@ export interface ReactorThreadOptions {
   readonly heapBytes: number;
   readonly compactionMemory: CompactionMemory;
   readonly fetcherMemory: FetcherMemoryLimits;
+  /** As `SocketCalls.isMemoryScarce`. */
+  readonly isMemoryScarce: boolean;
   /** Whether partitions may move to reactor 0 under a light load. */
   readonly mayGather: boolean;
   /** The main thread's, which has the clock steps from before this thread started. */
@@ -137,10 +139,11 @@ function prepareThread(clockWatch: ClockWatchState, warn: (message: string) => v
 
 function reactorTransport(
   { config }: ReturnType<typeof readNodeConfig>["node"],
+  { isMemoryScarce }: ReactorThreadOptions,
   warn: (message: string) => void,
 ): ReturnType<typeof nativeTransport> {
   const tls = config.value("odradek.ssl.native.enable") ? nativeTls(warn) : undefined;
-  return nativeTransport({ acceptPending, limitUnsent, duplicate, tls });
+  return nativeTransport({ acceptPending, limitUnsent, duplicate, tls, isMemoryScarce });
 }
 
 function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink): void {
@@ -166,7 +169,7 @@ function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink
       clock,
       random: systemRandom,
       jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
-      transport: reactorTransport(node, (message) => logger.warn(message)),
+      transport: reactorTransport(node, data, (message) => logger.warn(message)),
       lookup: lookupAddress,
       gss: systemGss,
       tiered: storage?.client,

@@ -33,6 +33,7 @@ const READ_BUFFER_BYTES = 256 * 1024;
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 /** What the system takes for a client that does not read. Less makes fetches of 1 MB dearer. */
 const UNSENT_BYTES = 512 * 1024;
+const SCARCE_UNSENT_BYTES = 128 * 1024;
 /** They take about 10 ms, which the established connections have to wait. */
 const ACCEPTS_PER_TURN = 64;
 export type { Duplicate };
@@ -117,7 +118,7 @@ async function listen(request: ListenRequest): Promise<Listening> {
   });
   try {
     const bound = await listenOn(server, address, options);
-    limitUnsent?.(descriptorOf(server), UNSENT_BYTES);
+    limitUnsent?.(descriptorOf(server), calls.isMemoryScarce ? SCARCE_UNSENT_BYTES : UNSENT_BYTES);
     return {
       address: bound,
       close: () => new Promise((done) => server.close(() => done())),

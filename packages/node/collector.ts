@@ -4,35 +4,98 @@
 
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import type { Clock } from "@odradek/base";
+import { trimMemory } from "@odradek/native/process/trim";
+import type { Logger } from "@odradek/network";
+import type { MemoryPlan } from "./memory/plan.ts";
+import { type Pressure, watchPressure } from "./memory/pressure.ts";
 
 /** From this limit on, V8 lets a heap reach four times its live size. Below, at most twice. */
 const LARGE_HEAP_BYTES = 2 * 2 ** 30;
 /** Only the metadata of a large cluster fills the main thread's heap beyond this. */
 const LARGE_METADATA_BYTES = 48 * 2 ** 20;
 const CHECK_MS = 10_000;
+const DEFAULT_STATE: CollectorState = {
+  hasLargeLimit: false,
+  hasLargeMetadata: false,
+  pressure: "none",
+};
+
+export interface CollectorOptions {
+  /** The heap limit of a thread. */
+  readonly heapBytes: number;
+  readonly memory: MemoryPlan;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, "info">;
+}
+
+export interface CollectorState {
+  readonly hasLargeLimit: boolean;
+  readonly hasLargeMetadata: boolean;
+  readonly pressure: Pressure;
+}
+
+/** Lists every flag that any state changes, so that it also undoes those of the previous state. */
+export function collectorFlags(state: CollectorState): string {
+  // Each busy thread would otherwise accumulate 90 MB of garbage, in cycles of many minutes.
+  let growingPercent = state.hasLargeLimit ? 100 : 0;
+  // Each thread has a copy of the metadata, and would keep as much garbage beside it.
+  if (state.hasLargeMetadata || state.pressure !== "none") growingPercent = 25;
+  if (state.pressure === "critical") growingPercent = 10;
+  // TurboFan needs up to 20 MB for one function.
+  const compiler = state.pressure === "none" ? "--turbofan" : "--no-turbofan";
+  // These also lower the limits that heaps have now, and compact them, with longer pauses.
+  const rest =
+    state.pressure === "critical"
+      ? "--incremental-marking-hard-trigger=50 --optimize-for-size"
+      : "--incremental-marking-hard-trigger=0 --no-optimize-for-size";
+  return `--heap-growing-percent=${growingPercent} ${compiler} ${rest}`;
+}
 
 /**
  * Sets the flags for all threads, once they have loaded their modules. Dispose of the result before
  * the threads end, since they then store their compiled code for the next start.
  */
-export function tuneCollector(heapBytes: number, clock: Clock): Disposable {
+export function tuneCollector(options: CollectorOptions): Disposable {
+  const { heapBytes, memory: plan, clock, logger } = options;
   // A full collection keeps young pages in place if this percentage of them is alive. Copying live
   // objects is most of its pause.
   setFlagsFromString("--page-promotion-threshold=30");
-  // Each busy thread would otherwise accumulate 90 MB of garbage, in cycles of many minutes.
-  const isLarge = Math.max(heapBytes, getHeapStatistics().heap_size_limit) >= LARGE_HEAP_BYTES;
-  if (isLarge) setFlagsFromString("--heap-growing-percent=100");
-  // Each thread has a copy of the metadata, and would keep as much garbage beside it.
+  let state = DEFAULT_STATE;
+  const update = (change: Partial<CollectorState>): void => {
+    state = { ...state, ...change };
+    setFlagsFromString(collectorFlags(state));
+  };
+  const limitBytes = Math.max(heapBytes, getHeapStatistics().heap_size_limit);
+  update({ hasLargeLimit: limitBytes >= LARGE_HEAP_BYTES });
   const check = (): void => {
-    if (getHeapStatistics().used_heap_size > LARGE_METADATA_BYTES) {
-      setFlagsFromString("--heap-growing-percent=25");
-    } else timer = clock.schedule(CHECK_MS, check);
+    const hasLargeMetadata = getHeapStatistics().used_heap_size > LARGE_METADATA_BYTES;
+    if (hasLargeMetadata) update({ hasLargeMetadata });
+    else timer = clock.schedule(CHECK_MS, check);
   };
   let timer = clock.schedule(0, check);
+  const changed = (pressure: Pressure, usedBytes: number): void => {
+    const wasShort = state.pressure !== "none";
+    update({ pressure });
+    const usage = `The node uses ${mib(usedBytes)} of its ${mib(plan.totalBytes)} MiB of memory`;
+    if (pressure === "none") {
+      trimMemory();
+      logger.info(`${usage}, which is no longer short`);
+    } else if (!wasShort) {
+      const remedy = "If this lasts, give it more memory";
+      logger.info(`${usage}, so it frees memory sooner, which costs CPU time. ${remedy}`);
+    }
+  };
+  const watch = watchPressure({ clock, plan, changed, relieve: () => trimMemory("eager") });
   return {
     [Symbol.dispose]: () => {
       timer.cancel();
-      setFlagsFromString("--page-promotion-threshold=70 --heap-growing-percent=0");
+      watch[Symbol.dispose]();
+      update(DEFAULT_STATE);
+      setFlagsFromString("--page-promotion-threshold=70");
     },
   };
+}
+
+function mib(bytes: number): number {
+  return Math.round(bytes / 2 ** 20);
 }

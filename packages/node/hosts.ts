@@ -11,7 +11,7 @@ import { SHARING_PORTS } from "@odradek/base/transport";
 import { VERSION } from "@odradek/base/version";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { heapLimits } from "./memory/heap_limits.ts";
-import { memoryBytes } from "./memory/limit.ts";
+import { memoryBytes, SMALL_NODE_BYTES } from "./memory/limit.ts";
 
 /** The packages with a host, which is their module `main`. */
 export type HostPackage = "broker" | "controller";
@@ -22,7 +22,8 @@ export type HostPackage = "broker" | "controller";
  */
 export function threadLimits(host: HostPackage, heapBytes = defaultHeapBytes()): ResourceLimits {
   const maxOldGenerationSizeMb = Math.ceil(heapBytes / MIB);
-  return { maxYoungGenerationSizeMb: YOUNG_MB[host], maxOldGenerationSizeMb };
+  const youngMb = memoryBytes() < SMALL_NODE_BYTES ? SMALL_YOUNG_MB : YOUNG_MB[host];
+  return { maxYoungGenerationSizeMb: youngMb, maxOldGenerationSizeMb };
 }
 
 const MIB = 2 ** 20;
@@ -47,6 +48,10 @@ export function heapBytes(
  * and cause full collections of all metadata. V8 uses the space only while many objects survive.
  */
 const YOUNG_MB = { broker: 16, controller: 48 };
+/** On a small node, the space matters more than the pauses. */
+const SMALL_YOUNG_MB = 6;
+/** The plan's minimum for a node with both roles. */
+const EARLY_START_BYTES_MIN = 180 * MIB;
 
 /** The work of a thread. */
 export interface Start {
@@ -62,6 +67,8 @@ export class Hosts {
   /** Starts the threads that every node has. If one fails before it has work, the process exits. */
   static begin(): Hosts {
     const hosts = new Hosts();
+    // The kernel could kill the process before the memory plan has reported what the node needs.
+    if (memoryBytes() < EARLY_START_BYTES_MIN) return hosts;
     hosts.#load("controller", "quorum");
     hosts.#load("broker", "reactor-0");
     return hosts;

@@ -51,8 +51,9 @@ import type { AuditFile } from "./logging/audit_file.ts";
 import { followLevelsFile } from "./logging/levels_file.ts";
 import { LogWriters } from "./logging/log_writers.ts";
 import { heapLimits } from "./memory/heap_limits.ts";
-import { memoryBytes } from "./memory/limit.ts";
+import { memoryBytes, SMALL_NODE_BYTES } from "./memory/limit.ts";
 import { describePlan, type MemoryPlan, planMemory } from "./memory/plan.ts";
+import { threadAdmission } from "./memory/thread_admission.ts";
 import { standstills } from "./metrics/health.ts";
 import { listenForMetrics } from "./metrics/listener.ts";
 import { listenForState } from "./state/state_listener.ts";
@@ -282,7 +283,7 @@ async function startParts(
   const { hosts, logger, metrics, counters, services, ports: { files } } = starting;
   const brokerEpoch = BrokerEpoch.none();
   const rings = reactorRings(starting.reactors);
-  const jobs = jobPool(starting.memory);
+  const jobs = jobPool(starting);
   const startStorage = await loadStorage(node, prepared, starting);
   const isTiered = startStorage !== undefined;
   const threading = { node, prepared, starting, brokerEpoch, rings, jobs, isTiered };
@@ -318,7 +319,7 @@ async function startParts(
   // Cached code is valid only under the V8 flags with which it was stored.
   await threads.saveCodeCaches();
   trimMemory();
-  const tuned = tuneCollector(heapBytes(node), systemClock);
+  const tuned = tuneCollector({ ...starting, heapBytes: heapBytes(node), clock: systemClock });
   metrics.become("running");
   const hasHelpers = (): boolean => jobs.hasThreads;
   const rest = collectAtRest({ clock: systemClock, trim: trimMemory, hasHelpers });
@@ -335,8 +336,12 @@ async function startParts(
   };
 }
 
-function jobPool({ recoveryThreads, totalBytes }: MemoryPlan): PooledJobs {
-  return pooledJobs({ threadsMax: recoveryThreads, heapBytes: heapLimits(totalBytes).helper });
+function jobPool({ memory: plan, logger }: Configured): PooledJobs {
+  return pooledJobs({
+    threadsMax: plan.recoveryThreads,
+    heapBytes: heapLimits(plan.totalBytes).helper,
+    untilThreadFits: threadAdmission({ plan, logger, clock: systemClock }),
+  });
 }
 
 /** Logs lines of text to a terminal, and JSON elsewhere, unless the format is configured. */
@@ -406,8 +411,9 @@ function threadsOptions(threading: Threading): ThreadsOptions {
       compactionMemory: { defaultBytes: parts.compaction, bytesMax: compactionBytesMax },
       fetcherMemory: {
         spareBytes: parts.replication / Math.max(1, reactors),
-        responseBytes: parts.responses / Math.max(1, reactors),
+        responseBytes: parts.responses / 2 / Math.max(1, reactors),
       },
+      isMemoryScarce: starting.memory.totalBytes < SMALL_NODE_BYTES,
       mayGather: mayGather(threading.node, storedReplicas(opened)),
       progress: progress.memory,
       brokerEpoch: brokerEpoch.memory,

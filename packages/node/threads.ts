@@ -29,6 +29,7 @@ type Shared = Pick<
   | "heapBytes"
   | "compactionMemory"
   | "fetcherMemory"
+  | "isMemoryScarce"
   | "mayGather"
   | "progress"
   | "brokerEpoch"

@@ -5,6 +5,7 @@ import { runCancellable } from "@odradek/base/job_scope";
 import { blockingFiles } from "@odradek/log/disk/blocking_files";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
+import { yieldToRequests } from "@odradek/native/process/background";
 import { withGarbageLimit } from "./jobs/read_garbage.ts";
 import { JobState } from "./jobs/state.ts";
 
@@ -71,6 +72,12 @@ export async function runJobs(orders: readonly Order[]): Promise<readonly JobOut
     }
   }
   return outcomes;
+}
+
+/** The entry point of the lanes for whose jobs no client waits. */
+export function runBackgroundJobs(orders: readonly Order[]): Promise<readonly JobOutcome[]> {
+  yieldToRequests();
+  return runJobs(orders);
 }
 
 function isJob(value: unknown): value is Job<unknown, unknown> {

@@ -27,11 +27,15 @@ export interface PooledJobsOptions {
   readonly threadsMax: number;
   /** The heap limit of each thread. Beyond it, its jobs fail. Default: that of Node.js. */
   readonly heapBytes?: number;
+  /** Resolves when the node has memory for another background thread. Default: it always has. */
+  readonly untilThreadFits?: () => Promise<void>;
 }
 
 interface PoolLimits {
   readonly threadsMax: number;
   readonly jobsPerThread: number;
+  /** Whether its threads have a lower priority than the reactors. */
+  readonly isBackground: boolean;
 }
 
 /** Frequent collections free the buffers that a job has read. */
@@ -41,16 +45,17 @@ const INITIAL_IDLE_MS = 5000;
 const IDLE_MS_MAX = 2 ** 31 - 1;
 const UNLIMITED = Number.MAX_SAFE_INTEGER;
 
-export function pooledJobs({ threadsMax, heapBytes }: PooledJobsOptions): PooledJobs {
+export function pooledJobs(options: PooledJobsOptions): PooledJobs {
+  const { threadsMax } = options;
   const limits: Record<JobBatch["lane"], PoolLimits> = {
-    recovery: { threadsMax, jobsPerThread: 1 },
-    paced: { threadsMax: 1, jobsPerThread: UNLIMITED },
-    long: { threadsMax: UNLIMITED, jobsPerThread: 1 },
+    recovery: { threadsMax, jobsPerThread: 1, isBackground: false },
+    paced: { threadsMax: 1, jobsPerThread: UNLIMITED, isBackground: true },
+    long: { threadsMax: UNLIMITED, jobsPerThread: 1, isBackground: true },
   };
   const pools = new Map<string, Pool>();
   const runBatch = ({ lane, orders }: JobBatch): Promise<readonly JobOutcome[]> => {
     const key = lane === "long" ? lane : `${lane} ${orders[0]?.watched?.path}`;
-    return pools.getOrInsertComputed(key, () => new Pool(limits[lane], heapBytes)).run(orders);
+    return pools.getOrInsertComputed(key, () => new Pool(limits[lane], options)).run(orders);
   };
   return {
     ...jobClient([], runBatch),
@@ -67,14 +72,17 @@ export function pooledJobs({ threadsMax, heapBytes }: PooledJobsOptions): Pooled
 class Pool {
   readonly #threadsMax: number;
   readonly #heapBytes: number | undefined;
+  readonly #untilThreadFits: PooledJobsOptions["untilThreadFits"];
   readonly #starting: Promise<Piscina>;
   readonly #inFlight = new Set<readonly Order[]>();
   #started: Piscina | undefined;
+  #isClosed = false;
 
-  constructor({ threadsMax, jobsPerThread }: PoolLimits, heapBytes: number | undefined) {
-    this.#threadsMax = threadsMax;
+  constructor(limits: PoolLimits, { heapBytes, untilThreadFits }: PooledJobsOptions) {
+    this.#untilThreadFits = limits.isBackground ? untilThreadFits : undefined;
+    this.#threadsMax = limits.threadsMax;
     this.#heapBytes = heapBytes;
-    this.#starting = this.#start(jobsPerThread, heapBytes);
+    this.#starting = this.#start(limits, heapBytes);
   }
 
   get hasThreads(): boolean {
@@ -83,6 +91,9 @@ class Pool {
 
   async run(orders: readonly Order[]): Promise<readonly JobOutcome[]> {
     const pool = await this.#starting;
+    const needsThread = pool.threads.length < Math.min(this.#threadsMax, this.#inFlight.size + 1);
+    if (needsThread) await this.#untilThreadFits?.();
+    if (this.#isClosed) throw new Error(`Cannot start ${orders[0]?.name}: the node is stopping`);
     this.#inFlight.add(orders);
     // Piscina would start a thread for every job that arrives while another thread is starting.
     pool.options.maxThreads = Math.min(this.#threadsMax, this.#inFlight.size);
@@ -99,16 +110,18 @@ class Pool {
 
   async close(): Promise<void> {
     const pool = await this.#starting;
+    this.#isClosed = true;
     const isHung = ({ watched }: Order): boolean =>
       watched !== undefined && new DirectoryOperations(watched).isHung;
     if (![...this.#inFlight].flat().some(isHung)) await pool.close();
   }
 
-  async #start(jobsPerThread: number, heapBytes: number | undefined): Promise<Piscina> {
+  async #start(limits: PoolLimits, heapBytes: number | undefined): Promise<Piscina> {
+    const { jobsPerThread, isBackground } = limits;
     const { Piscina } = await import("piscina");
     const pool = new Piscina({
       filename: fileURLToPath(moduleBeside(import.meta.url, "job_worker")),
-      name: "runJobs",
+      name: isBackground ? "runBackgroundJobs" : "runJobs",
       minThreads: 0,
       stricterFIFO: true,
       concurrentTasksPerWorker: jobsPerThread,

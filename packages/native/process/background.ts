@@ -10,6 +10,8 @@ const SCHED_BATCH = 3;
 /** Since Linux 6.12, threads with a shorter slice preempt this one. Older kernels ignore it. */
 const SLICE_NS = 100_000_000n;
 const ATTRIBUTES_BYTES = 48;
+const BULK_NICE = 10;
+const NICE_MAX = 19;
 
 /**
  * Lets other threads run first when they wake up. The thread keeps its nice value, and so its share
@@ -23,6 +25,15 @@ export function runInBackground(): boolean {
   attributes.writeInt32LE(getPriority(), 16);
   attributes.writeBigUInt64LE(SLICE_NS, 24);
   return setAttributes(attributes) === 0;
+}
+
+/**
+ * Gives the calling thread about a tenth of a reactor's share of a busy core. It then still makes
+ * progress on a saturated node. Only Linux has a priority for each thread.
+ */
+export function yieldToRequests(): void {
+  if (process.platform !== "linux" || !hasPriorities()) return;
+  setPriority(Math.min(NICE_MAX, getPriority(process.pid) + BULK_NICE));
 }
 
 export function hasPriorities(): boolean {

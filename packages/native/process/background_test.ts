@@ -2,11 +2,10 @@
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { getPriority, setPriority } from "node:os";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { runInBackground } from "./background.ts";
+import { runInBackground, yieldToRequests } from "./background.ts";
 
 const test = suite("background threads");
 
@@ -16,16 +15,16 @@ function scheduling() {
   return { nice: Number(fields[16]), policy: Number(fields[38]) };
 }
 
-test("only the calling thread changes its policy, and it keeps its nice value", async () => {
+test("only the calling thread changes its nice value and its policy", async () => {
   if (process.platform !== "linux") return assert.is(runInBackground(), false);
   const before = scheduling();
   const [inWorker] = await once(new Worker(import.meta.filename), "message");
-  assert.equal(inWorker, { isSet: true, nice: Math.min(19, before.nice + 1), policy: 3 });
+  assert.equal(inWorker, { isSet: true, nice: Math.min(19, before.nice + 10), policy: 3 });
   assert.equal(scheduling(), before);
 });
 
 if (isMainThread) test.run();
 else {
-  setPriority(Math.min(19, getPriority() + 1));
+  yieldToRequests();
   parentPort?.postMessage({ isSet: runInBackground(), ...scheduling() });
 }

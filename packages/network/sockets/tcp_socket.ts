@@ -24,6 +24,11 @@ export interface SocketCalls {
   readonly acceptPending?: ((listenerFd: number) => number | undefined) | undefined;
   readonly duplicate?: Duplicate | undefined;
   readonly tls?: (() => TlsEngines | undefined) | undefined;
+  /**
+   * Whether sockets must hold little of the kernel's memory. They then do not use sendfile: the
+   * kernel cannot reclaim its pages until they are acknowledged, or read by a client on this host.
+   */
+  readonly isMemoryScarce?: boolean | undefined;
 }
 
 /** Enough for the requests with which clients begin. */
@@ -276,7 +281,8 @@ export class TcpSocket implements Socket {
       if (sent < part.length) socket.write(sent === 0 ? part : part.subarray(sent));
     } else {
       socket.cork();
-      for (const part of withLeases(parts, leases)) socket.write(part);
+      const marked = this.#calls?.isMemoryScarce === true ? parts : withLeases(parts, leases);
+      for (const part of marked) socket.write(part);
       socket.uncork();
     }
     // Usually the kernel has taken everything at once.

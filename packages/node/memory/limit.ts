@@ -7,6 +7,9 @@ import { totalmem } from "node:os";
 const V2 = { line: /^0::(.*)/m, mount: "/sys/fs/cgroup" };
 const V1 = { line: /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)/m, mount: "/sys/fs/cgroup/memory" };
 
+/** A node with less saves memory at the cost of speed. */
+export const SMALL_NODE_BYTES = 768 * 2 ** 20;
+
 /** The smallest of the machine's memory and all limits. `root` contains /proc and /sys. */
 export function memoryBytes(root = ""): number {
   const groups = read(`${root}/proc/self/cgroup`);
@@ -24,6 +27,17 @@ export function memoryBytes(root = ""): number {
   if (!reservations.includes(constrained)) limits.push(constrained);
   // Without a limit, the value is 0, "max" or absent.
   return Math.min(totalmem(), ...limits.filter((one) => one > 0));
+}
+
+/** Below this, loading the modules that compute the memory plan could get the process killed. */
+const PLANNABLE_MIB_MIN = 96;
+
+/** Undefined if the limit is large enough for the memory plan to judge it. */
+export function describeTinyLimit(bytes: number): string | undefined {
+  const mib = Math.round(bytes / 2 ** 20);
+  if (mib >= PLANNABLE_MIB_MIN) return undefined;
+  const remedy = "Raise the memory limit of its container or cgroup to 256 MiB or more";
+  return `The node may use only ${mib} MiB of memory, which is too little to start. ${remedy}`;
 }
 
 /** "/a/b" gives "", "/a" and "/a/b". */

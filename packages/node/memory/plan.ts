@@ -23,6 +23,7 @@ const LABELS = {
   clientMetrics: "client metrics",
   tieredCache: "tiered cache",
   tieredUploads: "tiered uploads",
+  kernel: "kernel",
   pageCache: "page cache",
 } as const;
 
@@ -73,12 +74,19 @@ const JOURNAL_BYTES = 5 * MIB;
 const FETCHER_SPARE_BYTES_MAX = 96 * MIB;
 const PAGE_CACHE_BYTES_MIN = 8 * MIB;
 const UPLOADS_MAX = 4;
+/** For page tables, inodes and socket buffers, which a cgroup is charged for. */
+const KERNEL_SHARE = 1 / 10;
+/** The smallest part that S3 accepts. */
+const UPLOAD_PART_BYTES_MIN = 5 * MIB;
 
 /** Throws Fault "configuration" if the minimums and the configured sizes exceed `totalBytes`. */
 export function planMemory(totalBytes: number, demand: MemoryDemand): MemoryPlan {
   const claims = claimsOf(totalBytes, demand);
-  const spare = totalBytes - sum(Object.values(claims).map(({ min }) => min));
-  if (spare < 0) throw new Fault("configuration", describeShortage(totalBytes, claims));
+  const unclaimed = totalBytes - sum(Object.values(claims).map(({ min }) => min));
+  if (unclaimed < 0) throw new Fault("configuration", describeShortage(totalBytes, claims));
+  // The kernel needs little for a node with little load, so its part does not prevent a start.
+  claims.kernel = { min: wholeMib(Math.min(unclaimed, totalBytes * KERNEL_SHARE, GIB)) };
+  const spare = unclaimed - claims.kernel.min;
   const sizes = (Object.keys(LABELS) as MemoryPart[]).map((part) => {
     const { min = 0, max = Number.POSITIVE_INFINITY, weight = 0 } = claims[part] ?? {};
     return [part, Math.min(Math.max(min, max), min + wholeMib(spare * weight))];
@@ -169,7 +177,7 @@ function brokerClaims({ config, reactors, logDirs }: MemoryDemand): Claims {
 
 function tieredClaims(totalBytes: number, config: ResolvedConfig): Claims {
   const key = "rsm.config.fetch.chunk.cache.size";
-  const cache = upToDefault(config, key, { min: 16 * MIB, weight: 0.08 });
+  const cache = upToDefault(config, key, { min: 8 * MIB, weight: 0.08 });
   const upload = uploadBytes(totalBytes, config);
   return {
     // A configuration for Aiven's plugin may have the size of its cache on disk.
@@ -192,7 +200,7 @@ function upToDefault(config: ResolvedConfig, key: SizeKey, claim: Claim): Claim 
 /** Aiven's plugin allows parts of 2 GiB. */
 function uploadPartBytesOf(totalBytes: number, config: ResolvedConfig): number {
   const bytes = config.value("rsm.config.storage.s3.multipart.upload.part.size");
-  return Math.min(bytes, Math.max(8 * MIB, Math.floor(totalBytes / 64)));
+  return Math.min(bytes, Math.max(UPLOAD_PART_BYTES_MIN, Math.floor(totalBytes / 64)));
 }
 
 /** An upload fills one part while it sends another, and has a window for reading. */

@@ -86,8 +86,8 @@ test("a node that cannot fit names its needs and the remedy", () => {
 test("the log line lists the parts that the node has", () => {
   assert.is(
     describePlan(plan(256, [], { roles: { broker: false, controller: true } })),
-    "Memory plan for 256 MiB: runtime 60, heaps 94, controller requests 55, " +
-      "controller responses 22, page cache 25",
+    "Memory plan for 256 MiB: runtime 60, heaps 81, controller requests 48, " +
+      "controller responses 19, kernel 25, page cache 23",
   );
 });
 

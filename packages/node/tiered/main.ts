@@ -3,7 +3,7 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, systemClock as clock } from "@odradek/base";
 import { openPinned } from "@odradek/log/disk/pinned_file";
-import { runInBackground } from "@odradek/native/process/background";
+import { runInBackground, yieldToRequests } from "@odradek/native/process/background";
 import { createLogger, portCalls, RareLines } from "@odradek/network";
 import type { Notice } from "@odradek/tiered/calls";
 import { openObjects } from "@odradek/tiered/objects/open";
@@ -13,6 +13,7 @@ import type { StorageThreadOptions } from "./messages.ts";
 async function host(main: MessagePort, options: StorageThreadOptions): Promise<void> {
   const { store, backupStore, clusterId, tuning, termCounter } = options;
   // Checksums and signatures must not delay a reactor that shares the core.
+  yieldToRequests();
   runInBackground();
   const lines = new RareLines(clock, createLogger(options.logging));
   const backup = options.takesBackups ? await import("@odradek/tiered/backup/service") : undefined;

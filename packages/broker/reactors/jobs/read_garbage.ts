@@ -6,7 +6,8 @@ import type { DataFile, Files } from "@odradek/base";
 import { ownCollect } from "@odradek/network/bounds/at_rest";
 
 const CHECK_BYTES = 2 ** 20;
-const GARBAGE_BYTES_MIN = 8 * 2 ** 20;
+/** The heap limit of a job's thread follows the node's memory. */
+const GARBAGE_BYTES_MIN = Math.min(8 * 2 ** 20, getHeapStatistics().heap_size_limit / 32);
 
 export function withGarbageLimit(files: Files): Files {
   const collect = ownCollect();

@@ -1,0 +1,51 @@
+// Delays the threads of background jobs while a busy node has no memory for them. The plan has only
+// their minimum, because clients can use the rest most of the time.
+
+import { type Clock, sleep } from "@odradek/base";
+import { atMost } from "@odradek/base/async/at_most";
+import type { Logger } from "@odradek/network";
+import type { MemoryPlan } from "./plan.ts";
+import { anonymousBytes } from "./pressure.ts";
+
+export interface ThreadAdmissionOptions {
+  readonly clock: Clock;
+  readonly plan: MemoryPlan;
+  readonly logger: Pick<Logger, "warn">;
+  /** As `PressureOptions.usedBytes`. */
+  readonly usedBytes?: () => number | undefined;
+  /** The CPU time of the process so far. */
+  readonly cpuMs?: () => number;
+}
+
+/** A working thread needs about 30 MiB. The rest is for the next burst of clients. */
+const FREE_BYTES_MIN = 48 * 2 ** 20;
+const CHECK_MS = 1000;
+/** Below this share of a core, waiting would free no memory. */
+const BUSY_SHARE = 0.15;
+/** A node that never compacted would fill its disk. */
+const CHECKS_MAX = 300;
+
+/** The returned function resolves when a thread may start. */
+export function threadAdmission(options: ThreadAdmissionOptions): () => Promise<void> {
+  const { clock, plan, logger, usedBytes = anonymousBytes, cpuMs = processCpuMs } = options;
+  const fits = (): boolean =>
+    plan.totalBytes - plan.parts.kernel - (usedBytes() ?? 0) >= FREE_BYTES_MIN;
+  const wait = async (): Promise<void> => {
+    for (let checks = 1; !fits(); checks++) {
+      const beforeMs = cpuMs();
+      await sleep(clock, CHECK_MS);
+      if (cpuMs() - beforeMs < BUSY_SHARE * CHECK_MS) return;
+      if (checks < CHECKS_MAX) continue;
+      const problem = `Compaction or scrubbing starts after waiting ${checks} s for memory in vain`;
+      return logger.warn(`${problem}; give the node more memory, or reduce its load`);
+    }
+  };
+  // The next one then sees the CPU time and the memory of the previous thread.
+  const inTurn = atMost(1);
+  return () => inTurn(wait);
+}
+
+function processCpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
