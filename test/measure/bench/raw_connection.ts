@@ -31,6 +31,13 @@ const HEAD_BYTES = 512;
 /** One for all: it is worked off before the next read. */
 const shared = new Uint8Array(256 * 1024);
 
+let secureContext: tls.SecureContext | undefined;
+
+/** Creating one costs more than a handshake. */
+function sharedContext(): tls.SecureContext {
+  return (secureContext ??= tls.createSecureContext());
+}
+
 export class RawConnection {
   readonly #socket: net.Socket;
   readonly #taker: AnswerTaker;
@@ -48,7 +55,7 @@ export class RawConnection {
     const onread = { buffer: shared, callback: (length: number) => this.#read(length) };
     const options = { ...address, noDelay: true, onread };
     this.#socket = isTls
-      ? tls.connect({ ...options, rejectUnauthorized: false })
+      ? tls.connect({ ...options, rejectUnauthorized: false, secureContext: sharedContext() })
       : net.connect(options);
   }
 

@@ -59,7 +59,10 @@ export async function onlyStalledAreClosed({ deployment, verdicts }: Run<Overloa
 export async function leadersWereOverloaded({ deployment, verdicts }: Run<OverloadSite>) {
   const counters = {
     "requests waited for memory": 'odradek_bounds_met_total{role="broker",bound="queued.max.req',
-    "fetches were shortened": 'odradek_bounds_met_total{role="broker",bound="response_memory',
+    // With 1 GiB, a leader maps most partitions, and the copies of the others fit.
+    ...(deployment.memoryMib < 1024 && {
+      "fetches were shortened": 'odradek_bounds_met_total{role="broker",bound="response_memory',
+    }),
     "tiered bytes were read": "kafka_server_brokertopicmetrics_remotefetchbytes_total",
   };
   for (const [what, prefix] of Object.entries(counters)) {

@@ -101,11 +101,13 @@ export const OVERLOAD = scenario({
 
 /**
  * The large requests exceed a node's memory for Produce requests. They follow its size, because
- * two cores must be able to serve all of them within the request timeout.
+ * two cores must be able to serve all of them within the request timeout. The other clients pause
+ * between requests: at full speed, each reactor would wait for a core for 70 % of the time.
  */
 function crowds(replay: NewTopic, { memoryMib }: Variant): CrowdWorkload[] {
   const [fast, slow] = memoryMib < 1024 ? [30, 15] : [100, 30];
   const large = { kind: "producers", acks: -1, content: { bytes: 900_000 } } as const;
+  const bursts = { kind: "producers", acks: 1, pauseMs: 1500 } as const;
   const replaying = { partitionsPerFetch: 150, offsets: 1 };
   const replays = { topic: replay, usesFollowers: true };
   return [
@@ -120,13 +122,13 @@ function crowds(replay: NewTopic, { memoryMib }: Variant): CrowdWorkload[] {
       name: "small requests",
       topic: TOPICS.small,
       connections: 20,
-      behaviour: { kind: "producers", acks: 1, content: { bytes: 1000 }, inFlight: 5 },
+      behaviour: { ...bursts, content: { bytes: 1000 }, inFlight: 5 },
     },
     {
       name: "distinct keys",
       topic: TOPICS.keyed,
       connections: 4,
-      behaviour: { kind: "producers", acks: 1, content: { keys: 1_000_000 } },
+      behaviour: { ...bursts, content: { keys: 1_000_000 } },
     },
     {
       ...replays,

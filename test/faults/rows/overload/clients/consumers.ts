@@ -23,6 +23,8 @@ export interface ShareConsumers {
 
 /** A node may close only connections from this address. */
 export const STALLED_ADDRESS = "127.0.0.2";
+/** Three nodes and their clients cannot read at full speed on two cores, and serve others too. */
+const PROCESSED_BYTES_PER_SECOND = 500_000;
 const STALL_MS = 10_000;
 const PARTITION_BYTES_MAX = 1 << 20;
 const WAIT_MS = 500;
@@ -39,7 +41,7 @@ export function consume(crowd: Crowd, options: Consumers & CrowdOptions): Promis
       const { sizeBytes } = await client.request(cyclic(frames, round));
       const hasRecords = sizeBytes > (options.partitionsPerFetch + 1) * EMPTY_PARTITION_BYTES;
       if (hasRecords) crowd.served(sinceMs, sizeBytes);
-      else await sleep(WAIT_MS);
+      await crowd.pause(hasRecords ? (1000 * sizeBytes) / PROCESSED_BYTES_PER_SECOND : WAIT_MS);
     }
   });
 }
@@ -50,7 +52,7 @@ export function stall(crowd: Crowd, options: Consumers & CrowdOptions): Promise<
     client.stopReading();
     client.sendPart(cyclic(fetchFrames(options, target, index), index));
     crowd.served(performance.now(), 0);
-    for (let ms = 0; ms < STALL_MS && !crowd.isStopping; ms += WAIT_MS) await sleep(WAIT_MS);
+    await crowd.pause(STALL_MS);
   });
 }
 

@@ -66,6 +66,13 @@ export class Crowd {
     );
   }
 
+  /** Ends early if the crowd stops. */
+  async pause(ms: number): Promise<void> {
+    for (let left = ms; left > 0 && !this.isStopping; left -= BACKOFF_MS) {
+      await sleep(Math.min(left, BACKOFF_MS));
+    }
+  }
+
   served(sinceMs: number, bytes: number, records = 0): void {
     const { report } = this;
     report.responses++;

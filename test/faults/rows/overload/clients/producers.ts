@@ -22,6 +22,8 @@ export interface Producers {
   readonly inFlight?: number;
   /** The speed of each connection, which then has one request in flight. Default: unlimited. */
   readonly bytesPerSecond?: number;
+  /** The time between a response and the next request. Default: 0. */
+  readonly pauseMs?: number;
 }
 
 const KEYS_PER_BATCH = 20_000;
@@ -29,7 +31,7 @@ const KEY_BYTES = 16;
 const PARTS_PER_SECOND = 10;
 
 export async function produce(crowd: Crowd, options: Producers & CrowdOptions): Promise<void> {
-  const { topic, acks, content, inFlight = 1, bytesPerSecond } = options;
+  const { topic, acks, content, inFlight = 1, bytesPerSecond, pauseMs = 0 } = options;
   const batches = "keys" in content ? keyedBatches(content.keys) : [batchOf(content.bytes, 10_000)];
   const requestsOf = (partition: number) =>
     batches.map(({ bytes, recordCount }) => {
@@ -52,6 +54,7 @@ export async function produce(crowd: Crowd, options: Producers & CrowdOptions): 
         const code = head.getInt16(ANSWERS.produceErrorAt(topic));
         if (code !== 0) throw new Error(`Produce failed with ${errorName(code)}`);
         crowd.served(sinceMs, frame.length, recordCount);
+        await crowd.pause(pauseMs);
       }
     };
     await Promise.all(Array.from({ length: inFlight }, send));
