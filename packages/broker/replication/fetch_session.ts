@@ -37,8 +37,8 @@ const LOST = new Set<ErrorName>([
 export class FetchSession {
   #id = NO_SESSION;
   #epoch = NEW_SESSION;
-  /** The partitions of the session. */
-  readonly #fetched = new PartitionMap<true>();
+  /** The partitions of the session, as they were last sent. */
+  readonly #fetched = new PartitionMap<Wish["partition"]>();
   /** Partitions that have left the session. The next request tells the leader. */
   readonly #gone = new PartitionMap<PartitionRef>();
 
@@ -61,23 +61,27 @@ export class FetchSession {
     if (this.#fetched.delete(place)) this.#gone.set(place.topicId, place.partition, place);
   }
 
-  /** Returns the session's fields for a request that names these partitions. */
+  /** Returns the session's fields for a request. It omits partitions that have not changed. */
   next(wishes: readonly Wish[]): SessionPart {
     if (this.isNew) {
       this.#fetched.clear();
       this.#gone.clear();
     }
-    for (const { topicId, partition: { partition } } of wishes) {
-      if (this.#fetched.get(topicId, partition)) continue;
-      this.#fetched.set(topicId, partition, true);
-      this.#gone.delete({ topicId, partition });
+    const changed: Wish[] = [];
+    for (const wish of wishes) {
+      const { topicId, partition: wanted } = wish;
+      const sent = this.#fetched.get(topicId, wanted.partition);
+      if (sent === undefined) this.#gone.delete({ topicId, partition: wanted.partition });
+      else if (isSame(sent, wanted)) continue;
+      this.#fetched.set(topicId, wanted.partition, wanted);
+      changed.push(wish);
     }
     const gone = this.#gone.size === 0 ? [] : this.#gone.values();
     if (gone.length > 0) this.#gone.clear();
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
-      topics: grouped(wishes, ({ partition }) => partition),
+      topics: grouped(changed, ({ partition }) => partition),
       forgottenTopicsData: grouped(gone, ({ partition }) => partition),
     };
   }
@@ -98,6 +102,17 @@ export class FetchSession {
   failed(): void {
     this.#epoch = NEW_SESSION;
   }
+}
+
+function isSame(a: Wish["partition"], b: Wish["partition"]): boolean {
+  return (
+    a.fetchOffset === b.fetchOffset &&
+    a.highWatermark === b.highWatermark &&
+    a.logStartOffset === b.logStartOffset &&
+    a.currentLeaderEpoch === b.currentLeaderEpoch &&
+    a.lastFetchedEpoch === b.lastFetchedEpoch &&
+    a.partitionMaxBytes === b.partitionMaxBytes
+  );
 }
 
 /** Groups by topic, in the order of the first partitions. */

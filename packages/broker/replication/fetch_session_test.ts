@@ -49,6 +49,15 @@ test("FetchSession names what it is given, and what has gone", () => {
   assert.is(textOf(session.next([wish(1, 0), wish(1, 1)])), `7/3 ${A}-0@0 ${A}-1@0`);
 });
 
+test("FetchSession omits a partition that the leader has unchanged", () => {
+  const session = new FetchSession();
+  session.next([wish(1, 0), wish(1, 1)]);
+  session.answered("NONE", 7);
+  assert.is(textOf(session.next([wish(1, 0), wish(1, 1, 5)])), `7/1 ${A}-1@5`);
+  session.failed();
+  assert.is(textOf(session.next([wish(1, 0), wish(1, 1, 5)])), `7/0 ${A}-0@0 ${A}-1@5`);
+});
+
 test("FetchSession is open while a request that names nothing fetches something", () => {
   const session = new FetchSession();
   assert.equal([session.isNew, session.isOpen], [true, false]);
