@@ -276,7 +276,8 @@ export class TcpSocket implements Socket {
     }
     if (parts.length === 1) {
       const part = parts[0] as Uint8Array;
-      const isDirect = socket instanceof SlicedStream && part.length <= DIRECT_BYTES_MAX;
+      // A stream that an application has opened may encrypt what it is given.
+      const isDirect = HAS_HANDLES && this.#buffer !== undefined && part.length <= DIRECT_BYTES_MAX;
       const sent = isDirect ? this.tryWrite(part) : 0;
       if (sent < part.length) socket.write(sent === 0 ? part : part.subarray(sent));
     } else {
