@@ -8,6 +8,7 @@ export interface EntryFormat<T> {
   readonly sizeBytes: number;
   /** Reads the entry at a byte position of a view. */
   readonly read: (view: DataView, at: number) => T;
+  readonly write: (view: DataView, at: number, entry: T) => void;
 }
 
 const NONE: DataView = new DataView(new ArrayBuffer(0));
@@ -19,7 +20,9 @@ export class EntryFile<T> {
   #written: number;
   #pending = NONE;
   #pendingCount = 0;
-  /** Of the file, as far as it is known without looking. */
+  /** `#pending.byteLength`, which is slow to read. */
+  #pendingBytesMax = 0;
+  /** The last written entry, if it is known without a read. */
   #last: T | undefined;
   #blocks: BlockCache | undefined;
   /** The block in which the last search ended. Most readers continue there. */
@@ -48,10 +51,10 @@ export class EntryFile<T> {
     return this.#pendingCount * this.#entryBytes;
   }
 
-  append(write: (view: DataView) => void): void {
+  append(entry: T): void {
     const at = this.#pendingCount * this.#entryBytes;
-    if (at + this.#entryBytes > this.#pending.byteLength) this.#grow();
-    write(new DataView(this.#pending.buffer, at, this.#entryBytes));
+    if (at + this.#entryBytes > this.#pendingBytesMax) this.#grow();
+    this.#format.write(this.#pending, at, entry);
     this.#pendingCount++;
   }
 
@@ -133,6 +136,7 @@ export class EntryFile<T> {
     this.#last = last;
     this.#pendingCount = 0;
     this.#pending = NONE;
+    this.#pendingBytesMax = 0;
   }
 
   #search(view: DataView, count: number, isWithin: (entry: T) => boolean): number {
@@ -156,9 +160,8 @@ export class EntryFile<T> {
   }
 
   #grow(): void {
-    const grown = new Uint8Array(
-      Math.max(this.#entryBytes * 8, this.#pending.byteLength * 2),
-    );
+    this.#pendingBytesMax = Math.max(this.#entryBytes * 8, this.#pendingBytesMax * 2);
+    const grown = new Uint8Array(this.#pendingBytesMax);
     grown.set(new Uint8Array(this.#pending.buffer));
     this.#pending = new DataView(grown.buffer);
   }

@@ -13,6 +13,7 @@ const ENTRY_BYTES = 4;
 const FORMAT = {
   sizeBytes: ENTRY_BYTES,
   read: (view: DataView, at: number): number => view.getInt32(at),
+  write: (view: DataView, at: number, value: number): void => view.setInt32(at, value),
 };
 
 /** A file on the simulated disk, opened anew with each call. */
@@ -25,7 +26,7 @@ async function world() {
 }
 
 function append(entries: EntryFile<number>, value: number): void {
-  entries.append((view) => view.setInt32(0, value));
+  entries.append(value);
 }
 
 function all(entries: EntryFile<number>): number[] {

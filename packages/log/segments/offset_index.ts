@@ -38,10 +38,7 @@ export class OffsetIndex {
   }
 
   append(offset: number, position: number): void {
-    this.#entries.append((view) => {
-      view.setInt32(0, offset - this.#baseOffset);
-      view.setInt32(4, position);
-    });
+    this.#entries.append({ offset: offset - this.#baseOffset, position });
   }
 
   /** A position at or before the batch that holds `offset`: from there the log is scanned. */
@@ -92,6 +89,10 @@ export class OffsetIndex {
 const FORMAT: EntryFormat<OffsetEntry> = {
   sizeBytes: OFFSET_ENTRY_BYTES,
   read: (view, at) => ({ offset: view.getInt32(at), position: view.getInt32(at + 4) }),
+  write(view, at, { offset, position }) {
+    view.setInt32(at, offset);
+    view.setInt32(at + 4, position);
+  },
 };
 
 /** From the bytes of one entry. */

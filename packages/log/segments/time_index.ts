@@ -35,10 +35,7 @@ export class TimeIndex {
   /** Only if the timestamp is larger than the last entry's. */
   append({ timestamp, offset }: TimeEntry): void {
     if (timestamp <= (this.#entries.last?.timestamp ?? NO_TIMESTAMP)) return;
-    this.#entries.append((view) => {
-      view.setBigInt64(0, saturatedInt64(timestamp));
-      view.setInt32(8, offset - this.#baseOffset);
-    });
+    this.#entries.append({ timestamp, offset: offset - this.#baseOffset });
   }
 
   /** The last entry with at most this timestamp: what comes later starts at its offset. */
@@ -88,6 +85,10 @@ const FORMAT: EntryFormat<TimeEntry> = {
     timestamp: Number(view.getBigInt64(at)),
     offset: view.getInt32(at + 8),
   }),
+  write(view, at, { timestamp, offset }) {
+    view.setBigInt64(at, saturatedInt64(timestamp));
+    view.setInt32(at + 8, offset);
+  },
 };
 
 /** From the bytes of one entry. */

@@ -102,7 +102,7 @@ export class TransactionIndex {
     if (this.count === 0) return;
     if (this.#stored === undefined) await (this.#creating ??= this.#create());
     const stored = this.#stored as EntryFile<AbortedTransaction>;
-    for (const entry of this.#unwritten) stored.append((view) => writeEntry(view, entry));
+    for (const entry of this.#unwritten) stored.append(entry);
     this.#unwritten = [];
     if (stored.unwrittenBytes > 0) this.#wasChanged = true;
     stored.write();
@@ -181,6 +181,7 @@ export class TransactionIndex {
 function formatOf(file: DataFile): EntryFormat<AbortedTransaction> {
   return {
     sizeBytes: TRANSACTION_ENTRY_BYTES,
+    write: writeEntry,
     read(view, at) {
       const entry = {
         producerId: Number(view.getBigInt64(at + 2)),
@@ -196,8 +197,8 @@ function formatOf(file: DataFile): EntryFormat<AbortedTransaction> {
   };
 }
 
-function writeEntry(view: DataView, entry: AbortedTransaction): void {
-  new Uint8Array(view.buffer, view.byteOffset, view.byteLength).set(encodeAborted([entry]));
+function writeEntry(view: DataView, at: number, entry: AbortedTransaction): void {
+  new Uint8Array(view.buffer, view.byteOffset).set(encodeAborted([entry]), at);
 }
 
 export interface Overlap {
