@@ -147,7 +147,7 @@ test("describeTopics and deleteTopics want a topic that is there, unless it need
     assert.is(missing, "Topic 'nosuch' does not exist as expected");
     assert.is(await ran(fake, verb, { topic: "nosuch", ifExists: true }), "");
   }
-  await ran(fake, deleteTopics, { topic: "." });
+  await ran(fake, deleteTopics, { topic: ".+" });
   assert.is(fake.topics.size, 0);
 });
 
