@@ -30,7 +30,7 @@ export const TOPICS = {
   small: replicated("small", RETAINED),
   keyed: replicated("keyed", {
     "cleanup.policy": "compact",
-    "segment.bytes": `${8 * MIB}`,
+    "segment.bytes": `${MIB}`,
     "min.cleanable.dirty.ratio": "0.1",
   }),
   tiered: replicated("tiered", {
