@@ -115,10 +115,11 @@ export interface WaitTerms extends FetchTerms {
   readonly resting?: Waking | undefined;
 }
 
-/** What another reactor has answered of a topic's partitions that this one owns. */
+/** The reads and the bytes that another reactor has served of a partition that this one owns. */
 export interface ReadElsewhere extends PartitionRef {
   requests: number;
   bytes: number;
+  readonly isFollower: boolean;
 }
 
 /** Something that wakes once. */
@@ -244,8 +245,11 @@ export interface PartitionService {
   leader?(partition: PartitionRef): Replica | undefined;
   /** Counts the reads that another reactor has served. */
   count?(read: ReadElsewhere): void;
-  /** As `count`, for the partitions of any reactor. */
-  countReads(reads: readonly ReadElsewhere[]): MaybePromise<Outcomes<object>>;
+  /**
+   * Counts the record bytes of a response, for metrics and the replication throttle. A result of
+   * `fetch` is not sent if the request waits, exceeds its size limit or is over its quota.
+   */
+  countSent?(partition: PartitionRef, bytes: number, isFollower: boolean): void;
   offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>>;
   epochEnds(calls: readonly EpochCall[]): MaybePromise<Outcomes<EpochEnd>>;
   deleteRecords(calls: readonly DeleteCall[], terms: DeleteTerms): Promise<Outcomes<DeleteAnswer>>;

@@ -61,13 +61,14 @@ export class Throttle {
     return replicas.includes(ALL) || replicas.includes(`${partition}:${nodeId}`);
   }
 
-  /** Whether a partition is covered, and has to wait now. */
-  holdsBack(partition: Throttleable): boolean {
+  /** Whether a partition is covered, and has to wait now. `unsentBytes` are not counted yet. */
+  holdsBack(partition: Throttleable, unsentBytes = 0): boolean {
     if (!this.covers(partition)) return false;
     const { side, clock } = this.#options;
     const [limit, nowMs] = [this.#limit, clock.monotonic()];
     return this.#account.use(nowMs, ({ rate, bucket }) => {
-      return rate.perSecond(nowMs) > limit || (side === "follower" && bucket.fill(nowMs) < 0);
+      const perSecond = ((rate.total(nowMs) + unsentBytes) * 1000) / rate.spanMs(nowMs);
+      return perSecond > limit || (side === "follower" && bucket.fill(nowMs) < 0);
     });
   }
 

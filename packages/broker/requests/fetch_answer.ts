@@ -30,7 +30,7 @@ export function fetchAnswer(
   const leaders: number[] = [];
   let last: (TopicAnswer & { partitions: PartitionAnswer[] }) | undefined;
   for (const part of parts) {
-    const { asked, outcome } = part;
+    const { asked, call, outcome } = part;
     const { topic, topicId, partition } = asked;
     let answer: PartitionAnswer;
     if (isReadRefused(outcome)) {
@@ -39,6 +39,9 @@ export function fetchAnswer(
     } else {
       answer = readPartition(partition, outcome, limits.isReadCommitted);
       if (outcome.lease !== undefined) context.hold(outcome.lease);
+      if (outcome.sizeBytes > 0 && call !== undefined) {
+        services.partitions.countSent?.(call, outcome.sizeBytes, limits.replicaId >= 0);
+      }
     }
     // Only adjacent partitions share an entry, because clients rely on their order.
     if (last !== undefined && (usesIds ? last.topicId === topicId : last.topic === topic)) {

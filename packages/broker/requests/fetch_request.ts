@@ -41,7 +41,7 @@ export interface IncomingFetch {
   readonly request: FetchRequest;
   readonly context: RequestContext;
   readonly usesIds: boolean;
-  readonly limits: Required<Omit<FetchLimits, "throttle">>;
+  readonly limits: Required<Omit<FetchLimits, "throttle" | "throttledBytes">>;
   /** The partitions that the request names. */
   readonly partitions: readonly SessionPartition[];
 }

@@ -63,7 +63,6 @@ export function fakePartitions(answers: FakeAnswers = {}): FakePartitions {
       asked.push({ method: "waitForData", calls });
       await waitForData?.(calls, terms);
     },
-    countReads: (reads) => reads.map(() => ({})),
     offsets: (calls) => Promise.resolve(each("offsets", calls, offsets)),
     epochEnds: (calls) => each("epochEnds", calls, epochEnds),
     deleteRecords: (calls) => Promise.resolve(each("deleteRecords", calls, deleteRecords)),

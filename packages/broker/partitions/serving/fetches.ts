@@ -4,12 +4,7 @@
 import type { Clock } from "@odradek/base";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
-import {
-  type Fetched,
-  type FetchTerms,
-  fetchFrom,
-  type RemainingLimits,
-} from "../../replica/reading/fetch.ts";
+import { fetchFrom, type RemainingLimits } from "../../replica/reading/fetch.ts";
 import { type CallOutcome, isReadRefused, refusedBy } from "../../calls/refused.ts";
 import type { FetchAnswer, FetchCall, FetchLimits, MaybePromise, Outcomes } from "../service.ts";
 import type { PartitionAccess } from "./partition_access.ts";
@@ -48,11 +43,23 @@ export class Fetches {
       rack: limits.rack ?? "",
       listener: limits.listener ?? "",
       throttle: this.#throttle,
+      throttledBytes: 0,
       bytesLeft: limits.bytesMax,
       minOneBatch: true,
       memory: limits.replicaId < 0 ? this.#memory : this.#memory?.forFollowers,
     };
     return this.#answerRest(calls, left, []);
+  }
+
+  /** As `PartitionService.countSent`. */
+  countSent(partition: Replica, bytes: number, isFollower: boolean): void {
+    if (isFollower) {
+      partition.traffic.replicationBytesOut += bytes;
+      this.#throttle?.moved(partition, bytes);
+    } else {
+      partition.traffic.bytesOut += bytes;
+      partition.bytesOut += bytes;
+    }
   }
 
   /** Goes on with the first call that has no answer yet. */
@@ -87,10 +94,10 @@ export class Fetches {
       const found = partition;
       found.traffic.fetchRequests++;
       const fetched = fetchFrom(found, call, left);
-      if (!(fetched instanceof Promise)) return counted(fetched, found, left);
+      if (!(fetched instanceof Promise)) return fetched;
       return this.#access.attempt(found, async () => {
         try {
-          return counted(await fetched, found, left);
+          return await fetched;
         } catch (error) {
           found.traffic.countFetchError(refusedBy(error).refused);
           throw error;
@@ -103,16 +110,6 @@ export class Fetches {
       return outcome;
     }
   }
-}
-
-/** Counts the bytes of an answer as sent to a consumer or to a follower. */
-function counted(fetched: Fetched, partition: Replica, { replicaId }: FetchTerms): Fetched {
-  const { traffic } = partition;
-  if (replicaId < 0) {
-    traffic.bytesOut += fetched.sizeBytes;
-    partition.bytesOut += fetched.sizeBytes;
-  } else traffic.replicationBytesOut += fetched.sizeBytes;
-  return fetched;
 }
 
 function subtract(answer: CallOutcome<FetchAnswer>, left: RemainingLimits): void {

@@ -133,17 +133,16 @@ export class OwnPartitions implements PartitionService {
     return replica?.isLeader === true ? replica : undefined;
   }
 
-  count({ topicId, partition, requests, bytes }: ReadElsewhere): void {
-    const found = this.#partitions.get(topicId, partition);
+  count(read: ReadElsewhere): void {
+    const found = this.#partitions.get(read.topicId, read.partition);
     if (found === undefined) return;
-    found.traffic.fetchRequests += requests;
-    found.traffic.bytesOut += bytes;
-    found.bytesOut += bytes;
+    found.traffic.fetchRequests += read.requests;
+    this.#fetches.countSent(found, read.bytes, read.isFollower);
   }
 
-  countReads(reads: readonly ReadElsewhere[]): Outcomes<object> {
-    for (const read of reads) this.count(read);
-    return reads.map(() => ({}));
+  countSent({ topicId, partition }: PartitionRef, bytes: number, isFollower: boolean): void {
+    const found = this.#partitions.get(topicId, partition);
+    if (found !== undefined) this.#fetches.countSent(found, bytes, isFollower);
   }
 
   async offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>> {

@@ -72,7 +72,6 @@ const CALLS: CallTable = {
     append: { route: eachPartition(), carries: "batches" },
     fetch: { route: eachPartition(trimmed), carries: "leases" },
     waitForData: { route: firstOfAny, carries: "signal" },
-    countReads: { route: eachPartition() },
     offsets: { route: eachPartition() },
     epochEnds: { route: eachPartition() },
     deleteRecords: { route: eachPartition() },

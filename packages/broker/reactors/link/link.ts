@@ -102,6 +102,7 @@ function hotCalls({ partitions }: HotLink): HotCalls {
     fetch: (calls, limits) => partitions.fetch(calls, limits),
     waitForData: (calls, terms) => partitions.waitForData(calls, terms),
     rest: (call, wish) => partitions.rest?.(call, wish),
+    countSent: (call, bytes, isFollower) => partitions.countSent?.(call, bytes, isFollower),
     catchUp: () => partitions.catchUp?.(),
   };
 }

@@ -214,7 +214,7 @@ test("routedOver.waitForData lets an abandoned wait be garbage collected", async
   assert.is(queryObjects(Waiter, { format: "count" }), 0);
 });
 
-test("routedOver.waitForData ends when any has more than was read of it", async () => {
+test("routedOver.waitForData ends when a reactor has its share of the missing bytes", async () => {
   const got: { readonly partitions: readonly number[]; readonly terms: WaitTerms }[] = [];
   const first = Promise.withResolvers<void>();
   const { service } = routed(2, {
@@ -229,8 +229,8 @@ test("routedOver.waitForData ends when any has more than was read of it", async 
   assert.equal(
     got.map((one) => [one.partitions, one.terms.bytesMin, one.terms.bytesFound]),
     [
-      [[0, 2], 9, [3, 5]],
-      [[1], 5, [4]],
+      [[0, 2], 8 + 494, [3, 5]],
+      [[1], 4 + 494, [4]],
     ],
   );
   first.resolve();
@@ -268,7 +268,8 @@ test("routedOver.waitForData is not too late for what came after the read", asyn
   // On its way to the other reactor the wait is overtaken by an append.
   await odd.append([{ ...append(1), batch: batchOf(["late"]).bytes }], { timeoutMs: 1 });
   const bytesFound = read.map((one) => (isRefused(one) ? 0 : one.sizeBytes));
-  assert.ok(await isEndedBy(world.clock, () => service.waitForData(calls, terms({ bytesFound }))));
+  const wanted = { bytesMin: 100, bytesFound };
+  assert.ok(await isEndedBy(world.clock, () => service.waitForData(calls, terms(wanted))));
 });
 
 /** Whether a wait ends before its time. */

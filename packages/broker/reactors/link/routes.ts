@@ -110,8 +110,9 @@ export function everyReactor<
 type SplitWait = Pick<WaitTerms, "bytesMin" | "bytesFound" | "signal" | "resting">;
 
 /**
- * Waits until one of the reactors has more than the last read found. None of them knows how much
- * the others have, so the caller must read again. Data that came since that read counts as well.
+ * Waits until one of the reactors has received its share of the bytes that the last read lacked,
+ * counted from that read. The partitions cannot have `bytesMin` together before then. They may not
+ * have it then either, so the caller must read again, and wait for the rest.
  */
 export async function firstOfAny<Call extends PartitionRef, Terms extends SplitWait>(
   circle: ReactorCircle,
@@ -125,6 +126,8 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
     parts.push({ owner: own, calls: [], places: [] });
   }
   if (parts.length <= 1) return await ask(parts[0]?.owner ?? own, [calls, terms]);
+  const missing = terms.bytesFound.reduce((left, bytes) => left - bytes, terms.bytesMin);
+  const share = Math.max(1, Math.ceil(missing / parts.length));
   const others = new AbortController();
   const { signal } = others;
   // Not `AbortSignal.any`, which retains memory: see `withLinkedSignal`.
@@ -134,7 +137,7 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
     await Promise.race(
       parts.map(({ owner, calls: part, places }) => {
         const bytesFound = places.map((place) => terms.bytesFound[place] ?? 0);
-        const bytesMin = bytesFound.reduce((sum, bytes) => sum + bytes, 1);
+        const bytesMin = bytesFound.reduce((sum, bytes) => sum + bytes, share);
         const resting = owner === own ? terms.resting : undefined;
         return ask(owner, [part as Call[], { ...terms, bytesMin, bytesFound, signal, resting }]);
       }),

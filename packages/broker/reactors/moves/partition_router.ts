@@ -130,7 +130,9 @@ export class PartitionRouter implements PartitionService {
     return all;
   }
 
-  readonly countReads: PartitionService["countReads"] = (reads) => this.#all.countReads(reads);
+  countSent(partition: PartitionRef, bytes: number, isFollower: boolean): void {
+    this.#serviceOf(partition)?.countSent?.(partition, bytes, isFollower);
+  }
 
   readonly offsets: PartitionService["offsets"] = async (calls) =>
     await this.#read(calls, () => this.#all.offsets(calls));

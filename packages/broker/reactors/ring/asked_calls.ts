@@ -1,7 +1,7 @@
 // The hot calls on another reactor's partitions: what was asked and is not answered, and what was
 // borrowed and is not given back.
 
-import { Bug, Fault, type Lease, revokeLease } from "@odradek/base";
+import { Bug, Fault, type Lease, type PartitionRef, revokeLease } from "@odradek/base";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
 import type {
   AppendAnswer,
@@ -20,7 +20,7 @@ import type { Resting, RestWish } from "../../replica/reading/rest.ts";
 import { borrowedLease, type PlaceViews } from "../link/borrowed_lease.ts";
 import { type RemoteTails, usesTails } from "../tails/remote_tails.ts";
 import { writeAppend } from "./append_frames.ts";
-import { writeFetch, writeWait } from "./fetch_frames.ts";
+import { writeFetch, writeRead, writeWait } from "./fetch_frames.ts";
 import type { FetchedPart, FetchedParts, LentPlace } from "./fetched_frames.ts";
 import { FRAME, type FailedAnswer, writeNumber } from "./frames.ts";
 import type { FrameReceiver } from "./receiver.ts";
@@ -30,7 +30,7 @@ import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 /** Those that go over the ring with flat fields. */
 export type HotCalls = Pick<
   PartitionService,
-  "append" | "fetch" | "waitForData" | "rest" | "catchUp"
+  "append" | "fetch" | "waitForData" | "rest" | "catchUp" | "countSent"
 >;
 
 export interface AskingOptions {
@@ -101,6 +101,14 @@ export class AskedCalls implements HotCalls {
 
   rest(call: FetchCall, wish: RestWish): Resting | undefined {
     return this.#options.tails.rest(call, wish);
+  }
+
+  /** The owner must count a follower's bytes before its next fetch, which they may throttle. */
+  countSent(call: PartitionRef, bytes: number, isFollower: boolean): void {
+    const { output, tails } = this.#options;
+    if (this.#isEnded || (!isFollower && tails.countLater(call, bytes))) return;
+    const { topicId, partition } = call;
+    writeRead(output, { topicId, partition, requests: 0, bytes, isFollower });
   }
 
   /**

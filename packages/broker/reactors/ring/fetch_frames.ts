@@ -73,14 +73,15 @@ export function readWait(from: FlatReader): WaitAsk {
   return { id, metadataEnd, terms, calls: readCalls(from) };
 }
 
-/** Reads that this reactor has served from its copy of a partition, for the owner to count. */
+/** The reads and the bytes that this reactor has served, for the owner to count. */
 export function writeRead(output: FrameOutput, read: ReadElsewhere): void {
-  const to = output.begin(1 + TOPIC_BYTES + 4 + 2 * 8);
+  const to = output.begin(1 + TOPIC_BYTES + 4 + 2 * 8 + 1);
   to.byte(FRAME.read);
   to.known(read.topicId);
   to.int(read.partition);
   to.number(read.requests);
   to.number(read.bytes);
+  to.byte(read.isFollower ? 1 : 0);
   output.end();
 }
 
@@ -88,7 +89,8 @@ export function readRead(from: FlatReader): ReadElsewhere {
   const topicId = from.topicId();
   const partition = from.int();
   const requests = from.number();
-  return { topicId, partition, requests, bytes: from.number() };
+  const bytes = from.number();
+  return { topicId, partition, requests, bytes, isFollower: from.byte() === 1 };
 }
 
 // Flags for the fetch options: those that are present follow the flag byte.

@@ -39,7 +39,8 @@ export class RemoteTail {
 
   constructor(id: number, of: SubscribedPartition, memory: TailRing) {
     this.id = id;
-    this.reads = { topicId: of.topicId, partition: of.partition, requests: 0, bytes: 0 };
+    const { topicId, partition } = of;
+    this.reads = { topicId, partition, requests: 0, bytes: 0, isFollower: false };
     this.#leaderEpoch = of.leaderEpoch;
     this.#memory = memory;
   }

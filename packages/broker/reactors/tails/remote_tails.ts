@@ -2,7 +2,7 @@
 // (`subscriptions.ts`). Their fetches and waits then need no call. Followers and consumers with a
 // rack always ask the owner, which tracks their progress or selects their replica.
 
-import type { Clock, Timer, Uuid } from "@odradek/base";
+import type { Clock, PartitionRef, Timer, Uuid } from "@odradek/base";
 import type { TailRing } from "@odradek/log/reading/tail";
 import type {
   FetchAnswer,
@@ -64,10 +64,16 @@ export class RemoteTails {
       results.push(result);
       if (tail === undefined || result === undefined) continue;
       terms.bytesLeft -= result.sizeBytes;
-      tail.reads.bytes += result.sizeBytes;
-      if (tail.reads.requests++ === 0 && this.#unreported.push(tail) === 1) this.#reportLater();
+      this.#readsOf(tail).requests++;
     }
     return results;
+  }
+
+  /** Adds sent bytes to the next report. Returns false if the partition has no subscription. */
+  countLater({ topicId, partition }: PartitionRef, bytes: number): boolean {
+    const tail = this.#byTopic.get(topicId)?.get(partition);
+    if (tail !== undefined) this.#readsOf(tail).bytes += bytes;
+    return tail !== undefined;
   }
 
   /** As `PartitionService.rest`. */
@@ -116,6 +122,14 @@ export class RemoteTails {
   #unsubscribe({ id }: RemoteTail): void {
     this.remove(id);
     writeNumber(this.#output, FRAME.unsubscribe, id);
+  }
+
+  /** The counters that the next report includes. The caller must add to one of them. */
+  #readsOf(tail: RemoteTail): ReadElsewhere {
+    const { reads } = tail;
+    const isListed = reads.requests > 0 || reads.bytes > 0;
+    if (!isListed && this.#unreported.push(tail) === 1) this.#reportLater();
+    return reads;
   }
 
   #reportLater(): void {

@@ -242,16 +242,20 @@ test("a subscription lasts while a fetch waits, and ends when it is unused", asy
   assert.is(two.partition.waiters.size, 0);
 });
 
-test("the owner counts the reads of each partition", async () => {
+test("the owner counts the reads and the sent bytes of each partition", async () => {
   const two = await Two.open();
   const { traffic } = two.partition;
   await two.append(3);
   const before = traffic.fetchRequests;
-  let bytes = 0;
-  for (const offset of [1, 2, 4]) bytes += (await two.fetch(call(offset))).result.sizeBytes;
+  for (const offset of [1, 2, 4]) await two.fetch(call(offset));
+  two.near.partitions.countSent?.(call(1), 70, false);
+  two.near.partitions.countSent?.(call(2), 30, false);
+  two.near.partitions.countSent?.(call(0, { partition: 1 }), 5, false);
+  two.near.partitions.countSent?.(call(1), 9, true);
   await two.pass(1000);
   assert.is(traffic.fetchRequests - before, 3);
-  assert.equal([two.partition.bytesOut, two.owner.find(TOPIC, 1).bytesOut], [bytes, 0]);
+  assert.equal([two.partition.bytesOut, two.owner.find(TOPIC, 1).bytesOut], [100, 5]);
+  assert.equal([traffic.bytesOut, traffic.replicationBytesOut], [105, 9]);
 });
 
 /** Does one thing to the partition that changes what readers get. */

@@ -40,6 +40,8 @@ export interface FetchTerms {
   readonly listener?: string;
   /** Limits what followers get. Absent: nothing does. */
   readonly throttle?: Throttle | undefined;
+  /** The bytes of throttled partitions that this fetch has read. They are counted when sent. */
+  throttledBytes?: number;
 }
 
 /** What the remaining partitions of a fetch may still use. */
@@ -133,7 +135,9 @@ export function fetchFrom(
   });
   const withRecords = ({ lease, sizeBytes, aborted, isOutOfMemory }: LogSlice): Fetched => {
     if (isOutOfMemory) terms.bytesLeft = 0;
-    if (terms.replicaId >= 0) terms.throttle?.moved(partition, sizeBytes);
+    if (terms.replicaId >= 0 && terms.throttle?.covers(partition)) {
+      terms.throttledBytes = (terms.throttledBytes ?? 0) + sizeBytes;
+    }
     fetched.lease = lease;
     fetched.sizeBytes = sizeBytes;
     if (terms.isReadCommitted) fetched.aborted = aborted ?? [];
@@ -173,8 +177,9 @@ function withoutRecords(partition: Replica): { -readonly [Key in keyof Fetched]:
 }
 
 /** Whether a follower gets nothing now, because replication has used up its share (KIP-73). */
-function isHeldBack(partition: Replica, { replicaId, throttle }: FetchTerms): boolean {
-  return replicaId >= 0 && throttle !== undefined && throttle.holdsBack(partition) &&
+function isHeldBack(partition: Replica, terms: FetchTerms): boolean {
+  const { replicaId, throttle, throttledBytes } = terms;
+  return replicaId >= 0 && throttle?.holdsBack(partition, throttledBytes) === true &&
     !isWaitedFor(partition, nodeId(replicaId));
 }
 

@@ -10,13 +10,11 @@ import type { FetchAnswer, FetchCall } from "../../../partitions/service.ts";
 import { waitFor } from "../../../calls/waiters.ts";
 import type { ParkedReads } from "./parked_reads.ts";
 import { PartitionRead, type PartitionReadContext } from "./partition_read.ts";
-import type { SentBytes } from "./sent_bytes.ts";
 
 interface RemoteFetchContext extends PartitionReadContext {
   /** `remote.fetch.max.wait.ms`. As in Kafka, it replaces the request's MaxWaitMs and MinBytes. */
   readonly waitMs: number;
   readonly parked: ParkedReads;
-  readonly sent: SentBytes;
 }
 
 /** A partition of the request, with its owner's result. */
@@ -92,16 +90,11 @@ export class RemoteFetch {
 
   /** Adds the results to the parts, and applies the size limits to both tiers together. */
   complete(all: readonly Part[]): void {
-    const { limits, sent } = this.#context;
+    const { limits } = this.#context;
     const parts = all.filter((part): part is Part & { call: FetchCall } => part.call !== undefined);
     const read = parts.map(({ call, outcome }) => unlessRevoked(this.#withResult(call, outcome)));
     const outcomes = trimmed(read, [parts.map(({ call }) => call), limits]);
-    for (const [i, part] of parts.entries()) {
-      const outcome = outcomes[i] as CallOutcome<FetchAnswer>;
-      part.outcome = outcome;
-      if (isRefused(outcome) || outcome.remote === undefined) continue;
-      if (outcome.sizeBytes > 0) sent.add(part.call, outcome.sizeBytes);
-    }
+    for (const [i, part] of parts.entries()) part.outcome = outcomes[i] as CallOutcome<FetchAnswer>;
   }
 
   /** Leaves the unused reads to the client's next request. */

@@ -12,7 +12,6 @@ import type { FetchLimits, PartitionService } from "../../../partitions/service.
 import { ParkedReads } from "./parked_reads.ts";
 import { RecordWindows } from "./record_windows.ts";
 import { RemoteFetch } from "./remote_fetch.ts";
-import { SentBytes } from "./sent_bytes.ts";
 import { type RemoteReadContext, readSlice, refusalOf } from "./slices.ts";
 
 const LOOKUP_WAIT_MS = 10_000;
@@ -22,7 +21,6 @@ export class RemoteReader implements RemoteReads {
   readonly windows: RecordWindows;
   readonly #context: RemoteReadContext;
   readonly #parked: ParkedReads;
-  #sent: SentBytes | undefined;
 
   constructor(context: RemoteReadContext) {
     this.#context = context;
@@ -33,10 +31,9 @@ export class RemoteReader implements RemoteReads {
   /** The remote part of one Fetch request. `partitions` reaches those of all reactors. */
   fetch(limits: FetchLimits, partitions: PartitionService): RemoteFetch {
     const { storage, clock, config, memory } = this.#context;
-    const sent = (this.#sent ??= new SentBytes(partitions, clock));
     const waitMs = config().value("remote.fetch.max.wait.ms");
     const parked = this.#parked;
-    return new RemoteFetch({ storage, clock, partitions, limits, waitMs, parked, sent, memory });
+    return new RemoteFetch({ storage, clock, partitions, limits, waitMs, parked, memory });
   }
 
   async lookUp(partition: Replica, request: ReadRequest): Promise<RemoteSlice> {
@@ -80,7 +77,6 @@ export class RemoteReader implements RemoteReads {
   close(): void {
     this.#parked.close();
     this.windows.close();
-    this.#sent?.close();
   }
 }
 
