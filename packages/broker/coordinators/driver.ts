@@ -1,16 +1,32 @@
 // A driver carries out the effects of a fold: requests to other brokers, work on another thread.
 // All coordinators of a kind in one reactor share it.
 
-import type { Clock } from "@odradek/base";
+import type { Clock, NodeId, PartitionRef } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { AuditTrail } from "@odradek/network/audit/event";
 import type { RareLines } from "@odradek/network/bounds/rare_lines";
 import type { BrokerLinks } from "../cluster/broker_links.ts";
+import type { PartitionService } from "../partitions/service.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import type { ShareStateClient } from "./share_state.ts";
 import type { FoldTypes } from "./fold.ts";
 import type { TransactionCounts } from "./transaction_counts.ts";
+
+/** The partitions and group coordinators of all reactors of a broker, as targets of markers. */
+export interface MarkerLeaders {
+  readonly partitions: Pick<PartitionService, "endTransactions">;
+  readonly groups: {
+    /** As `Coordinators.endTransaction`. */
+    endTransaction(partition: PartitionRef, marker: TransactionMarker): Promise<void>;
+  };
+}
+
+export interface OwnBroker {
+  readonly nodeId: NodeId;
+  readonly leaders: () => MarkerLeaders;
+}
 
 /** What the drivers of a reactor use to carry out effects. */
 export interface DriverServices {
@@ -19,6 +35,8 @@ export interface DriverServices {
   readonly image: () => ClusterImage;
   readonly clock: Clock;
   readonly links: BrokerLinks;
+  /** Absent: only other brokers lead partitions. */
+  readonly ownBroker?: OwnBroker | undefined;
   readonly shareState: ShareStateClient;
   readonly counts: TransactionCounts;
   readonly warn: (message: string, error: unknown) => void;

@@ -66,6 +66,14 @@ export interface TimerChange<Command> {
   readonly due: { readonly afterMs: number; readonly command: Command } | undefined;
 }
 
+/** Postpones a call until a decision resumes `key`, or `timeoutMs` have passed. */
+export interface Deferral<Command> {
+  readonly key: string;
+  readonly timeoutMs: number;
+  /** Decided then, for the same caller. */
+  readonly command: Command;
+}
+
 export interface Reply<Body> {
   readonly call: number;
   readonly body: Body;
@@ -91,6 +99,10 @@ export interface Decision<T extends FoldTypes> {
   readonly timers: readonly TimerChange<T["command"]>[];
   /** Whether the records may be written in several batches, of which a crash may leave a part. */
   readonly mayBeSplit: boolean;
+  /** Present if the command cannot be decided yet. The rest of the decision is then ignored. */
+  readonly deferral?: Deferral<T["command"]> | undefined;
+  /** The key of the deferred calls to decide right after this decision, before it is committed. */
+  readonly resumes?: string | undefined;
 }
 
 /** One kind of coordinator. All of its functions are pure. */

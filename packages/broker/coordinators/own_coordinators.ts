@@ -21,7 +21,7 @@ import type { ReplicaFeature } from "../replica/feature.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import type { ShareStateClient } from "./share_state.ts";
-import type { Driver } from "./driver.ts";
+import type { Driver, OwnBroker } from "./driver.ts";
 import type { FoldTypes } from "./fold.ts";
 import type { CoordinatorKind } from "./kinds.ts";
 import type { CoordinatorService } from "./service.ts";
@@ -37,6 +37,7 @@ export interface OwnCoordinatorsOptions {
   readonly clock: Clock;
   /** Connections to brokers, for the effects of coordinators. */
   readonly links: BrokerLinks;
+  readonly ownBroker?: OwnBroker;
   readonly shareState: ShareStateClient;
   /** How transactions are confirmed that records of coordinators join. */
   readonly transactions: TransactionEntryOptions;
@@ -72,8 +73,9 @@ export class OwnCoordinators implements CoordinatorService, ReplicaFeature {
       kinds.map(({ topic, settings }) => [topic.name, liveSettings(config, settings)]),
     );
     const image = (): ClusterImage => this.#metadata.newest;
-    const { shareState, audit, lines } = options;
-    const services = { config, clock, links, shareState, counts, warn, audit, lines, image };
+    const { shareState, audit, lines, ownBroker } = options;
+    const reach = { links, ownBroker, shareState };
+    const services = { config, clock, ...reach, counts, warn, audit, lines, image };
     this.#drivers = new Map(kinds.map((kind) => [kind.topic.name, kind.driver(services)]));
   }
 

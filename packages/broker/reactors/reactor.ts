@@ -106,6 +106,7 @@ export class Reactor {
       config,
       clock,
       ...confirming,
+      ownBroker: { nodeId, leaders: () => this.#serving.markerLeaders },
       warn,
       audit: logger.audit,
       lines: new RareLines(clock, logger, PER_RESOURCE),

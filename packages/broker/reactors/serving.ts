@@ -33,6 +33,7 @@ import { LoadReporter } from "../features/balancing/load_reporter.ts";
 import type { BrokerLinks } from "../cluster/broker_links.ts";
 import type { ControllerLink } from "../cluster/controller_link.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
+import type { MarkerLeaders } from "../coordinators/driver.ts";
 import type { CoordinatorService } from "../coordinators/service.ts";
 import type { MetadataFeed } from "../cluster/metadata_feed.ts";
 import { lazyMirrors } from "../features/mirroring/load.ts";
@@ -84,6 +85,7 @@ export interface ServingOptions {
 export class Serving {
   /** The coordinators of all reactors of this broker. */
   readonly coordinators: CoordinatorService;
+  readonly markerLeaders: MarkerLeaders;
   /** The part that each reactor plays in moves of partitions. */
   readonly moves: MoveService;
   readonly shareSessions: ShareSessions;
@@ -108,15 +110,8 @@ export class Serving {
     this.#options = options;
     this.#storeTasks = new StoreTasks(options);
     this.#schemas = this.#makeSchemaValidation();
-    const {
-      reactor: {
-        broker: { node },
-        ports,
-        shared,
-        neighbours,
-        diagnostics,
-      },
-    } = options;
+    const { broker, ports, shared, neighbours, diagnostics } = options.reactor;
+    const { node } = broker;
     const { transport, lookup, files, clock, random } = ports;
     const { logger } = diagnostics;
     this.#bounds = new ThreadBounds(clock, logger, shared.bounds ?? NodeBounds.of());
@@ -137,6 +132,7 @@ export class Serving {
     this.shareSessions = this.#makeShareSessions(() => services);
     const services = this.#reachAll();
     this.coordinators = services.coordinators;
+    this.markerLeaders = markerLeadersOf(services, options.metadata);
     this.moves = services.moves;
     const relocation = relocationBy(options.reactor, services.connections, options.ownership);
     this.#dispatch = this.#makeDispatch(services, relocation !== undefined);
@@ -431,4 +427,9 @@ export class Serving {
     const routed = { partitions: router, coordinators: { ...services.coordinators, queryAll } };
     return neighbours.length === 1 ? own : { ...services, ...routed, shares };
   }
+}
+
+function markerLeadersOf(services: ReactorServices, metadata: MetadataFeed): MarkerLeaders {
+  const options = { service: services.coordinators, image: () => metadata.image };
+  return { partitions: services.partitions, groups: new Coordinators(GROUPS, options) };
 }

@@ -10,17 +10,15 @@ import {
   type AddOffsetsToTxnResponse,
 } from "@odradek/protocol/messages/add_offsets_to_txn";
 import { OFFSETS_TOPIC } from "../cluster/internal_topics/definitions.ts";
-import type { CompletionOptions } from "../transactions/when_completed.ts";
 import { createdPlaceOf, type PlaceServices } from "./coordinator_place.ts";
 import { authorizeGroup } from "./group_requests.ts";
 import {
-  addForProducer,
   authorizeTransaction,
   checkTransactionalId,
   type TransactionServices,
 } from "./transaction_requests.ts";
 
-type AddOffsetsToTxnServices = TransactionServices & PlaceServices & CompletionOptions;
+type AddOffsetsToTxnServices = TransactionServices & PlaceServices;
 
 export function addOffsetsToTxnEndpoint(services: AddOffsetsToTxnServices): Endpoint {
   return endpoint(AddOffsetsToTxn, {
@@ -38,7 +36,7 @@ async function handleAddOffsetsToTxn(
   authorizeGroup(services, context, { operation: "Read", groupId });
   checkTransactionalId(transactionalId);
   const { partition } = await createdPlaceOf(services, OFFSETS_TOPIC, { key: groupId, context });
-  await addForProducer(services, {
+  await services.transactions.ask(transactionalId, {
     type: "addPartitions",
     transactionalId,
     producerId: safeInteger(producerId),

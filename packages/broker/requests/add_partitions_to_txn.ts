@@ -14,20 +14,16 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { refusedBy } from "../calls/refused.ts";
 import type { EnlistedPartitions } from "../transactions/commands.ts";
 import { WITH_EPOCHS } from "../transactions/epochs.ts";
-import type { CompletionOptions } from "../transactions/when_completed.ts";
 import { mapInSlices } from "../calls/long_lists.ts";
 import type { Services } from "./services.ts";
 import { isInternalTopic, PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 import {
-  addForProducer,
   authorizeTransaction,
   checkTransactionalId,
   type TransactionServices,
 } from "./transaction_requests.ts";
 
-type AddPartitionsToTxnServices = TransactionServices &
-  CompletionOptions &
-  Pick<Services, "clock" | "image">;
+type AddPartitionsToTxnServices = TransactionServices & Pick<Services, "clock" | "image">;
 type AskedTransaction = AddPartitionsToTxnRequest["transactions"][number];
 type TransactionResult = NonNullable<AddPartitionsToTxnResponse["resultsByTransaction"]>[number];
 
@@ -146,9 +142,8 @@ async function enlist(
     const query = { ...command, type: "verifyPartitions" } as const;
     return (await services.transactions.query(transactionalId, query)).errors;
   }
-  // The leader asks again by itself, so that no other transaction waits for this one.
-  if (isFromBroker) await services.transactions.ask(transactionalId, command);
-  else await addForProducer(services, command);
+  const added = isFromBroker ? ({ ...command, wait: "decision" } as const) : command;
+  await services.transactions.ask(transactionalId, added);
   return [];
 }
 

@@ -2,15 +2,12 @@
 
 import type { Operation, RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
-import { refusedBy } from "../calls/refused.ts";
 import type {
-  AddPartitionsCommand,
   EndTransactionCommand,
   InitProducerIdCommand,
   ProducerAndEpoch,
   ProducerReply,
 } from "../transactions/commands.ts";
-import { type CompletionOptions, whenCompleted } from "../transactions/when_completed.ts";
 import type { Services } from "./services.ts";
 
 export type TransactionServices = Pick<Services, "transactions" | "hooks">;
@@ -35,22 +32,6 @@ export function authorizeTransaction(
 /** Refuses the empty id with INVALID_REQUEST. */
 export function checkTransactionalId(transactionalId: string): void {
   if (transactionalId === "") throw new Refusal("INVALID_REQUEST", "The transactional id is empty");
-}
-
-/** Adds partitions for a producer that asks by itself. Refuses. */
-export async function addForProducer(
-  { transactions, clock, config }: TransactionServices & CompletionOptions,
-  command: AddPartitionsCommand,
-): Promise<void> {
-  const error = await whenCompleted({ clock, config }, async () => {
-    try {
-      await transactions.ask(command.transactionalId, command);
-      return "NONE";
-    } catch (refusal) {
-      return refusedBy(refusal).refused;
-    }
-  });
-  if (error !== "NONE") throw new Refusal(error);
 }
 
 /**

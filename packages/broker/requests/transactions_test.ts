@@ -172,7 +172,7 @@ test("AddPartitionsToTxn of a producer fails as a whole, and tells why", async (
 });
 
 test("AddPartitionsToTxn of a leader has each transaction looked at for itself", async () => {
-  const { services } = bench((command) => {
+  const { services, asked: commands } = bench((command) => {
     if (command.transactionalId === "gone") throw new Refusal("INVALID_PRODUCER_ID_MAPPING");
     return { errors: ["TRANSACTION_ABORTABLE"] };
   });
@@ -189,6 +189,7 @@ test("AddPartitionsToTxn of a leader has each transaction looked at for itself",
     errorName(topicResults[0]?.resultsByPartition[0]?.partitionErrorCode ?? -1),
   );
   assert.equal(told, ["INVALID_PRODUCER_ID_MAPPING", "TRANSACTION_ABORTABLE", "NONE"]);
+  assert.equal(commands.at(-1), { ...commands.at(-1), type: "addPartitions", wait: "decision" });
 });
 
 test("AddPartitionsToTxn refuses newer versions of those who are no broker", async () => {
@@ -212,24 +213,6 @@ test("AddOffsetsToTxn adds the partition that keeps the group", async () => {
     asked.map((one) => "partitions" in one && one.partitions),
     [[{ topic: "__consumer_offsets", partitions: [0] }]],
   );
-});
-
-test("AddOffsetsToTxn waits for a short time while the transaction before ends", async () => {
-  let endedMs = 5;
-  const { asked, services, clock } = bench(() => {
-    if (clock.monotonic() < endedMs) throw new Refusal("CONCURRENT_TRANSACTIONS");
-    return {};
-  });
-  const told = async (): Promise<string> => {
-    const body = { transactionalId: "tx", producerId: 7n, producerEpoch: 1, groupId: "g" };
-    const endpoint = addOffsetsToTxnEndpoint(services);
-    const answering = answerOf(AddOffsetsToTxn, endpoint, { version: 3, body });
-    return errorName((await clock.runFor(answering)).errorCode);
-  };
-  assert.equal([await told(), asked.length], ["NONE", 4]);
-  endedMs = Number.POSITIVE_INFINITY;
-  assert.is(await told(), "CONCURRENT_TRANSACTIONS");
-  assert.ok(clock.monotonic() < 200);
 });
 
 test("FindCoordinator finds the coordinator of a transactional id", async () => {

@@ -27,7 +27,7 @@ import type { TransactionSettings } from "../transactions/types.ts";
 
 export const TEST_TRANSACTION = "tx";
 
-const SETTINGS: TransactionSettings = { timeoutCheckMs: 10, idExpirationMs: 1000 };
+const SETTINGS: TransactionSettings = { timeoutCheckMs: 10, idExpirationMs: 1000, addWaitMs: 0 };
 
 interface Due {
   readonly atMs: number;

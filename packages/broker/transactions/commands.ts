@@ -42,6 +42,12 @@ export interface AddPartitionsCommand extends ProducerAndEpoch {
   readonly partitions: readonly EnlistedPartitions[];
   /** The transaction.version that the client speaks. */
   readonly clientVersion: number;
+  /**
+   * When its wait for the markers of the previous transaction begins. Default: now. "decision": at
+   * the end of that transaction, so that a stuck one does not delay a shared connection again and
+   * again. "over": it has waited.
+   */
+  readonly wait?: "decision" | "over" | undefined;
 }
 
 export interface EndTransactionCommand extends ProducerAndEpoch, MayNeedProducerId {

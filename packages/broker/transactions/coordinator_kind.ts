@@ -39,6 +39,7 @@ function transactionSettings(config: ResolvedConfig): CoordinatorSettings<Transa
     decisions: {
       timeoutCheckMs: config.value("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
       idExpirationMs: config.value("transactional.id.expiration.ms"),
+      addWaitMs: config.value("add.partitions.to.txn.retry.backoff.max.ms"),
     },
   };
 }

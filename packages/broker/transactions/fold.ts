@@ -6,7 +6,13 @@ import { ageOf } from "@odradek/base";
 import { transactionVersion } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import { decodeTransactionRecord } from "@odradek/protocol/schemas/transaction/mod";
-import type { Decision, DecisionContext, Fold, TimerChange } from "../coordinators/fold.ts";
+import type {
+  Decision,
+  DecisionContext,
+  Deferral,
+  Fold,
+  TimerChange,
+} from "../coordinators/fold.ts";
 import type { TransactionChore, TransactionCommand } from "./commands.ts";
 import { answerTransactions, decideTransaction } from "./decide.ts";
 import { dueOf, mayExpire } from "./decide/chores.ts";
@@ -65,6 +71,18 @@ function decide(
     const { idsMax = Number.POSITIVE_INFINITY } = command;
     if (state.weight >= idsMax) throw new Refusal("POLICY_VIOLATION");
   }
+  const deferral = known && deferralOf(known, command, context);
+  if (deferral !== undefined) {
+    return {
+      replies: [],
+      mayBeSplit: false,
+      state,
+      records: [],
+      effects: [],
+      timers: [],
+      deferral,
+    };
+  }
   const given = { now, clockHistory, clusterVersion, settings };
   const { next, reply } = decideTransaction(known, command, given);
   const replies = reply === undefined ? [] : [{ call, body: reply }];
@@ -83,7 +101,21 @@ function decide(
     records: next === undefined ? [] : [transactionRecord(next, clusterVersion === 0 ? 0 : 1)],
     effects: after !== undefined && (isLoaded || next !== undefined) ? effectsOf(after) : [],
     timers: timersOf(isLoaded ? undefined : known, after, context),
+    resumes: command.type === "markersWritten" && next !== undefined ? id : undefined,
   };
+}
+
+/** A producer usually begins its next transaction while the markers of the last are in flight. */
+function deferralOf(
+  known: Transaction,
+  command: TransactionCommand,
+  context: DecisionContext<TransactionSettings>,
+): Deferral<TransactionCommand> | undefined {
+  if (command.type !== "addPartitions" || command.wait === "over" || !isEnding(known)) return;
+  const spentMs = command.wait === "decision" ? Math.max(0, ageOf(known.updatedMs, context)) : 0;
+  const timeoutMs = context.settings.addWaitMs - spentMs;
+  if (timeoutMs <= 0) return;
+  return { key: known.id, timeoutMs, command: { ...command, wait: "over" } };
 }
 
 function effectsOf(transaction: Transaction): readonly WriteMarkers[] {

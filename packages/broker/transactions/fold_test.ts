@@ -1,7 +1,7 @@
 // Transactions over a partition, with the runtime of coordinators and the driver that has markers
 // written.
 
-import { nodeId } from "@odradek/base";
+import { nodeId, sleep } from "@odradek/base";
 import { TRANSACTION_VERSION } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import type { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
@@ -15,7 +15,7 @@ import { Coordinators } from "../coordinators/coordinators.ts";
 import { OwnCoordinators } from "../coordinators/own_coordinators.ts";
 import { clusterImage, partitionImage, type PartitionSketch, testUuid } from "../testing/images.ts";
 import { openPartition, simulatedWorld } from "../testing/world.ts";
-import type { ProducerReply, TransactionRequest } from "./commands.ts";
+import type { AddPartitionsCommand, ProducerReply, TransactionRequest } from "./commands.ts";
 import { TRANSACTIONS } from "./coordinator_kind.ts";
 
 const test = suite("transactions/fold");
@@ -38,7 +38,7 @@ const IMAGE = {
 async function bench() {
   const world = simulatedWorld();
   const asked: Markers[number][] = [];
-  const seen = { isAway: false };
+  const seen = { isAway: false, markersMs: 0 };
   const ask = (_: unknown, __: unknown, { body }: { readonly body: { markers: Markers } }) => {
     if (seen.isAway) return new Promise(() => undefined);
     asked.push(...body.markers);
@@ -49,7 +49,7 @@ async function bench() {
         partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode: 0 })),
       })),
     }));
-    return Promise.resolve({ markers });
+    return sleep(world.clock, seen.markersMs).then(() => ({ markers }));
   };
   const own = new OwnCoordinators({
     kinds: [TRANSACTIONS],
@@ -98,7 +98,7 @@ const INIT: TransactionRequest = {
   expected: undefined,
   freshProducerId: 7,
 };
-const ADD: TransactionRequest = {
+const ADD: AddPartitionsCommand = {
   type: "addPartitions",
   transactionalId: ID,
   ...PRODUCER,
@@ -180,6 +180,50 @@ test("a transaction that is open for too long is aborted", async () => {
   assert.is(await shown(), "Ongoing 0");
   await pass(12_000);
   assert.equal([await shown(), asked[0]?.transactionResult], ["CompleteAbort 1", false]);
+});
+
+/** Commits a transaction whose markers take so long, and returns a timed call of the next one. */
+async function afterCommit(markersMs: number) {
+  const all = await bench();
+  const { world, seen, tell } = all;
+  await begin(all);
+  seen.markersMs = markersMs;
+  await world.settle(tell(COMMIT));
+  const add = async (more: Partial<AddPartitionsCommand> = {}): Promise<string> => {
+    const startMs = world.clock.monotonic();
+    const reply = await tell({ ...ADD, epoch: 1, ...more });
+    return `${reply} after ${Math.round((world.clock.monotonic() - startMs) / 10) * 10} ms`;
+  };
+  return { ...all, add };
+}
+
+test("the next transaction begins as soon as the markers are written", async () => {
+  const { world, add, shown } = await afterCommit(40);
+  const other = [{ topic: "t", partitions: [1] }];
+  const adds = [add(), add({ epoch: 0 }), add({ partitions: other, wait: "decision" })];
+  const replies = await world.settle(Promise.all(adds));
+  assert.equal(replies, ["done after 40 ms", "PRODUCER_FENCED after 40 ms", "done after 40 ms"]);
+  assert.is(await shown(), "Ongoing 1");
+});
+
+test("late markers delay each request of a producer, but those of a leader only once", async () => {
+  const { world, add, pass, shown } = await afterCommit(1000);
+  const timed = (more = {}) => world.settle(add(more));
+  assert.is(await timed({ wait: "decision" }), "CONCURRENT_TRANSACTIONS after 100 ms");
+  assert.is(await timed({ wait: "decision" }), "CONCURRENT_TRANSACTIONS after 0 ms");
+  assert.is(await timed(), "CONCURRENT_TRANSACTIONS after 100 ms");
+  await pass(2000);
+  assert.is(await shown(), "CompleteCommit 1", "a rejected call is not decided later");
+});
+
+test("a transaction that waits for markers learns of a new coordinator", async () => {
+  const { add, lead, pass, shown } = await afterCommit(40);
+  const adding = add();
+  await lead({ replicas: [1, 2], leader: nodeId(2), leaderEpoch: 1 });
+  assert.is(await adding, "NOT_COORDINATOR after 0 ms");
+  await lead({ leaderEpoch: 2 });
+  await pass(200);
+  assert.is(await shown(), "CompleteCommit 1");
 });
 
 test.run();

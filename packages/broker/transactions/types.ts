@@ -17,6 +17,8 @@ export interface TransactionSettings {
   readonly timeoutCheckMs: number;
   /** The time for which a transactional id is kept after its last use. */
   readonly idExpirationMs: number;
+  /** How long a new transaction may wait for the markers of the previous one. */
+  readonly addWaitMs: number;
 }
 
 export interface TransactionTypes {

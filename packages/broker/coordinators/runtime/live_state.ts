@@ -7,6 +7,7 @@ import type { Replica } from "../../replica/replica.ts";
 import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import type { Driver } from "../driver.ts";
 import type { Fold, FoldTypes, TimerChange } from "../fold.ts";
+import { DeferredCalls } from "./deferred_calls.ts";
 import { Effects } from "./effects.ts";
 import { KeyedTimers } from "./keyed_timers.ts";
 import type { LoadedState } from "./loading.ts";
@@ -39,6 +40,7 @@ const RETRY_MS = 500;
 export class LiveState<T extends FoldTypes> {
   readonly #options: LiveStateOptions<T>;
   readonly #timers: KeyedTimers<T["command"]>;
+  readonly #deferred: DeferredCalls<T["command"]>;
   readonly #writer: ShardWriter;
   readonly #effects: Effects<T>;
   readonly #versions: Versions<T["state"], object, T["effect"]>;
@@ -53,7 +55,12 @@ export class LiveState<T extends FoldTypes> {
     const { partition, clock, signal } = options;
     this.#options = options;
     this.#timers = new KeyedTimers(clock, (key, command) => this.#fire(key, command));
-    signal.addEventListener("abort", () => this.#timers.cancelAll(), { once: true });
+    this.#deferred = new DeferredCalls(clock, (command, call) => this.#resume(command, call));
+    const cancelAll = (): void => {
+      this.#timers.cancelAll();
+      this.#deferred.cancelAll();
+    };
+    signal.addEventListener("abort", cancelAll, { once: true });
     this.#writer = new ShardWriter({
       ...options,
       committed: (offset) => this.#commitTo(offset),
@@ -97,6 +104,7 @@ export class LiveState<T extends FoldTypes> {
       image: metadata.newest,
       settings: settings().decisions,
     });
+    if (decision.deferral !== undefined) return this.#deferred.add(call, decision.deferral);
     const { state, records, timers, mayBeSplit, transaction } = decision;
     const isAppended = records.length > 0;
     if (isAppended) {
@@ -106,6 +114,7 @@ export class LiveState<T extends FoldTypes> {
     this.#next = state;
     for (const change of timers) this.#plan(change);
     this.#release(this.#versions.take(writer.endOffset, decision, isAppended));
+    if (decision.resumes !== undefined) this.#deferred.resume(decision.resumes);
   }
 
   /** Writes the end of a transaction, which its own coordinator has decided. Throws as `decide`. */
@@ -139,6 +148,15 @@ export class LiveState<T extends FoldTypes> {
   #plan({ key, due }: TimerChange<T["command"]>): void {
     if (due === undefined) this.#timers.cancel(key);
     else this.#timers.set(key, due.afterMs, due.command);
+  }
+
+  #resume(command: T["command"], call: number): void {
+    const { signal, calls } = this.#options;
+    try {
+      if (!signal.aborted) this.decide(command, call);
+    } catch (error) {
+      calls.refuse([call], error);
+    }
   }
 
   #fire(key: string, command: T["command"]): void {

@@ -32,7 +32,7 @@ export class WaitingCalls<Body> {
     }
   }
 
-  refuse(calls: readonly number[], refusal: Refusal): void {
+  refuse(calls: readonly number[], refusal: unknown): void {
     for (const call of calls) {
       this.#waiting.get(call)?.reject(refusal);
       this.#waiting.delete(call);

@@ -1,6 +1,7 @@
 // A transaction that ends: it is over when each of its partitions has the marker or is gone.
 
 import type { CoordinatorTerm } from "../../coordinators/driver.ts";
+import type { TransactionMarker } from "../../replica/writing/transaction_marker.ts";
 import type { WriteMarkers } from "../effects.ts";
 
 /** A partition that is to get the marker of a transaction. */
@@ -14,7 +15,7 @@ export interface DuePartition {
 
 export class Ending {
   readonly effect: WriteMarkers;
-  readonly coordinatorEpoch: number;
+  readonly marker: TransactionMarker;
   readonly #term: CoordinatorTerm;
   readonly #written = Promise.withResolvers<void>();
   #left: number;
@@ -22,7 +23,9 @@ export class Ending {
 
   constructor(effect: WriteMarkers, term: CoordinatorTerm) {
     this.effect = effect;
-    this.coordinatorEpoch = term.leaderEpoch;
+    const { producerId, epoch, isCommit, raisesEpoch, timestamp } = effect;
+    const coordinatorEpoch = term.leaderEpoch;
+    this.marker = { producerId, epoch, coordinatorEpoch, isCommit, raisesEpoch, timestamp };
     this.#term = term;
     this.#left = effect.partitions.reduce((sum, { partitions }) => sum + partitions.length, 0);
     if (this.#left === 0) this.#written.resolve();

@@ -1,8 +1,8 @@
 // Has the leaders of partitions write how a transaction has ended. The markers that come up in one
-// turn of the event loop go to each broker in one request. What fails is tried again for as long as
-// this coordinator serves, with a longer pause each time.
+// turn of the event loop go to each broker in one request, and to this broker in one call. What
+// fails is retried with a growing backoff for as long as this coordinator serves.
 
-import { type Clock, Fault, type NodeId } from "@odradek/base";
+import { Bug, type Clock, Fault, type NodeId, reason } from "@odradek/base";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
@@ -10,12 +10,13 @@ import type { ErrorName } from "@odradek/protocol/errors";
 import { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { BrokerLinks } from "../../cluster/broker_links.ts";
-import type { CoordinatorTerm, Driver } from "../../coordinators/driver.ts";
+import type { CoordinatorTerm, Driver, OwnBroker } from "../../coordinators/driver.ts";
 import type { TransactionCounts } from "../../coordinators/transaction_counts.ts";
 import type { MarkersWritten } from "../commands.ts";
 import type { WriteMarkers } from "../effects.ts";
 import type { TransactionTypes } from "../types.ts";
 import { type DuePartition, Ending } from "./ending.ts";
+import { type MarkerWrite, writeMarkers } from "./local_markers.ts";
 import { markerErrors, markersRequest, verdictOn } from "./request.ts";
 
 export interface MarkerDriverOptions {
@@ -24,6 +25,7 @@ export interface MarkerDriverOptions {
   readonly image: () => ClusterImage;
   readonly clock: Clock;
   readonly links: BrokerLinks;
+  readonly ownBroker?: OwnBroker | undefined;
   readonly counts?: TransactionCounts;
   readonly warn: (message: string, error: unknown) => void;
 }
@@ -124,7 +126,10 @@ export class MarkerDriver implements Driver<TransactionTypes> {
 
   async #send(id: NodeId, leader: Leader, due: readonly DuePartition[]): Promise<void> {
     leader.underWay++;
-    const found = await this.#ask(id, due);
+    const { ownBroker } = this.#options;
+    const found = await (id === ownBroker?.nodeId
+      ? this.#call(ownBroker, due)
+      : this.#ask(id, due));
     leader.underWay--;
     leader.unanswered = found === undefined ? leader.unanswered + 1 : 0;
     const failed = new Map<DuePartition, ErrorName | undefined>();
@@ -140,6 +145,23 @@ export class MarkerDriver implements Driver<TransactionTypes> {
       return failed.get(partition) ?? `its leader, broker ${id}, does not respond`;
     });
     this.#add(leader.held.splice(0));
+  }
+
+  /** Undefined: the call has failed as a whole. */
+  async #call(own: OwnBroker, due: readonly DuePartition[]): Promise<ErrorName[] | undefined> {
+    const { config, warn } = this.#options;
+    const image = this.#options.image();
+    const writes = due.map(({ ending: { marker }, topic, partition }): MarkerWrite => {
+      return { marker, topic: topicNamed(image, topic) ?? "UNKNOWN_TOPIC_OR_PARTITION", partition };
+    });
+    try {
+      return await writeMarkers(own.leaders(), writes, config().value("request.timeout.ms"));
+    } catch (error) {
+      if (error instanceof Bug) throw error;
+      // A Fault is expected during a shutdown, when the reactor of a partition can stop first.
+      if (!(error instanceof Fault)) warn(`Cannot write markers: ${reason(error)}`, error);
+      return undefined;
+    }
   }
 
   /** Undefined: there is no answer. */

@@ -1,6 +1,6 @@
 // Whom a coordinator asks for markers, how often, and when a transaction has ended for it.
 
-import { Fault, type NodeId } from "@odradek/base";
+import { Fault, type NodeId, nodeId as idOf } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
@@ -9,7 +9,10 @@ import type { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_marke
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { ReactorStopped } from "../../calls/reactor_stopped.ts";
 import type { BrokerLinks } from "../../cluster/broker_links.ts";
+import type { MarkerLeaders, OwnBroker } from "../../coordinators/driver.ts";
+import type { EndCall } from "../../partitions/service.ts";
 import { clusterImage, type PartitionSketch, testTopic } from "../../testing/images.ts";
 import type { WriteMarkers } from "../effects.ts";
 import { MarkerDriver } from "./marker_driver.ts";
@@ -27,7 +30,7 @@ interface Asked {
   readonly markers: readonly (readonly [producerId: number, ...partitions: number[]])[];
 }
 
-function bench(sketches: readonly PartitionSketch[], says: Says = () => "NONE") {
+function bench(sketches: readonly PartitionSketch[], says: Says = () => "NONE", own?: OwnBroker) {
   const clock = new SimulatedClock();
   const asked: Asked[] = [];
   const lines: string[] = [];
@@ -66,6 +69,7 @@ function bench(sketches: readonly PartitionSketch[], says: Says = () => "NONE") 
     image: (): ClusterImage => seen.image,
     clock,
     links: { ask, close: () => undefined } as unknown as BrokerLinks,
+    ownBroker: own,
     warn: (message) => void lines.push(message),
   });
   const term = new AbortController();
@@ -244,6 +248,37 @@ test("MarkerDriver splits a backlog into requests of limited size", async () => 
   const sizes = asked.map(({ markers }) => markers.flat().length - markers.length);
   assert.equal(sizes, [20_000, 1000]);
   assert.is(ended.length, 21);
+});
+
+test("MarkerDriver calls its own broker without a request, and retries what fails", async () => {
+  const called: (readonly EndCall[])[] = [];
+  const leaders: MarkerLeaders = {
+    partitions: {
+      async endTransactions(calls) {
+        if (called.push(calls) === 1) throw new ReactorStopped();
+        const isLate = called.length === 2;
+        return calls.map(({ partition, markers }) =>
+          isLate && partition === 2
+            ? { refused: "REQUEST_TIMED_OUT" }
+            : { refusals: markers.map(() => undefined) },
+        );
+      },
+    },
+    groups: { endTransaction: () => Promise.reject(new Error("No group is involved")) },
+  };
+  const sketches = [1, 2, 1].map((leader) => ({ replicas: [1, 2], leader }));
+  const own = { nodeId: idOf(1), leaders: () => leaders };
+  const { asked, ended, end, pass, lines } = bench(sketches, undefined, own);
+  end(7, 0, 1, 2);
+  end(8, 0);
+  await pass(1000);
+  assert.equal([asked.map(({ leader }) => leader), ended, lines], [[2], [8, 7], []]);
+  const shown = called.map((calls) =>
+    calls.map(({ partition, markers }) => `${partition}: ${markers.map((one) => one.producerId)}`),
+  );
+  assert.equal(shown, [["0: 7,8", "2: 7"], ["0: 7,8", "2: 7"], ["2: 7"]]);
+  const { type, transactionalId, partitions, ...marker } = effectOf(7, []);
+  assert.equal(called[2]?.[0]?.markers, [{ ...marker, coordinatorEpoch: 9 }]);
 });
 
 test.run();

@@ -33,8 +33,8 @@ export function markersRequest(due: readonly DuePartition[]): MarkersBody {
   return { markers };
 }
 
-function markerOf({ effect, coordinatorEpoch }: Ending, topics: MarkerTopic[]) {
-  const { producerId, epoch, isCommit, raisesEpoch } = effect;
+function markerOf({ effect, marker }: Ending, topics: MarkerTopic[]) {
+  const { producerId, epoch, coordinatorEpoch, isCommit, raisesEpoch } = marker;
   return {
     producerId: BigInt(producerId),
     producerEpoch: epoch,

@@ -2,7 +2,8 @@
 // questions of one turn of the event loop go to each coordinator in one request. A coordinator on
 // this broker is called directly.
 
-import { type Clock, Fault, type NodeId, type PartitionRef } from "@odradek/base";
+import { type Clock, Fault, type NodeId, type PartitionRef, sleep } from "@odradek/base";
+import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
@@ -20,7 +21,6 @@ import type {
   VerifyPartitionsQuery,
 } from "../commands.ts";
 import { WITH_EPOCHS } from "../epochs.ts";
-import { whenCompleted } from "../when_completed.ts";
 import {
   membershipRequest,
   type PartitionErrors,
@@ -41,6 +41,7 @@ export interface TransactionMembershipOptions {
 
 /** From here on the answer tells of transactions that can only be aborted. */
 const VERSION = 5;
+const FIRST_BACKOFF_MS = 1;
 
 export class TransactionMembership {
   readonly #options: TransactionMembershipOptions;
@@ -59,9 +60,26 @@ export class TransactionMembership {
    * coordinator does not answer.
    */
   ask(question: MembershipQuestion): Promise<ErrorName> {
-    const { clock, config } = this.#options;
-    const attempt = () => this.#askOnce(question);
-    return question.adds ? whenCompleted({ clock, config: config() }, attempt) : attempt();
+    return question.adds ? this.#add(question) : this.#askOnce(question);
+  }
+
+  /**
+   * The coordinator waits for the markers of the previous transaction. On another broker it does
+   * not if they are late, or if that broker is Kafka, so the request is then retried.
+   */
+  async #add(question: MembershipQuestion): Promise<ErrorName> {
+    const { clock, config, image, nodeId } = this.#options;
+    const startMs = clock.monotonic();
+    for (let retries = 0; ; retries++) {
+      const error = await this.#askOnce(question);
+      if (error !== "CONCURRENT_TRANSACTIONS") return error;
+      const place = placeOf(image(), TRANSACTIONS_TOPIC.name, question.transactionalId);
+      const limitMs = config().value("add.partitions.to.txn.retry.backoff.max.ms");
+      if (place?.partition.leader === nodeId || clock.monotonic() - startMs >= limitMs)
+        return error;
+      const backoffMsMax = config().value("add.partitions.to.txn.retry.backoff.ms");
+      await sleep(clock, exponentialBackoff(retries, FIRST_BACKOFF_MS, backoffMsMax));
+    }
   }
 
   #askOnce(question: MembershipQuestion): Promise<ErrorName> {

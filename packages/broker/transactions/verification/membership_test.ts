@@ -180,6 +180,7 @@ test("TransactionMembership returns the errors of a coordinator of its own broke
   const { all, local } = bench(undefined, undefined, 1);
   const adding = question(idIn(0), { adds: true });
   local.replies.push({ refused: "CONCURRENT_TRANSACTIONS" }, { refused: "PRODUCER_FENCED" });
+  assert.equal(await all(adding), ["CONCURRENT_TRANSACTIONS"], "the coordinator has waited");
   assert.equal(await all(adding), ["PRODUCER_FENCED"]);
   local.replies.push(new ReactorStopped());
   assert.equal(await all(adding), ["NOT_COORDINATOR"]);

@@ -36,9 +36,9 @@ export const TRANSACTIONS = table({
   "transaction.two.phase.commit.enable": boolean(false, { importance: "low", noEffect: true },
     "Enables participation in an external two-phase commit (KIP-939)."),
   "add.partitions.to.txn.retry.backoff.ms": int(20, { min: 1, importance: "high" },
-    "Maximum backoff, in ms, between attempts to add a partition to a transaction."),
+    "Maximum backoff, in ms, between attempts to add a partition at another broker's coordinator."),
   "add.partitions.to.txn.retry.backoff.max.ms": int(100, { min: 0, importance: "high" },
-    "Total time, in ms, for which adding a partition to a transaction is retried."),
+    "How long, in ms, a new transaction waits for the markers of its producer's previous one."),
 
   // Producers.
   "producer.id.expiration.ms": int(86_400_000, { min: 1, importance: "low", scope: "both" },
