@@ -8,11 +8,11 @@ import type { DirectoryPreference } from "../directories/log_directories.ts";
 import type { CallOutcome, Refused } from "../calls/refused.ts";
 import type { TieringStatus } from "../replica/tiering.ts";
 import type { FetchTerms, FetchWish, RemoteRange } from "../replica/reading/fetch.ts";
-import type { OffsetAtTime, OffsetQuestion } from "../replica/reading/offsets.ts";
 import type { Resting, RestWish } from "../replica/reading/rest.ts";
 import type { TransactionMarker } from "../replica/writing/transaction_marker.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Waitable } from "../calls/waiters.ts";
+import type { FoundOffsets, OffsetLookups } from "./offset_lookups.ts";
 
 export interface AppendCall extends PartitionRef {
   /** One batch. Its bytes are valid during the call only. An append that waits copies them. */
@@ -126,8 +126,6 @@ export interface ReadElsewhere extends PartitionRef {
 export interface Waking extends Waitable {
   readonly isAwake: () => boolean;
 }
-
-export type OffsetCall = PartitionRef & OffsetQuestion;
 
 export interface EpochCall extends PartitionRef {
   /** The leader epoch that the client knows; -1: not told. */
@@ -250,7 +248,7 @@ export interface PartitionService {
    * `fetch` is not sent if the request waits, exceeds its size limit or is over its quota.
    */
   countSent?(partition: PartitionRef, bytes: number, isFollower: boolean): void;
-  offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>>;
+  offsets(lookups: OffsetLookups): Promise<FoundOffsets>;
   epochEnds(calls: readonly EpochCall[]): MaybePromise<Outcomes<EpochEnd>>;
   deleteRecords(calls: readonly DeleteCall[], terms: DeleteTerms): Promise<Outcomes<DeleteAnswer>>;
   /** Writes the ends of transactions that have records in the partitions. */

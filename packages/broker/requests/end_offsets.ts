@@ -5,6 +5,7 @@ import type { TopicImage } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
 import { ListOffsets } from "@odradek/protocol/messages/list_offsets";
 import type { CallOutcome, Refused } from "../calls/refused.ts";
+import { addLookup, foundAt, newLookups } from "../partitions/offset_lookups.ts";
 import type { Services } from "./services.ts";
 
 export type EndOffsetServices = Pick<Services, "links" | "nodeId" | "partitions">;
@@ -41,19 +42,16 @@ export async function endOffsets<P extends PartitionOfTopic>(
   return ends;
 }
 
-function localEnds(
+async function localEnds(
   { partitions }: EndOffsetServices,
   led: readonly PartitionOfTopic[],
 ): Promise<readonly EndOffset[]> {
-  const latest = { timestamp: LATEST, leaderEpoch: -1, isReadCommitted: false, version: VERSION };
-  return partitions.offsets(
-    led.map(({ topic, partition }) => ({
-      ...latest,
-      topicId: topic.id,
-      partition,
-      replicaId: CONSUMER,
-    })),
-  );
+  const lookups = newLookups({ replicaId: CONSUMER, isReadCommitted: false, version: VERSION });
+  for (const { topic, partition } of led) {
+    addLookup(lookups, { topicId: topic.id, partition, timestamp: LATEST, leaderEpoch: -1 });
+  }
+  const found = await partitions.offsets(lookups);
+  return led.map((_, row) => foundAt(found, row));
 }
 
 /** Only a consumer's request returns the high watermark, so this broker needs Describe. */

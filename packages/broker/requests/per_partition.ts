@@ -11,8 +11,6 @@ export interface PartitionCalls<Item, Call, Result extends object> {
   /** Returns the call for an item, or its error. It may also throw Refusal. */
   readonly resolve: (item: Item) => Call | ErrorName;
   readonly perform: (calls: readonly Call[]) => MaybePromise<Outcomes<Result>>;
-  /** Whether the caller has already removed repeated partitions. */
-  readonly isDistinct?: boolean;
 }
 
 /**
@@ -22,7 +20,7 @@ export interface PartitionCalls<Item, Call, Result extends object> {
 export async function callPartitions<Item, Call extends PartitionRef, Result extends object>(
   clock: Clock,
   items: readonly Item[],
-  { resolve, perform, isDistinct = false }: PartitionCalls<Item, Call, Result>,
+  { resolve, perform }: PartitionCalls<Item, Call, Result>,
 ): Promise<CallOutcome<Result>[]> {
   const repeats = new RepeatLimit();
   const calls: Call[] = [];
@@ -37,7 +35,7 @@ export async function callPartitions<Item, Call extends PartitionRef, Result ext
       failures.push(refusedBy(error));
     }
     if (call !== undefined) {
-      if (!isDistinct) repeats.add(call.topicId, call.partition);
+      repeats.add(call.topicId, call.partition);
       calls.push(call);
     }
     if (failures.length % SLICE_ENTRIES === 0) await nextTurn(clock);

@@ -16,6 +16,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { GroupCommand, GroupQuery } from "../groups/commands.ts";
 import { answerGroups } from "../groups/decide.ts";
+import { fakePartitions } from "../testing/fake_partitions.ts";
 import { TEST_GROUP } from "../testing/group_bench.ts";
 import { topicIdOf } from "../testing/groups/consumer_bench.ts";
 import {
@@ -82,7 +83,9 @@ class Broker {
       ...{ groups, hooks, links, nodeId: nodeId(1), config: configOf({}) },
       image: () => ({ ...bench.image, features }),
       shareState: bench.shareState,
-      partitions: { offsets: async (calls: unknown[]) => calls.map(() => ({ offset: 10 })) },
+      partitions: fakePartitions({
+        offsets: () => ({ timestamp: -1, offset: 10, leaderEpoch: 0 }),
+      }),
       bounds: { met: (limit: string) => void this.limits.push(limit) },
     } as unknown as Services;
   }

@@ -4,6 +4,16 @@ import type { PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
 import type { OffsetAtTime } from "../replica/reading/offsets.ts";
 import type { CallOutcome } from "../calls/refused.ts";
+import {
+  addLookup,
+  foundAt,
+  lookupAt,
+  lookupCount,
+  newFound,
+  newLookups,
+  type OffsetCall,
+  setFound,
+} from "../partitions/offset_lookups.ts";
 import type {
   AppendAnswer,
   AppendCall,
@@ -18,7 +28,6 @@ import type {
   FetchCall,
   FetchLimits,
   LocatedAnswer,
-  OffsetCall,
   PartitionService,
   ProducersAnswer,
   WaitTerms,
@@ -63,7 +72,12 @@ export function fakePartitions(answers: FakeAnswers = {}): FakePartitions {
       asked.push({ method: "waitForData", calls });
       await waitForData?.(calls, terms);
     },
-    offsets: (calls) => Promise.resolve(each("offsets", calls, offsets)),
+    offsets: async (lookups) => {
+      const calls = Array.from({ length: lookupCount(lookups) }, (_, i) => lookupAt(lookups, i));
+      const found = newFound(lookups);
+      each("offsets", calls, offsets).forEach((outcome, row) => setFound(found, row, outcome));
+      return found;
+    },
     epochEnds: (calls) => each("epochEnds", calls, epochEnds),
     deleteRecords: (calls) => Promise.resolve(each("deleteRecords", calls, deleteRecords)),
     endTransactions: (calls) =>
@@ -76,6 +90,17 @@ export function fakePartitions(answers: FakeAnswers = {}): FakePartitions {
     moveToDirectory: (calls) => each("moveToDirectory", calls, answers.moveToDirectory),
     preferDirectories: async () => [],
   };
+}
+
+/** Looks up offsets, by default the latest ones for a consumer. */
+export async function offsetsAt(
+  service: Pick<PartitionService, "offsets">,
+  calls: readonly (PartitionRef & Partial<Pick<OffsetCall, "timestamp" | "leaderEpoch">>)[],
+): Promise<CallOutcome<OffsetAtTime>[]> {
+  const lookups = newLookups({ replicaId: -1, isReadCommitted: false, version: 11 });
+  for (const call of calls) addLookup(lookups, { timestamp: -1, leaderEpoch: -1, ...call });
+  const found = await service.offsets(lookups);
+  return calls.map((_, row) => foundAt(found, row));
 }
 
 /** What a fetch has found: these bytes, of which the lease is counted. */

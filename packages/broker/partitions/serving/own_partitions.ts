@@ -7,6 +7,15 @@ import type { EpochEnd } from "@odradek/log";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
 import { endOfEpoch, type OffsetAtTime, offsetFor } from "../../replica/reading/offsets.ts";
+import {
+  type FoundOffsets,
+  lookupAt,
+  lookupCount,
+  newFound,
+  type OffsetCall,
+  type OffsetLookups,
+  setFound,
+} from "../offset_lookups.ts";
 import type { Partitions } from "../partitions.ts";
 import { attempt, type CallOutcome, refusedBy } from "../../calls/refused.ts";
 import { Rest, type RestWish } from "../../replica/reading/rest.ts";
@@ -34,7 +43,6 @@ import type {
   LocateCall,
   LocatedAnswer,
   MaybePromise,
-  OffsetCall,
   Outcomes,
   PartitionService,
   ProducersAnswer,
@@ -145,10 +153,16 @@ export class OwnPartitions implements PartitionService {
     if (found !== undefined) this.#fetches.countSent(found, bytes, isFollower);
   }
 
-  async offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>> {
-    const outcomes = calls.map((call) => this.#offset(call));
-    const hasSearches = outcomes.some((outcome) => outcome instanceof Promise);
-    return hasSearches ? await Promise.all(outcomes) : (outcomes as Outcomes<OffsetAtTime>);
+  async offsets(lookups: OffsetLookups): Promise<FoundOffsets> {
+    const found = newFound(lookups);
+    const searches: Promise<void>[] = [];
+    for (let row = 0; row < lookupCount(lookups); row++) {
+      const outcome = this.#offset(lookupAt(lookups, row));
+      if (outcome instanceof Promise) searches.push(outcome.then(setFound.bind(null, found, row)));
+      else setFound(found, row, outcome);
+    }
+    if (searches.length > 0) await Promise.all(searches);
+    return found;
   }
 
   /** `PartitionAccess.answer` would keep the partition here while a search waits for the store. */

@@ -2,6 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { offsetsAt } from "../../testing/fake_partitions.ts";
 import {
   ALPHA,
   BETA,
@@ -21,14 +22,8 @@ test("OwnPartitions.offsets, epochEnds and deleteRecords answer each call for it
   const {
     owned: { service, world },
   } = await fillTopics();
-  const question = { timestamp: -1, replicaId: -1, isReadCommitted: false, version: 11 };
-  const offsets = await world.settle(
-    service.offsets([
-      { ...ref(ALPHA), ...question, leaderEpoch: -1 },
-      { ...ref(ALPHA), ...question, leaderEpoch: 5 },
-      { ...ref(NOBODY), ...question, leaderEpoch: -1 },
-    ]),
-  );
+  const calls = [ref(ALPHA), { ...ref(ALPHA), leaderEpoch: 5 }, ref(NOBODY)];
+  const offsets = await world.settle(offsetsAt(service, calls));
   assert.equal(offsets[0], { timestamp: -1, offset: 2, leaderEpoch: 0 });
   assert.is(refused(offsets[1]).refused, "UNKNOWN_LEADER_EPOCH");
   assert.is(refused(offsets[2]).refused, "UNKNOWN_TOPIC_OR_PARTITION");

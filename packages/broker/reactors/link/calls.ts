@@ -13,6 +13,7 @@ import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
 import type { ShareSessionService } from "../../features/share/share_sessions.ts";
 import {
   type AnyCall,
+  eachLookup,
   eachPartition,
   everyReactor,
   firstOfAny,
@@ -72,7 +73,7 @@ const CALLS: CallTable = {
     append: { route: eachPartition(), carries: "batches" },
     fetch: { route: eachPartition(trimmed), carries: "leases" },
     waitForData: { route: firstOfAny, carries: "signal" },
-    offsets: { route: eachPartition() },
+    offsets: { route: eachLookup },
     epochEnds: { route: eachPartition() },
     deleteRecords: { route: eachPartition() },
     endTransactions: { route: eachPartition() },

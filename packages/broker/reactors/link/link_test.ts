@@ -11,7 +11,12 @@ import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
 import { until } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type FakeAnswers, fakePartitions, fetchedBytes } from "../../testing/fake_partitions.ts";
+import {
+  type FakeAnswers,
+  fakePartitions,
+  fetchedBytes,
+  offsetsAt,
+} from "../../testing/fake_partitions.ts";
 import { testUuid } from "../../testing/images.ts";
 import { isRefused, refusedBy } from "../../calls/refused.ts";
 import type { AppendCall, FetchAnswer, FetchCall, WaitTerms } from "../../partitions/service.ts";
@@ -158,7 +163,7 @@ test("ReactorLink brings refusals over as refusals", async () => {
     const [fetched] = await partitions.fetch([fetch()], LIMITS);
     assert.ok(fetched !== undefined && isRefused(fetched));
     assert.equal(fetched, { refused: "OFFSET_OUT_OF_RANGE" });
-    const [found] = await partitions.offsets([{} as never]);
+    const [found] = await offsetsAt(partitions, [fetch()]);
     assert.ok(found !== undefined && isRefused(found));
   });
 });
@@ -172,9 +177,8 @@ test("ReactorLink asks for everything that a partition does", async () => {
   };
   await between({ partitions: serve }, async ({ near: { partitions } }) => {
     const ref = { topicId: TOPIC, partition: 0 };
-    const question = { timestamp: -1, leaderEpoch: -1, replicaId: -1, isReadCommitted: true };
-    assert.equal(await partitions.offsets([{ ...ref, ...question, version: 4 }]), [
-      { timestamp: -1, offset: 3, leaderEpoch: 2 },
+    assert.equal(await offsetsAt(partitions, [{ ...ref, timestamp: 2 ** 60 }]), [
+      { timestamp: 2 ** 60, offset: 3, leaderEpoch: 2 },
     ]);
     assert.equal(await partitions.epochEnds([{ ...ref, leaderEpoch: 4, epoch: 3 }]), [
       { epoch: 3, endOffset: 9 },

@@ -3,7 +3,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { queryObjects } from "node:v8";
-import type { Uuid } from "@odradek/base";
+import type { PartitionRef, Uuid } from "@odradek/base";
 import type { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import * as fc from "fast-check";
 import { suite } from "uvu";
@@ -18,7 +18,12 @@ import type {
   PartitionService,
   WaitTerms,
 } from "../../partitions/service.ts";
-import { type FakeAnswers, fakePartitions, fetchedBytes } from "../../testing/fake_partitions.ts";
+import {
+  type FakeAnswers,
+  fakePartitions,
+  fetchedBytes,
+  offsetsAt,
+} from "../../testing/fake_partitions.ts";
 import { testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
 import { batchOf, simulatedWorld } from "../../testing/world.ts";
@@ -99,7 +104,7 @@ test("routedOver asks owners for everything that a partition does", async () => 
     producers: () => ({ producers: [] }),
   });
   const refs = [1, 2, 3].map((partition) => ({ topicId: TOPIC, partition }));
-  const offsets = await service.offsets(refs as never);
+  const offsets = await offsetsAt(service, refs);
   assert.equal(
     offsets.map((one) => (one as { offset: number }).offset),
     [1, 2, 3],
@@ -118,6 +123,24 @@ test("routedOver asks owners for everything that a partition does", async () => 
   assert.equal(
     owners.map(({ asked }) => asked.length),
     [4, 4],
+  );
+});
+
+test("routedOver.offsets returns results and errors in the order of the lookups", () => {
+  const lookup = fc.record({ topicId: fc.nat(2).map(testUuid), partition: fc.nat(20) });
+  const offsets = ({ topicId, partition }: PartitionRef) =>
+    partition % 5 === 0
+      ? ({ refused: "FENCED_LEADER_EPOCH", detail: topicId } as const)
+      : { timestamp: 2 ** 40 + partition, offset: partition, leaderEpoch: topicId.charCodeAt(20) };
+  return fc.assert(
+    fc.asyncProperty(fc.array(lookup), fc.integer({ min: 1, max: 8 }), async (calls, count) => {
+      const { owners, service } = routed(count, { offsets });
+      assert.equal(await offsetsAt(service, calls), calls.map(offsets));
+      owners.forEach(({ asked }, i) => {
+        const own = asked.flatMap((one) => one.calls as readonly PartitionRef[]);
+        assert.ok(asked.length <= 1 && own.every(({ partition }) => partition % count === i));
+      });
+    }),
   );
 });
 

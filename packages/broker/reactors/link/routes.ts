@@ -2,6 +2,17 @@
 // one call with its part.
 
 import { onAbort, type PartitionRef, type Uuid } from "@odradek/base";
+import {
+  addLookup,
+  type FoundOffsets,
+  foundAt,
+  lookupAt,
+  lookupCount,
+  newFound,
+  newLookups,
+  type OffsetLookups,
+  setFound,
+} from "../../partitions/offset_lookups.ts";
 import type { MaybePromise, WaitTerms } from "../../partitions/service.ts";
 
 /** The reactors of a node, as one of them sees them. */
@@ -63,6 +74,31 @@ export function eachPartition<Call extends ListCall>(
     const joined = mustWait ? Promise.all(asked).then(join) : join(asked);
     return joined as ReturnType<Call>;
   };
+}
+
+/** As `eachPartition`, for the rows of offset lookups. */
+export async function eachLookup(
+  { count, ownerOf }: ReactorCircle,
+  ask: (reactor: number, args: [OffsetLookups]) => Promise<FoundOffsets>,
+  [all]: [OffsetLookups],
+): Promise<FoundOffsets> {
+  if (count === 1) return await ask(0, [all]);
+  const byOwner: ({ readonly lookups: OffsetLookups; readonly rows: number[] } | undefined)[] = [];
+  for (let row = 0; row < lookupCount(all); row++) {
+    const lookup = lookupAt(all, row);
+    const owner = ownerOf(lookup.topicId, lookup.partition);
+    const part = (byOwner[owner] ??= { lookups: newLookups(all.options), rows: [] });
+    addLookup(part.lookups, lookup);
+    part.rows.push(row);
+  }
+  const found = newFound(all);
+  const asked = byOwner.map(async (part, owner) => {
+    if (part === undefined) return;
+    const some = await ask(owner, [part.lookups]);
+    part.rows.forEach((row, i) => setFound(found, row, foundAt(some, i)));
+  });
+  await Promise.all(asked);
+  return found;
 }
 
 /** For calls whose first argument names a partition. */

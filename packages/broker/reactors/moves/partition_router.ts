@@ -3,6 +3,11 @@
 
 import { assert, idKeyOf, type Lease, type PartitionRef, withLinkedSignal } from "@odradek/base";
 import { isRefused } from "../../calls/refused.ts";
+import {
+  type FoundOffsets,
+  lookupAt,
+  type OffsetLookups,
+} from "../../partitions/offset_lookups.ts";
 import type {
   AppendCall,
   MaybePromise,
@@ -134,8 +139,8 @@ export class PartitionRouter implements PartitionService {
     this.#serviceOf(partition)?.countSent?.(partition, bytes, isFollower);
   }
 
-  readonly offsets: PartitionService["offsets"] = async (calls) =>
-    await this.#read(calls, () => this.#all.offsets(calls));
+  readonly offsets: PartitionService["offsets"] = async (lookups) =>
+    await this.#repeat(lookups, () => this.#all.offsets(lookups), missedLookups);
 
   readonly epochEnds: PartitionService["epochEnds"] = (calls) =>
     this.#read(calls, () => this.#all.epochEnds(calls));
@@ -206,21 +211,39 @@ export class PartitionRouter implements PartitionService {
     calls: readonly PartitionRef[],
     read: () => MaybePromise<Outcomes<Result>>,
   ): MaybePromise<Outcomes<Result>> {
+    return this.#repeat<readonly PartitionRef[], Outcomes<Result>>(calls, read, missedCalls);
+  }
+
+  /** `missedIn` returns the partitions that a reactor did not have. */
+  #repeat<Request, Result>(
+    request: Request,
+    read: () => MaybePromise<Result>,
+    missedIn: (request: Request, result: Result) => readonly PartitionRef[],
+  ): MaybePromise<Result> {
     const { version } = this.#ownership;
-    const result = read();
-    if (this.#hold === undefined && !(result instanceof Promise)) return result;
-    const check = (outcomes: Outcomes<Result>): MaybePromise<Outcomes<Result>> => {
+    const reading = read();
+    if (this.#hold === undefined && !(reading instanceof Promise)) return reading;
+    const check = (result: Result): MaybePromise<Result> => {
       const hasChanged = this.#ownership.version !== version;
-      if (this.#hold === undefined && !hasChanged) return outcomes;
-      const missed = calls.filter((_, i) => isNotHere(outcomes[i]));
+      if (this.#hold === undefined && !hasChanged) return result;
+      const missed = missedIn(request, result);
       const hold = this.#holdOf(missed);
-      if (hold === undefined && !(hasChanged && missed.length > 0)) return outcomes;
-      for (const outcome of outcomes) (outcome as { readonly lease?: Lease }).lease?.release();
-      const again = () => this.#read(calls, read);
+      if (hold === undefined && !(hasChanged && missed.length > 0)) return result;
+      if (Array.isArray(result))
+        for (const one of result) (one.lease as Lease | undefined)?.release();
+      const again = () => this.#repeat(request, read, missedIn);
       return hold === undefined ? again() : afterMove(hold, again);
     };
-    return result instanceof Promise ? result.then(check) : check(result);
+    return reading instanceof Promise ? reading.then(check) : check(reading);
   }
+}
+
+function missedCalls(calls: readonly PartitionRef[], outcomes: Outcomes<object>): PartitionRef[] {
+  return calls.filter((_, i) => isNotHere(outcomes[i]));
+}
+
+function missedLookups(lookups: OffsetLookups, { errors }: FoundOffsets): PartitionRef[] {
+  return [...errors].filter(([, error]) => isNotHere(error)).map(([row]) => lookupAt(lookups, row));
 }
 
 function afterMove<T>({ queue }: Hold, call: () => MaybePromise<T>): Promise<T> {

@@ -3,7 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { AppendCall, FetchCall } from "../../partitions/service.ts";
-import { fakePartitions, fetchedBytes } from "../../testing/fake_partitions.ts";
+import { fakePartitions, fetchedBytes, offsetsAt } from "../../testing/fake_partitions.ts";
 import { testUuid } from "../../testing/images.ts";
 import type { ReactorServices } from "../link/calls.ts";
 import { routedOver } from "../link/routed.ts";
@@ -33,6 +33,10 @@ function bench() {
         partition === MOVING.partition && reactor !== state.holder
           ? { refused: "NOT_LEADER_OR_FOLLOWER" }
           : fetchedBytes(new Uint8Array(reactor), () => state.released++),
+      offsets: ({ partition }) =>
+        partition === MOVING.partition && reactor !== state.holder
+          ? { refused: "NOT_LEADER_OR_FOLLOWER" }
+          : { timestamp: -1, offset: reactor, leaderEpoch: 0 },
       waitForData: (_, { signal }) =>
         new Promise((resolve) => signal.addEventListener("abort", () => resolve())),
     }),
@@ -118,6 +122,17 @@ test("a query of all reactors that overlaps a move is repeated after it", async 
   await new Promise(setImmediate);
   finish();
   assert.is(await result, 2);
+});
+
+test("a lookup of offsets that misses a partition in transit is repeated", async () => {
+  const { state, router, finish } = bench();
+  router.hold([MOVING]);
+  state.holder = 2;
+  const finding = offsetsAt(router, [STAYING, MOVING]);
+  await new Promise(setImmediate);
+  finish();
+  const expected = [1, 2].map((offset) => ({ timestamp: -1, offset, leaderEpoch: 0 }));
+  assert.equal(await finding, expected);
 });
 
 test.run();
