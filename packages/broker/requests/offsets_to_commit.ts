@@ -9,7 +9,7 @@ import type { OffsetCommitRequest } from "@odradek/protocol/messages/offset_comm
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommittedReply, OffsetToCommit } from "../groups/commands.ts";
 import type { Services } from "./services.ts";
-import { withPartition, resolveTopic, type TopicError } from "./topics.ts";
+import { withPartition, resolveTopic } from "./topics.ts";
 
 export type CommitTopic = OffsetCommitRequest["topics"][number];
 type CommitPartition = CommitTopic["partitions"][number];
@@ -34,34 +34,41 @@ export interface OffsetsToCommit {
 /** A commit is one batch, which has at most 20,000 offsets at the default `message.max.bytes`. */
 const OFFSETS_MAX = 100_000;
 
-/** One partition of the request, and what becomes of it. */
-interface Part {
-  error: ErrorName | undefined;
-  readonly offset: OffsetToCommit | undefined;
-}
-
 export async function commitOffsets(
   services: Pick<Services, "hooks" | "image">,
   context: RequestContext,
   { topics, isById, keep }: OffsetsToCommit,
 ): Promise<CommitTopicAnswer[]> {
-  const parts: Part[] = [];
+  /** For each partition of the request; undefined if it is among `offsets`. */
+  const rejections: (ErrorName | undefined)[] = [];
+  const offsets: OffsetToCommit[] = [];
   for (const { name, topicId, partitions } of topics) {
+    if (partitions.length === 0) continue;
     const access = { operation: "Read", name, id: isById ? topicId : undefined } as const;
+    const resolved = resolveTopic(services, context, access);
     for (const one of partitions) {
-      parts.push(prepared(resolveTopic(services, context, access), one));
+      const topic = withPartition(resolved, one.partitionIndex);
+      rejections.push(typeof topic === "string" ? topic : undefined);
+      if (typeof topic !== "string") offsets.push(offsetOf(topic, one));
     }
   }
-  const left = parts.filter(({ offset }) => offset !== undefined);
-  const offsets = left.map(({ offset }) => offset as OffsetToCommit);
-  if (offsets.length > OFFSETS_MAX) {
-    for (const part of left) part.error = "INVALID_COMMIT_OFFSET_SIZE";
-  } else if (offsets.length > 0) {
-    const outcomes = await outcomesOf(keep(offsets));
-    left.forEach((part, i) => (part.error = outcomes(i)));
+  let stored: CommittedReply["errors"] = [];
+  let failure: ErrorName | undefined;
+  if (offsets.length > OFFSETS_MAX) failure = "INVALID_COMMIT_OFFSET_SIZE";
+  else if (offsets.length > 0) {
+    try {
+      stored = (await keep(offsets)).errors;
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      failure = error.error;
+    }
   }
   let next = 0;
-  return commitAnswers(topics, () => parts[next++]?.error ?? "NONE");
+  let nextStored = 0;
+  return commitAnswers(
+    topics,
+    () => rejections[next++] ?? failure ?? stored[nextStored++] ?? "NONE",
+  );
 }
 
 /** `errorOf` is asked for each partition, in order. Topics without any are not told. */
@@ -77,24 +84,6 @@ export function commitAnswers(
       return { partitionIndex, errorCode: errors[errorOf()].code };
     }),
   }));
-}
-
-async function outcomesOf(
-  keeping: Promise<CommittedReply>,
-): Promise<(i: number) => ErrorName | undefined> {
-  try {
-    const { errors: outcomes } = await keeping;
-    return (i) => outcomes[i];
-  } catch (error) {
-    if (error instanceof Refusal) return () => error.error;
-    throw error;
-  }
-}
-
-function prepared(resolved: TopicImage | TopicError, partition: CommitPartition): Part {
-  const topic = withPartition(resolved, partition.partitionIndex);
-  if (typeof topic === "string") return { error: topic, offset: undefined };
-  return { error: undefined, offset: offsetOf(topic, partition) };
 }
 
 function offsetOf(
