@@ -41,8 +41,12 @@ export function collectorFlags(state: CollectorState): string {
   // Each thread has a copy of the metadata, and would keep as much garbage beside it.
   if (state.hasLargeMetadata || state.pressure !== "none") growingPercent = 25;
   if (state.pressure === "critical") growingPercent = 10;
-  // TurboFan needs up to 20 MB for one function.
-  const compiler = state.pressure === "none" ? "--turbofan" : "--no-turbofan";
+  // Maglev can lose an assignment when it inlines: see docs/internals/design_notes.md. It only
+  // stands in for TurboFan, which needs up to 20 MB for one function.
+  const compiler =
+    state.pressure === "none"
+      ? "--turbofan --no-maglev --no-maglev-inlining"
+      : "--no-turbofan --maglev --no-maglev-inlining";
   // These also lower the limits that heaps have now, and compact them, with longer pauses.
   const rest =
     state.pressure === "critical"
@@ -91,7 +95,7 @@ export function tuneCollector(options: CollectorOptions): Disposable {
       timer.cancel();
       watch[Symbol.dispose]();
       update(DEFAULT_STATE);
-      setFlagsFromString("--page-promotion-threshold=70");
+      setFlagsFromString("--page-promotion-threshold=70 --maglev --maglev-inlining");
     },
   };
 }

@@ -326,10 +326,10 @@ async function startParts(
   return {
     stop: async () => {
       rest.cancel();
-      tuned[Symbol.dispose]();
       await services?.close();
       await stop();
       await storage?.stop();
+      tuned[Symbol.dispose]();
       // A thread cannot be joined while one of its system calls is blocked.
       if (!watchdog.mayBeBlocked) await threads.end();
     },
