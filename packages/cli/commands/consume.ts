@@ -85,12 +85,17 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
     const options = { flags, filter, readable: found, properties, signal, onRead };
     await using source = recordSource(cluster, options);
     using silence = new Silence(terminal, () => awaited(source, flags, count > 0));
-    for await (const record of source.records) {
+    for await (const batch of source.records) {
+      for (const record of batch) {
+        if (print === undefined) printRecord(record, printing);
+        else {
+          onRead();
+          await print(record);
+        }
+        count++;
+        progress?.reach(count);
+      }
       onRead();
-      if (print === undefined) printRecord(record, printing);
-      else await print(record);
-      count++;
-      progress?.reach(count);
     }
     if (idle.signal.aborted) terminal.remark(idle.message, "warning");
   } finally {

@@ -49,7 +49,7 @@ interface ProduceFlags extends EncodingFlags {
   readonly property?: ReadonlyMap<string, string>;
 }
 
-type ReadLines = (input: AsyncIterable<Uint8Array>) => AsyncIterable<Buffer>;
+type ReadLines = (input: AsyncIterable<Uint8Array>) => AsyncIterable<Iterable<Buffer>>;
 
 /** Long enough to gather what comes at once, and too short to be noticed. */
 const LINGER_MS = 5;
@@ -139,14 +139,14 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   };
   try {
     if (flags.value === undefined) await sendLines(terminal, sender, linesOf);
-    else await sender.send(Buffer.from(flags.value));
+    else await sender.send([Buffer.from(flags.value)]);
   } catch (cause) {
     if (flags.value !== undefined) throw cause;
-    await producer.flush();
+    await sender.flush();
     const problem = failureText(cause).replace(/\.$/, "");
     throw new Failure(`${problem}. ${sender.summary()}`, { cause });
   }
-  await producer.flush();
+  await sender.flush();
   if (sender.failures > 0) throw new Failure(sender.partialSummary());
 }
 
@@ -167,9 +167,11 @@ async function sendLines(terminal: Terminal, sender: LineSender, lines: ReadLine
   const { input, inputBytes, isInputTyped } = terminal;
   if (isInputTyped) {
     terminal.write(PROMPT);
-    for await (const line of lines(input)) {
-      await sender.send(line);
-      terminal.write(PROMPT);
+    for await (const typed of lines(input)) {
+      for (const line of typed) {
+        await sender.send([line]);
+        terminal.write(PROMPT);
+      }
     }
     return;
   }
@@ -179,10 +181,10 @@ async function sendLines(terminal: Terminal, sender: LineSender, lines: ReadLine
   let hasRead = false;
   const notice = "Waiting for lines on standard input; use --value to send a single record instead";
   using _ = new Silence(terminal, () => hasRead ? undefined : notice);
-  for await (const line of lines(given)) {
+  for await (const some of lines(given)) {
     hasRead = true;
-    await sender.send(line);
-    if (unit === "records") progress.add(1);
+    await sender.send(some);
+    if (unit === "records") progress.reach(sender.lines);
   }
 }
 

@@ -1,6 +1,6 @@
 // Lines in and lines out, as Kafka's console clients read and write them.
 
-import type { ConsumerRecord, Producer } from "@odradek/client";
+import { type ConsumerRecord, type Producer, SendAllError } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Failure } from "../failure.ts";
@@ -287,15 +287,21 @@ test("the flags of consume name a start and an isolation level", () => {
 });
 
 test("LineSender names the lines that failed among those that were written", async () => {
-  const send = ({ value }: { readonly value: Uint8Array }): Promise<void> =>
-    value.length > 1 ? Promise.reject(new Error("too large")) : Promise.resolve();
+  const sendAll = async (_: unknown, records: readonly { readonly value: Uint8Array }[]) => {
+    const large = [...records.entries()].filter(([, { value }]) => value.length > 1);
+    const failures = new Map(large.map(([index]) => [index, new Error("too large")]));
+    if (failures.size > 0) throw new SendAllError("t", [], failures);
+  };
   const sender = new LineSender({
-    producer: { send } as unknown as Producer,
+    producer: { sendAll, flush: () => undefined } as unknown as Producer,
+    recordBytesMax: 3,
     reader: new LineReader(lineReaderOptions(properties())),
     terminal: { remark: () => undefined },
     flags: { topic: "t" },
   });
-  for (const line of ["a", "big", "b", "big", "big", "c"]) await sender.send(Buffer.from(line));
+  await sender.send(["a", "big"].map((line) => Buffer.from(line)));
+  await sender.send(["b", "huge", "big", "c"].map((line) => Buffer.from(line)));
+  await sender.flush();
   const rest = "The other 3 lines were written, so retry only what failed";
   assert.is(sender.partialSummary(), `Lines 2, 4-5 failed. ${rest}`);
   assert.match(sender.summary(), "Lines 2, 4-5 failed");

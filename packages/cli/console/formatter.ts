@@ -1,7 +1,6 @@
 // A record as a line: the wanted fields in a fixed order, as Kafka's console consumer shows them.
 
 import type { ConsumerRecord } from "@odradek/client";
-import { encodeText } from "@odradek/protocol/wire/writer";
 import { type ContentText, contentText } from "./content_text.ts";
 
 export interface FormatterOptions {
@@ -28,6 +27,8 @@ const FIELDS = [
   "value",
 ] as const;
 type Field = (typeof FIELDS)[number];
+
+const NO_HEADERS = "NO_HEADERS";
 
 /** From the properties of `--formatter-property`. Failure for a deserializer that is none. */
 export function formatterOptions(properties: ReadonlyMap<string, string>): FormatterOptions {
@@ -64,37 +65,39 @@ export interface PrintedRecord extends ConsumerRecord {
 
 export function lineFormatter(options: FormatterOptions): Formatter {
   const shown = FIELDS.filter((field) => options.isShown[field]);
-  const separator = encodeText(options.keySeparator);
-  const end = encodeText(options.lineSeparator);
+  const separator = Buffer.from(options.keySeparator);
+  const end = Buffer.from(options.lineSeparator);
   return (record) => {
-    const parts = shown.flatMap((field, i) => [
-      ...(i === 0 ? [] : [separator]),
-      ...fieldParts(field, record, options),
-    ]);
-    return joined([...parts, end]);
+    const parts: Uint8Array[] = [];
+    for (const field of shown) {
+      if (parts.length > 0) parts.push(separator);
+      parts.push(fieldBytes(field, record, options));
+    }
+    parts.push(end);
+    return Buffer.concat(parts);
   };
 }
 
-function fieldParts(field: Field, record: PrintedRecord, options: FormatterOptions): Uint8Array[] {
+function fieldBytes(field: Field, record: PrintedRecord, options: FormatterOptions): Uint8Array {
   switch (field) {
     case "timestamp":
-      return [encodeText(timestampText(record))];
+      return Buffer.from(timestampText(record));
     case "partition":
-      return [encodeText(`Partition:${record.partition}`)];
+      return Buffer.from(`Partition:${record.partition}`);
     case "offset":
-      return [encodeText(`Offset:${record.offset}`)];
+      return Buffer.from(`Offset:${record.offset}`);
     case "delivery":
-      return [encodeText(`Delivery:${record.deliveryCount ?? 1}`)];
+      return Buffer.from(`Delivery:${record.deliveryCount ?? 1}`);
     case "epoch":
-      return [encodeText(`Epoch:${record.leaderEpoch < 0 ? "NOT_PRESENT" : record.leaderEpoch}`)];
+      return Buffer.from(`Epoch:${record.leaderEpoch < 0 ? "NOT_PRESENT" : record.leaderEpoch}`);
     case "headers":
-      return headerParts(record, options);
+      return Buffer.concat(headerParts(record, options));
     case "key":
-      if (record.keyJson !== undefined) return [encodeText(record.keyJson)];
-      return [shownBytes(record.key, options.keyText, options)];
+      if (record.keyJson !== undefined) return Buffer.from(record.keyJson);
+      return shownBytes(record.key, options.keyText, options);
     case "value":
-      if (record.valueJson !== undefined) return [encodeText(record.valueJson)];
-      return [shownBytes(record.value, options.valueText, options)];
+      if (record.valueJson !== undefined) return Buffer.from(record.valueJson);
+      return shownBytes(record.value, options.valueText, options);
   }
 }
 
@@ -103,11 +106,11 @@ function timestampText({ timestamp, timestampType }: ConsumerRecord): string {
 }
 
 function headerParts({ headers }: ConsumerRecord, options: FormatterOptions): Uint8Array[] {
-  if (headers.length === 0) return [encodeText("NO_HEADERS")];
-  const separator = encodeText(options.headersSeparator);
+  if (headers.length === 0) return [Buffer.from(NO_HEADERS)];
+  const separator = Buffer.from(options.headersSeparator);
   return headers.flatMap(({ key, value }, i) => [
     ...(i === 0 ? [] : [separator]),
-    encodeText(`${key}:`),
+    Buffer.from(`${key}:`),
     shownBytes(value, options.headersText, options),
   ]);
 }
@@ -117,16 +120,6 @@ function shownBytes(
   text: ContentText | undefined,
   { nullLiteral }: FormatterOptions,
 ): Uint8Array {
-  if (bytes === null) return encodeText(nullLiteral);
-  return text === undefined ? bytes : encodeText(text(bytes));
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
+  if (bytes === null) return Buffer.from(nullLiteral);
+  return text === undefined ? bytes : Buffer.from(text(bytes));
 }

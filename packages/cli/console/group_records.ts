@@ -1,8 +1,7 @@
-// Consumes single records in a group, and commits exactly those that were processed.
+// Consumes records in a group, and commits exactly those that were processed.
 
 import {
   bytes,
-  type ConsumerRecord,
   type GroupConsumer,
   type Topic,
   type TopicPartition,
@@ -12,6 +11,7 @@ import {
 } from "@odradek/client";
 import { topicPattern as includedTopics } from "../flags/topic_pattern.ts";
 import type { ConsumeFlags } from "./consume_flags.ts";
+import { limitedBatches, type RecordBatches } from "./limited_batches.ts";
 
 type Subscription = Topic<Uint8Array> | TopicPattern<Uint8Array>;
 
@@ -34,25 +34,15 @@ export function commitOnClose(
 }
 
 /** Yields up to `--max-messages` records. If the loop exits early, its last one is redelivered. */
-export async function* groupRecords(
+export function groupRecords(
   consumer: GroupConsumer,
   flags: ConsumeFlags,
   signal: AbortSignal,
-): AsyncGenerator<ConsumerRecord> {
-  let left = flags.maxMessages ?? Number.POSITIVE_INFINITY;
-  if (left <= 0) return;
-  for await (const batch of consumer.batches(subscriptionOf(flags), { signal })) {
-    let nextOffset = batch.firstOffset;
-    let isComplete = false;
-    try {
-      for (const record of batch) {
-        yield record;
-        nextOffset = record.offset + 1;
-        if (--left === 0 || signal.aborted) return;
-      }
-      isComplete = true;
-    } finally {
-      if (!isComplete) commitOnClose(consumer, batch, nextOffset);
-    }
-  }
+): RecordBatches {
+  return limitedBatches(consumer.batches(subscriptionOf(flags), { signal }), {
+    maxMessages: flags.maxMessages,
+    signal,
+    onIncomplete: (batch, last) =>
+      commitOnClose(consumer, batch, last === undefined ? batch.firstOffset : last.offset + 1),
+  });
 }

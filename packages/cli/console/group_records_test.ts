@@ -19,7 +19,7 @@ async function committedAfter(flags: object, print: (offset: number) => void) {
   const consumer = cluster.consumer("g");
   const consume = async () => {
     const records = groupRecords(consumer, flags as ConsumeFlags, new AbortController().signal);
-    for await (const { offset } of records) print(offset);
+    for await (const batch of records) for (const { offset } of batch) print(offset);
   };
   await fake.clock.runFor(consume().catch((error) => assert.instance(error, RangeError)));
   await fake.clock.runFor(consumer.close());

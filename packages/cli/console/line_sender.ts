@@ -1,7 +1,15 @@
 // Sends one record for each line of `produce`, and counts what the brokers have acknowledged.
 
 import { isUtf8 } from "node:buffer";
-import type { Producer, ProducerRecord } from "@odradek/client";
+import {
+  type Content,
+  type Producer,
+  type ProducerRecord,
+  SendAllError,
+  type Topic,
+  type TypedRecord,
+} from "@odradek/client";
+import { topicOf } from "@odradek/client/producer/sending/outgoing_record";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { type FixedParts, withFixedParts } from "./fixed_parts.ts";
@@ -18,7 +26,7 @@ const LISTED_RANGES_MAX = 100;
 export type LineRecord = Omit<ProducerRecord, "topic">;
 
 export interface LineSenderOptions {
-  readonly producer: Pick<Producer, "send">;
+  readonly producer: Pick<Producer, "sendAll" | "flush">;
   readonly reader: Pick<LineReader, "read">;
   /** Encodes the key and value with their schemas. Throws Failure. */
   readonly encode?: ((record: LineRecord, lineNumber: number) => LineRecord) | undefined;
@@ -32,11 +40,20 @@ export interface LineSenderOptions {
   };
 }
 
+/** The records of one call of `sendAll`. */
+interface LineBatch {
+  readonly records: LineRecord[];
+  /** The line number of each record. */
+  readonly numbers: number[];
+  bytes: number;
+}
+
 export class LineSender {
   readonly #options: LineSenderOptions;
+  readonly #topic: Topic<Content, Content>;
   /** An error that affects one record usually affects all, so each is printed once. */
   readonly #reported = new Set<string>();
-  readonly #inFlight = { records: 0, bytes: 0 };
+  readonly #inFlight = { records: 0, bytes: 0, calls: new Set<Promise<void>>() };
   readonly #failedLines: number[] = [];
   #lines = 0;
   #failures = 0;
@@ -44,40 +61,42 @@ export class LineSender {
 
   constructor(options: LineSenderOptions) {
     this.#options = options;
+    this.#topic = topicOf({ topic: options.flags.topic });
   }
 
-  /** Records that could not be written. Final after the producer is flushed. */
+  /** Lines that were read. */
+  get lines(): number {
+    return this.#lines;
+  }
+
+  /** Records that could not be written. Final after `flush`. */
   get failures(): number {
     return this.#failures;
   }
 
-  /** Throws Failure for a malformed line; with `--sync`, also if the record is rejected. */
-  async send(line: Buffer): Promise<void> {
-    const { reader, encode, flags } = this.#options;
-    const given = withFixedParts(reader.read(line), flags);
-    const record = encode?.(given, this.#lines + 1) ?? given;
-    if (flags.binary !== true) this.#checkEncoding(line);
-    const sent = this.#write(record);
-    if (flags.sync === true) await sent;
-    const number = ++this.#lines;
-    const inFlight = this.#inFlight;
-    const { length } = line;
-    inFlight.records++;
-    inFlight.bytes += length;
-    const settle = (): void => {
-      inFlight.records--;
-      inFlight.bytes -= length;
-    };
-    const settled = sent.then(settle, (error: unknown) => {
-      settle();
-      this.#report(error, number);
-    });
-    const isFull =
-      inFlight.records >= IN_FLIGHT_RECORDS_MAX || inFlight.bytes > IN_FLIGHT_BYTES_MAX;
-    if (isFull) await settled;
+  /**
+   * Throws Failure for a malformed line, after sending those before it. With `--sync`, it also
+   * throws the error of a rejected record.
+   */
+  async send(lines: Iterable<Buffer>): Promise<void> {
+    if (this.#options.flags.sync === true) {
+      for (const line of lines) await this.#sendAndWait(line);
+      return;
+    }
+    const batch: LineBatch = { records: [], numbers: [], bytes: 0 };
+    try {
+      for (const line of lines) this.#add(line, batch);
+    } finally {
+      await this.#sendBatch(batch);
+    }
   }
 
-  /** What was written before the input was abandoned. Call it after the producer is flushed. */
+  /** Resolves when every line so far is written or counted as failed. */
+  async flush(): Promise<void> {
+    await Promise.all([this.#options.producer.flush(), ...this.#inFlight.calls]);
+  }
+
+  /** What was written before the input was abandoned. Call it after `flush`. */
   summary(): string {
     const [lines, written] = [this.#lines, this.#lines - this.#failures];
     if (written === 0) return "Nothing was written";
@@ -97,13 +116,68 @@ export class LineSender {
     return `${this.#failedText()}. The other ${others} written, so retry only what failed`;
   }
 
-  #write(record: LineRecord): Promise<unknown> {
-    const { producer, flags, recordBytesMax } = this.#options;
-    if (recordBytesMax !== undefined && sizeOf(record) > recordBytesMax) {
-      const problem = `A record is larger than max.request.size=${recordBytesMax}`;
-      return Promise.reject(new Failure(`${problem}: raise or remove the property`));
+  async #sendAndWait(line: Buffer): Promise<void> {
+    const record = this.#recordOf(line);
+    const failure = this.#sizeFailure(record) ?? (await this.#write([record])).get(0);
+    if (failure !== undefined) throw failure;
+    this.#lines++;
+  }
+
+  #add(line: Buffer, batch: LineBatch): void {
+    const record = this.#recordOf(line);
+    const number = ++this.#lines;
+    const failure = this.#sizeFailure(record);
+    if (failure !== undefined) return this.#report(failure, number);
+    batch.records.push(record);
+    batch.numbers.push(number);
+    batch.bytes += line.length;
+  }
+
+  /** Waits for the acknowledgements only if too much is in flight. */
+  async #sendBatch({ records, numbers, bytes }: LineBatch): Promise<void> {
+    if (records.length === 0) return;
+    const inFlight = this.#inFlight;
+    inFlight.records += numbers.length;
+    inFlight.bytes += bytes;
+    const settled = this.#write(records).then((failures) => {
+      inFlight.records -= numbers.length;
+      inFlight.bytes -= bytes;
+      inFlight.calls.delete(settled);
+      for (const [index, error] of failures) this.#report(error, numbers[index] as number);
+    });
+    inFlight.calls.add(settled);
+    while (inFlight.records >= IN_FLIGHT_RECORDS_MAX || inFlight.bytes > IN_FLIGHT_BYTES_MAX) {
+      await inFlight.calls.values().next().value;
     }
-    return producer.send({ topic: flags.topic, ...record });
+  }
+
+  /** Resolves with the error of each failed record, by its index. */
+  #write(records: readonly LineRecord[]): Promise<ReadonlyMap<number, unknown>> {
+    const count = records.length;
+    // The topic of `topicOf` takes a missing value as null, as `send` does.
+    const typed = records as readonly TypedRecord<Content, Content>[];
+    return this.#options.producer.sendAll(this.#topic, typed).then(
+      () => new Map(),
+      (error: unknown) =>
+        error instanceof SendAllError
+          ? error.failures
+          : new Map(Array.from({ length: count }, (_, index) => [index, error])),
+    );
+  }
+
+  #recordOf(line: Buffer): LineRecord {
+    const { reader, encode, flags } = this.#options;
+    const given = withFixedParts(reader.read(line), flags);
+    const record = encode?.(given, this.#lines + 1) ?? given;
+    if (flags.binary !== true) this.#checkEncoding(line);
+    return record;
+  }
+
+  #sizeFailure(record: LineRecord): Failure | undefined {
+    const { recordBytesMax } = this.#options;
+    if (recordBytesMax === undefined || sizeOf(record) <= recordBytesMax) return undefined;
+    const problem = `A record is larger than max.request.size=${recordBytesMax}`;
+    return new Failure(`${problem}: raise or remove the property`);
   }
 
   #failedText(): string {
@@ -148,19 +222,24 @@ function sizeOf({ key, value, headers = [] }: LineRecord): number {
 }
 
 /** For input in which a blank line is an error: of several in a row, only the first is yielded. */
-export async function* withoutTrailingBlanks(lines: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* withoutTrailingBlanks(
+  input: AsyncIterable<Iterable<Buffer>>,
+): AsyncGenerator<Iterable<Buffer>> {
   let blank: Buffer | undefined;
   let hasContent = false;
-  for await (const line of lines) {
-    if (line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)) {
-      blank ??= Buffer.from(line);
-      continue;
+  function* filtered(lines: Iterable<Buffer>): Generator<Buffer> {
+    for (const line of lines) {
+      if (line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)) {
+        blank ??= Buffer.from(line);
+        continue;
+      }
+      if (blank !== undefined) yield blank;
+      blank = undefined;
+      hasContent = true;
+      yield line;
     }
-    if (blank !== undefined) yield blank;
-    blank = undefined;
-    hasContent = true;
-    yield line;
   }
+  for await (const lines of input) yield filtered(lines);
   // Input that is only blank usually comes from an unset variable, so it stays an error.
-  if (blank !== undefined && !hasContent) yield blank;
+  if (blank !== undefined && !hasContent) yield [blank];
 }

@@ -26,39 +26,42 @@ const CARRIAGE_RETURN = 0x0d;
 /** Lines of text. Throws Failure for a line that is too long or not Unicode. */
 export async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let number = 0;
-  for await (const line of readByteLines(input, TEXT_LINE_LIMIT)) {
-    number++;
-    if (!isUtf8(line)) throw unreadable(`line ${number} is not valid UTF-8`);
-    yield line.toString();
+  for await (const lines of readByteLines(input, TEXT_LINE_LIMIT)) {
+    for (const line of lines) {
+      number++;
+      if (!isUtf8(line)) throw unreadable(`line ${number} is not valid UTF-8`);
+      yield line.toString();
+    }
   }
 }
 
 /**
  * Lines as bytes: UTF-16 with a byte-order mark becomes UTF-8, and everything else is kept. Throws
- * Failure as soon as a line exceeds the limit, and for invalid UTF-16.
+ * Failure as soon as a line exceeds the limit, and for invalid UTF-16. Yields the lines of each
+ * chunk of input together, and the caller must iterate over them before it takes the next ones.
  */
 export async function* readByteLines(
   input: AsyncIterable<Uint8Array>,
   limit: LineLimit,
   { isBinary = false }: LineEncoding = {},
-): AsyncGenerator<Buffer> {
+): AsyncGenerator<Iterable<Buffer>> {
   const splitter = new LineSplitter(limit, { dropsMarks: !isBinary });
   const chunks = isBinary ? input : transcode(input);
   try {
     for await (const { buffer, byteOffset, length } of chunks) {
-      if (length > 0) yield* splitter.split(Buffer.from(buffer, byteOffset, length));
+      if (length > 0) yield splitter.split(Buffer.from(buffer, byteOffset, length));
     }
   } catch (error) {
     throw error instanceof TypeError ? unreadable(error.message) : error;
   }
-  const last = splitter.take();
-  if (last.length > 0) yield last;
+  const last = splitter.endLine(Buffer.alloc(0));
+  if (last.length > 0) yield [last];
 }
 
 class LineSplitter {
   readonly #limit: LineLimit;
   /** The unfinished line. */
-  #parts: Buffer[] = [];
+  readonly #parts: Buffer[] = [];
   #bytes = 0;
   #number = 1;
   /** A "\n" at the start of the next chunk completes a "\r\n". */
@@ -80,28 +83,26 @@ class LineSplitter {
       if (feedAt < start) feedAt = indexOrLength(chunk, LINE_FEED, start);
       if (returnAt < start) returnAt = indexOrLength(chunk, CARRIAGE_RETURN, start);
       const end = Math.min(feedAt, returnAt);
-      this.#add(chunk.subarray(start, end));
-      if (end === chunk.length) return;
-      yield this.take();
+      const part = chunk.subarray(start, end);
+      this.#count(part.length);
+      if (end === chunk.length) return void this.#parts.push(part);
+      yield this.endLine(part);
       start = end === returnAt && feedAt === end + 1 ? end + 2 : end + 1;
     }
   }
 
-  /** Ends the unfinished line and returns it. */
-  take(): Buffer {
-    const [first] = this.#parts;
-    const line = first?.length === this.#bytes ? first : Buffer.concat(this.#parts);
+  /** Ends the unfinished line with its last part, and returns it. */
+  endLine(part: Buffer): Buffer {
+    const line = this.#parts.length === 0 ? part : Buffer.concat([...this.#parts.splice(0), part]);
     const content = this.#dropsMarks ? withoutMark(line) : line;
     if (this.#number === 1) this.#dropsMarks = content.length < line.length;
-    this.#parts = [];
     this.#bytes = 0;
     this.#number++;
     return content;
   }
 
-  #add(part: Buffer): void {
-    this.#parts.push(part);
-    this.#bytes += part.length;
+  #count(bytes: number): void {
+    this.#bytes += bytes;
     const { bytesMax, remedy } = this.#limit;
     if (this.#bytes <= bytesMax) return;
     const problem = `line ${this.#number} is longer than the limit of ${sizeText(bytesMax)}`;

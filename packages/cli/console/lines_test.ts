@@ -14,8 +14,12 @@ async function* chunked(bytes: Uint8Array, size: number): AsyncGenerator<Uint8Ar
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
+async function allLines(input: AsyncIterable<Uint8Array>): Promise<Buffer[]> {
+  return (await Array.fromAsync(readByteLines(input, LIMIT), (lines) => [...lines])).flat();
+}
+
 async function linesOf(bytes: Uint8Array, size = 64, as: BufferEncoding = "utf8") {
-  const lines = await Array.fromAsync(readByteLines(chunked(bytes, size), LIMIT));
+  const lines = await allLines(chunked(bytes, size));
   return lines.map((line) => line.toString(as));
 }
 
@@ -53,7 +57,7 @@ test("readByteLines returns a short line without waiting for more input", async 
     yield Buffer.from("y\n");
     assert.unreachable();
   }
-  assert.is(String((await readByteLines(input(), LIMIT).next()).value), "y");
+  assert.is(String([...(await readByteLines(input(), LIMIT).next()).value]), "y");
 });
 
 test("readByteLines stops reading as soon as a line exceeds the limit", async () => {
@@ -63,7 +67,7 @@ test("readByteLines stops reading as soon as a line exceeds the limit", async ()
     while (++chunks < 100) yield Buffer.alloc(100, "x");
   }
   assert.is(
-    await Array.fromAsync(readByteLines(input(), LIMIT)).catch(reason),
+    await allLines(input()).catch(reason),
     "Cannot read standard input: line 2 is longer than the limit of 1000 bytes",
   );
   assert.is(chunks, 11);

@@ -4,7 +4,6 @@
 
 import { isUtf8 } from "node:buffer";
 import { reason } from "@odradek/base";
-import { encodeText } from "@odradek/protocol/wire/writer";
 import { Failure } from "../failure.ts";
 import { excerpt } from "../input/excerpt.ts";
 import { memberSources } from "../input/json_source.ts";
@@ -35,7 +34,7 @@ export function jsonFormatter(properties: ReadonlyMap<string, string>): Formatte
         ? value("value", record.value)
         : decoded("value", valueJson, "schema"),
     ];
-    return encodeText(`{${members.join(",")}}\n`);
+    return Buffer.from(`{${members.join(",")}}\n`);
   };
 }
 

@@ -1,6 +1,6 @@
 // The source of the records of `consume`: partitions read directly, or a group membership.
 
-import { type Cluster, Consumer, type ConsumerRecord, type StartOffset } from "@odradek/client";
+import { type Cluster, Consumer, type StartOffset } from "@odradek/client";
 import {
   fetchSettings,
   groupConsumer,
@@ -9,13 +9,13 @@ import {
 } from "../client_properties/consumer.ts";
 import type { OffsetReset } from "../client_properties/values.ts";
 import { Failure } from "../failure.ts";
-import { topicPattern } from "../flags/topic_pattern.ts";
 import { startOf } from "./consume_flags.ts";
-import { groupRecords } from "./group_records.ts";
+import { groupRecords, subscriptionOf } from "./group_records.ts";
+import { limitedBatches, type RecordBatches } from "./limited_batches.ts";
 import { existingRecords, matchingRecords, type SelectionOptions } from "./selection.ts";
 
 export interface RecordSource extends AsyncDisposable {
-  readonly records: AsyncIterable<ConsumerRecord>;
+  readonly records: RecordBatches;
   /** The group, while the member has no partitions. */
   readonly waitsForGroup: string | undefined;
 }
@@ -24,7 +24,8 @@ export function recordSource(cluster: Cluster, options: SelectionOptions): Recor
   const { flags, properties, signal } = options;
   const groupId = properties["group.id"];
   if (groupId === undefined) {
-    const records = limited(recordsWithoutGroup(cluster, options), flags.maxMessages);
+    const limit = { maxMessages: flags.maxMessages, signal };
+    const records = limitedBatches(recordsWithoutGroup(cluster, options), limit);
     return { records, waitsForGroup: undefined, [Symbol.asyncDispose]: () => Promise.resolve() };
   }
   const selecting = (["tail", "since", "until", "key"] as const).find((name) => name in flags);
@@ -48,10 +49,7 @@ function resetOf({ properties, readable }: SelectionOptions): OffsetReset {
   return readable.areNew && reset === "latest" ? "earliest" : reset;
 }
 
-function recordsWithoutGroup(
-  cluster: Cluster,
-  options: SelectionOptions,
-): AsyncIterable<ConsumerRecord> {
+function recordsWithoutGroup(cluster: Cluster, options: SelectionOptions): RecordBatches {
   const { flags, filter, properties, signal } = options;
   if (flags.tail !== undefined || flags.until !== undefined) {
     return existingRecords(cluster, options);
@@ -59,11 +57,10 @@ function recordsWithoutGroup(
   const { sinceMs, key } = filter;
   const offset = sinceMs === undefined ? firstOffset(cluster, options) : new Date(sinceMs);
   const isAtEnd = offset === "latest" || typeof offset === "number";
-  const records = new Consumer(cluster).consume({
-    topic: flags.topic ?? topicPattern(flags.include ?? ""),
+  const records = new Consumer(cluster).batches(subscriptionOf(flags), {
     partition: flags.partition,
     ...fetchSettings(properties),
-    offset,
+    from: offset,
     reset: resetOption(properties["auto.offset.reset"] ?? (isAtEnd ? "latest" : "earliest")),
     signal,
   });
@@ -78,17 +75,4 @@ function firstOffset(cluster: Cluster, options: SelectionOptions): StartOffset {
   const reset = resetOf(options);
   if (reset !== "none") return typeof reset === "string" ? reset : startTime(reset, cluster);
   throw new Failure("auto.offset.reset=none needs a position: use --group, --offset or --since");
-}
-
-/** Ends after the last record, without waiting for the next one. */
-async function* limited(
-  records: AsyncIterable<ConsumerRecord>,
-  max = Number.POSITIVE_INFINITY,
-): AsyncGenerator<ConsumerRecord> {
-  let left = max;
-  if (left <= 0) return;
-  for await (const record of records) {
-    yield record;
-    if (--left <= 0) return;
-  }
 }

@@ -1,6 +1,6 @@
 // The flags by which `consume` selects records: --tail, --since, --until and --key.
 
-import type { Cluster, ConsumerRecord } from "@odradek/client";
+import type { Cluster } from "@odradek/client";
 import { offlineError } from "@odradek/operations/groups/log_offsets";
 import {
   lastRecords,
@@ -12,6 +12,7 @@ import type { ConsumerProperties } from "../client_properties/consumer.ts";
 import { Failure } from "../failure.ts";
 import { parseDatetime } from "../groups/reset_times.ts";
 import { type ConsumeFlags, startOf } from "./consume_flags.ts";
+import type { RecordBatches } from "./limited_batches.ts";
 import type { Readable } from "./readable.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -74,7 +75,7 @@ export interface SelectionOptions {
 export async function* existingRecords(
   cluster: Cluster,
   { flags, properties, filter, readable, signal, onRead }: SelectionOptions,
-): AsyncGenerator<ConsumerRecord> {
+): RecordBatches {
   const offset = startOf(flags);
   const { "isolation.level": isolationLevel = "read_uncommitted" } = properties;
   const selected = readable.topics.flatMap(({ name: topic, partitions: all }) =>
@@ -88,8 +89,8 @@ export async function* existingRecords(
   const fromOffset = typeof offset === "number" ? offset : offset === "latest" ? Infinity : 0;
   const search = { ...filter, partitions, fromOffset, isolationLevel, signal, onRead };
   try {
-    if (flags.tail === undefined) yield* searchRecords(cluster, search);
-    else yield* await lastRecords(cluster, search, flags.tail);
+    if (flags.tail !== undefined) yield await lastRecords(cluster, search, flags.tail);
+    else for await (const record of searchRecords(cluster, search)) yield [record];
   } catch (error) {
     if (!signal.aborted) throw error;
   }
@@ -97,11 +98,10 @@ export async function* existingRecords(
 }
 
 export async function* matchingRecords(
-  records: AsyncIterable<ConsumerRecord>,
-  { filter, onRead }: SelectionOptions,
-): AsyncGenerator<ConsumerRecord> {
-  for await (const record of records) {
-    if (matches(record, filter)) yield record;
-    else onRead();
+  batches: RecordBatches,
+  { filter }: SelectionOptions,
+): RecordBatches {
+  for await (const batch of batches) {
+    yield Iterator.from(batch).filter((record) => matches(record, filter));
   }
 }
