@@ -91,8 +91,8 @@ export async function overwrite(
 ): Promise<void> {
   const file = await files.open(path, { create: true });
   try {
-    if (file.size === 0 && content.length === 0) return;
-    if (file.size > 0) await file.truncate(0);
+    // ext4 writes a file to disk when it is closed after a truncation to zero.
+    if (file.size > content.length) await file.truncate(content.length);
     if (content.length > 0) file.write([content], 0);
   } finally {
     await file.close();
