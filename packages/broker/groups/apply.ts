@@ -142,7 +142,8 @@ function applyOffset(
     ? state
     : withGroup(state, emptyClassicGroup(group, one.committedMs), edit);
   if (producerId < 0) {
-    return withOffsets(known, { groupId, offsets: withCommitted(offsets, one, edit) }, edit);
+    const next = withCommitted(offsets, one, edit);
+    return next === offsets ? known : withOffsets(known, { groupId, offsets: next }, edit);
   }
   const groups = new Set(known.transactions.get(producerId)).add(group);
   const transactions = new Map(known.transactions).set(producerId, groups);

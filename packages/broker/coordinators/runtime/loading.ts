@@ -47,7 +47,8 @@ export async function load<T extends FoldTypes>(
       if (slices.isOver) await slices.pause();
       for (const batch of readBatches(lease.bytes)) {
         if (batch.nextOffset <= offset) continue;
-        await reading.take(batch);
+        const pending = reading.take(batch);
+        if (pending !== undefined) await pending;
         offset = batch.nextOffset;
       }
     } finally {
@@ -76,7 +77,8 @@ class Reading<T extends FoldTypes> {
     return { state: this.#state, committed: this.#committed ?? this.#state };
   }
 
-  async take(batch: Batch): Promise<void> {
+  /** Returns a promise only if it has to wait: most batches have a few records. */
+  take(batch: Batch): Promise<void> | undefined {
     const { fold, log, highWatermark } = this.#options;
     if (!batch.isCrcValid()) {
       const place = `batch ${batch.headerOffset} of "${log.directory}"`;
@@ -86,25 +88,39 @@ class Reading<T extends FoldTypes> {
       this.#committed = this.#state;
       this.#edit = new Edit();
     }
-    if (!batch.isControl) return await this.#takeRecords(batch);
-    const marker = readMarker(batch);
-    if (marker !== undefined) this.#state = fold.applyEnd(this.#state, marker);
+    if (batch.isControl) {
+      const marker = readMarker(batch);
+      if (marker !== undefined) this.#state = fold.applyEnd(this.#state, marker);
+      return undefined;
+    }
+    const records = smallRecordBytes(batch);
+    return records === undefined ? this.#takeLarge(batch) : this.#takeRecords(batch, records);
   }
 
-  async #takeRecords(batch: Batch): Promise<void> {
-    const records = smallRecordBytes(batch);
-    if (records !== undefined) return await this.#takeSome(batch, records);
+  async #takeLarge(batch: Batch): Promise<void> {
     for await (const some of readLargeBatch(batch)) {
-      await this.#takeSome(batch, some instanceof Uint8Array ? some : await some.whole());
+      await this.#takeRecords(batch, some instanceof Uint8Array ? some : await some.whole());
     }
   }
 
-  async #takeSome(batch: Batch, records: Uint8Array): Promise<void> {
-    const { fold, log: { localStartOffset: startOffset } } = this.#options;
+  #takeRecords(batch: Batch, records: Uint8Array): Promise<void> | undefined {
+    const cursor = new RecordCursor(records);
+    return this.#applySlice(batch, cursor) ? undefined : this.#takeRest(batch, cursor);
+  }
+
+  async #takeRest(batch: Batch, cursor: RecordCursor): Promise<void> {
+    do await this.#slices.pause();
+    while (!this.#applySlice(batch, cursor));
+  }
+
+  /** Applies records until the time slice is over. Returns whether none is left. */
+  #applySlice(batch: Batch, cursor: RecordCursor): boolean {
+    const { fold, log } = this.#options;
+    const { localStartOffset: startOffset } = log;
     const { baseOffset } = batch;
     const producerId = batch.isTransactional ? batch.producerId : -1;
-    for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
-      if (this.#slices.isOverAfterStep) await this.#slices.pause();
+    while (!cursor.isAtEnd) {
+      if (this.#slices.isOverAfterStep) return false;
       cursor.next();
       const { key, value } = cursor;
       const offset = baseOffset + cursor.offsetDelta;
@@ -113,5 +129,6 @@ class Reading<T extends FoldTypes> {
       if (record === undefined) continue;
       this.#state = fold.apply(this.#state, record, { offset, producerId, edit: this.#edit });
     }
+    return true;
   }
 }

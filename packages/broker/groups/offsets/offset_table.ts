@@ -75,7 +75,9 @@ export class OffsetTable {
   with(one: StoredOffset, edit?: Edit): OffsetTable {
     const known = this.#find(one) ?? Chunk.for(one);
     const size = known.has(one.partition) ? this.#size : this.#size + 1;
-    const chunks = this.#chunksWith(known.with(one, edit), edit);
+    const chunk = known.with(one, edit);
+    // A chunk that has changed in place is in the table already.
+    const chunks = chunk === known ? this.#chunks : this.#chunksWith(chunk, edit);
     if (edit === undefined || edit !== this.#edit) return new OffsetTable(chunks, size, edit);
     this.#chunks = chunks;
     this.#size = size;
@@ -130,7 +132,7 @@ interface Rare {
   readonly metadata: string;
   readonly topicId: Uuid;
   readonly expiresMs: number;
-  /** Of an offset that is no safe integer. */
+  /** An offset that `safeInteger` may have clamped. */
   readonly exact: bigint | undefined;
   readonly mark: MirrorMark | undefined;
 }
@@ -235,11 +237,12 @@ class Chunk {
       numbers.splice(at, 0, 0, 0, 0, 0);
       this.#present |= bitOf(partition);
     }
-    numbers[at] = safeInteger(one.offset);
+    const offset = safeInteger(one.offset);
+    numbers[at] = offset;
     numbers[at + 1] = one.leaderEpoch;
     numbers[at + 2] = one.committedMs;
     numbers[at + 3] = one.recordOffset;
-    const isExact = one.offset <= Number.MAX_SAFE_INTEGER && one.offset >= Number.MIN_SAFE_INTEGER;
+    const isExact = Math.abs(offset) < Number.MAX_SAFE_INTEGER;
     const exact = isExact ? undefined : one.offset;
     const place = partition & PLACE_MASK;
     const isOrdinary = metadata === "" && topicId === this.#topicId && expiresMs < 0 &&
