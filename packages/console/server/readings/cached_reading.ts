@@ -25,8 +25,8 @@ export interface ReadingPace {
   readonly maxAgeMs: number;
   /** The part of a reading's duration in which it only waits. Default: 0. */
   readonly waitMs?: number;
-  /** Multiplies the longest pause, for a value that cannot hide an outage. Default: 1. */
-  readonly pauseScale?: () => number;
+  /** Multiplies the time that a value is kept, if it cannot hide an outage. Default: 1. */
+  readonly slowdown?: () => number;
 }
 
 export class CachedReading<T> {
@@ -69,11 +69,12 @@ export class CachedReading<T> {
     const settle = (outcome: { readonly value: T } | undefined): void => {
       const nowMs = this.#clock.monotonic();
       const tookMs = nowMs - startMs;
-      const { maxAgeMs, waitMs = 0, pauseScale } = this.#pace;
-      const pauseMsMax = outcome ? PAUSE_MS_MAX * (pauseScale?.() ?? 1) : 0;
+      const { maxAgeMs, waitMs = 0, slowdown } = this.#pace;
+      const factor = outcome && slowdown ? slowdown() : 1;
+      const pauseMsMax = outcome ? PAUSE_MS_MAX : 0;
       const pauseMs = Math.min(DUTY_FACTOR * Math.max(0, tookMs - waitMs), pauseMsMax);
-      attempt.expiresAtMs = nowMs + Math.max(maxAgeMs, pauseMs);
-      attempt.pausedUntilMs = nowMs + pauseMs;
+      attempt.expiresAtMs = nowMs + factor * Math.max(maxAgeMs, pauseMs);
+      attempt.pausedUntilMs = nowMs + factor * pauseMs;
       if (this.#attempt !== attempt) return;
       this.#last = outcome && { ...outcome, staleAtMs: attempt.expiresAtMs + POLL_MS_MAX + tookMs };
     };

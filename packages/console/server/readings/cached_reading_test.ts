@@ -58,7 +58,8 @@ test("the pause ignores the time that a reading waits, and can grow with the clu
   };
   assert.is(await readsInAMinute(2000, { waitMs: 2000 }), 15);
   assert.is(await readsInAMinute(10_000, {}), 3);
-  assert.is(await readsInAMinute(10_000, { pauseScale: () => 10 }), 1);
+  assert.is(await readsInAMinute(10_000, { slowdown: () => 10 }), 1);
+  assert.is(await readsInAMinute(0, { slowdown: () => 10 }), 3);
 });
 
 test.run();

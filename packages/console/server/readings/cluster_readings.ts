@@ -36,7 +36,7 @@ export type TrafficReading = Omit<ClusterTraffic, "topics">;
 /** How long cluster state is cached. Each refresh takes a reactor's time from producers. */
 export const STATE_MS = 4000;
 const METER_RETRY_MS = 10_000;
-/** Beyond this size, sizes and rates are refreshed less often, in proportion. */
+/** Beyond this size, what cannot hide an outage is refreshed less often, in proportion. */
 const PARTITIONS_AT_FULL_RATE = 20_000;
 /** A page waits this long for the first sizes. */
 const SIZES_WAIT_MS = 30_000;
@@ -57,6 +57,11 @@ export const partitionCounts = memoized((topics: readonly TopicView[]) => {
   }
   return counts;
 });
+
+/** The `ReadingPace.slowdown` that keeps the cost of a larger cluster's readings constant. */
+export function slowdownFor(topics: readonly TopicView[]): number {
+  return Math.max(1, partitionCounts(topics).partitions / PARTITIONS_AT_FULL_RATE);
+}
 
 export class ClusterReadings implements Disposable {
   readonly nodes: CachedReading<DescribedCluster>;
@@ -85,13 +90,13 @@ export class ClusterReadings implements Disposable {
   readonly #listTopics = (): Promise<readonly TopicView[]> => this.topics.latest();
   #trafficMeter: TrafficMeter;
   #meterRenewalMs = 0;
-  #partitionCount = 0;
+  #slowdown = 1;
 
   constructor(cluster: Cluster) {
     const { admin, clock } = cluster;
     const every = <T>(pace: number | ReadingPace, read: () => Promise<T>) =>
       new CachedReading(clock, pace, read);
-    const pauseScale = (): number => Math.max(1, this.#partitionCount / PARTITIONS_AT_FULL_RATE);
+    const slowdown = (): number => this.#slowdown;
     // Brokers log each denial, so a request that would be denied is not sent.
     const requiring =
       <T>(operation: "Describe" | "DescribeConfigs", read: () => Promise<T>) =>
@@ -106,7 +111,7 @@ export class ClusterReadings implements Disposable {
     this.nodes = every(STATE_MS, () => admin.describeCluster({ includeFenced: true }));
     this.topics = every(STATE_MS, async () => {
       const topics = (await admin.listTopics()).map(markInternal);
-      this.#partitionCount = partitionCounts(topics).partitions;
+      this.#slowdown = slowdownFor(topics);
       return topics;
     });
     this.quorum = every(
@@ -114,12 +119,12 @@ export class ClusterReadings implements Disposable {
       requiring("Describe", () => admin.describeQuorum()),
     );
     this.sizes = every(
-      { maxAgeMs: STATE_MS, pauseScale },
+      { maxAgeMs: STATE_MS, slowdown },
       requiring("Describe", () => this.#readSizes()),
     );
     const recentSizes = () => this.sizes.within(SIZES_WAIT_MS);
     this.snapshot = every(STATE_MS, () => readSnapshot(cluster, { listTopics, recentSizes }));
-    const trafficPace = { maxAgeMs: 2000, waitMs: WINDOW_MS, pauseScale };
+    const trafficPace = { maxAgeMs: 2000, waitMs: WINDOW_MS, slowdown };
     this.traffic = every(trafficPace, () => this.#measureTraffic());
     this.clientInstances = every(2000, () => readClientMetrics(cluster));
     this.history = every(
@@ -137,7 +142,7 @@ export class ClusterReadings implements Disposable {
       STATE_MS,
       requiring("DescribeConfigs", () => Promise.resolve()),
     );
-    this.#stateFindings = every(12_000, async () =>
+    this.#stateFindings = every({ maxAgeMs: 12_000, slowdown }, async () =>
       findingsOf(await collectFacts(cluster, { listTopics }), rulesOf("state")),
     );
     this.unreachable = every(STATE_MS, async () =>

@@ -9,7 +9,7 @@ import type { Finding } from "@odradek/operations/health/finding";
 import { findingsOf, rulesOf } from "@odradek/operations/health/rules";
 import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import { CachedReading } from "./cached_reading.ts";
-import { type ClusterReadings, STATE_MS } from "./cluster_readings.ts";
+import { type ClusterReadings, STATE_MS, slowdownFor } from "./cluster_readings.ts";
 
 export interface GroupWithTrend extends GroupRow {
   /** The lag in records at the last readings, the oldest first. */
@@ -35,19 +35,23 @@ export class GroupReadings {
   readonly #cluster: Cluster;
   readonly #lagMeter: GroupLagMeter;
   #lastLags: ReadonlyMap<string, GroupWithTrend> = new Map();
+  /** For the topics that `unknown` saw last. */
+  #slowdown = 1;
 
   constructor(cluster: Cluster) {
     const { clock } = cluster;
     this.#cluster = cluster;
     this.#lagMeter = new GroupLagMeter(cluster);
     this.groups = new CachedReading(clock, STATE_MS, () => listReachableGroups(cluster));
-    this.lags = new CachedReading(clock, STATE_MS, () => this.#readLags());
-    this.#diagnosis = new CachedReading(clock, 120_000, () => this.#diagnose());
+    const pace = (maxAgeMs: number) => ({ maxAgeMs, slowdown: () => this.#slowdown });
+    this.lags = new CachedReading(clock, pace(STATE_MS), () => this.#readLags());
+    this.#diagnosis = new CachedReading(clock, pace(120_000), () => this.#diagnose());
   }
 
   /** What `groups` and `lags` omit, or may show out of date. */
   async unknown(readings: ClusterReadings): Promise<Unknown[]> {
     const [unknown, topics] = await Promise.all([readings.unknown(), readings.topics.get()]);
+    this.#slowdown = slowdownFor(topics);
     const offsets = topics.find(({ name }) => name === "__consumer_offsets");
     const isOffline = offsets?.partitions.some(({ leader }) => leader === undefined);
     return [...unknown, ...this.#lagMeter.unknown, ...(isOffline ? [NO_COORDINATOR] : [])];
