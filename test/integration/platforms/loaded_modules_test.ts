@@ -18,7 +18,8 @@ const UNUSED = [
   /\/packages\/(node\/tiered\/|broker\/reactors\/link\/storage_link)/,
   /\/packages\/(log\/tier|metadata\/backup)\//,
   /\/packages\/broker\/features\/(tiering|backup|restore)\/(?!load\.ts)/,
-  /\/mirroring\/(?!load\.ts)/,
+  // Failover holds are attached before the first replica opens, so they cannot wait for an import.
+  /\/mirroring\/(?!load\.ts|failover_holds\.ts)/,
   /\/packages\/schemas\/(?!wire\.ts)/,
   /\/packages\/operations\/(?!groups\/(lag|record_times)\.ts|input_limits\.ts)/,
   /\/packages\/client\/(admin|consumer|groups|producer|queue)\//,
