@@ -247,11 +247,12 @@ class Recovery {
 
 const REWRITE_BYTES = 1024 * 1024;
 
-/** Needs no sync: the opened log confirms nothing above its recovery point before its own. */
+/** The kernel may forget a writeback error once the file is closed, so this syncs it. */
 async function rewrite(file: DataFile, start: number, end: number): Promise<void> {
   for (let at = start; at < end; at += REWRITE_BYTES) {
     file.write([await file.read(at, Math.min(REWRITE_BYTES, end - at))], at);
   }
+  if (start < end) await file.sync();
 }
 
 /** Whole it is already: `scan` sees to that. */
