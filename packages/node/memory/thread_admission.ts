@@ -23,26 +23,30 @@ const CHECK_MS = 1000;
 /** Below this share of a core, waiting would free no memory. */
 const BUSY_SHARE = 0.15;
 /** A node that never compacted would fill its disk. */
-const CHECKS_MAX = 300;
+const WAIT_MS_MAX = 300_000;
 
 /** The returned function resolves when a thread may start. */
 export function threadAdmission(options: ThreadAdmissionOptions): () => Promise<void> {
   const { clock, plan, logger, usedBytes = anonymousBytes, cpuMs = processCpuMs } = options;
   const fits = (): boolean =>
     plan.totalBytes - plan.parts.kernel - (usedBytes() ?? 0) >= FREE_BYTES_MIN;
-  const wait = async (): Promise<void> => {
-    for (let checks = 1; !fits(); checks++) {
+  const wait = async (sinceMs: number): Promise<void> => {
+    while (!fits()) {
+      if (clock.monotonic() - sinceMs >= WAIT_MS_MAX) {
+        const problem = "Compaction or scrubbing starts after waiting 5 minutes for memory in vain";
+        return logger.warn(`${problem}; give the node more memory, or reduce its load`);
+      }
       const beforeMs = cpuMs();
       await sleep(clock, CHECK_MS);
       if (cpuMs() - beforeMs < BUSY_SHARE * CHECK_MS) return;
-      if (checks < CHECKS_MAX) continue;
-      const problem = `Compaction or scrubbing starts after waiting ${checks} s for memory in vain`;
-      return logger.warn(`${problem}; give the node more memory, or reduce its load`);
     }
   };
   // The next one then sees the CPU time and the memory of the previous thread.
   const inTurn = atMost(1);
-  return () => inTurn(wait);
+  return () => {
+    const sinceMs = clock.monotonic();
+    return inTurn(() => wait(sinceMs));
+  };
 }
 
 function processCpuMs(): number {

@@ -9,7 +9,7 @@ import { threadAdmission } from "./thread_admission.ts";
 const MIB = 2 ** 20;
 
 /** The seconds that a thread waits on a node of 256 MiB, and the number of warnings. */
-async function waitWith({ fullS, busyS }: { fullS: number; busyS: number }): Promise<number[]> {
+async function waitWith({ fullS, busyS }: { fullS: number; busyS: number }, threads = 1) {
   const clock = new SimulatedClock();
   let warnings = 0;
   const untilThreadFits = threadAdmission({
@@ -19,7 +19,7 @@ async function waitWith({ fullS, busyS }: { fullS: number; busyS: number }): Pro
     usedBytes: () => (clock.monotonic() < 1000 * fullS ? 200 : 150) * MIB,
     cpuMs: () => Math.min(clock.monotonic(), 1000 * busyS),
   });
-  await clock.runFor(untilThreadFits(), 600_000);
+  await clock.runFor(Promise.all(Array.from({ length: threads }, untilThreadFits)), 600_000);
   return [clock.monotonic() / 1000, warnings];
 }
 
@@ -28,6 +28,10 @@ test("a thread waits only while the node is both full and busy", async () => {
   assert.equal(await waitWith({ fullS: 70, busyS: 500 }), [70, 0]);
   assert.equal(await waitWith({ fullS: 500, busyS: 500 }), [300, 1]);
   assert.equal(await waitWith({ fullS: 500, busyS: 10 }), [11, 0]);
+});
+
+test("the limit of five minutes includes the time behind other threads", async () => {
+  assert.equal(await waitWith({ fullS: 5000, busyS: 5000 }, 3), [300, 3]);
 });
 
 test.run();
