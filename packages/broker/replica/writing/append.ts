@@ -15,7 +15,7 @@ import type { Replica } from "../replica.ts";
 import type { ReplicaOperation } from "../states.ts";
 import { type Appended, type Appending, appendedBefore } from "./appended.ts";
 import { checkNoCopiedTransaction } from "./copied_producers.ts";
-import { inTurn, takingTime } from "./in_turn.ts";
+import { checkLeaderIn, inTurn, takingTime } from "./in_turn.ts";
 import type { SharedAppend } from "./shared_write.ts";
 import { store } from "./store.ts";
 import type { WriteTurn } from "./write_turn.ts";
@@ -105,19 +105,28 @@ function appendAdmitted(replica: Replica, batch: Batch, stored: Batch | undefine
 async function appendLarge(replica: Replica, borrowed: Batch): Promise<Appended> {
   const { bytes, release } = retain(borrowed.bytes);
   const batch = new Batch(bytes);
-  const convert = (): Promise<Appended> => convertAndAppend(replica, batch);
+  // A converted batch needs its reservation until it is written. One that was only validated must
+  // not keep the memory from other disks meanwhile.
+  const convert = async (): Promise<Appended | undefined> => {
+    const stored = await validateLarge(replica, batch);
+    return stored === batch ? undefined : await appendConverted(replica, batch, stored);
+  };
   try {
     const memory = replica.conversionMemory;
     const wantedBytes = conversionBytes(batch, replica.config);
-    return await largeBatchGate(() => memory?.withReserved(wantedBytes, convert) ?? convert());
+    const reserved = () => memory?.withReserved(wantedBytes, convert) ?? convert();
+    const appended = await largeBatchGate(reserved);
+    if (appended !== undefined) return appended;
+    checkLeaderIn(replica, "any");
+    return await appendOnce(replica, batch, batch);
   } finally {
     release();
   }
 }
 
-async function convertAndAppend(replica: Replica, batch: Batch): Promise<Appended> {
+function validateLarge(replica: Replica, batch: Batch): Promise<Batch> {
   const { clock, conversionMemory } = replica;
-  const stored = await takingTime(replica, "any", (checkLed) => {
+  return takingTime(replica, "any", (checkLed) => {
     const pause = async (): Promise<void> => {
       await new Promise<void>((resolve) => clock.soon(resolve));
       checkLed();
@@ -125,7 +134,9 @@ async function convertAndAppend(replica: Replica, batch: Batch): Promise<Appende
     const terms = { now: clock.now(), pause, memoryBytesMax: conversionMemory?.bytesMax };
     return largeAsStored(batch, replica.config, terms);
   });
-  if (stored === batch) return await appendOnce(replica, batch, stored);
+}
+
+async function appendConverted(replica: Replica, batch: Batch, stored: Batch): Promise<Appended> {
   converted.lend(stored.bytes);
   try {
     return await appendOnce(replica, batch, stored);
