@@ -7,7 +7,8 @@ export type RecordBatches = AsyncIterable<Iterable<ConsumerRecord>>;
 
 export interface BatchLimit<Batch> {
   readonly maxMessages: number | undefined;
-  readonly signal: AbortSignal;
+  /** Ends the iteration within a batch. */
+  readonly signal: AbortSignal | undefined;
   /** Called if the iteration ends within a batch, with the last record that was processed. */
   readonly onIncomplete?: (batch: Batch, last: ConsumerRecord | undefined) => void;
 }
@@ -37,9 +38,9 @@ class LimitedWalk implements Iterable<ConsumerRecord> {
   last: ConsumerRecord | undefined;
   isComplete = false;
   readonly #records: Iterable<ConsumerRecord>;
-  readonly #signal: AbortSignal;
+  readonly #signal: AbortSignal | undefined;
 
-  constructor(records: Iterable<ConsumerRecord>, left: number, signal: AbortSignal) {
+  constructor(records: Iterable<ConsumerRecord>, left: number, signal: AbortSignal | undefined) {
     this.#records = records;
     this.left = left;
     this.#signal = signal;
@@ -49,7 +50,7 @@ class LimitedWalk implements Iterable<ConsumerRecord> {
     for (const record of this.#records) {
       yield record;
       this.last = record;
-      if (--this.left === 0 || this.#signal.aborted) return;
+      if (--this.left === 0 || this.#signal?.aborted) return;
     }
     this.isComplete = true;
   }

@@ -24,7 +24,9 @@ export function recordSource(cluster: Cluster, options: SelectionOptions): Recor
   const { flags, properties, signal } = options;
   const groupId = properties["group.id"];
   if (groupId === undefined) {
-    const limit = { maxMessages: flags.maxMessages, signal };
+    // The records of --tail are one batch, which a timeout while it is printed must not cut.
+    const { maxMessages, tail } = flags;
+    const limit = { maxMessages, signal: tail === undefined ? signal : undefined };
     const records = limitedBatches(recordsWithoutGroup(cluster, options), limit);
     return { records, waitsForGroup: undefined, [Symbol.asyncDispose]: () => Promise.resolve() };
   }
