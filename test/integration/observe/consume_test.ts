@@ -1,5 +1,7 @@
 // odradek consume with --tail, --since, --until and --key.
 
+import { recordSource } from "@odradek/cli/console/record_source";
+import { filterOf } from "@odradek/cli/console/selection";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -55,6 +57,28 @@ test("--tail prints the last records of all partitions by time, and exits", asyn
   assert.is((await values("--topic t --tail 1000")).length, 100);
   assert.equal(await values("--topic empty --tail 3"), []);
   assert.equal(await values("--include t|empty --tail 1"), ["99"]);
+});
+
+test("--tail prints all its records if the timeout passes while the first is printed", async () => {
+  await using cluster = broker.connect();
+  const timeout = new AbortController();
+  const flags = { topic: "t", tail: 3, formatter: "default" };
+  await using source = recordSource(cluster, {
+    flags,
+    filter: filterOf(flags, Date.now()),
+    readable: { areNew: false, topics: [await cluster.topic("t")] },
+    properties: {},
+    signal: timeout.signal,
+    onRead() {},
+  });
+  const printed: string[] = [];
+  for await (const batch of source.records) {
+    for (const { value } of batch) {
+      printed.push(new TextDecoder().decode(value ?? undefined));
+      timeout.abort();
+    }
+  }
+  assert.equal(printed, ["97", "98", "99"]);
 });
 
 test("--tail counts records, not offsets", async () => {
