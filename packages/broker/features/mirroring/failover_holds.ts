@@ -1,9 +1,9 @@
-// Keeps an old primary that returns after a failover from deleting the records that only it has.
+// Keeps an old primary from deleting the records that only it has after a failover.
 //
-// A replica that is opened with records postpones retention and compaction until the clusters of
-// `odradek.mirror.links` have responded. If one of them has promoted its copy of the topic, the
-// hold lasts until the failback. A rehearsal looks the same, so a hold also ends once new records
-// have filled a segment, and does not apply on a full volume.
+// A reactor polls the clusters of `odradek.mirror.links`. If one of them has promoted its copy of a
+// topic, retention and compaction wait until the failback. A replica that is opened with records
+// also waits for the first responses. A rehearsal looks like a failover, so a hold lapses once
+// new records have filled a segment, and does not apply on a full volume.
 
 import { type Clock, sleep } from "@odradek/base";
 import { isCopiedEpoch } from "@odradek/metadata/copies";
@@ -19,6 +19,7 @@ export interface FailoverHoldsOptions {
   readonly links: readonly string[];
   /** `log.retention.check.interval.ms`: retention may be this late in any case. */
   readonly checkIntervalMs: number;
+  readonly replicas: () => Iterable<Replica>;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info" | "warn">;
 }
@@ -34,6 +35,8 @@ interface Hold {
 
 const WAIT_MS_MAX = 300_000;
 const POLL_MS = 10_000;
+/** The interval while nothing is held. Each poll reads the metadata of all topics. */
+const WATCH_MS = 30_000;
 /** The first roll can be due to a segment's age. The second follows a segment of new records. */
 const ROLLS_MAX = 2;
 
@@ -41,6 +44,8 @@ export class FailoverHolds implements ReplicaFeature {
   readonly #options: FailoverHoldsOptions;
   readonly #holds = new Map<Replica, Hold>();
   readonly #polled = new Set<string>();
+  /** The links whose last poll has failed. */
+  readonly #failing = new Set<string>();
   readonly #closing = new AbortController();
   #read: ReadPromoted | undefined;
 
@@ -50,16 +55,15 @@ export class FailoverHolds implements ReplicaFeature {
 
   start(read: ReadPromoted): void {
     this.#read = read;
-    this.#pollAll();
+    if (this.#holds.size > 0) this.#pollAll();
+    void this.#watch();
   }
 
   opened(replica: Replica): void {
-    const { log, topic, origin } = replica;
-    if (log.endOffset === 0 || topic.startsWith("__") || followsSource(origin)) return;
+    if (!hasOwnRecords(replica)) return;
     const { clock, checkIntervalMs } = this.#options;
     const deadlineMs = clock.monotonic() + Math.min(checkIntervalMs, WAIT_MS_MAX);
-    const activeBaseOffset = activeBaseOffsetOf(replica);
-    this.adopt(replica, { deadlineMs, verdicts: new Map(), activeBaseOffset, rolls: 0 });
+    this.adopt(replica, newHold(replica, deadlineMs));
   }
 
   roleChanged(replica: Replica): void {
@@ -91,40 +95,62 @@ export class FailoverHolds implements ReplicaFeature {
       if (!this.#polled.has(link)) void this.#poll(link, read);
   }
 
+  async #watch(): Promise<void> {
+    const { clock, replicas } = this.#options;
+    const { signal } = this.#closing;
+    for (;;) {
+      await sleep(clock, WATCH_MS, signal).catch(() => undefined);
+      if (signal.aborted) return;
+      if (Iterator.from(replicas()).some(hasOwnRecords)) this.#pollAll();
+    }
+  }
+
+  /** Polls once, and then for as long as anything is held. */
   async #poll(link: string, read: ReadPromoted): Promise<void> {
     const { clock, logger } = this.#options;
     const { signal } = this.#closing;
     this.#polled.add(link);
-    let hasFailed = false;
-    while (this.#holds.size > 0 && !signal.aborted) {
+    do {
       const promoted = await read(link);
       if (signal.aborted) break;
-      const isFailure = typeof promoted === "string";
-      if (isFailure && !hasFailed) {
-        logger.info(`Cannot check the cluster of link ${link} for a failover: ${promoted}`);
+      if (typeof promoted === "string") {
+        if (!this.#failing.has(link)) {
+          logger.info(`Cannot check the cluster of link ${link} for a failover: ${promoted}`);
+        }
+        this.#failing.add(link);
+        this.#apply(link, undefined);
+      } else {
+        this.#failing.delete(link);
+        this.#addHolds(promoted);
+        this.#apply(link, promoted);
       }
-      hasFailed = isFailure;
-      this.#apply(link, isFailure ? undefined : promoted);
       await sleep(clock, POLL_MS, signal).catch(() => undefined);
-    }
+    } while (this.#holds.size > 0 && !signal.aborted);
     this.#polled.delete(link);
+  }
+
+  #addHolds(promoted: ReadonlyMap<string, number>): void {
+    if (promoted.size === 0) return;
+    for (const replica of this.#options.replicas()) {
+      if (this.#holds.has(replica) || !hasOwnRecords(replica)) continue;
+      if (isSuperseded(replica, promoted)) this.#holds.set(replica, newHold(replica, -Infinity));
+    }
   }
 
   #apply(link: string, promoted: ReadonlyMap<string, number> | undefined): void {
     const { links, clock, logger } = this.#options;
     const [held, resumed] = [new Set<string>(), new Set<string>()];
     for (const [replica, hold] of this.#holds) {
-      const { topic, leaderEpoch } = replica;
-      const wasPromoted = endOf(hold) === Infinity;
-      if (promoted) hold.verdicts.set(link, isCopiedEpoch(leaderEpoch, promoted.get(topic) ?? -1));
+      const wasHeld = endOf(hold) === Infinity;
+      if (promoted) hold.verdicts.set(link, isSuperseded(replica, promoted));
       if (hold.activeBaseOffset < activeBaseOffsetOf(replica)) hold.rolls++;
       hold.activeBaseOffset = activeBaseOffsetOf(replica);
       const endMs = (replica.cleanupHeldUntilMs = endOf(hold));
-      const isCleared = endMs !== Infinity && hold.verdicts.size === links.length;
-      if (isCleared || endMs <= clock.monotonic() || hold.rolls >= ROLLS_MAX) {
-        this.#release(replica);
-        if (wasPromoted) resumed.add(topic);
-      } else if (endMs === Infinity && !wasPromoted) held.add(topic);
+      const isOver = hold.verdicts.size === links.length || endMs <= clock.monotonic();
+      // A lapsed hold is kept, so that the same promotion does not start another.
+      if (isOver && !isPromoted(hold)) this.#release(replica);
+      const isHeld = endMs === Infinity;
+      if (isHeld !== wasHeld) (isHeld ? held : resumed).add(replica.topic);
     }
     for (const topic of held) {
       logger.warn(
@@ -141,8 +167,29 @@ export class FailoverHolds implements ReplicaFeature {
   }
 }
 
-function endOf({ verdicts, deadlineMs }: Hold): number {
-  return verdicts.values().some(Boolean) ? Infinity : deadlineMs;
+function hasOwnRecords({ log, topic, origin, isGone }: Replica): boolean {
+  return !isGone && log.endOffset > 0 && !topic.startsWith("__") && !followsSource(origin);
+}
+
+function isSuperseded(
+  { topic, leaderEpoch }: Replica,
+  promoted: ReadonlyMap<string, number>,
+): boolean {
+  return isCopiedEpoch(leaderEpoch, promoted.get(topic) ?? -1);
+}
+
+function newHold(replica: Replica, deadlineMs: number): Hold {
+  const activeBaseOffset = activeBaseOffsetOf(replica);
+  return { deadlineMs, verdicts: new Map(), activeBaseOffset, rolls: 0 };
+}
+
+function isPromoted({ verdicts }: Hold): boolean {
+  return verdicts.values().some(Boolean);
+}
+
+function endOf(hold: Hold): number {
+  if (hold.rolls >= ROLLS_MAX) return -Infinity;
+  return isPromoted(hold) ? Infinity : hold.deadlineMs;
 }
 
 function activeBaseOffsetOf({ log }: Replica): number {

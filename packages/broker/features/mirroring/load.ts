@@ -53,7 +53,8 @@ function attachHolds({ reactor, data }: MirrorParts): FailoverHolds | undefined 
   if (links.length === 0) return undefined;
   const checkIntervalMs = config.value("log.retention.check.interval.ms");
   const [{ clock }, { logger }] = [reactor.ports, reactor.diagnostics];
-  const holds = new FailoverHolds({ links, checkIntervalMs, clock, logger });
+  const replicas = () => data.partitions.all();
+  const holds = new FailoverHolds({ links, checkIntervalMs, replicas, clock, logger });
   data.features.attach("failover holds", holds);
   return holds;
 }

@@ -176,6 +176,32 @@ for (const [kind, options] of Object.entries(EXPIRING)) {
   }
 }
 
+for (const [kind, options] of Object.entries(EXPIRING)) {
+  scenario(`an old primary that kept running keeps its ${kind} records`, options, async (a, b) => {
+    await link(a, b);
+    await split(b, () => a.produce("xy"));
+    await b.configure({ "retention.ms": "-1" });
+    await b.produce("def");
+    await a.pass(110_000);
+    const { saved, lost } = await b.reverse(a, SAVE);
+    assert.equal([saved[0]?.records, lost], [2, []]);
+    assert.is(a.leader().cleanupHeldUntilMs, -Infinity);
+  });
+}
+
+scenario("a rehearsal suspends a running primary only once", { configs: BRIEF }, async (a, b) => {
+  await link(a, b);
+  await split(b, async () => undefined);
+  await a.pass(40_000);
+  assert.is(a.leader().cleanupHeldUntilMs, Infinity);
+  for (let round = 0; round < 12; round++) {
+    await a.produce("z");
+    await a.pass(11_000);
+    if (round >= 3) assert.is(a.leader().cleanupHeldUntilMs, -Infinity);
+  }
+  assert.ok(a.leader().log.logStartOffset > 0);
+});
+
 scenario("a primary that has a mirror keeps its retention", { configs: BRIEF }, async (a, b) => {
   await link(a, b);
   await a.restart(1, () => a.pass(70_000));
