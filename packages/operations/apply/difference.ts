@@ -20,6 +20,7 @@ import {
   type ConfiguredType,
   type DeclaredResource,
   type DeclaredUser,
+  isDeclarable,
   isOperationalKey,
   type DeclaredState,
   type QuotaState,
@@ -318,6 +319,7 @@ class Comparison {
       if (current !== undefined) this.#unsetLimits(current, wanted);
     }
     for (const current of undeclared.values()) {
+      if (!isDeclarable(current)) continue;
       const { user, "client-id": clientId, ip } = current.entity;
       if (manifest.unmanagedUsers.has(user ?? "") || manifest.spared.has(quotaKey(current)))
         continue;

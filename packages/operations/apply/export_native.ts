@@ -10,6 +10,7 @@ import {
   CONFIG_SECTIONS,
   CONFIG_TYPES,
   DEFAULT_ENTITY,
+  isDeclarable,
   isOperationalKey,
   operationName,
   QUOTA_FIELDS,
@@ -133,7 +134,7 @@ function aclEntry(rule: AclRule): object {
 
 function quotaEntry(quota: QuotaState, warnings: string[]): object[] {
   const { entity, limits } = quota;
-  if (Object.values(entity).some((name) => name === DEFAULT_ENTITY || name === "")) {
+  if (!isDeclarable(quota)) {
     warnings.push(`quota ${quotaLabel(quota)} has a name that a manifest cannot express`);
     return [];
   }

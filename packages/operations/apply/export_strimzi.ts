@@ -1,6 +1,7 @@
 // Writes the state of a cluster as Strimzi's KafkaTopic and KafkaUser resources.
 
 import { createHash } from "node:crypto";
+import { OperationFailed } from "../operation.ts";
 import { counted } from "../texts.ts";
 import {
   type AclRule,
@@ -26,7 +27,10 @@ interface UserSpec {
   quotas?: object;
 }
 
-/** `cluster` is the name of Strimzi's Kafka resource. */
+/**
+ * `cluster` is the name of Strimzi's Kafka resource. Throws OperationFailed if the resources would
+ * grant more than the cluster's ACLs do.
+ */
 export function exportStrimzi(
   state: ClusterState,
   cluster: string,
@@ -83,15 +87,19 @@ function userSpecs(state: ClusterState): { specs: Map<string, UserSpec>; skipped
       else skipped.push(`${mechanism} of ${name}`);
     }
   }
-  for (const rule of aclRules(state.acls ?? [])) {
+  const rules = aclRules(state.acls ?? []);
+  const omitted = new Set<AclRule>();
+  for (const rule of rules) {
     const isSupported =
       rule.principal.startsWith("User:") &&
       STRIMZI_RESOURCES.some((type) => type === aclField(rule)) &&
       !rule.operations.some((one) => UNSUPPORTED_OPERATIONS.includes(one));
     const spec = isSupported && specOf(rule.principal.slice("User:".length));
-    if (!spec) skipped.push(`ACLs of ${rule.principal} on ${rule.resourceName}`);
+    if (!spec) omitted.add(rule);
     else (spec.authorization ??= { type: "simple", acls: [] }).acls.push(aclEntry(rule));
   }
+  checkDenies(rules, omitted);
+  skipped.push(...omitted.values().map((rule) => `ACLs of ${ruleLabel(rule)}`));
   for (const quota of state.quotas) {
     const { user, ...others } = quota.entity;
     const spec = typeof user === "string" && Object.keys(others).length === 0 && specOf(user);
@@ -102,6 +110,33 @@ function userSpecs(state: ClusterState): { specs: Map<string, UserSpec>; skipped
     else skipped.push(`quota ${quotaLabel(quota)}`);
   }
   return { specs, skipped };
+}
+
+/** An Allow without the Deny that limits it would grant more wherever the export is applied. */
+function checkDenies(rules: readonly AclRule[], omitted: ReadonlySet<AclRule>): void {
+  const allows = rules.filter((rule) => rule.permission === "allow" && !omitted.has(rule));
+  const limits = (deny: AclRule, allow: AclRule): boolean => {
+    const isOtherUser = /^User:(?!\*$)/.test(deny.principal) && deny.principal !== allow.principal;
+    const overlaps = covers(deny, allow.resourceName) || covers(allow, deny.resourceName);
+    return !isOtherUser && deny.resourceType === allow.resourceType && overlaps;
+  };
+  const lost = [...omitted].filter(
+    (rule) => rule.permission === "deny" && allows.some((allow) => limits(rule, allow)),
+  );
+  if (lost.length === 0) return;
+  throw new OperationFailed(
+    `A KafkaUser cannot express ${counted("Deny ACL", lost.map(ruleLabel))}, so the export would ` +
+      "grant more. Add --only topics,users,quotas, and export the ACLs without --strimzi",
+  );
+}
+
+function covers({ resourceName, patternType }: AclRule, name: string): boolean {
+  if (patternType === "prefixed") return name.startsWith(resourceName);
+  return resourceName === name || resourceName === "*";
+}
+
+function ruleLabel({ principal, resourceName }: AclRule): string {
+  return `${principal} on ${resourceName}`;
 }
 
 /** Finds or adds the spec of a Kafka user; undefined if no KafkaUser can have its name. */

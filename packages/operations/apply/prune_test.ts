@@ -54,6 +54,19 @@ test("one request sets a cleanup policy and removes the retention that it would 
   ]);
 });
 
+test("a quota that an export cannot express is not pruned", () => {
+  const limits = new Map([["producer_byte_rate", 1]]);
+  const quotas = ["<default>", "", "app"].map((name) => ({
+    entity: { "client-id": name },
+    limits,
+  }));
+  const actions = prune("quotas: []", { ...stateOf("broker", ""), quotas });
+  assert.equal(
+    actions.map(({ change }) => change.name),
+    ["client-id=app"],
+  );
+});
+
 test("an exemption from the guards is neither exported nor pruned", () => {
   const state = stateOf("broker", "", { "odradek.guards.exempt": "*" });
   const { documents, warnings } = exportNative(state, new Set(["brokers"]), []);

@@ -29,6 +29,11 @@ export const CONFIG_SECTIONS = Object.keys(CONFIG_TYPES) as readonly ConfigSecti
 /** Names the default entity of a quota, as Kafka's tools print it. */
 export const DEFAULT_ENTITY = "<default>";
 
+/** A manifest cannot name an entity whose name is empty, or looks like the default entity. */
+export function isDeclarable({ entity }: QuotaState): boolean {
+  return Object.values(entity).every((name) => name !== DEFAULT_ENTITY && name !== "");
+}
+
 /** The fields of a quota in a manifest, with their entity types. */
 export const QUOTA_FIELDS = { user: "user", clientId: "client-id", ip: "ip" } as const;
 
