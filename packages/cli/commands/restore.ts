@@ -17,6 +17,7 @@ import { listClusters } from "@odradek/tiered/backup/reader";
 import { InvalidArgumentError, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
+import { ALLOW_ACCESS } from "../flags/access.ts";
 import {
   addBucketFlags,
   type BackupBucket,
@@ -77,7 +78,7 @@ export const restore: CliCommand = {
       .option("--keep-expired", "set retention.ms=-1 on the topics whose records would expire")
       .option("--allow-incomplete", "accept an incomplete point, and skip damaged records")
       .option("--allow-unconfirmed", "also restore records that it only copied from earlier points")
-      .option("--allow-access", "restore even if more clients can then read the records")
+      .option(...ALLOW_ACCESS)
       .addOption(new Option("--without-secrets", "do not restore SCRAM users").conflicts("topic"))
       .action((flags: RestoreFlags) => run(flags, terminal));
   },

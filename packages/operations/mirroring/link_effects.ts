@@ -15,6 +15,7 @@ import type {
 import { assessChange } from "../assessment/assess.ts";
 import type { Consequence } from "../assessment/change.ts";
 import { RETENTION_KEYS } from "../assessment/effective_configs.ts";
+import { type RecordExposure, noAuthorizer, openWithoutAcls } from "../assessment/exposure.ts";
 import { counted, placeName } from "../texts.ts";
 
 export interface RunningChange {
@@ -100,6 +101,24 @@ function logStartRisks(starts: readonly (MirrorPartitionStatus & { offset: numbe
 function retentionOf(configs: SourceTopic["configs"]): Record<string, string> {
   const own = configs.filter(({ name }) => RETENTION_KEYS.includes(name));
   return Object.fromEntries(own.map(({ name, value }) => [name, value]));
+}
+
+/** Brokers can differ in their settings, and each serves the mirrors that it leads. */
+export function exposuresOf(
+  checks: readonly Pick<MirrorResult<typeof CheckMirror>, "exposure">[],
+): RecordExposure[] {
+  const found = checks.flatMap(({ exposure }) => exposure ?? []);
+  if (found.some(({ hasAuthorizer }) => !hasAuthorizer)) return [noAuthorizer("source")];
+  const topicsOf = (field: "openTopics" | "undeniedTopics"): string[] =>
+    [...new Set(found.flatMap((one) => one[field]))].sort();
+  const [open, undenied] = [topicsOf("openTopics"), topicsOf("undeniedTopics")];
+  const risks = [
+    open.length > 0 && openWithoutAcls(counted("topic", open)),
+    undenied.length > 0 &&
+      `The source denies Read on ${counted("topic", undenied)} to a principal that has it here`,
+  ];
+  const remedy = "Copy the source's ACLs with --acls, first create them here";
+  return risks.filter((risk) => risk !== false).map((risk) => ({ risk, remedy }));
 }
 
 export function aclSteps({ added, removed }: AclPlan): string[] {

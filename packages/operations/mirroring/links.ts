@@ -14,10 +14,11 @@ import {
 } from "@odradek/protocol/messages/odradek/mirrors";
 import { assessAclChange } from "../assessment/access_changes.ts";
 import { judgeConsequences, type OverrideOptions } from "../assessment/change.ts";
+import { type AccessOverride, addExposure } from "../assessment/exposure.ts";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted } from "../texts.ts";
 import { capacityOf, capacitySteps, capacityWarnings, type LinkCapacity } from "./capacity.ts";
-import { aclSteps, aclWarnings, assessMirrors } from "./link_effects.ts";
+import { aclSteps, aclWarnings, assessMirrors, exposuresOf } from "./link_effects.ts";
 import { describeLink, describeLinks, findingsOf, send, sendToAll } from "./requests.ts";
 
 export interface LinkPlan extends OperationPlan {
@@ -29,7 +30,7 @@ export interface LinkPlan extends OperationPlan {
 }
 
 /** `topicConfigs` are added to those of an existing link. */
-export interface LinkChange extends Partial<LinkSettings>, OverrideOptions {
+export interface LinkChange extends Partial<LinkSettings>, OverrideOptions, AccessOverride {
   readonly deletedConfigs?: readonly string[];
 }
 
@@ -69,7 +70,7 @@ const SETTING_FLAGS = {
 export async function planLink(
   context: OperationContext,
   link: string,
-  { deletedConfigs = [], allowDataLoss, allowLockout, ...given }: LinkChange,
+  { deletedConfigs = [], allowDataLoss, allowLockout, allowAccess, ...given }: LinkChange,
 ): Promise<LinkPlan> {
   const { cluster, signal } = context;
   const links = await unlessAborted(describeLinks(cluster), signal);
@@ -93,6 +94,8 @@ export async function planLink(
     consequences.push(...(await assessMirrors(cluster, change)));
   }
   const losses = judgeConsequences(consequences, { allowDataLoss, allowLockout });
+  const isAccepted = allowAccess || (existing !== undefined && !mayExposeMore(existing, settings));
+  for (const one of exposuresOf(checks)) addExposure(one, { allowAccess: isAccepted }, losses);
   const capacity = capacityOf(checks);
   const notes = existing
     ? changeNotes(existing, settings, reached[0] && topics)
@@ -114,6 +117,12 @@ export async function planLink(
     warnings: [...notes, ...losses.warnings, ...warnings, ...capacityWarnings(capacity)],
     obstacles: [...(ids.length > 1 ? [mixed] : []), ...obstacles, ...losses.obstacles],
   };
+}
+
+/** Other changes of a running link expose nothing that it does not copy already. */
+function mayExposeMore({ settings: before, isClosed }: LinkStatus, after: LinkSettings): boolean {
+  const keys = ["topicPattern", "excludedTopicPattern", "copiesAcls"] as const;
+  return isClosed || keys.some((key) => before[key] !== after[key]);
 }
 
 /** `topics` are the selected ones; undefined if the source is unreachable. */

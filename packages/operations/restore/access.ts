@@ -5,29 +5,10 @@ import type { Cluster } from "@odradek/client";
 import { type AclContent, aclKey, coversName } from "@odradek/metadata/access/acl_patterns";
 import { ACL_PERMISSIONS, ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
 import { liftsGroupDenial, readAcls, verdictOf } from "../assessment/access_changes.ts";
+import { addExposure, noAuthorizer, openWithoutAcls } from "../assessment/exposure.ts";
 import { principalsAt } from "../assessment/reads.ts";
 import { counted } from "../texts.ts";
 import type { RestoreFindings, RestoreRequest } from "./source.ts";
-
-/** A way in which clients could read records that the point's ACLs kept from them. */
-interface Exposure {
-  readonly risk: string;
-  readonly remedy: string;
-}
-
-export const NO_AUTHORIZER: Exposure = {
-  risk: "The backup has ACLs, but this cluster has no authorizer, so every client has full access",
-  remedy: "Set authorizer.class.name",
-};
-
-export function addExposure(
-  { risk, remedy }: Exposure,
-  { allowAccess }: Pick<RestoreRequest, "allowAccess">,
-  { warnings, obstacles }: RestoreFindings,
-): void {
-  if (allowAccess) warnings.push(risk);
-  else obstacles.push(`${risk}. ${remedy}, or add --allow-access`);
-}
 
 /** A restore of one topic changes no ACL, so its records get those that match its name now. */
 export async function assessTopicAccess(
@@ -42,11 +23,10 @@ export async function assessTopicAccess(
     (acl) => acl.resourceType === ACL_RESOURCE_TYPES.Topic && coversName(acl, topic),
   );
   const now = await readAcls(cluster, name);
-  if (now === undefined) return addExposure(NO_AUTHORIZER, request, findings);
-  const losesAcls = name !== topic && before.length > 0 && now.length === 0;
+  if (now === undefined) return addExposure(noAuthorizer("backup"), request, findings);
+  const losesAcls = before.length > 0 && now.length === 0;
   if (losesAcls && (await isOpenWithoutAcls(cluster))) {
-    const risk = `No ACL matches ${name}, so allow.everyone.if.no.acl.found opens it to everyone`;
-    addExposure({ risk, remedy: "First add its ACLs" }, request, findings);
+    addExposure({ risk: openWithoutAcls(name), remedy: "First add its ACLs" }, request, findings);
   }
   const principals = [...new Set([...before, ...now].map(({ principal }) => principal))].sort();
   for (const operation of ["Read", "Write"] as const) {

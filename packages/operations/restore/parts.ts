@@ -41,7 +41,10 @@ export async function findExistingTopics(
   const absent = selected
     .map(({ name }) => name)
     .filter((name) => !current.has(request.as ?? name));
-  if (absent.length > 0) warnings.push(`This cluster lacks ${counted("topic", absent)}`);
+  if (absent.length > 0 && request.topic !== undefined) {
+    const name = request.as ?? request.topic;
+    obstacles.push(`Topic ${name} does not exist. To restore it too, use --with-offsets`);
+  } else if (absent.length > 0) warnings.push(`This cluster lacks ${counted("topic", absent)}`);
   // Offsets mean nothing in a topic that was created again, unless it is a restored one.
   const others = pairs.filter(({ stored, topic }) => stored.topicId !== topic.topicId);
   if (others.length > 0 && request.topic === undefined) {

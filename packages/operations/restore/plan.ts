@@ -12,6 +12,7 @@ import {
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { counted, placeName, sizeText } from "../texts.ts";
 import { assessRestoredAcls, assessTopicAccess } from "./access.ts";
+import { completedObstacles } from "./completed.ts";
 import { assessExpiry, findExpiring, retentionOf } from "./expiry.ts";
 import { planGroups } from "./groups.ts";
 import { type ExistingTopic, findExistingTopics, onlyParts } from "./parts.ts";
@@ -136,6 +137,7 @@ async function planWithTopics(
   const groups = restoresOffsets(request) ? await planGroups(cluster, backup, findings) : [];
   if (isCluster) findings.obstacles.unshift(...(await clusterObstacles(cluster, request, all)));
   else await assessTopicAccess(cluster, request, findings);
+  findings.obstacles.push(...(await completedObstacles(cluster, request, all)));
   findings.warnings.push(
     ...contentWarnings(request, topics),
     ...ageWarnings(request, all),

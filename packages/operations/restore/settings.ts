@@ -14,9 +14,9 @@ import type { ClientQuotaImage } from "@odradek/metadata/quotas/client_quotas";
 import { AlterClientQuotas } from "@odradek/protocol/messages/alter_client_quotas";
 import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import { CopyScramCredentials } from "@odradek/protocol/messages/odradek/copies";
+import { addExposure, noAuthorizer } from "../assessment/exposure.ts";
 import type { OperationContext } from "../operation.ts";
 import { counted } from "../texts.ts";
-import { addExposure, NO_AUTHORIZER } from "./access.ts";
 import { persist, send } from "./requests.ts";
 import type { RestorePart } from "./selection.ts";
 import type { RestoreFindings, RestoreRequest, RestoreSource } from "./source.ts";
@@ -29,6 +29,10 @@ export interface RestoredSettings {
   readonly users: readonly (readonly ScramUserRecord[])[];
   readonly quotas: readonly ClientQuotaImage[];
   readonly acls: readonly AclImage[];
+}
+
+interface StoredConfigs extends Pick<ConfigChange, "type" | "name"> {
+  readonly set: Readonly<Record<string, string>>;
 }
 
 /** These describe the old cluster itself: its name, brokers, moves and backups. */
@@ -48,7 +52,7 @@ export async function planSettings(
   const has = (part: RestorePart): boolean => only?.includes(part) ?? true;
   let acls = has("acls") ? [...image.acls.values()] : [];
   if (acls.length > 0 && !(await hasAuthorizer(cluster))) {
-    addExposure(NO_AUTHORIZER, request, findings);
+    addExposure(noAuthorizer("backup"), request, findings);
     acls = [];
   }
   if (has("users") && !hasSecrets) {
@@ -60,13 +64,10 @@ export async function planSettings(
   }
   if (only === undefined) warnings.push(...(await featureWarnings(cluster, image)));
   const brokerConfigs = has("configs") ? await planBrokerConfigs(cluster, source, warnings) : [];
+  const clientConfigs = has("configs") ? await planClientConfigs(cluster, image, warnings) : [];
   return {
     clusterConfigs: brokerConfigs.find(({ name }) => name === "")?.set ?? {},
-    otherConfigs: [
-      ...brokerConfigs.filter(({ name }) => name !== ""),
-      ...configsOf(image, "group"),
-      ...configsOf(image, "client-metrics"),
-    ],
+    otherConfigs: [...brokerConfigs.filter(({ name }) => name !== ""), ...clientConfigs],
     users: [...Map.groupBy(image.scramUsers.values(), ({ name }) => name).values()],
     quotas: [...image.clientQuotas.values()],
     acls,
@@ -83,7 +84,7 @@ async function hasAuthorizer({ admin }: Cluster): Promise<boolean> {
   }
 }
 
-function configsOf({ configs }: ClusterImage, type: ConfigChange["type"]) {
+function configsOf({ configs }: ClusterImage, type: ConfigChange["type"]): StoredConfigs[] {
   const prefix = configKey(RESOURCE_TYPES[type], "");
   return [...configs]
     .filter(([key]) => key.startsWith(prefix))
@@ -103,20 +104,13 @@ async function planBrokerConfigs(cluster: Cluster, source: RestoreSource, warnin
   const changes = [];
   const skipped: string[] = [];
   for (const { type, name, set } of configsOf(source.image, "broker")) {
-    const accepted: Record<string, string> = {};
-    for (const [key, value] of Object.entries(set)) {
-      if (isHiddenKey(key)) continue;
-      const label = name === "" ? key : `${key} of broker ${name}`;
-      if (!isRestorable(name, key)) {
-        skipped.push(label);
-        continue;
-      }
-      const change = { type, name, set: { ...accepted, [key]: value } };
-      const problem = await cluster.persist(() => alterConfigs(cluster, change, true));
-      if (problem === undefined) accepted[key] = value;
-      else warnings.push(`The broker config ${label} is not restored: ${problem}`);
-    }
-    if (Object.keys(accepted).length > 0) changes.push({ type, name, set: accepted });
+    const own = Object.entries(set).filter(([key]) => !isHiddenKey(key));
+    const { kept = [], old = [] } = Object.groupBy(own, ([key]) =>
+      isRestorable(name, key) ? "kept" : "old",
+    );
+    skipped.push(...old.map(([key]) => (name === "" ? key : `${key} of broker ${name}`)));
+    const change = { type, name, set: Object.fromEntries(kept) };
+    changes.push(...(await validPartOf(cluster, change, warnings)));
   }
   if (skipped.length > 0) {
     warnings.push(`Not restored: ${counted("config", skipped)} specific to the old brokers`);
@@ -125,6 +119,41 @@ async function planBrokerConfigs(cluster: Cluster, source: RestoreSource, warnin
     warnings.push(`To schedule backups of this cluster, set ${SCHEDULE_KEY} after the restore`);
   }
   return changes;
+}
+
+async function planClientConfigs(cluster: Cluster, image: ClusterImage, warnings: string[]) {
+  const changes = [];
+  for (const change of [...configsOf(image, "group"), ...configsOf(image, "client-metrics")]) {
+    changes.push(...(await validPartOf(cluster, change, warnings)));
+  }
+  return changes;
+}
+
+/** Omits the keys that this cluster rejects, and the whole change if none is left. */
+async function validPartOf(
+  cluster: Cluster,
+  change: StoredConfigs,
+  warnings: string[],
+): Promise<StoredConfigs[]> {
+  const { type, name, set } = change;
+  const problemOf = (some: StoredConfigs["set"]) =>
+    cluster.persist(() => validateConfigs(cluster, { type, name, set: some }));
+  if (Object.keys(set).length === 0) return [];
+  const rejection = await problemOf(set);
+  if (rejection === undefined) return [change];
+  // A subscription without its `match` would apply to all clients.
+  if (type === "client-metrics") {
+    warnings.push(`The client metrics subscription ${name} is not restored: ${rejection}`);
+    return [];
+  }
+  const accepted: Record<string, string> = {};
+  for (const [key, value] of Object.entries(set)) {
+    const problem = await problemOf({ ...accepted, [key]: value });
+    const label = name === "" ? key : `${key} of ${type} ${name}`;
+    if (problem === undefined) accepted[key] = value;
+    else warnings.push(`The config ${label} is not restored: ${problem}`);
+  }
+  return Object.keys(accepted).length === 0 ? [] : [{ type, name, set: accepted }];
 }
 
 /** Levels are only reported: an upgrade can be irreversible, and a downgrade impossible. */
@@ -143,12 +172,11 @@ async function featureWarnings({ admin }: Cluster, { features }: ClusterImage): 
 }
 
 /** Returns why a value is invalid, and throws other errors. */
-async function alterConfigs(
+async function validateConfigs(
   { admin }: Cluster,
   change: ConfigChange,
-  validateOnly = false,
 ): Promise<string | undefined> {
-  const [outcome] = (await admin.alterConfigs([change], { validateOnly })).values();
+  const [outcome] = (await admin.alterConfigs([change], { validateOnly: true })).values();
   if (!(outcome instanceof BrokerRefused)) return undefined;
   if (["INVALID_CONFIG", "INVALID_REQUEST"].includes(outcome.error)) return outcome.message;
   throw outcome;
@@ -158,16 +186,11 @@ export async function restoreConfigs(
   context: OperationContext,
   { clusterConfigs, otherConfigs }: RestoredSettings,
 ): Promise<void> {
-  const { cluster, report } = context;
-  const change = { type: "broker", name: "", set: clusterConfigs } as const;
-  // Topics rely on these defaults, so a failure is fatal.
-  const alter = async () => (await cluster.admin.alterConfigs([change])).forEach(unwrap);
-  if (Object.keys(clusterConfigs).length > 0) await persist(context, alter);
-  for (const other of otherConfigs) {
-    const problem = await persist(context, () => alterConfigs(cluster, other));
-    if (problem === undefined) continue;
-    const message = `The configs of ${other.type} ${other.name} are not restored: ${problem}`;
-    report({ type: "warning", message });
+  const { admin } = context.cluster;
+  const defaults = { type: "broker", name: "", set: clusterConfigs } as const;
+  for (const change of [defaults, ...otherConfigs]) {
+    if (Object.keys(change.set ?? {}).length === 0) continue;
+    await persist(context, async () => (await admin.alterConfigs([change])).forEach(unwrap));
   }
 }
 

@@ -2,9 +2,11 @@
 
 import { withLiteralNames } from "@odradek/base/patterns/literal_names";
 import type { OverrideOptions } from "@odradek/operations/assessment/change";
+import type { AccessOverride } from "@odradek/operations/assessment/exposure";
 import type { LinkChange } from "@odradek/operations/mirroring/links";
 import type { OperationContext } from "@odradek/operations/operation";
 import { type Command, InvalidArgumentError } from "commander";
+import { ALLOW_ACCESS } from "../../flags/access.ts";
 import { connection } from "../../flags/connection.ts";
 import { gather, gatherProperty, integer } from "../../flags/values.ts";
 import { OperationDisplay } from "../../operations/operation_display.ts";
@@ -19,7 +21,7 @@ export interface TopicFlags extends LinkFlags {
   readonly topic?: readonly string[];
 }
 
-export interface SettingFlags extends LinkFlags {
+export interface SettingFlags extends LinkFlags, AccessOverride {
   readonly topics?: string;
   readonly excludeTopics?: string;
   readonly groups?: string;
@@ -54,7 +56,8 @@ export function addSettingFlags(command: Command): Command {
     .option("--topic-config <key=value>", "override a config of the mirrors", gatherProperty)
     .option("--delete-topic-config <key>", "stop overriding a config", gather)
     .option(...ALLOW_DATA_LOSS)
-    .option("--allow-lockout", "proceed although clients would lose access");
+    .option("--allow-lockout", "proceed although clients would lose access")
+    .option(...ALLOW_ACCESS);
 }
 
 export const ALLOW_DATA_LOSS = [
@@ -93,6 +96,7 @@ export function settingsOf(flags: SettingFlags): LinkChange {
     startTimeMs: flags.startTime,
     allowDataLoss: flags.allowDataLoss,
     allowLockout: flags.allowLockout,
+    allowAccess: flags.allowAccess,
     copiesAcls: flags.acls,
     copiesQuotas: flags.quotas,
     followsLogStart: flags.followLogStart,

@@ -13,6 +13,7 @@ import { DRAIN_TIMEOUT_MS, reverseLink } from "@odradek/operations/mirroring/swi
 import type { ReversalRequest } from "@odradek/operations/mirroring/switch/state";
 import type { Command } from "commander";
 import { Failure } from "../../failure.ts";
+import { ALLOW_ACCESS } from "../../flags/access.ts";
 import { connection } from "../../flags/connection.ts";
 import { gather, integer } from "../../flags/values.ts";
 import {
@@ -42,6 +43,7 @@ export function addSwitchCommands(program: Command, terminal: Terminal): void {
     .option("--save-diverged", "move records that only the old primary has to new topics")
     .option(...ALLOW_DATA_LOSS)
     .option("--allow-lockout", "proceed although clients would lose access")
+    .option(...ALLOW_ACCESS)
     .option(
       "--timeout-ms <ms>",
       "lift the fence if the mirror is not complete by then",

@@ -44,7 +44,7 @@ export async function planReversal(
   request: ReversalRequest,
 ): Promise<OperationPlan> {
   const reversal = reversalOf(context, request);
-  const { link, sourceLink, old, allowDataLoss, allowLockout } = reversal;
+  const { link, sourceLink, old, allowDataLoss } = reversal;
   const state = await readReversal(reversal);
   const { mirrored, promoted, settings } = state;
   const pairs = [...mirrored, ...promoted];
@@ -52,7 +52,7 @@ export async function planReversal(
   const plan = { clusterId: context.cluster.view.clusterId, ...draft };
   if (state.isComplete || draft.obstacles.length > 0) return plan;
   const oldName = `cluster ${state.link.settings.sourceClusterId}`;
-  const opposite = await planLink(old, sourceLink, { ...settings, allowDataLoss, allowLockout });
+  const opposite = await planLink(old, sourceLink, { ...settings, ...overridesOf(request) });
   draft.obstacles.push(
     ...opposite.obstacles.map((one) => `Link ${sourceLink} of ${oldName}: ${one}`),
     ...(await replicaObstacles(old, mirrored)),
@@ -98,6 +98,10 @@ export async function planReversal(
   if (opposite.acls) draft.steps.push(...aclSteps(opposite.acls).map((one) => `There: ${one}`));
   draft.warnings.push(...(await leftovers(reversal, state)));
   return plan;
+}
+
+function overridesOf({ allowDataLoss, allowLockout, allowAccess }: ReversalRequest) {
+  return { allowDataLoss, allowLockout, allowAccess };
 }
 
 /** Such a partition never becomes final, so all producers would stay fenced until the timeout. */

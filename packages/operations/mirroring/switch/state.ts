@@ -36,6 +36,7 @@ export interface ReversalRequest {
   readonly saveDiverged?: boolean | undefined;
   readonly allowDataLoss?: boolean | undefined;
   readonly allowLockout?: boolean | undefined;
+  readonly allowAccess?: boolean | undefined;
   /** How long the producers may stay fenced before the promotion. */
   readonly timeoutMs?: number | undefined;
 }

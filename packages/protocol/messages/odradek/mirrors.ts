@@ -167,6 +167,17 @@ export const CheckMirror = api({
       .tag(3),
     /** Null unless the link copies ACLs. */
     acls: aclPlan.nullable().default(null).tag(20),
+    /** Null if this cluster keeps the mirrors as closed as the source's ACLs do. */
+    exposure: struct({
+      hasAuthorizer: boolean,
+      /** The protected topics that `allow.everyone.if.no.acl.found` would open. */
+      openTopics: array(string),
+      /** The topics that a principal may read here, although the source denies that. */
+      undeniedTopics: array(string),
+    })
+      .nullable()
+      .default(null)
+      .tag(21),
   },
 });
 

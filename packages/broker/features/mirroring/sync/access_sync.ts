@@ -2,7 +2,7 @@
 
 import { runInSlices } from "@odradek/base/async/slices";
 import { mapInSteps } from "@odradek/base/steps";
-import { isDeny, prefixOf } from "@odradek/metadata/access/acl_patterns";
+import { type AclContent, isDeny, prefixOf } from "@odradek/metadata/access/acl_patterns";
 import type { MirrorLink } from "@odradek/metadata/mirroring/state";
 import { ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
 import type { AclPlan, MirroredAcl } from "@odradek/protocol/messages/odradek/mirror_sync";
@@ -60,16 +60,23 @@ export async function previewAcls(
   }
 }
 
+export async function readSourceAcls(
+  { clock }: Pick<MirrorContext, "clock">,
+  cluster: SourceCluster,
+): Promise<AclContent[]> {
+  const converting = mapInSteps((await readAcls(cluster)).acls ?? [], (one) => {
+    const { resourcePatternType: patternType, ...rest } = one;
+    return { ...rest, patternType };
+  });
+  return await runInSlices(converting, clock);
+}
+
 async function readAclPlan(
   { metadata: local, config, clock }: MirrorContext,
   cluster: SourceCluster,
   { link, metadata }: Pick<SyncRound, "link" | "metadata">,
 ): Promise<AclPlan> {
-  const converting = mapInSteps((await readAcls(cluster)).acls ?? [], (one) => {
-    const { resourcePatternType: patternType, ...rest } = one;
-    return { ...rest, patternType };
-  });
-  const acls = await runInSlices(converting, clock);
+  const acls = await readSourceAcls({ clock }, cluster);
   const { groupPattern, excludedGroupPattern } = link.settings;
   const needsGroups =
     groupPattern !== "" &&

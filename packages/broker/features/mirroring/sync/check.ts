@@ -35,6 +35,7 @@ import { readQuotas, readTopics } from "../source/topics.ts";
 import { liveBrokers } from "../status.ts";
 import { estimateBytes, readFreeBytes, type SizeQuery } from "./sizes.ts";
 import { previewAcls } from "./access_sync.ts";
+import { findExposure } from "./exposure.ts";
 import { previewMirrors } from "./mirror_preview.ts";
 import { conflictText, hasConflict } from "./topic_sync.ts";
 
@@ -69,6 +70,7 @@ export async function checkSource(
       problems: [problem(message)],
       acls: null,
       mirrors: null,
+      exposure: null,
       ...UNKNOWN_SIZES,
     };
   } finally {
@@ -125,7 +127,8 @@ async function inspect(
     limitations(context, topics, settings),
   ];
   const mirrors = await previewMirrors(context, cluster, { brokers, settings, topics });
-  return { sourceClusterId, topics, problems: all.flat(), acls, mirrors, ...sizes };
+  const exposure = await findExposure(context, cluster, { settings, topics });
+  return { sourceClusterId, topics, problems: all.flat(), acls, mirrors, exposure, ...sizes };
 }
 
 async function checkQuotas(cluster: SourceCluster): Promise<[]> {
