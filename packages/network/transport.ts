@@ -15,6 +15,7 @@ import {
   Unreached,
   type UnreachedCause,
 } from "@odradek/base";
+import { AcceptPacer } from "./sockets/accept_pacer.ts";
 import {
   adopt,
   adoptAccepted,
@@ -34,8 +35,6 @@ const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 /** What the system takes for a client that does not read. Less makes fetches of 1 MB dearer. */
 const UNSENT_BYTES = 512 * 1024;
 const SCARCE_UNSENT_BYTES = 128 * 1024;
-/** They take about 10 ms, which the established connections have to wait. */
-const ACCEPTS_PER_TURN = 64;
 export type { Duplicate };
 
 /** Sets how many unsent bytes the kernel buffers for a socket. */
@@ -108,13 +107,15 @@ async function listen(request: ListenRequest): Promise<Listening> {
     accept(socket);
     if (calls.acceptPending !== undefined) socket.readFirst();
   };
+  const acceptOne = (): boolean => {
+    const fd = server.listening ? calls.acceptPending?.(descriptorOf(server)) : undefined;
+    if (fd !== undefined) serve(adopt({ fd }, buffer, calls));
+    return fd !== undefined;
+  };
+  const pacer = calls.acceptPending && new AcceptPacer();
   server.on("connection", (accepted) => {
     serve(adoptAccepted(accepted, buffer, calls));
-    for (let count = 1; count < ACCEPTS_PER_TURN && server.listening; count++) {
-      const fd = calls.acceptPending?.(descriptorOf(server));
-      if (fd === undefined) return;
-      serve(adopt({ fd }, buffer, calls));
-    }
+    pacer?.acceptMore(acceptOne);
   });
   try {
     const bound = await listenOn(server, address, options);
