@@ -50,6 +50,8 @@ export interface ConnectionOptions {
 }
 
 const NOTHING = new Uint8Array(0);
+/** The low byte of the API key, which follows the size of a frame. */
+const API_KEY_AT = 5;
 /** Queues a microtask without the async resource that `queueMicrotask` creates. */
 const RESOLVED = Promise.resolve();
 /** APIs whose responses can be far larger than their requests, and are not reserved. */
@@ -186,8 +188,9 @@ export class Connection implements Receiver {
     const { turns } = this.#bounds;
     turns.begin((this.lastActiveMs = this.#clock.monotonic()), this);
     // A request queues once: with TLS, a large one arrives in reads of 16 KB.
-    if (turns.isOverloaded(this.lastActiveMs) && this.#frames.heldBytes === 0) {
-      this.#pacing.rest(bytes.length >= LARGE_BYTES);
+    if (this.#frames.heldBytes === 0) {
+      this.#pacing.apiKey = bytes[API_KEY_AT] ?? 0;
+      if (turns.isOverloaded(this.lastActiveMs)) this.#pacing.rest(bytes.length >= LARGE_BYTES);
     }
     this.#cut(bytes);
     this.#pacing.adjust();
@@ -300,7 +303,7 @@ export class Connection implements Receiver {
       login === undefined ? this.#dispatch.open(frame) : openFrame(this.#dispatch, frame, login);
     this.#startInOrder(opened, frame.length + REQUEST_OVERHEAD_BYTES, isShared);
     this.#pacing.adjust();
-    return this.#pacing.isReading && !this.#bounds.turns.isOver;
+    return this.#pacing.isReading && !this.#bounds.turns.isVisitOver;
   }
 
   #startInOrder(opened: Opened, sizeBytes: number, isShared: boolean): void {
@@ -326,7 +329,7 @@ export class Connection implements Receiver {
   #startWaiting(): void {
     let next = this.#waiting[0];
     while (next !== undefined && this.#mayStart(next)) {
-      if (this.#bounds.turns.isOver) return this.#pacing.rest();
+      if (this.#bounds.turns.isVisitOver) return this.#pacing.rest();
       this.#waiting.shift();
       this.#start(next);
       this.#flush();
@@ -365,7 +368,7 @@ export class Connection implements Receiver {
     slot.queueMs = queueMs;
     slot.localMs = nowMs - Math.max(this.#workedUntilMs, this.lastActiveMs, resumedAtMs);
     this.#workedUntilMs = nowMs;
-    this.#bounds.turns.count(nowMs);
+    this.#bounds.turns.countRequest(nowMs);
     if (outcome instanceof Promise) {
       void outcome.then((settled) => this.#settle(slot, settled));
     } else this.#settle(slot, outcome);

@@ -1,7 +1,7 @@
-// How long the connections of a thread work in one turn of its event loop. Who has more to do than
-// that waits for the next turn, in a queue, so that a client that asks for one thing waits for
-// little, whatever the others ask for. A turn of the loop hands out everything that has arrived:
-// one connection may have sent megabytes by then, and hundreds may ask for as much each.
+// Limits how long the connections of a thread work in one turn of its event loop. A connection with
+// more to do rests in a queue, so that a small request waits little, whatever other clients send.
+// A turn delivers everything that has arrived: one connection may have sent megabytes by then, and
+// hundreds may request as much each.
 
 import type { Clock } from "@odradek/base";
 
@@ -18,6 +18,17 @@ const LONG_TURN_MS = 10;
  * tens of thousands of requests.
  */
 const OVERLOAD_MS = 100;
+/**
+ * New requests are also queued after so many in one turn. A Produce request lasts a few turns, and
+ * with a thousand in flight, the garbage collector copies them all, which halves the throughput.
+ */
+export const OVERLOAD_REQUESTS = 256;
+/** The requests of one API that leave the queue in one turn. */
+export const BRIEF_REQUESTS_MAX = 128;
+/** A connection may work for this long in any case, so that a few requests share their writes. */
+const VISIT_MS = 0.25;
+/** Small requests get half as much time as the rest of a long turn has taken, up to this. */
+const BRIEF_MS_MAX = 50;
 /** Requests of so many bytes are soon carried out. */
 const BRIEF_BYTES = 16 * 1024;
 /**
@@ -38,12 +49,17 @@ export class TimeSlices {
   #turnSinceMs = 0;
   #isOverloaded = false;
   #beganMs = 0;
+  /** The requests that have started in this turn; valid while `#isOneTurn`. */
+  #requests = 0;
   /** The connection that started last. */
   #worker: object | undefined;
   /** What a connection does before it rests, on average of the last ones. */
   #pieceMs = 0;
-  /** Who has little left to do, and who has not. */
-  readonly #brief: (() => void)[] = [];
+  /**
+   * Connections with few bytes of requests, by API key. Bytes say little about the cost of a Fetch,
+   * for example, so no API waits behind another. No queue is empty.
+   */
+  readonly #brief = new Map<number, (() => void)[]>();
   readonly #long: (() => void)[] = [];
   /** Connections whose unfinished request holds memory that others wait for. */
   readonly #blocking: (() => void)[] = [];
@@ -66,6 +82,12 @@ export class TimeSlices {
     this.#worker = worker;
   }
 
+  /** Like `count`, after it has started a request. */
+  countRequest(nowMs: number): void {
+    this.#requests++;
+    this.count(nowMs);
+  }
+
   /** It has worked until then. */
   count(nowMs: number): void {
     this.#workedMs += nowMs - this.#countedUntilMs;
@@ -73,6 +95,7 @@ export class TimeSlices {
     if (this.#isOneTurn || this.#workedMs < TURN_MS) return;
     // That may have taken many turns. Looking for the end of each would cost more than most hold.
     this.#workedMs = 0;
+    this.#requests = 0;
     this.#isOneTurn = true;
     this.#turnSinceMs = nowMs;
     this.#clock.soon(() => this.#next());
@@ -81,6 +104,11 @@ export class TimeSlices {
   /** A connection that has been served in this turn, and has more to do, has to rest. */
   get isOver(): boolean {
     return this.#isOneTurn && this.#workedMs >= TURN_MS;
+  }
+
+  /** Like `isOver`, but false while the current connection has hardly begun. */
+  get isVisitOver(): boolean {
+    return this.isOver && this.#countedUntilMs - this.#beganMs >= VISIT_MS;
   }
 
   /** From now on a connection rests also in the middle of a large request. */
@@ -93,7 +121,9 @@ export class TimeSlices {
    * queue of small requests is empty, so that new arrivals cannot starve it.
    */
   isOverloaded(nowMs: number): boolean {
-    this.#isOverloaded ||= this.#isOneTurn && nowMs - this.#turnSinceMs >= OVERLOAD_MS;
+    if (this.#isOverloaded || !this.#isOneTurn) return this.#isOverloaded;
+    const isCrowded = this.#requests >= OVERLOAD_REQUESTS;
+    this.#isOverloaded = isCrowded || nowMs - this.#turnSinceMs >= OVERLOAD_MS;
     return this.#isOverloaded;
   }
 
@@ -101,8 +131,8 @@ export class TimeSlices {
    * Only while it is over or overloaded. `again` is called when it is that connection's turn.
    * Connections with few bytes of requests left go first, so they do not wait behind large ones.
    */
-  rest(leftBytes: number, again: () => void): void {
-    if (leftBytes <= BRIEF_BYTES) return void this.#brief.push(again);
+  rest(leftBytes: number, again: () => void, apiKey = 0): void {
+    if (leftBytes <= BRIEF_BYTES) return void this.#brief.getOrInsert(apiKey, []).push(again);
     this.#pieceMs += (this.#countedUntilMs - this.#beganMs - this.#pieceMs) / 8;
     this.#long.push(again);
   }
@@ -118,13 +148,13 @@ export class TimeSlices {
   }
 
   #next(): void {
-    const intervals = (this.#clock.monotonic() - this.#turnSinceMs) / BLOCKING_INTERVAL_MS;
+    const turnMs = this.#clock.monotonic() - this.#turnSinceMs;
+    const intervals = turnMs / BLOCKING_INTERVAL_MS;
     for (let count = this.#urgent.length; count > 0; count--) {
       this.#workedMs = 0;
       this.#goOn(this.#urgent);
     }
-    this.#workedMs = 0;
-    while (this.#brief.length > 0 && !this.isOver) this.#goOn(this.#brief);
+    this.#serveBrief(Math.max(TURN_MS, Math.min(BRIEF_MS_MAX, turnMs / 2)));
     const blocking = Math.min(this.#blocking.length, BLOCKING_PER_TURN_MAX);
     for (let i = 0; i < blocking && (i === 0 || i < intervals); i++) this.#goOn(this.#blocking);
     // The others get a slice of their own: without one, they would rest again at once.
@@ -136,10 +166,24 @@ export class TimeSlices {
     } while (this.#long.length > 0 && !this.isOver);
     this.#workedMs = 0;
     this.#turnSinceMs = this.#clock.monotonic();
-    if (this.#brief.length === 0) this.#isOverloaded = false;
-    const queues = [this.#urgent, this.#brief, this.#blocking, this.#long];
-    if (queues.some(({ length }) => length > 0)) this.#clock.soon(() => this.#next());
+    this.#requests = 0;
+    if (this.#brief.size === 0) this.#isOverloaded = false;
+    const resting = this.#urgent.length + this.#blocking.length + this.#long.length;
+    if (resting + this.#brief.size > 0) this.#clock.soon(() => this.#next());
     else this.#isOneTurn = false;
+  }
+
+  /** Divides `totalMs` among the APIs. */
+  #serveBrief(totalMs: number): void {
+    const queues = [...this.#brief];
+    for (const [apiKey, queue] of queues) {
+      this.#workedMs = TURN_MS - totalMs / queues.length;
+      this.#requests = 0;
+      while (queue.length > 0 && !this.isOver && this.#requests < BRIEF_REQUESTS_MAX) {
+        this.#goOn(queue);
+      }
+      if (queue.length === 0) this.#brief.delete(apiKey);
+    }
   }
 
   #goOn(resting: (() => void)[]): void {

@@ -3,7 +3,7 @@
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { TimeSlices } from "./time_slices.ts";
+import { BRIEF_REQUESTS_MAX, OVERLOAD_REQUESTS, TimeSlices } from "./time_slices.ts";
 
 const test = suite("TimeSlices");
 /** Bytes that are left to do. */
@@ -88,6 +88,53 @@ test("small requests that use up a turn leave time for followers and large respo
   turns.restUrgent(resume("follower"));
   await clock.runUntil(1);
   assert.equal(order, ["follower", "brief", "long"]);
+});
+
+test("a small request does not wait behind the expensive ones of another API", async () => {
+  const { clock, turns, work } = over(3);
+  const order: string[] = [];
+  const resume = (name: string) => (): void => {
+    work();
+    order.push(name);
+  };
+  for (let i = 0; i < 3; i++) turns.rest(BRIEF, resume("fetch"), 1);
+  turns.rest(BRIEF, resume("produce"), 0);
+  await clock.runUntil(1);
+  assert.equal(order, ["fetch", "produce", "fetch", "fetch"]);
+});
+
+test("a crowd of cheap requests is queued, and starts in portions", async () => {
+  const { clock, turns } = over(3);
+  const start = (): void => {
+    turns.begin(0);
+    turns.countRequest(0);
+  };
+  let [direct, queued] = [0, 0];
+  for (; direct < 10_000 && !turns.isOverloaded(0); direct++) start();
+  assert.is(direct, OVERLOAD_REQUESTS);
+  const resume = (): void => {
+    start();
+    queued++;
+  };
+  for (let i = 0; i < 2 * BRIEF_REQUESTS_MAX + 1; i++) turns.rest(BRIEF, resume);
+  const afterTurns: number[] = [];
+  const { soon } = clock;
+  clock.soon = (task) => {
+    afterTurns.push(queued);
+    soon.call(clock, task);
+  };
+  await clock.runUntil(1);
+  assert.equal(afterTurns, [BRIEF_REQUESTS_MAX, 2 * BRIEF_REQUESTS_MAX]);
+  assert.not(turns.isOverloaded(0));
+});
+
+test("a connection may start a few cheap requests after the turn is over", () => {
+  const { turns } = over(3);
+  turns.begin(10);
+  turns.countRequest(10.1);
+  assert.not(turns.isVisitOver);
+  turns.countRequest(10.3);
+  assert.ok(turns.isVisitOver);
 });
 
 test.run();

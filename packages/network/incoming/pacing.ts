@@ -39,6 +39,8 @@ export class Pacing {
   resumedAtMs = 0;
   /** When the last large request was admitted, in monotonic ms. */
   admittedAtMs = 0;
+  /** The API of the request with which the last read began. */
+  apiKey = 0;
   readonly #connection: PacedConnection;
   readonly #socket: Socket;
   readonly #frames: RequestFrames;
@@ -179,7 +181,7 @@ export class Pacing {
     };
     if (facts.isFollower === true) turns.restUrgent(resume);
     else if (this.#held.incoming?.isWanted) turns.restBlocking(resume);
-    else turns.rest(leftBytes, resume);
+    else turns.rest(leftBytes, resume, this.apiKey);
   }
 
   /** Updates the node's pools with what the connection holds now. */
