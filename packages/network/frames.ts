@@ -33,6 +33,11 @@ const GROWTH = 16;
  * Produce request with one batch of the Java client's default size.
  */
 export const SMALL_REQUEST_BYTES = 20 * 1024;
+/**
+ * An admitted frame of up to this size is allocated at once. A larger one grows too: V8 counts the
+ * unused pages, so each client that abandons such a frame would cause a full garbage collection.
+ */
+const WHOLE_BYTES_MAX = 8 * 1024 * 1024;
 /** A spare buffer exceeds the reservation of its frame by at most this factor. */
 const RESERVED_FACTOR_MAX = 1.5;
 /** Enough of a request header to recognize the client id of a node. */
@@ -234,8 +239,9 @@ export class FrameCutter {
   }
 
   #plannedBytes(needed: number, size: number): number {
-    if (this.#isAdmitted) return size;
-    if (this.admit !== undefined) return Math.min(size, SMALL_REQUEST_BYTES);
+    if (this.#isAdmitted) {
+      if (size <= WHOLE_BYTES_MAX) return size;
+    } else if (this.admit !== undefined) return Math.min(size, SMALL_REQUEST_BYTES);
     // The frame's size, or the smallest of 1/16, 1/256 and so on of it that suffices.
     let planned = size;
     while (planned >= GROWTH * Math.max(needed, DOUBLED_BYTES_MAX)) {

@@ -210,4 +210,15 @@ test("SpareBuffers keeps no more than it may", () => {
   assert.is(spares.take(1), undefined);
 });
 
+test("the buffer of a huge admitted frame grows with the bytes that arrive", () => {
+  const cutter = new FrameCutter(2 ** 27, new SpareBuffers());
+  cutter.admit = () => true;
+  const bytes = new Uint8Array(100_000);
+  new DataView(bytes.buffer).setInt32(0, 100_000_000);
+  const before = process.memoryUsage().arrayBuffers;
+  cutter.feed(bytes, () => assert.unreachable());
+  assert.ok(process.memoryUsage().arrayBuffers - before < 1_000_000);
+  cutter.end();
+});
+
 test.run();
