@@ -9,35 +9,29 @@ import type { Logger } from "@odradek/network";
 import type { MemoryPlan } from "./memory/plan.ts";
 import { type Pressure, watchPressure } from "./memory/pressure.ts";
 
-/** From this limit on, V8 lets a heap reach four times its live size. Below, at most twice. */
-const LARGE_HEAP_BYTES = 2 * 2 ** 30;
 /** Only the metadata of a large cluster fills the main thread's heap beyond this. */
 const LARGE_METADATA_BYTES = 48 * 2 ** 20;
 const CHECK_MS = 10_000;
-const DEFAULT_STATE: CollectorState = {
-  hasLargeLimit: false,
-  hasLargeMetadata: false,
-  pressure: "none",
-};
+const DEFAULT_STATE: CollectorState = { hasLargeMetadata: false, pressure: "none" };
+/** The values with which a process starts, where they differ from those of `DEFAULT_STATE`. */
+const V8_DEFAULTS = "--heap-growing-percent=0 --page-promotion-threshold=70 --maglev --maglev-inlining";
 
 export interface CollectorOptions {
-  /** The heap limit of a thread. */
-  readonly heapBytes: number;
   readonly memory: MemoryPlan;
   readonly clock: Clock;
   readonly logger: Pick<Logger, "info">;
 }
 
 export interface CollectorState {
-  readonly hasLargeLimit: boolean;
   readonly hasLargeMetadata: boolean;
   readonly pressure: Pressure;
 }
 
 /** Lists every flag that any state changes, so that it also undoes those of the previous state. */
 export function collectorFlags(state: CollectorState): string {
-  // Each busy thread would otherwise accumulate 90 MB of garbage, in cycles of many minutes.
-  let growingPercent = state.hasLargeLimit ? 100 : 0;
+  // V8's own choice ranges from 300, at which each busy thread accumulates 90 MB of garbage, to 10.
+  // Buffers count as growth, so that a few copied responses would then cause a full collection.
+  let growingPercent = 100;
   // Each thread has a copy of the metadata, and would keep as much garbage beside it.
   if (state.hasLargeMetadata || state.pressure !== "none") growingPercent = 25;
   if (state.pressure === "critical") growingPercent = 10;
@@ -60,7 +54,7 @@ export function collectorFlags(state: CollectorState): string {
  * the threads end, since they then store their compiled code for the next start.
  */
 export function tuneCollector(options: CollectorOptions): Disposable {
-  const { heapBytes, memory: plan, clock, logger } = options;
+  const { memory: plan, clock, logger } = options;
   // A full collection keeps young pages in place if this percentage of them is alive. Copying live
   // objects is most of its pause.
   setFlagsFromString("--page-promotion-threshold=30");
@@ -69,8 +63,7 @@ export function tuneCollector(options: CollectorOptions): Disposable {
     state = { ...state, ...change };
     setFlagsFromString(collectorFlags(state));
   };
-  const limitBytes = Math.max(heapBytes, getHeapStatistics().heap_size_limit);
-  update({ hasLargeLimit: limitBytes >= LARGE_HEAP_BYTES });
+  update(DEFAULT_STATE);
   const check = (): void => {
     const hasLargeMetadata = getHeapStatistics().used_heap_size > LARGE_METADATA_BYTES;
     if (hasLargeMetadata) update({ hasLargeMetadata });
@@ -95,7 +88,7 @@ export function tuneCollector(options: CollectorOptions): Disposable {
       timer.cancel();
       watch[Symbol.dispose]();
       update(DEFAULT_STATE);
-      setFlagsFromString("--page-promotion-threshold=70 --maglev --maglev-inlining");
+      setFlagsFromString(V8_DEFAULTS);
     },
   };
 }

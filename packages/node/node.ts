@@ -319,7 +319,7 @@ async function startParts(
   // Cached code is valid only under the V8 flags with which it was stored.
   await threads.saveCodeCaches();
   trimMemory();
-  const tuned = tuneCollector({ ...starting, heapBytes: heapBytes(node), clock: systemClock });
+  const tuned = tuneCollector({ ...starting, clock: systemClock });
   metrics.become("running");
   const hasHelpers = (): boolean => jobs.hasThreads;
   const rest = collectAtRest({ clock: systemClock, trim: trimMemory, hasHelpers });
