@@ -42,7 +42,7 @@ export interface ReplicaFetcherOptions extends LeaderOptions {
   /** May be that of a fetcher that has stopped. The leader then replaces its old session. */
   readonly session: FetchSession;
   readonly kind: FetcherKind;
-  /** Called between two fetches, for a partition whose recent responses were all large. */
+  /** Called between two fetches, for a partition whose large response is written. */
   readonly fetchedBulk?: (partition: Replica) => void;
   /** Whether this broker is fenced, as it is while it opens its replicas. */
   readonly isFenced: () => boolean;
@@ -67,8 +67,8 @@ const BACKOFF_MS = 20;
 const INTERRUPT_MS = 5;
 /** Spaces out fetches for which the leader reads the whole session. It exceeds their duration. */
 const SPACING = { msPerPartition: 0.1, msMax: 500 } as const;
-/** A partition has bulk traffic after so many responses in a row with at least so many bytes. */
-const BULK = { responses: 3, bytes: 256 * 1024 } as const;
+/** A partition has bulk traffic if one response has so many of its bytes. */
+const BULK_BYTES = 256 * 1024;
 
 export class ReplicaFetcher {
   readonly leader: NodeId;
@@ -223,11 +223,13 @@ export class ReplicaFetcher {
     leader.letGo();
     // The next fetch confirms these records. One commit of the journal usually covers all of them.
     for (const followed of answered) {
+      if (followed.hasBulk) {
+        this.#options.fetchedBulk?.(followed.partition);
+        // If it has moved, the other fetcher waits for its sync.
+        if (this.#partitions.get(followed.partition) === undefined) continue;
+      }
       const syncing = followed.partition.log.untilConfirmed();
       if (syncing !== undefined) await syncing.catch((error) => this.#failed(followed, error));
-    }
-    for (const { partition, largeResponses } of answered) {
-      if (largeResponses >= BULK.responses) this.#options.fetchedBulk?.(partition);
     }
   }
 
@@ -283,8 +285,7 @@ export class ReplicaFetcher {
     };
     const failed = (error: unknown): void => this.#failed(followed, error);
     const sizeBytes = answer.records?.length ?? 0;
-    if (sizeBytes >= BULK.bytes) followed.largeResponses++;
-    else if (sizeBytes > 0) followed.largeResponses = 0;
+    followed.hasBulk = sizeBytes >= BULK_BYTES;
     this.#options.throttle.moved(partition, sizeBytes);
     try {
       const fetcher = { leader, watch: this.#options.watch, partitions: this.#partitions };

@@ -18,8 +18,8 @@ export interface Followed extends FollowedPartition {
   failures: number;
   /** Whether it has about what the leader has. */
   isNear: boolean;
-  /** The number of its last responses with records that were all large. */
-  largeResponses: number;
+  /** Whether its last response was large. */
+  hasBulk: boolean;
 }
 
 export interface FollowedPartitionsOptions {
@@ -68,7 +68,7 @@ export class FollowedPartitions {
     if (known?.partition === partition && known.leaderEpoch === leaderEpoch) return false;
     if (known !== undefined) this.#leaveOut(known);
     const fresh = { fetchOffset: undefined, dueMs: 0, failures: 0, isNear: false };
-    const followed: Followed = { partition, leaderEpoch, ...fresh, largeResponses: 0 };
+    const followed: Followed = { partition, leaderEpoch, ...fresh, hasBulk: false };
     this.#all.set(partition.topicId, partition.partition, followed);
     this.#news.add(followed);
     return true;

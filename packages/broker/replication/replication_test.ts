@@ -147,7 +147,7 @@ test("a partition has its own fetcher while it has bulk traffic", async () => {
   const { clock } = owned.world;
   const replicas = [...owned.partitions.all()];
   const value = new Uint8Array(300_000);
-  let batchesLeft = 5;
+  let batchesLeft = 1;
   /** By partition: whether the last request that named it was that of a bulk fetcher. */
   const isBulkOf: (boolean | undefined)[] = [];
   using _ = mockLeader(async (named, { isBulk }) => {
@@ -165,7 +165,7 @@ test("a partition has its own fetcher while it has bulk traffic", async () => {
   const replication = replicationOf([{ id: 2, endpoints }], {}, clock);
   for (const replica of replicas) replication.roleChanged(replica);
   await clock.runUntil(clock.monotonic() + 5000);
-  assert.equal([isBulkOf, replicas[0]?.log.endOffset], [[true, false], 5]);
+  assert.equal([isBulkOf, replicas[0]?.log.endOffset], [[true, false], 1]);
   await clock.runUntil(clock.monotonic() + 2 * BULK_IDLE_MS);
   assert.equal(isBulkOf, [false, false]);
   await clock.runFor(replication.stop());
