@@ -19,9 +19,12 @@ linuxTest("a busy thread accepts and reads pending connections in one turn", asy
   assert.is(await readInFirstTurn({ isIdle: false }), "x".repeat(CLIENTS));
 });
 
-linuxTest("a thread that has been idle accepts one connection, and then serves others", async () => {
-  assert.is(await readInFirstTurn({ isIdle: true }), "x");
-});
+linuxTest(
+  "a thread that has been idle accepts one connection, and then serves others",
+  async () => {
+    assert.is(await readInFirstTurn({ isIdle: true }), "x");
+  },
+);
 
 /** Each client sends one character. */
 async function readInFirstTurn({ isIdle }: { readonly isIdle: boolean }): Promise<string> {

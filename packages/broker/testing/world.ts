@@ -76,6 +76,7 @@ export interface PartitionWish extends LogDraft {
   readonly failed?: ReplicaContext["failed"];
   readonly cluster?: ReplicaCluster;
   readonly features?: ReplicaFeatures;
+  readonly conversionMemory?: ReplicaContext["conversionMemory"];
 }
 
 /** A partition of node 1. */
@@ -96,6 +97,7 @@ export async function openPartition(world: World, wish: PartitionWish = {}): Pro
       failed: wish.failed ?? (() => undefined),
       clock: world.clock,
       cluster: wish.cluster,
+      conversionMemory: wish.conversionMemory,
       features: wish.features ?? new ReplicaFeatures(),
     },
   });

@@ -2,7 +2,7 @@
 // of a request can need megabytes here, so the request's own reservation does not cover it.
 
 import type { Clock } from "@odradek/base";
-import type { NodeBounds } from "@odradek/network";
+import type { MemoryPool, NodeBounds } from "@odradek/network";
 import { free } from "@odradek/network/incoming/spare_buffers";
 import { ReservationQueue } from "@odradek/network/memory/reservation_queue";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -12,10 +12,19 @@ export class ConversionMemory {
   /** The limit for one batch. One that exceeds the pool runs alone. */
   readonly bytesMax: number;
   readonly #queue: ReservationQueue;
+  readonly #unwritten: MemoryPool;
 
   constructor(node: NodeBounds, clock: Clock) {
     this.bytesMax = node.memory.requestBytesMax;
     this.#queue = new ReservationQueue(node.pools.compression, clock);
+    this.#unwritten = node.pools.produce;
+  }
+
+  /** Reserves a converted batch like a Produce request. Returns the release, if it fits now. */
+  tryReserveUnwritten(bytes: number): (() => void) | undefined {
+    const pool = this.#unwritten;
+    if (bytes > pool.freeBytes || !pool.tryReserve(bytes)) return undefined;
+    return () => pool.release(bytes);
   }
 
   /** `work` must not wait for other memory. */

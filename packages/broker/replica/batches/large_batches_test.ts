@@ -1,6 +1,7 @@
 // Small batches that unpack to much: they are looked at piece by piece, and nothing else is
 // different.
 
+import { NodeBounds } from "@odradek/network";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { CODECS } from "@odradek/protocol/records/compression";
@@ -18,6 +19,7 @@ import {
   type TopicSettings,
   type World,
 } from "../../testing/world.ts";
+import { ConversionMemory } from "./conversion_memory.ts";
 
 const test = suite("partitions/batches/large_batches");
 
@@ -124,5 +126,39 @@ test("a large batch is not overtaken in the next epoch of its leader", async () 
   const offsets = (await settle(world, results)).map(({ baseOffset }) => baseOffset);
   assert.equal(offsets, [0, records.length]);
 });
+
+for (const { name, type, isFull, holder } of [
+  { name: "a validated batch", type: "producer", isFull: false, holder: "no pool" },
+  { name: "a recompressed batch", type: "gzip", isFull: false, holder: "produce" },
+  { name: "a batch that exceeds produce", type: "gzip", isFull: true, holder: "compression" },
+]) {
+  test(`${name} holds memory of ${holder} while the disk delays its write`, async () => {
+    const world = simulatedWorld();
+    const node = NodeBounds.of({ requestBytesMax: 64 * MEGABYTE, connectionsMax: 1 });
+    const { produce, compression } = node.pools;
+    const othersBytes = isFull ? produce.bytesMax : 0;
+    produce.charge(othersBytes);
+    const holders = (): string[] => [
+      ...(produce.usedBytes > othersBytes ? ["produce"] : []),
+      ...(compression.usedBytes > 0 ? ["compression"] : []),
+    ];
+    const partition = await openPartition(world, {
+      settings: { ...ROOM, "compression.type": type },
+      conversionMemory: new ConversionMemory(node, world.clock),
+    });
+    const resume = world.disk.faults.hang(`/data/t-0/${"0".repeat(20)}.log`, ["write"]);
+    const writing = Promise.withResolvers<void>();
+    world.disk.isWriteSlow = () => {
+      writing.resolve();
+      return true;
+    };
+    const appending = appendTo(partition, batchOf(records, { codec: CODECS.indexOf("zstd") }), 1);
+    await settle(world, writing.promise);
+    assert.is(holders().join() || "no pool", holder);
+    resume();
+    assert.is((await settle(world, appending)).baseOffset, 0);
+    assert.equal(holders(), []);
+  });
+}
 
 test.run();

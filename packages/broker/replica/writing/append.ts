@@ -105,21 +105,25 @@ function appendAdmitted(replica: Replica, batch: Batch, stored: Batch | undefine
 async function appendLarge(replica: Replica, borrowed: Batch): Promise<Appended> {
   const { bytes, release } = retain(borrowed.bytes);
   const batch = new Batch(bytes);
-  // A converted batch needs its reservation until it is written. One that was only validated must
-  // not keep the memory from other disks meanwhile.
-  const convert = async (): Promise<Appended | undefined> => {
+  const memory = replica.conversionMemory;
+  let releaseStored: (() => void) | undefined;
+  // The conversion's memory must not be kept from other disks during the write. A new batch needs
+  // it only if the memory for Produce requests is full.
+  const convert = async (): Promise<Batch | Appended> => {
     const stored = await validateLarge(replica, batch);
-    return stored === batch ? undefined : await appendConverted(replica, batch, stored);
+    if (stored === batch) return stored;
+    releaseStored = memory?.tryReserveUnwritten(stored.bytes.length);
+    return releaseStored === undefined ? await appendConverted(replica, batch, stored) : stored;
   };
   try {
-    const memory = replica.conversionMemory;
     const wantedBytes = conversionBytes(batch, replica.config);
     const reserved = () => memory?.withReserved(wantedBytes, convert) ?? convert();
-    const appended = await largeBatchGate(reserved);
-    if (appended !== undefined) return appended;
+    const result = await largeBatchGate(reserved);
+    if (!(result instanceof Batch)) return result;
     checkLeaderIn(replica, "any");
-    return await appendOnce(replica, batch, batch);
+    return await (result === batch ? appendOnce : appendConverted)(replica, batch, result);
   } finally {
+    releaseStored?.();
     release();
   }
 }
