@@ -79,7 +79,7 @@ export const OVERLOAD = scenario({
         await run.start(small.workloads);
         run.log("the overload begins");
         const sinceMs = performance.now();
-        await run.start(crowds(replay, site).map((one) => crowd(site, one)));
+        await run.start([...producers(site), ...consumers(replay)].map((one) => crowd(site, one)));
         await phase();
         const served = run.progress();
         await inject(run, slowDisks(options["sync-ms"]), {
@@ -104,20 +104,22 @@ export const OVERLOAD = scenario({
  * two cores must be able to serve all of them within the request timeout. The other clients pause
  * between requests: at full speed, each reactor would wait for a core for 70 % of the time.
  */
-function crowds(replay: NewTopic, { memoryMib }: Variant): CrowdWorkload[] {
+function producers({ memoryMib }: Variant): CrowdWorkload[] {
   const [fast, slow] = memoryMib < 1024 ? [30, 15] : [100, 30];
   const large = { kind: "producers", acks: -1, content: { bytes: 900_000 } } as const;
+  const slowLink = { ...large, bytesPerSecond: 300_000 };
   const bursts = { kind: "producers", acks: 1, pauseMs: 1500 } as const;
-  const replaying = { partitionsPerFetch: 150, offsets: 1 };
-  const replays = { topic: replay, usesFollowers: true };
+  // With 1 GiB, a node can read the other requests as fast as its clients send them.
+  const burst = {
+    name: "a burst on slow links",
+    topic: TOPICS.unreplicated,
+    connections: fast,
+    behaviour: { ...slowLink, lasting: 1 },
+  };
   return [
+    ...(memoryMib < 1024 ? [] : [burst]),
     { name: "large requests", topic: TOPICS.large, connections: fast, behaviour: large },
-    {
-      name: "slow links",
-      topic: TOPICS.tiered,
-      connections: slow,
-      behaviour: { ...large, bytesPerSecond: 300_000 },
-    },
+    { name: "slow links", topic: TOPICS.tiered, connections: slow, behaviour: slowLink },
     {
       name: "small requests",
       topic: TOPICS.small,
@@ -130,6 +132,13 @@ function crowds(replay: NewTopic, { memoryMib }: Variant): CrowdWorkload[] {
       connections: 4,
       behaviour: { ...bursts, content: { keys: 1_000_000 } },
     },
+  ];
+}
+
+function consumers(replay: NewTopic): CrowdWorkload[] {
+  const replaying = { partitionsPerFetch: 150, offsets: 1 };
+  const replays = { topic: replay, usesFollowers: true };
+  return [
     {
       ...replays,
       name: "replays",

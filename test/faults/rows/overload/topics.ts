@@ -38,6 +38,7 @@ export const TOPICS = {
     "segment.bytes": `${8 * MIB}`,
     "local.retention.bytes": "1",
   }),
+  unreplicated: { name: "unreplicated", replicas: [[A], [B]] },
   acksOne: replicated("acks-one"),
   acksAll: replicated("acks-all"),
   withoutFollower: {

@@ -24,6 +24,8 @@ export interface Producers {
   readonly bytesPerSecond?: number;
   /** The time between a response and the next request. Default: 0. */
   readonly pauseMs?: number;
+  /** The connections beyond this number send only one request. Default: all continue. */
+  readonly lasting?: number;
 }
 
 const KEYS_PER_BATCH = 20_000;
@@ -42,7 +44,7 @@ export async function produce(crowd: Crowd, options: Producers & CrowdOptions): 
   const partitions = options.targets.flatMap((target) => target.partitions);
   const requests = partitions.flatMap(requestsOf);
   let sent = 0;
-  await crowd.run(options, async (target) => {
+  await crowd.run(options, async (target, index) => {
     const own = requests.filter(({ partition }) => target.partitions.includes(partition));
     using client = await RawClient.open(target.address);
     const send = async (): Promise<void> => {
@@ -54,7 +56,7 @@ export async function produce(crowd: Crowd, options: Producers & CrowdOptions): 
         const code = head.getInt16(ANSWERS.produceErrorAt(topic));
         if (code !== 0) throw new Error(`Produce failed with ${errorName(code)}`);
         crowd.served(sinceMs, frame.length, recordCount);
-        await crowd.pause(pauseMs);
+        await crowd.pause(index < (options.lasting ?? Infinity) ? pauseMs : Infinity);
       }
     };
     await Promise.all(Array.from({ length: inFlight }, send));
