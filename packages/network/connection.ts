@@ -11,7 +11,7 @@
 // After the client has closed the connection, all its complete requests are still served.
 
 import { type Clock, reason, type Receiver, type Socket } from "@odradek/base";
-import { type AnswerQueue, LARGE_BYTES } from "./answers/answer_queue.ts";
+import type { AnswerQueue } from "./answers/answer_queue.ts";
 import { AnswerWriter, isLargeResponse } from "./answers/answer_writer.ts";
 import { Slot } from "./answers/slot.ts";
 import { boundMet, type ConnectionLimits, requestBytesMax } from "./bounds/connection_limits.ts";
@@ -190,7 +190,7 @@ export class Connection implements Receiver {
     // A request queues once: with TLS, a large one arrives in reads of 16 KB.
     if (this.#frames.heldBytes === 0) {
       this.#pacing.apiKey = bytes[API_KEY_AT] ?? 0;
-      if (turns.isOverloaded(this.lastActiveMs)) this.#pacing.rest(bytes.length >= LARGE_BYTES);
+      if (turns.isOverloaded(this.lastActiveMs)) this.#pacing.rest(bytes.length);
     }
     this.#cut(bytes);
     this.#pacing.adjust();

@@ -155,18 +155,18 @@ export class Pacing {
     const hasReadMuch =
       readBytes >= LARGE_BYTES ||
       (this.#connection.turns.isLong && this.#frames.missingBytes >= LARGE_BYTES);
-    if (hasReadMuch || this.#frames.leftBytes > 0) this.rest(hasReadMuch);
+    if (hasReadMuch || this.#frames.leftBytes > 0) this.rest(hasReadMuch ? Infinity : 0);
   }
 
   /**
    * Pauses until other connections have had their turn, so that a busy one does not block them.
-   * `expectsMuch`: it is likely to read much more.
+   * `moreBytes`: input that it has not taken yet.
    */
-  rest(expectsMuch = false): void {
+  rest(moreBytes = 0): void {
     if (this.#isResting) return;
     this.#isResting = true;
-    const isLong = expectsMuch || this.#answers.queue.isLarge;
-    const leftBytes = isLong ? Infinity : this.#held.inFlight + this.#frames.leftBytes;
+    const requestBytes = this.#held.inFlight + this.#frames.leftBytes + moreBytes;
+    const leftBytes = this.#answers.queue.isLarge ? Infinity : requestBytes;
     const { turns, clock, counters, facts } = this.#connection;
     const sinceMs = clock.monotonic();
     counters.queued(1);
