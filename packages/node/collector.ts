@@ -6,13 +6,14 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import type { Clock } from "@odradek/base";
 import { trimMemory } from "@odradek/native/process/trim";
 import type { Logger } from "@odradek/network";
+import { SMALL_NODE_BYTES } from "./memory/limit.ts";
 import type { MemoryPlan } from "./memory/plan.ts";
 import { type Pressure, watchPressure } from "./memory/pressure.ts";
 
 /** Only the metadata of a large cluster fills the main thread's heap beyond this. */
 const LARGE_METADATA_BYTES = 48 * 2 ** 20;
 const CHECK_MS = 10_000;
-const DEFAULT_STATE: CollectorState = { hasLargeMetadata: false, pressure: "none" };
+const DEFAULT_STATE: CollectorState = { isSmall: false, hasLargeMetadata: false, pressure: "none" };
 /** The values with which a process starts, where they differ from those of `DEFAULT_STATE`. */
 const V8_DEFAULTS = "--heap-growing-percent=0 --page-promotion-threshold=70 --maglev --maglev-inlining";
 
@@ -23,6 +24,7 @@ export interface CollectorOptions {
 }
 
 export interface CollectorState {
+  readonly isSmall: boolean;
   readonly hasLargeMetadata: boolean;
   readonly pressure: Pressure;
 }
@@ -31,7 +33,8 @@ export interface CollectorState {
 export function collectorFlags(state: CollectorState): string {
   // V8's own choice ranges from 300, at which each busy thread accumulates 90 MB of garbage, to 10.
   // Buffers count as growth, so that a few copied responses would then cause a full collection.
-  let growingPercent = 100;
+  // A small node cannot wait for pressure, since a heap keeps its limit until its next collection.
+  let growingPercent = state.isSmall ? 25 : 100;
   // Each thread has a copy of the metadata, and would keep as much garbage beside it.
   if (state.hasLargeMetadata || state.pressure !== "none") growingPercent = 25;
   if (state.pressure === "critical") growingPercent = 10;
@@ -63,7 +66,7 @@ export function tuneCollector(options: CollectorOptions): Disposable {
     state = { ...state, ...change };
     setFlagsFromString(collectorFlags(state));
   };
-  update(DEFAULT_STATE);
+  update({ isSmall: plan.totalBytes < SMALL_NODE_BYTES });
   const check = (): void => {
     const hasLargeMetadata = getHeapStatistics().used_heap_size > LARGE_METADATA_BYTES;
     if (hasLargeMetadata) update({ hasLargeMetadata });

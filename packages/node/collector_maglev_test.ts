@@ -19,7 +19,7 @@ const LOST_ASSIGNMENT = `
 
 for (const pressure of ["none", "critical"] as const) {
   test(`a captured variable keeps every assignment with memory pressure "${pressure}"`, () => {
-    const flags = collectorFlags({ hasLargeMetadata: false, pressure });
+    const flags = collectorFlags({ isSmall: false, hasLargeMetadata: false, pressure });
     const code = `v8.setFlagsFromString("${flags}"); { ${LOST_ASSIGNMENT} }`;
     const args = ["--no-concurrent-recompilation", "--eval", code];
     assert.is(execFileSync(process.execPath, args, { encoding: "utf8" }), "3\n");

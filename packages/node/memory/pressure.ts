@@ -19,7 +19,7 @@ export interface PressureOptions {
 
 /** The shares of the memory without the kernel's part at which each level begins. */
 const SHORT_SHARE = 0.75;
-const CRITICAL_SHARE = 0.87;
+const CRITICAL_SHARE = 0.8;
 /** A shortage ends well below its beginning, so that it does not come and go. */
 const END_SHARE = 0.6;
 const CHECK_MS = { near: 250, far: 2000 } as const;

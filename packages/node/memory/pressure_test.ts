@@ -21,7 +21,7 @@ test("pressure rises with the used memory, and ends well below where it began", 
     relieve: () => reliefs++,
   });
   const seen: string[] = [];
-  for (bytes of [70, 80, 90, 70, 50, 50, 90]) {
+  for (bytes of [70, 78, 90, 70, 50, 50, 90]) {
     await clock.runUntil(clock.monotonic() + 2000);
     reliefs = 0;
     await clock.runUntil(clock.monotonic() + 1000);
