@@ -380,7 +380,7 @@ export class Replica implements ConfirmationListener {
 
   /** The ISR change to request, if any. It stays the same until `inSyncEnded` is called with it. */
   wantedInSync(): InSyncChange | undefined {
-    return this.#leadership?.wanted(this.moment(this.#leadership));
+    return this.#leadership?.wanted(this.moment(this.#leadership), this.inSyncMin);
   }
 
   /** Applies the controller's response to an ISR change. */

@@ -80,16 +80,28 @@ export function mayJoin(id: NodeId, progress: Progress, moment: Moment): boolean
     moment.isEligible(id, progress.brokerEpoch);
 }
 
-/** Returns the replicas that should be in sync. Returns `isr` itself if they are the same. */
-export function wantedSet(state: Replicas, moment: Moment): readonly NodeId[] {
+/**
+ * Returns the replicas that should be in sync. Returns `isr` itself if they are the same.
+ *
+ * Below `inSyncMin` the high watermark stops, so a lagging follower that still fetches would rejoin
+ * with its next fetch. It stays instead, because writes would be rejected in between.
+ */
+export function wantedSet(state: Replicas, moment: Moment, inSyncMin = 1): readonly NodeId[] {
   const { self, replicas, isr, followers } = state;
   const { nowMs, lagMsMax, endOffset: leaderEndOffset } = moment;
-  const wanted = replicas.filter((id) => {
+  const keepsUp = (id: NodeId): boolean => {
     const progress = followers.get(id);
     if (id === self || progress === undefined) return id === self;
     if (!isr.includes(id)) return mayJoin(id, progress, moment);
     return !isLagging(progress, { nowMs, lagMsMax, leaderEndOffset });
-  });
+  };
+  const wouldRejoin = (id: NodeId): boolean => {
+    const progress = followers.get(id);
+    if (progress === undefined || nowMs - progress.fetchedMs > lagMsMax / 2) return false;
+    return mayJoin(id, progress, moment);
+  };
+  let wanted = replicas.filter(keepsUp);
+  if (wanted.length < inSyncMin) wanted = replicas.filter((id) => keepsUp(id) || wouldRejoin(id));
   const isSame = wanted.length === isr.length && wanted.every((id) => isr.includes(id));
   return isSame ? isr : wanted;
 }

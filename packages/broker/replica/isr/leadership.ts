@@ -194,11 +194,11 @@ export class Leadership {
    * Returns the change of the in-sync replicas to ask the controller for, if there should be one.
    * Returns the same change again until `inSyncEnded` is called with it.
    */
-  wanted(moment: Moment): InSyncChange | undefined {
+  wanted(moment: Moment, inSyncMin?: number): InSyncChange | undefined {
     if (this.#isWaiting) return undefined;
     if (this.#change !== undefined) return this.#change;
     const { isr, leaderEpoch, partitionEpoch, isRecovering } = this.#image;
-    const wanted = wantedSet(this.replicas, moment);
+    const wanted = wantedSet(this.replicas, moment, inSyncMin);
     if (wanted === isr && !isRecovering) return undefined;
     this.#change = {
       leaderEpoch,
