@@ -52,6 +52,7 @@ export const OVERLOAD = scenario({
     const replay = replayTopic(options.partitions);
     const topics = [...Object.values(TOPICS), replay];
     const names = topics.map((topic) => topic.name);
+    const readers = consumers(replay, 1000 * (options["pause-s"] + 2.5 * options["phase-s"]));
     const small = new SmallProducers();
     const phase = (): Promise<void> => pause(1000 * options["phase-s"]);
     let leaders = new Map<string, string>();
@@ -79,7 +80,7 @@ export const OVERLOAD = scenario({
         await run.start(small.workloads);
         run.log("the overload begins");
         const sinceMs = performance.now();
-        await run.start([...producers(site), ...consumers(replay)].map((one) => crowd(site, one)));
+        await run.start([...producers(site), ...readers].map((one) => crowd(site, one)));
         await phase();
         const served = run.progress();
         await inject(run, slowDisks(options["sync-ms"]), {
@@ -135,8 +136,9 @@ function producers({ memoryMib }: Variant): CrowdWorkload[] {
   ];
 }
 
-function consumers(replay: NewTopic): CrowdWorkload[] {
-  const replaying = { partitionsPerFetch: 150, offsets: 1 };
+/** With a pause that is shorter than the faults, every consumer sends a request during them. */
+function consumers(replay: NewTopic, pauseMsMax: number): CrowdWorkload[] {
+  const replaying = { partitionsPerFetch: 150, offsets: 1, pauseMsMax };
   const replays = { topic: replay, usesFollowers: true };
   return [
     {

@@ -14,6 +14,8 @@ export interface Consumers {
   readonly partitionsPerFetch: number;
   /** The fetches of a connection cycle through the offsets below this. */
   readonly offsets: number;
+  /** Limits the time for which a consumer processes a response. Default: no limit. */
+  readonly pauseMsMax?: number;
 }
 
 export interface ShareConsumers {
@@ -41,7 +43,8 @@ export function consume(crowd: Crowd, options: Consumers & CrowdOptions): Promis
       const { sizeBytes } = await client.request(cyclic(frames, round));
       const hasRecords = sizeBytes > (options.partitionsPerFetch + 1) * EMPTY_PARTITION_BYTES;
       if (hasRecords) crowd.served(sinceMs, sizeBytes);
-      await crowd.pause(hasRecords ? (1000 * sizeBytes) / PROCESSED_BYTES_PER_SECOND : WAIT_MS);
+      const pauseMs = hasRecords ? (1000 * sizeBytes) / PROCESSED_BYTES_PER_SECOND : WAIT_MS;
+      await crowd.pause(Math.min(pauseMs, options.pauseMsMax ?? Infinity));
     }
   });
 }
