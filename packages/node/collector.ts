@@ -15,7 +15,8 @@ const LARGE_METADATA_BYTES = 48 * 2 ** 20;
 const CHECK_MS = 10_000;
 const DEFAULT_STATE: CollectorState = { isSmall: false, hasLargeMetadata: false, pressure: "none" };
 /** The values with which a process starts, where they differ from those of `DEFAULT_STATE`. */
-const V8_DEFAULTS = "--heap-growing-percent=0 --page-promotion-threshold=70 --maglev --maglev-inlining";
+const V8_DEFAULTS =
+  "--heap-growing-percent=0 --page-promotion-threshold=70 --maglev --maglev-inlining";
 
 export interface CollectorOptions {
   readonly memory: MemoryPlan;

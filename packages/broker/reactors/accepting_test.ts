@@ -1,6 +1,7 @@
-// A listener accepts as many pending connections in one turn of the event loop as its load requires.
+// A listener accepts as many pending connections in one event loop turn as its load requires.
 
 import { execFileSync } from "node:child_process";
+import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Socket } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";

@@ -2,6 +2,8 @@
 // few while turns are long: the clients that return after a restart would wait for minutes. Many
 // make short turns long, and a request of an established client needs several turns.
 
+import { performance } from "node:perf_hooks";
+
 /** This exceeds the work of a TLS handshake, so that accepting cannot keep its own turns long. */
 const MS_PER_ACCEPT = 2;
 const ACCEPTS_MAX = 64;
