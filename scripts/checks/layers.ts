@@ -128,7 +128,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/log\/disk\//,
   /^packages\/tiered\/objects\/folder\.ts$/,
   /^packages\/network\/(transport|message_ports|log_output)\.ts$/,
-  /^packages\/network\/sockets\/(accept_pacer|tcp_socket|tls_socket|sliced_stream|slice_queue)\.ts$/,
+  /^packages\/network\/sockets\/(accept_pacer|(tcp|tls)_socket|sliced_stream|slice_queue)\.ts$/,
   /^packages\/network\/report\/kept_log(_sink)?\.ts$/,
   /^packages\/network\/output\//,
   /^packages\/http\/server\//,

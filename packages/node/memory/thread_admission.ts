@@ -17,11 +17,13 @@ export interface ThreadAdmissionOptions {
   readonly cpuMs?: () => number;
 }
 
-/** A working thread needs about 30 MiB. The rest is for the next burst of clients. */
-const FREE_BYTES_MIN = 48 * 2 ** 20;
+/** A working thread needs about 30 MiB. A burst of clients can add 50 within a second. */
+const FREE_BYTES_MIN = 80 * 2 ** 20;
 const CHECK_MS = 1000;
 /** Below this share of a core, waiting would free no memory. */
 const BUSY_SHARE = 0.15;
+/** A shorter lull may mean that all producers wait for a follower. */
+const IDLE_CHECKS = 3;
 /** A node that never compacted would fill its disk. */
 const WAIT_MS_MAX = 300_000;
 
@@ -31,14 +33,14 @@ export function threadAdmission(options: ThreadAdmissionOptions): () => Promise<
   const fits = (): boolean =>
     plan.totalBytes - plan.parts.kernel - (usedBytes() ?? 0) >= FREE_BYTES_MIN;
   const wait = async (sinceMs: number): Promise<void> => {
-    while (!fits()) {
+    for (let idleChecks = 0; idleChecks < IDLE_CHECKS && !fits(); ) {
       if (clock.monotonic() - sinceMs >= WAIT_MS_MAX) {
         const problem = "Compaction or scrubbing starts after waiting 5 minutes for memory in vain";
         return logger.warn(`${problem}; give the node more memory, or reduce its load`);
       }
       const beforeMs = cpuMs();
       await sleep(clock, CHECK_MS);
-      if (cpuMs() - beforeMs < BUSY_SHARE * CHECK_MS) return;
+      idleChecks = cpuMs() - beforeMs < BUSY_SHARE * CHECK_MS ? idleChecks + 1 : 0;
     }
   };
   // The next one then sees the CPU time and the memory of the previous thread.

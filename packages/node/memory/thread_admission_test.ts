@@ -16,7 +16,7 @@ async function waitWith({ fullS, busyS }: { fullS: number; busyS: number }, thre
     clock,
     plan: { totalBytes: 256 * MIB, parts: { kernel: 25 * MIB } } as MemoryPlan,
     logger: { warn: () => void warnings++ },
-    usedBytes: () => (clock.monotonic() < 1000 * fullS ? 200 : 150) * MIB,
+    usedBytes: () => (clock.monotonic() < 1000 * fullS ? 180 : 150) * MIB,
     cpuMs: () => Math.min(clock.monotonic(), 1000 * busyS),
   });
   await clock.runFor(Promise.all(Array.from({ length: threads }, untilThreadFits)), 600_000);
@@ -27,7 +27,7 @@ test("a thread waits only while the node is both full and busy", async () => {
   assert.equal(await waitWith({ fullS: 0, busyS: 500 }), [0, 0]);
   assert.equal(await waitWith({ fullS: 70, busyS: 500 }), [70, 0]);
   assert.equal(await waitWith({ fullS: 500, busyS: 500 }), [300, 1]);
-  assert.equal(await waitWith({ fullS: 500, busyS: 10 }), [11, 0]);
+  assert.equal(await waitWith({ fullS: 500, busyS: 10 }), [13, 0]);
 });
 
 test("the limit of five minutes includes the time behind other threads", async () => {
