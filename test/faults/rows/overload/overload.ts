@@ -30,6 +30,22 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "1g-tls": { memoryMib: 1024, isTls: true },
 };
 const IN_SYNC_MS_MAX = 120_000;
+const SLOW_LINK = {
+  kind: "producers",
+  acks: -1,
+  content: { bytes: 900_000 },
+  bytesPerSecond: 300_000,
+} as const;
+/**
+ * With 1 GiB, a node can read the other requests as fast as its clients send them. The burst starts
+ * first: while the other threads start, its own would get no CPU time, and really stop sending.
+ */
+const BURST: CrowdWorkload = {
+  name: "a burst on slow links",
+  topic: TOPICS.unreplicated,
+  connections: 100,
+  behaviour: { ...SLOW_LINK, lasting: 1 },
+};
 
 export const OVERLOAD = scenario({
   name: "overload",
@@ -80,6 +96,7 @@ export const OVERLOAD = scenario({
         await run.start(small.workloads);
         run.log("the overload begins");
         const sinceMs = performance.now();
+        if (site.memoryMib >= 1024) await run.start([crowd(site, BURST)]);
         await run.start([...producers(site), ...readers].map((one) => crowd(site, one)));
         await phase();
         const served = run.progress();
@@ -108,19 +125,10 @@ export const OVERLOAD = scenario({
 function producers({ memoryMib }: Variant): CrowdWorkload[] {
   const [fast, slow] = memoryMib < 1024 ? [30, 15] : [100, 30];
   const large = { kind: "producers", acks: -1, content: { bytes: 900_000 } } as const;
-  const slowLink = { ...large, bytesPerSecond: 300_000 };
   const bursts = { kind: "producers", acks: 1, pauseMs: 1500 } as const;
-  // With 1 GiB, a node can read the other requests as fast as its clients send them.
-  const burst = {
-    name: "a burst on slow links",
-    topic: TOPICS.unreplicated,
-    connections: fast,
-    behaviour: { ...slowLink, lasting: 1 },
-  };
   return [
-    ...(memoryMib < 1024 ? [] : [burst]),
     { name: "large requests", topic: TOPICS.large, connections: fast, behaviour: large },
-    { name: "slow links", topic: TOPICS.tiered, connections: slow, behaviour: slowLink },
+    { name: "slow links", topic: TOPICS.tiered, connections: slow, behaviour: SLOW_LINK },
     {
       name: "small requests",
       topic: TOPICS.small,
