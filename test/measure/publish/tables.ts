@@ -20,8 +20,8 @@ const WORKLOAD_NODES =
 const FLUSHING_RUNS: readonly CaseRun[] = [3, 1].flatMap((nodes) =>
   [
     "--only ^(stream|producer-perf|flood)$ --duration 5,flood=3 --warmup 5,stream=50",
-    "--only ^stream$ --sync-ms 2 --scale 0.2 --warmup 10 --rounds 2",
-    "--only ^stream$ --sync-ms 10 --scale 0.2 --warmup 10 --rounds 2",
+    "--only ^stream$ --sync-ms 2 --warmup 25 --rounds 3",
+    "--only ^stream$ --sync-ms 10 --warmup 25 --rounds 3",
     ...(nodes === 3 ? ["--only ^stream$ --scale 40 --warmup 40"] : []),
   ].map((args) => ({ name: "flushing", args: `--nodes ${nodes} ${args}` })),
 );

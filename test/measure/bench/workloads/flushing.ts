@@ -1,7 +1,11 @@
 // Measures what flushing costs: runs workloads in turn against nodes with the default settings, and
 // against nodes with `odradek.fsync=kafka`. Kafka, if it is selected, flushes every write.
 
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { reason } from "@odradek/base";
+import { cached } from "../../../applications/install.ts";
 import { IS_KAFKA_SELECTED, kafkaVersion } from "../../../harness/java/kafka.ts";
 import { LAZY_REACTORS } from "../../../harness/processes.ts";
 import { ODRADEK, type Software } from "../../../harness/software.ts";
@@ -21,7 +25,7 @@ Compares the default settings with odradek.fsync=kafka. With --saturate, or a --
 compares throughput, and with KAFKA_VERSION or KAFKA_HOME also that of a Kafka that flushes every
 write.
 
-  --sync-ms MS           delays every sync by that much; needs strace
+  --sync-ms MS           makes every sync last at least that long; needs GCC
 
 It also takes --only, --nodes, --saturate, --warmup, --rounds, --duration and --scale:
 
@@ -100,17 +104,19 @@ function rowsOf(plan: Plan, all: readonly Series[], setup: Setup): Cells[] {
   });
 }
 
-/** strace stops the node only at these calls, and -D keeps the node's process id. */
-function withSlowSyncs(syncMs: number): Software {
-  const calls = "fsync,fdatasync";
-  const rules = ["-e", `trace=${calls}`, "-e", `inject=${calls}:delay_exit=${syncMs * 1000}`];
-  const strace = ["strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", ...rules];
-  return { ...ODRADEK, server: async () => [...strace, ...(await ODRADEK.server())] };
+async function withSlowSyncs(syncMs: number): Promise<Software> {
+  const source = join(import.meta.dirname, "slow_syncs.c");
+  const library = "slow_syncs.so";
+  const home = await cached([readFileSync(source, "utf8")], async (into) => {
+    execFileSync("gcc", ["-std=c23", "-O2", "-shared", "-fPIC", "-o", join(into, library), source]);
+  });
+  const env = ["env", `LD_PRELOAD=${join(home, library)}`, `SYNC_MS=${syncMs}`];
+  return { ...ODRADEK, server: async () => [...env, ...(await ODRADEK.server())] };
 }
 
 async function startTargets(setup: Setup, cleanup: AsyncDisposableStack): Promise<Target[]> {
   const { nodes, syncMs, hasKafka } = setup;
-  const software = syncMs > 0 ? withSlowSyncs(syncMs) : ODRADEK;
+  const software = syncMs > 0 ? await withSlowSyncs(syncMs) : ODRADEK;
   const targets: Target[] = [];
   const add = (kind: Target["kind"], name: string, subject: Subject): void => {
     cleanup.defer(() => subject.end());
