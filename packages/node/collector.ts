@@ -16,7 +16,11 @@ const CHECK_MS = 10_000;
 const DEFAULT_STATE: CollectorState = { isSmall: false, hasLargeMetadata: false, pressure: "none" };
 /** The values with which a process starts, where they differ from those of `DEFAULT_STATE`. */
 const V8_DEFAULTS =
-  "--heap-growing-percent=0 --page-promotion-threshold=70 --maglev --maglev-inlining";
+  "--heap-growing-percent=0 --page-promotion-threshold=70 --maglev --maglev-inlining " +
+  "--invocation-count-for-turbofan=3000 --minimum-invocations-after-ic-update=500";
+/** Without Maglev, V8's defaults leave the path of a moderate load unoptimized for minutes. */
+const EARLY_TURBOFAN =
+  "--invocation-count-for-turbofan=600 --minimum-invocations-after-ic-update=200";
 
 export interface CollectorOptions {
   readonly memory: MemoryPlan;
@@ -68,6 +72,8 @@ export function tuneCollector(options: CollectorOptions): Disposable {
     setFlagsFromString(collectorFlags(state));
   };
   update({ isSmall: plan.totalBytes < SMALL_NODE_BYTES });
+  // A small node has no memory for many compilations at once.
+  if (!state.isSmall) setFlagsFromString(EARLY_TURBOFAN);
   const check = (): void => {
     const hasLargeMetadata = getHeapStatistics().used_heap_size > LARGE_METADATA_BYTES;
     if (hasLargeMetadata) update({ hasLargeMetadata });
