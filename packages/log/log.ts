@@ -189,7 +189,7 @@ export class PartitionLog {
   mustRoll(batches: readonly Batch[], ahead?: Ahead): boolean {
     const { config, list, clock } = this.#core;
     if (list.active.baseOffset > this.endOffset) return true;
-    return mustRoll(list.active, batches, { config, now: clock.now(), ahead });
+    return mustRoll(list.active, batches, { config, clock, ahead });
   }
 
   /**

@@ -4,7 +4,7 @@
 import { Fault } from "@odradek/base";
 import { truncationFor } from "@odradek/log";
 import { pin } from "@odradek/network/incoming/spare_buffers";
-import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
+import { type Batch, batchAt, MAGIC } from "@odradek/protocol/records/batch";
 import {
   claimSpace,
   fullVolumeFault,
@@ -95,16 +95,19 @@ function checkedBatches(
   { topic, partition }: Replica,
   { records, fetchOffset, leaderEpoch }: FetchedRecords,
 ): Batch[] {
-  const batches = [...readBatches(records)];
+  const batches: Batch[] = [];
   let next = 0;
-  for (const [i, batch] of batches.entries()) {
-    const isBehind = batch.isFrom(next) && (i > 0 || batch.nextOffset > fetchOffset);
+  let at = 0;
+  for (let batch = batchAt(records, at); batch !== undefined; batch = batchAt(records, at)) {
+    const isBehind = batch.isFrom(next) && (at > 0 || batch.nextOffset > fetchOffset);
     const isSound = batch.magic <= MAGIC && batch.isCrcValid();
     if (!isBehind || !isSound || batch.leaderEpoch > leaderEpoch) {
       const place = `batch ${batch.headerOffset} of ${topic}-${partition}`;
       throw new Fault("corrupt", `Invalid ${place} from the leader at fetch offset ${fetchOffset}`);
     }
+    batches.push(batch);
     next = batch.nextOffset;
+    at += batch.bytes.length;
   }
   return batches;
 }

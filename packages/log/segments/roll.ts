@@ -1,7 +1,7 @@
 // When a new segment begins: the active one would become too large or too old, an index is full, or
 // an offset no longer fits into 31 bits beside the base offset.
 
-import { ageOf, type WallTime } from "@odradek/base";
+import { ageOf, type Clock, type WallTime } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import type { Segment } from "./segment.ts";
@@ -29,9 +29,9 @@ const NOTHING: Ahead = { batchCount: 0, sizeBytes: 0 };
 export function mustRoll(
   active: Segment,
   batches: readonly Batch[],
-  { config, now, ahead = NOTHING }: {
+  { config, clock, ahead = NOTHING }: {
     readonly config: RollConfig;
-    readonly now: number;
+    readonly clock: Pick<Clock, "now">;
     readonly ahead?: Ahead | undefined;
   },
 ): boolean {
@@ -42,7 +42,7 @@ export function mustRoll(
   if (active.sizeBytes === 0) return ahead.batchCount > 0;
   const { offset, time } = active.entryCounts;
   return active.sizeBytes + ahead.sizeBytes + incoming > config.segmentBytes ||
-    ageMs(active, batches, now) > config.segmentMs - config.segmentJitterMs ||
+    ageMs(active, batches, clock) > config.segmentMs - config.segmentJitterMs ||
     (offset + ahead.batchCount + 1) * OFFSET_ENTRY_BYTES > config.indexBytes ||
     // One slot stays free for the entry that the segment gets at its end.
     (time + ahead.batchCount + 2) * TIME_ENTRY_BYTES > config.indexBytes;
@@ -69,12 +69,12 @@ export async function isOverdue(
 function ageMs(
   active: Segment,
   batches: readonly Batch[],
-  now: number,
+  clock: Pick<Clock, "now">,
 ): number {
   const newest = batches.reduce(
     (most, batch) => Math.max(most, batch.maxTimestamp),
     -1,
   );
   const first = active.firstTimestamp ?? -1;
-  return newest >= 0 && first >= 0 ? newest - first : now - active.createdMs;
+  return newest >= 0 && first >= 0 ? newest - first : clock.now() - active.createdMs;
 }

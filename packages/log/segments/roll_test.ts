@@ -40,7 +40,8 @@ async function rolls({ has, comes, now = CREATED_MS, config }: Given): Promise<b
     const { sizeBytes, timestamp, at = BASE + 1 } = comes;
     incoming.push(batchOfBytes(sizeBytes, { baseOffset: at, timestamp }));
   }
-  return mustRoll(active, incoming, { config: { ...CONFIG, ...config }, now });
+  const clock = { now: () => now };
+  return mustRoll(active, incoming, { config: { ...CONFIG, ...config }, clock });
 }
 
 const has = { sizeBytes: 600, timestamp: 9000 };
@@ -95,7 +96,7 @@ test("mustRoll rolls when an index has no room, one slot kept for the end", asyn
   assert.equal([active.offsetIndex.count, active.timeIndex.count], [8, 8]);
   for (let indexBytes = 0; indexBytes < 200; indexBytes++) {
     const config = { ...CONFIG, indexBytes, segmentBytes: 10_000 };
-    if (!mustRoll(active, [], { config, now: CREATED_MS })) {
+    if (!mustRoll(active, [], { config, clock: { now: () => CREATED_MS } })) {
       times = indexBytes;
       break;
     }
@@ -106,7 +107,7 @@ test("mustRoll rolls when an index has no room, one slot kept for the end", asyn
   }
   for (let indexBytes = 0; indexBytes < 1000; indexBytes++) {
     const config = { ...CONFIG, indexBytes, segmentBytes: 10_000 };
-    if (!mustRoll(active, [], { config, now: CREATED_MS })) {
+    if (!mustRoll(active, [], { config, clock: { now: () => CREATED_MS } })) {
       offsets = indexBytes;
       break;
     }

@@ -38,19 +38,23 @@ export function batchBytes(head: Uint8Array): number {
  */
 export function* readBatches(bytes: Uint8Array): Generator<Batch> {
   let at = 0;
-  while (bytes.length - at >= HEAD_BYTES) {
-    const isMessage = isMessageMagic(bytes[at + MAGIC_AT]);
-    const sizeMin = isMessage ? MESSAGE_BYTES_MIN : BATCH_HEADER_BYTES;
-    if (bytes.length - at < sizeMin) return;
-    const size = LOG_OVERHEAD_BYTES + int32At(bytes, at + 8);
-    if (size < sizeMin) {
-      throw new Malformed(
-        `Cannot read batch at byte ${at}: invalid length of ${size} bytes`,
-      );
-    }
-    if (size > bytes.length - at) return;
-    const whole = bytes.subarray(at, at + size);
-    yield isMessage ? new Message(whole) : new Batch(whole);
-    at += size;
+  for (let batch = batchAt(bytes, at); batch !== undefined; batch = batchAt(bytes, at)) {
+    at += batch.bytes.length;
+    yield batch;
   }
+}
+
+/** One step of `readBatches`. Returns undefined if no complete batch begins at the position. */
+export function batchAt(bytes: Uint8Array, at: number): Batch | undefined {
+  if (bytes.length - at < HEAD_BYTES) return undefined;
+  const isMessage = isMessageMagic(bytes[at + MAGIC_AT]);
+  const sizeMin = isMessage ? MESSAGE_BYTES_MIN : BATCH_HEADER_BYTES;
+  if (bytes.length - at < sizeMin) return undefined;
+  const size = LOG_OVERHEAD_BYTES + int32At(bytes, at + 8);
+  if (size < sizeMin) {
+    throw new Malformed(`Cannot read batch at byte ${at}: invalid length of ${size} bytes`);
+  }
+  if (size > bytes.length - at) return undefined;
+  const whole = size === bytes.length ? bytes : bytes.subarray(at, at + size);
+  return isMessage ? new Message(whole) : new Batch(whole);
 }
