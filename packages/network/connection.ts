@@ -11,9 +11,10 @@
 // After the client has closed the connection, all its complete requests are still served.
 
 import { type Clock, reason, type Receiver, type Socket } from "@odradek/base";
+import { type Eventual, isLater, whenSettled } from "@odradek/base/async/pending";
 import type { AnswerQueue } from "./answers/answer_queue.ts";
 import { AnswerWriter, isLargeResponse } from "./answers/answer_writer.ts";
-import { Slot } from "./answers/slot.ts";
+import { Slot, type SlotStart } from "./answers/slot.ts";
 import { boundMet, type ConnectionLimits, requestBytesMax } from "./bounds/connection_limits.ts";
 import type { ThreadBounds } from "./bounds/thread_bounds.ts";
 import type { ConnectionFacts } from "./context.ts";
@@ -146,14 +147,14 @@ export class Connection implements Receiver {
     return this.#writer;
   }
 
-  get #isIdle(): boolean {
+  #isIdle(): boolean {
     return this.#answers.length + this.#waiting.length === 0;
   }
 
   /** Monotonic ms; Infinity while the client waits for a response, a throttle or memory. */
   get idleSinceMs(): number {
     const isDelayed = this.#pacing.isThrottled || this.#held.isQueued;
-    if (isDelayed || !(this.#isIdle || this.#hasInputEnded)) return Number.POSITIVE_INFINITY;
+    if (isDelayed || !(this.#isIdle() || this.#hasInputEnded)) return Number.POSITIVE_INFINITY;
     return Math.max(this.lastActiveMs, this.#workedUntilMs, this.#pacing.admittedAtMs);
   }
 
@@ -240,7 +241,7 @@ export class Connection implements Receiver {
 
   /** Closes the connection without waiting for the requests of a client that has sent EOF. */
   expire(): void {
-    if (this.#isIdle) this.close();
+    if (this.#isIdle()) this.close();
     else this.destroy();
   }
 
@@ -343,12 +344,13 @@ export class Connection implements Receiver {
       connection: this.facts,
       receivedAtMs: queueMs > 0 ? resumedAtMs - queueMs : this.lastActiveMs,
       signal: this.#signal.current,
+      settle: this.#settleLater,
     });
     slot.reservation = reservation;
     slot.mustBeSmall = !isPostponed && this.#bounds.hasResponseBacklog && LISTING.test(slot.api);
     this.#answers.push(slot);
     this.#running++;
-    let outcome: RequestOutcome | Promise<RequestOutcome>;
+    let outcome: Eventual<RequestOutcome>;
     try {
       const { login } = this.facts;
       outcome =
@@ -369,10 +371,11 @@ export class Connection implements Receiver {
     slot.localMs = nowMs - Math.max(this.#workedUntilMs, this.lastActiveMs, resumedAtMs);
     this.#workedUntilMs = nowMs;
     this.#bounds.turns.countRequest(nowMs);
-    if (outcome instanceof Promise) {
-      void outcome.then((settled) => this.#settle(slot, settled));
-    } else this.#settle(slot, outcome);
+    if (isLater(outcome)) whenSettled(outcome, slot);
+    else this.#settle(slot, outcome);
   }
+
+  readonly #settleLater: SlotStart["settle"] = (slot, outcome) => this.#settle(slot, outcome);
 
   /** Drops a large response during a backlog, and lets its request wait. Listings only read. */
   #postpone(slot: Slot, outcome: RequestOutcome): boolean {
@@ -446,7 +449,7 @@ export class Connection implements Receiver {
   /** Closes the connection, or moves it to another thread, once its requests are complete. */
   #endIfDone(): void {
     if (this.#hasInputEnded) this.#signal.limitWait(this.#answers.newest);
-    if (!this.#isIdle || this.#isCutting) return;
+    if (!this.#isIdle() || this.#isCutting) return;
     const isServed = this.#hasInputEnded && this.#frames.leftBytes === 0;
     if (isServed || this.#frames.isClosed) return this.#socket.close();
     // The timer of a throttle belongs to this thread.

@@ -3,6 +3,13 @@
 // that fails. `connection.ts` calls it.
 
 import { Bug, Fault, type FaultKind, reason } from "@odradek/base";
+import {
+  type Eventual,
+  isLater,
+  type ResultListener,
+  PendingResult,
+  whenSettled,
+} from "@odradek/base/async/pending";
 import { apiName } from "@odradek/protocol/apis";
 import { Refusal } from "@odradek/protocol/refusal";
 import { FEW_ELEMENTS, readRequest, RequestTooLarge } from "@odradek/protocol/request_limits";
@@ -71,8 +78,47 @@ export interface DispatchOptions {
 }
 
 interface DecodedRequest {
+  readonly opened: Opened;
   readonly request: unknown;
   readonly context: RequestContext;
+}
+
+interface Completion {
+  respond(decoded: DecodedRequest, answer: unknown): Eventual<RequestOutcome>;
+  fail(decoded: DecodedRequest, error: unknown): RequestOutcome;
+}
+
+/** A request whose handler has to wait. */
+class RunningRequest extends PendingResult<RequestOutcome> implements ResultListener<unknown> {
+  readonly #completion: Completion;
+  readonly #decoded: DecodedRequest;
+
+  constructor(completion: Completion, decoded: DecodedRequest) {
+    super();
+    this.#completion = completion;
+    this.#decoded = decoded;
+  }
+
+  settled(answer: unknown): void {
+    let outcome: Eventual<RequestOutcome>;
+    try {
+      outcome = this.#completion.respond(this.#decoded, answer);
+    } catch (error) {
+      return this.failed(error);
+    }
+    this.resolve(outcome);
+  }
+
+  failed(error: unknown): void {
+    let outcome: RequestOutcome;
+    try {
+      outcome = this.#completion.fail(this.#decoded, error);
+    } catch (thrown) {
+      // The endpoint of a forwarded request may leave an error to the envelope.
+      return this.reject(thrown);
+    }
+    this.resolve(outcome);
+  }
 }
 
 export class Dispatch {
@@ -84,6 +130,10 @@ export class Dispatch {
   readonly #fatal: (bug: Bug) => void;
   readonly #quotas: ClientQuotas | undefined;
   readonly #largeRequests: LargeRequests | undefined;
+  readonly #completion: Completion = {
+    respond: (decoded, answer) => this.#respond(decoded, answer),
+    fail: (decoded, error) => this.#failed(decoded, error),
+  };
   /** The counters of the thread. */
   readonly counters: ThreadCounters;
   readonly connectionEnded: DispatchOptions["connectionEnded"];
@@ -149,13 +199,13 @@ export class Dispatch {
   }
 
   /** Throws Malformed for an invalid body, before the request has any effect. */
-  run(opened: Opened, context: RequestContext): RequestOutcome | Promise<RequestOutcome> {
+  run(opened: Opened, context: RequestContext): Eventual<RequestOutcome> {
     const quotas = this.#quotas;
     if (quotas?.isOn !== true) return this.#carryOut(opened, context);
     return throttled(quotas, { opened, context }, () => this.#carryOut(opened, context));
   }
 
-  #carryOut(opened: Opened, context: RequestContext): RequestOutcome | Promise<RequestOutcome> {
+  #carryOut(opened: Opened, context: RequestContext): Eventual<RequestOutcome> {
     const { endpoint, version, body } = opened;
     if (opened.isUnknownVersion) {
       return this.#answered({ ...opened, version: 0 }, endpoint.unknownVersion?.());
@@ -189,29 +239,24 @@ export class Dispatch {
     opened: Opened,
     request: unknown,
     context: RequestContext,
-  ): RequestOutcome | Promise<RequestOutcome> {
+  ): Eventual<RequestOutcome> {
     const { endpoint, version } = opened;
     if (endpoint.isOfFollower?.(request, version) === true) opened.row = FETCH_OF_FOLLOWER;
+    const decoded = { opened, request, context };
     try {
       const answer = endpoint.handle(request, context);
-      if (!(answer instanceof Promise)) {
-        return this.#respond(opened, answer, { request, context });
-      }
-      return answer.then(
-        (answered: unknown) => this.#respond(opened, answered, { request, context }),
-        (error: unknown) => this.#failed(opened, error, { request, context }),
-      );
+      if (!isLater(answer)) return this.#respond(decoded, answer);
+      const running = new RunningRequest(this.#completion, decoded);
+      whenSettled(answer, running);
+      return running;
     } catch (error) {
-      return this.#failed(opened, error, { request, context });
+      return this.#failed(decoded, error);
     }
   }
 
   /** Encodes the arrays of a large response in slices, so that writing it takes little time. */
-  #respond(
-    opened: Opened,
-    answer: unknown,
-    { request, context }: DecodedRequest,
-  ): RequestOutcome | Promise<RequestOutcome> {
+  #respond(decoded: DecodedRequest, answer: unknown): Eventual<RequestOutcome> {
+    const { opened, context } = decoded;
     if (answer === undefined) return this.#answered(opened, answer, context.unsentResponse);
     const { api } = opened.endpoint;
     const clock = this.#largeRequests?.clock;
@@ -225,7 +270,7 @@ export class Dispatch {
     const encode = async () => await runSliced(clock, encoder.encodeArrays(answer), context);
     return encode().then(
       (encoded) => this.#answered(opened, encoded),
-      (error: unknown) => this.#failed(opened, error, { request, context }),
+      (error: unknown) => this.#failed(decoded, error),
     );
   }
 
@@ -243,7 +288,7 @@ export class Dispatch {
     return this.#answered(opened, answer);
   }
 
-  #failed(opened: Opened, error: unknown, { request, context }: DecodedRequest): RequestOutcome {
+  #failed({ opened, request, context }: DecodedRequest, error: unknown): RequestOutcome {
     if (error instanceof Refusal) return this.#refused(opened, request, error);
     const { endpoint, version } = opened;
     // An abandoned request gets no response: without a top-level error code, a rejection would look
@@ -287,18 +332,17 @@ function isUrgent({ overlaps, readsInPlace, api }: Endpoint, elements: number): 
   return overlaps || readsInPlace || api.name === "Fetch" || api.name === "ShareFetch";
 }
 
-/** Releases the charge when the request is complete, without delaying its outcome. */
+/** Releases the charge when the request is complete. */
 function charged(
   release: ReleaseCharge,
-  handle: () => RequestOutcome | Promise<RequestOutcome>,
-): RequestOutcome | Promise<RequestOutcome> {
-  let outcome: RequestOutcome | Promise<RequestOutcome> | undefined;
+  handle: () => Eventual<RequestOutcome>,
+): Eventual<RequestOutcome> {
+  let outcome: Eventual<RequestOutcome> | undefined;
   try {
     outcome = handle();
-    return outcome;
+    return isLater(outcome) ? Promise.resolve(outcome).finally(release) : outcome;
   } finally {
-    if (outcome instanceof Promise) outcome.then(release, release);
-    else release();
+    if (!isLater(outcome)) release();
   }
 }
 

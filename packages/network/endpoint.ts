@@ -1,6 +1,7 @@
 // An endpoint is one API as a listener serves it: its versions and its handler. Dispatch knows
 // nothing else of an API.
 
+import type { Eventual } from "@odradek/base/async/pending";
 import type { Refusal } from "@odradek/protocol/refusal";
 import type { AnyApi, Request, ResponseDraft, VersionBounds } from "@odradek/protocol/schema/mod";
 import type { RequestContext } from "./context.ts";
@@ -34,10 +35,7 @@ export interface EndpointDefinition<A extends AnyApi> {
   /**
    * Handles a request. Throws Refusal to reject it as a whole; `refuse` then builds the response.
    */
-  handle(
-    request: Request<A>,
-    context: RequestContext,
-  ): Answer<A> | Promise<Answer<A>>;
+  handle(request: Request<A>, context: RequestContext): Eventual<Answer<A>>;
   /** Builds the response that rejects the whole request, in `version`. */
   refuse(request: Request<A>, refusal: Refusal, version: number): Answer<A>;
 }

@@ -8,8 +8,8 @@ import {
   Fault,
   type Receiver,
   type Socket,
-  type Timer,
 } from "@odradek/base";
+import { Deadlines, type Expiring, NO_DEADLINE } from "@odradek/base/async/deadlines";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import { Reader } from "@odradek/protocol/wire/reader";
@@ -33,11 +33,27 @@ const SMALL_RESPONSE_BYTES_MAX = 16 * 1024;
 /** Memory in which this thread writes its requests and small responses, one after the other. */
 const slab = new Slab();
 
-interface Asked {
-  readonly correlationId: number;
-  timer: Timer;
-  resolve(frame: Uint8Array): void;
-  reject(cause: Error): void;
+/** A request in flight. */
+class Asked implements Expiring {
+  deadlineMs = 0;
+  deadlineIndex = NO_DEADLINE;
+  correlationId = 0;
+  /** The throttle time by which the deadline has been extended, or that had passed before. */
+  throttledMs = 0;
+  readonly parts: readonly Uint8Array[];
+  readonly timeoutMs: number;
+  readonly response = Promise.withResolvers<Uint8Array>();
+  readonly #timeOut: (asked: Asked) => void;
+
+  constructor(parts: readonly Uint8Array[], timeoutMs: number, timeOut: (asked: Asked) => void) {
+    this.parts = parts;
+    this.timeoutMs = timeoutMs;
+    this.#timeOut = timeOut;
+  }
+
+  expire(): void {
+    this.#timeOut(this);
+  }
 }
 
 /** A request without an answer has no second part. */
@@ -73,6 +89,7 @@ export class Peer implements Receiver {
   #lent: Uint8Array[] = [];
   readonly #asked: Asked[] = [];
   readonly #throttled: ThrottledTime;
+  readonly #deadlines: Deadlines;
   #correlationId = 0;
   /** Whether nothing has been received. */
   #isNew = true;
@@ -85,6 +102,7 @@ export class Peer implements Receiver {
     this.#clock = options.clock;
     this.#clientId = options.clientId;
     this.#throttled = new ThrottledTime(options.clock);
+    this.#deadlines = new Deadlines(options.clock);
     this.#spares = options.spares;
     const bytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX;
     this.#cutter = new FrameCutter(bytesMax, this.#spares, { isGiven: true });
@@ -158,22 +176,23 @@ export class Peer implements Receiver {
     parts: readonly Uint8Array[],
     { timeoutMs, isLogin = false }: AskOptions,
   ): Promise<Uint8Array> {
-    return new Promise((resolve, reject) => {
-      if (this.#cause !== undefined) return reject(this.#cause);
-      let throttledMs = this.#throttled.passedMs;
-      const timeOut = (): void => {
-        const moreMs = this.#throttled.totalMs - throttledMs;
-        // A late answer would be taken for that of the next request.
-        if (moreMs <= 0) return this.destroy(this.late(parts, timeoutMs));
-        throttledMs += moreMs;
-        asked.timer = this.#clock.schedule(moreMs, timeOut);
-      };
-      const timer = this.#clock.schedule(timeoutMs, timeOut);
-      const asked: Asked = { correlationId: this.#correlationId, timer, resolve, reject };
-      if (isLogin) this.#write(parts, asked);
-      else this.#send(parts, asked);
-    });
+    if (this.#cause !== undefined) return Promise.reject(this.#cause);
+    const asked = new Asked(parts, timeoutMs, this.#timeOut);
+    asked.correlationId = this.#correlationId;
+    asked.throttledMs = this.#throttled.passedMs;
+    this.#deadlines.add(asked, timeoutMs);
+    if (isLogin) this.#write(parts, asked);
+    else this.#send(parts, asked);
+    return asked.response.promise;
   }
+
+  readonly #timeOut = (asked: Asked): void => {
+    const moreMs = this.#throttled.totalMs - asked.throttledMs;
+    // A late response would be taken for that of the next request.
+    if (moreMs <= 0) return this.destroy(this.late(asked.parts, asked.timeoutMs));
+    asked.throttledMs += moreMs;
+    this.#deadlines.add(asked, moreMs);
+  };
 
   received(bytes: Uint8Array): void {
     if (this.#isNew && isTlsAlert(bytes)) return this.destroy(this.#wantsTls());
@@ -198,10 +217,8 @@ export class Peer implements Receiver {
   ended(cause: Error | undefined): void {
     this.#cause ??= new ConnectionEnded(this.remote, cause);
     const held = this.#held?.splice(0).map(([, asked]) => asked) ?? [];
-    for (const asked of [...this.#asked.splice(0), ...held]) {
-      asked?.timer.cancel();
-      asked?.reject(this.#cause);
-    }
+    this.#deadlines.clear();
+    for (const asked of [...this.#asked.splice(0), ...held]) asked?.response.reject(this.#cause);
   }
 
   close(): void {
@@ -255,8 +272,8 @@ export class Peer implements Receiver {
         `Received a response with an unknown correlation id: ${correlationId}`,
       );
     }
-    asked.timer.cancel();
-    asked.resolve(frame);
+    this.#deadlines.remove(asked);
+    asked.response.resolve(frame);
   }
 
   #encode<A extends AnyApi>(api: A, version: number, body: RequestDraft<A>): Uint8Array[] {

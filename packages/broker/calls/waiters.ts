@@ -111,7 +111,7 @@ export function whenReady(options: WaitOptions, ended: (end: WaitEnd) => void): 
 const abortWaiters = new WeakMap<AbortSignal, Waiters>();
 
 /** All waits of a connection share one listener, because adding one costs more than a wait. */
-function waitersOf(signal: AbortSignal): Waiters {
+export function waitersOf(signal: AbortSignal): Waiters {
   const known = abortWaiters.get(signal);
   if (known !== undefined) return known;
   const waiters = new Waiters();

@@ -3,6 +3,7 @@
 // does (`../reactors/link/routed.ts`).
 
 import type { Lease, NodeId, PartitionRef, Uuid } from "@odradek/base";
+import type { Eventual, Later } from "@odradek/base/async/pending";
 import type { AbortedTransaction, EpochEnd, ProducerState } from "@odradek/log";
 import type { DirectoryPreference } from "../directories/log_directories.ts";
 import type { CallOutcome, Refused } from "../calls/refused.ts";
@@ -218,7 +219,7 @@ export type Outcomes<T> = readonly CallOutcome<T>[];
 
 /** Lists of calls get one answer for each, in order. A refused call does not affect the others. */
 export interface PartitionService {
-  append(calls: readonly AppendCall[], terms: AppendTerms): MaybePromise<Outcomes<AppendAnswer>>;
+  append(calls: readonly AppendCall[], terms: AppendTerms): Eventual<Outcomes<AppendAnswer>>;
   /**
    * Resolves when all batches that `append` was given so far are in their files, or copied.
    * Undefined: they are. Until then batches in shared memory must stay as they are; others only
@@ -228,7 +229,7 @@ export interface PartitionService {
   /** The caller has to release the leases in the answers. */
   fetch(calls: readonly FetchCall[], limits: FetchLimits): MaybePromise<Outcomes<FetchAnswer>>;
   /** Resolves when there is enough to fetch, something else must be told, or the time is up. */
-  waitForData(calls: readonly FetchCall[], terms: WaitTerms): Promise<void>;
+  waitForData(calls: readonly FetchCall[], terms: WaitTerms): Later<void>;
   /**
    * Watches a partition that had nothing for a call, so that it need not be read again. Returns
    * undefined if it must be read.

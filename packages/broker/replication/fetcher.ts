@@ -148,11 +148,11 @@ export class ReplicaFetcher {
     if (!this.#isFetching || this.#isStale) return;
     this.#isStale = true;
     // The session is lost with the connection, so the next fetch names all partitions.
-    const delayMs = Math.max(INTERRUPT_MS, this.#spacingMs);
+    const delayMs = Math.max(INTERRUPT_MS, this.#spacingMs());
     this.#interruption = this.#options.clock.schedule(delayMs, () => this.#connection?.destroy());
   }
 
-  get #spacingMs(): number {
+  #spacingMs(): number {
     return Math.min(SPACING.msMax, this.#options.session.size * SPACING.msPerPartition);
   }
 
@@ -169,8 +169,8 @@ export class ReplicaFetcher {
         failures = 0;
         // A fenced broker is in no ISR. No write waits for it, and the leader reads all of its
         // partitions for each fetch.
-        if (this.#spacingMs > INTERRUPT_MS && this.#options.isFenced()) {
-          await sleep(this.#options.clock, this.#spacingMs, signal).catch(() => undefined);
+        if (this.#spacingMs() > INTERRUPT_MS && this.#options.isFenced()) {
+          await sleep(this.#options.clock, this.#spacingMs(), signal).catch(() => undefined);
         }
       } catch (error) {
         if (!(error instanceof Fault || error instanceof Malformed)) throw error;

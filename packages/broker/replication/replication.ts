@@ -78,7 +78,7 @@ export class Replication implements ReplicaFeature {
     this.#followerThrottle = new Throttle({ ...options, side: "follower" });
     this.cluster = {
       brokerEpoch: options.brokerEpoch,
-      lagMsMax: () => this.#lagMsMax,
+      lagMsMax: () => this.#lagMsMax(),
       isEligible: (partition, id, epoch) => this.#isEligible(partition, id, epoch),
       isPast: (id, epoch) => epoch >= 0 && epoch < (options.broker(id)?.epoch ?? -1),
       isNear: (id, { rack, listener }) => {
@@ -194,14 +194,14 @@ export class Replication implements ReplicaFeature {
       isOnDisk(partition, found);
   }
 
-  get #lagMsMax(): number {
+  #lagMsMax(): number {
     return this.#options.config().value("replica.lag.time.max.ms");
   }
 
   /** Looks at intervals for followers that have stopped fetching, of which no request tells. */
   #planCheck(): void {
     const { clock, partitions } = this.#options;
-    this.#check = clock.schedule(this.#lagMsMax / 2, () => {
+    this.#check = clock.schedule(this.#lagMsMax() / 2, () => {
       for (const partition of partitions()) {
         if (partition.hasFollowers) this.#changes.add(partition);
       }

@@ -1,12 +1,12 @@
 // Fetch: opens the request's session, reads its partitions (`fetch_reading.ts`), and builds the
 // response (`fetch_answer.ts`).
 
+import { andThen, type Eventual } from "@odradek/base/async/pending";
 import { type Endpoint, endpoint } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { Fetch, type FetchRequest, type FetchResponse } from "@odradek/protocol/messages/fetch";
 import type { Refusal } from "@odradek/protocol/refusal";
-import { codeOf, isRefused, unlessRevoked } from "../calls/refused.ts";
-import type { MaybePromise } from "../partitions/service.ts";
+import { codeOf, isRefused, type Refused, unlessRevoked } from "../calls/refused.ts";
 import type { Session, SessionEntry } from "../sessions/session.ts";
 import {
   NEW_SESSION_EPOCH,
@@ -41,59 +41,82 @@ export function fetchEndpoint(all: FetchServices): Endpoint {
   });
 }
 
-function handleFetch(fetch: IncomingFetch): MaybePromise<FetchResponse> {
+/** A fetch with the session that it names or wants, if any. */
+interface SessionFetch {
+  readonly fetch: IncomingFetch;
+  readonly request: SessionRequest | undefined;
+}
+
+function handleFetch(fetch: IncomingFetch): Eventual<FetchResponse> {
   const { sessionId, sessionEpoch } = fetch.request;
-  if (sessionId === NO_SESSION && sessionEpoch === NO_SESSION_EPOCH) return fullFetch(fetch);
+  if (sessionId === NO_SESSION && sessionEpoch === NO_SESSION_EPOCH) {
+    return read(undefined, { fetch, request: undefined });
+  }
   const request = sessionRequestOf(fetch);
-  return andThen(fetch.services.sessions.open(request), (session) => {
-    if (session === undefined) return fullFetch(fetch, request);
-    if (!isRefused(session)) return incrementalFetch(fetch, session);
+  return andThen(fetch.services.sessions.open(request), read, { fetch, request });
+}
+
+/** An incremental fetch reads only the partitions of its session that have changed. */
+function read(
+  session: Session | Refused | undefined,
+  state: SessionFetch,
+): Eventual<FetchResponse> {
+  const { fetch } = state;
+  if (session === undefined) return andThen(new FetchReading(fetch).read(), fullResponse, state);
+  if (isRefused(session)) {
     return { errorCode: codeOf(session), sessionId: NO_SESSION, responses: [] };
-  });
-}
-
-/** Responds for all partitions of the request, and creates a session of them if it wants one. */
-function fullFetch(fetch: IncomingFetch, request?: SessionRequest): MaybePromise<FetchResponse> {
-  const { services, context, limits } = fetch;
-  return andThen(new FetchReading(fetch, undefined).read(), (parts) => {
-    const wantsSession = request?.sessionEpoch === NEW_SESSION_EPOCH;
-    if (wantsSession) movesFor(services, context, parts);
-    else countFetch(services, context, parts);
-    const throttled = withheld(fetch, parts, NO_SESSION);
-    if (throttled !== undefined) return throttled;
-    // A follower's session evicts those of consumers, so claiming a replica id is not enough.
-    const isImpostor = limits.replicaId >= 0 && parts.some(isDenied);
-    if (!wantsSession || isImpostor || hasManyUnresolved(parts)) {
-      return fetchAnswer(fetch, parts, NO_SESSION);
-    }
-    const outcomes = parts.map(({ outcome }) => outcome);
-    const created = services.sessions.create(request, outcomes);
-    return andThen(created, (sessionId) => {
-      // A log may have been truncated while a full cache waited for another reactor's slot.
-      for (const part of parts) part.outcome = unlessRevoked(part.outcome);
-      return fetchAnswer(fetch, parts, sessionId);
-    });
-  });
-}
-
-/** Reads only the partitions that have changed, and responds for those that have news. */
-function incrementalFetch(fetch: IncomingFetch, session: Session): MaybePromise<FetchResponse> {
+  }
   // The session has ended, because the request has removed its last partition.
   if (session.size === 0) return fetchAnswer(fetch, [], NO_SESSION);
   const reading = new FetchReading(fetch, session);
-  return andThen(reading.read(), (parts) => {
-    const { services, context } = fetch;
-    if (session.isFollower) countSessionFetch(services, context, { parts, size: session.size });
-    else countOwner(services, context, parts);
-    const throttled = withheld(fetch, parts, session.id);
-    const response = throttled ?? fetchAnswer(fetch, newsOf(parts, session, reading), session.id);
-    // The client's next fetch gets FETCH_SESSION_ID_NOT_FOUND, and it continues with full fetches.
-    if (hasManyUnresolved(parts)) fetch.services.sessions.evict(session);
-    return response;
-  });
+  return andThen(reading.read(), incrementalResponse, { fetch, session, reading });
 }
 
-function newsOf(parts: readonly FetchPart[], session: Session, reading: FetchReading): FetchPart[] {
+/** Responds for all partitions of the request, and creates a session of them if it wants one. */
+function fullResponse(
+  parts: readonly FetchPart[],
+  { fetch, request }: SessionFetch,
+): Eventual<FetchResponse> {
+  const { services, context, limits } = fetch;
+  const wantsSession = request?.sessionEpoch === NEW_SESSION_EPOCH;
+  if (wantsSession) movesFor(services, context, parts);
+  else countFetch(services, context, parts);
+  const throttled = withheld(fetch, parts, NO_SESSION);
+  if (throttled !== undefined) return throttled;
+  // A follower's session evicts those of consumers, so claiming a replica id is not enough.
+  const isImpostor = limits.replicaId >= 0 && parts.some(isDenied);
+  if (!wantsSession || isImpostor || hasManyUnresolved(parts)) {
+    return fetchAnswer(fetch, parts, NO_SESSION);
+  }
+  const outcomes = parts.map(({ outcome }) => outcome);
+  const respond = (sessionId: number): FetchResponse => {
+    // A log may have been truncated while a full cache waited for another reactor's slot.
+    for (const part of parts) part.outcome = unlessRevoked(part.outcome);
+    return fetchAnswer(fetch, parts, sessionId);
+  };
+  return andThen(services.sessions.create(request, outcomes), respond, undefined);
+}
+
+interface IncrementalFetch {
+  readonly fetch: IncomingFetch;
+  readonly session: Session;
+  readonly reading: FetchReading;
+}
+
+/** Responds for the partitions that have news. */
+function incrementalResponse(parts: readonly FetchPart[], state: IncrementalFetch): FetchResponse {
+  const { fetch, session } = state;
+  const { services, context } = fetch;
+  if (session.isFollower) countSessionFetch(services, context, { parts, size: session.size });
+  else countOwner(services, context, parts);
+  const throttled = withheld(fetch, parts, session.id);
+  const response = throttled ?? fetchAnswer(fetch, newsOf(parts, state), session.id);
+  // The client's next fetch gets FETCH_SESSION_ID_NOT_FOUND, and it continues with full fetches.
+  if (hasManyUnresolved(parts)) services.sessions.evict(session);
+  return response;
+}
+
+function newsOf(parts: readonly FetchPart[], { session, reading }: IncrementalFetch): FetchPart[] {
   const news: FetchPart[] = [];
   for (const part of parts) {
     if (session.report(part.entry as SessionEntry, part.outcome)) news.push(part);
@@ -109,14 +132,6 @@ function hasManyUnresolved(parts: readonly FetchPart[]): boolean {
 
 function isDenied({ outcome }: FetchPart): boolean {
   return isRefused(outcome) && outcome.refused === "TOPIC_AUTHORIZATION_FAILED";
-}
-
-/** Like `then`, but a fetch that need not wait gets its response without a promise. */
-function andThen<T, R>(
-  value: MaybePromise<T>,
-  next: (value: T) => MaybePromise<R>,
-): MaybePromise<R> {
-  return value instanceof Promise ? value.then(next) : next(value);
 }
 
 /** Versions before 7 have no top-level error code, so each partition gets it too. */

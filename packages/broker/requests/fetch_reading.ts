@@ -1,5 +1,12 @@
 // Reads the partitions of a fetch, and waits and reads again until there is enough to respond.
 
+import {
+  type Eventual,
+  type Later,
+  type ResultListener,
+  PendingResult,
+  whenSettled,
+} from "@odradek/base/async/pending";
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import { CLUSTER } from "@odradek/network";
 import {
@@ -30,7 +37,7 @@ type Parts = readonly FetchPart[];
 const NOT_READ: Refused = { refused: "UNKNOWN_SERVER_ERROR" };
 const FIRST_READ = -1;
 
-export class FetchReading {
+export class FetchReading extends PendingResult<Parts> implements ResultListener<void> {
   readonly #fetch: IncomingFetch;
   readonly #session: Session | undefined;
   #bytesMin: number;
@@ -43,9 +50,13 @@ export class FetchReading {
   #topic: TopicImage | undefined;
   /** Whether a read has found a fetch offset that is only in tiered storage. */
   #hasRemote = false;
+  /** The result of the read before the current wait, and its size. */
+  #parts: Parts | undefined;
+  #bytesBefore = FIRST_READ;
 
-  /** `session`: undefined for a full fetch. */
-  constructor(fetch: IncomingFetch, session: Session | undefined) {
+  /** A full fetch has no `session`. */
+  constructor(fetch: IncomingFetch, session?: Session) {
+    super();
     const { services, request, limits } = fetch;
     this.#fetch = fetch;
     this.#session = session;
@@ -53,16 +64,28 @@ export class FetchReading {
     this.#deadlineMs = services.clock.monotonic() + request.maxWaitMs;
   }
 
-  /** Returns no promise if the first read finds enough without the disk or another reactor. */
-  read(): MaybePromise<Parts> {
+  /** Returns the parts at once if it finds enough without the disk or another reactor. */
+  read(): Eventual<Parts> {
     const { services, limits } = this.#fetch;
     const catchingUp = limits.replicaId < 0 ? services.partitions.catchUp?.() : undefined;
-    if (catchingUp !== undefined) {
-      return this.#readUntilDone(catchingUp.then(() => this.#readOnce(this.#resolveAll())));
+    if (catchingUp === undefined) return this.#proceed(this.#readOnce(this.#resolveAll())) ?? this;
+    whenSettled(catchingUp as Promise<void>, this);
+    return this;
+  }
+
+  /** Called when a wait has ended. */
+  settled(): void {
+    let parts: Parts | undefined;
+    try {
+      parts = this.#proceed(this.#readAgain(this.#parts));
+    } catch (error) {
+      return this.reject(error);
     }
-    const parts = this.#readOnce(this.#resolveAll());
-    const isEnough = !(parts instanceof Promise) && this.#isEnough(parts, FIRST_READ);
-    return isEnough && !this.#hasRemote ? parts : this.#readUntilDone(parts);
+    if (parts !== undefined) this.resolve(parts);
+  }
+
+  failed(error: unknown): void {
+    this.reject(error);
   }
 
   /** Lets a partition without news rest in its session. Returns whether it does. */
@@ -75,19 +98,26 @@ export class FetchReading {
     );
   }
 
-  async #readUntilDone(first: MaybePromise<Parts>): Promise<Parts> {
+  /** Returns the parts if they are the response. Otherwise begins the next step. */
+  #proceed(parts: MaybePromise<Parts>): Parts | undefined {
+    if (parts instanceof Promise) return void this.#proceedLater(parts);
+    if (this.#hasRemote) return void this.resolve(this.#readRemote(parts));
+    if (this.#isEnough(parts, this.#bytesBefore)) return parts;
     const { services, context } = this.#fetch;
-    let reading = first;
-    let bytesBefore = FIRST_READ;
-    for (;;) {
-      const parts = reading instanceof Promise ? await reading : reading;
-      if (this.#hasRemote) return await this.#readRemote(parts);
-      if (this.#isEnough(parts, bytesBefore)) return parts;
-      const timeoutMs = this.#deadlineMs - services.clock.monotonic();
-      if (timeoutMs <= 0 || context.signal.aborted) return parts;
-      bytesBefore = bytesOf(parts);
-      await this.#wait(parts, timeoutMs, context.signal);
-      reading = this.#readAgain(parts);
+    const timeoutMs = this.#deadlineMs - services.clock.monotonic();
+    if (timeoutMs <= 0 || context.signal.aborted) return parts;
+    this.#parts = parts;
+    this.#bytesBefore = bytesOf(parts);
+    whenSettled(this.#wait(parts, timeoutMs, context.signal), this);
+    return undefined;
+  }
+
+  async #proceedLater(reading: Promise<Parts>): Promise<void> {
+    try {
+      const parts = this.#proceed(await reading);
+      if (parts !== undefined) this.resolve(parts);
+    } catch (error) {
+      this.reject(error);
     }
   }
 
@@ -105,7 +135,7 @@ export class FetchReading {
     try {
       await remote.start(parts);
       if (remote.isPending && !this.#isEnough(parts, FIRST_READ)) {
-        await remote.wait(context.signal, (ms, signal) => this.#wait(first, ms, signal));
+        await remote.wait(context.signal, async (ms, signal) => this.#wait(first, ms, signal));
         parts = await this.#readAgain(parts);
       }
       remote.complete(parts);
@@ -115,11 +145,11 @@ export class FetchReading {
     }
   }
 
-  #readAgain(parts: Parts): MaybePromise<Parts> {
+  #readAgain(parts: Parts | undefined): MaybePromise<Parts> {
     // A fetch may wait for as long as its client likes, so an ACL may have been revoked.
     const isResolved =
       this.#session === undefined && this.#revision === this.#fetch.services.hooks.revision();
-    return this.#readOnce(isResolved ? parts : this.#resolveAll());
+    return this.#readOnce((isResolved ? parts : undefined) ?? this.#resolveAll());
   }
 
   #readOnce(parts: Parts): MaybePromise<Parts> {
@@ -156,7 +186,7 @@ export class FetchReading {
     return !mayGetMore || bytes >= this.#bytesMin || bytes === bytesBefore;
   }
 
-  #wait(parts: Parts, timeoutMs: number, signal: AbortSignal): Promise<void> {
+  #wait(parts: Parts, timeoutMs: number, signal: AbortSignal): Later<void> {
     const { services, limits } = this.#fetch;
     // A resting partition may have woken while the read waited for the disk or another reactor.
     const resting = this.#session?.nextWaking(this.#wakeups);

@@ -2,6 +2,7 @@
 // them have what their acks ask for.
 
 import { int64Of } from "@odradek/base";
+import { andThen, type Eventual } from "@odradek/base/async/pending";
 import type { ClusterImage, TopicImage } from "@odradek/metadata";
 import { isPaused, PAUSED_TOPICS_KEY } from "@odradek/metadata/guards/paused_topics";
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
@@ -55,7 +56,8 @@ export function produceEndpoint(all: ProduceServices): Endpoint {
     advertised: [0, Produce.versions[1]],
     overlaps: true,
     readsInPlace: true,
-    handle: (request, context) => handleProduce({ services, rejected, floods, request, context }),
+    handle: (request, context) =>
+      handleProduce({ services, rejected, floods, request, context, parts: [] }),
     refuse: (request, refusal) => refuseAll(request, refusal),
   });
 }
@@ -77,11 +79,13 @@ interface IncomingProduce {
   readonly floods: ProducerFloods | undefined;
   readonly request: ProduceRequest;
   readonly context: RequestContext;
+  readonly parts: Part[];
 }
 
-function handleProduce(produce: IncomingProduce) {
-  const { services, request, context } = produce;
-  const parts: Part[] = [];
+type Result = Eventual<ProduceResponse | undefined>;
+
+function handleProduce(produce: IncomingProduce): Result {
+  const { services, request, context, parts } = produce;
   const calls: AppendCall[] = [];
   for (const topic of withoutRepeats(request.topicData)) {
     if (topic.partitionData.length === 0) continue;
@@ -95,22 +99,22 @@ function handleProduce(produce: IncomingProduce) {
   }
   if (request.transactionalId !== null) checkProducer(parts);
   countOwner(services, context, parts);
-  if (services.schemas?.isActive === true) return appendValidated(produce, parts, services.schemas);
-  return append(produce, parts, calls);
+  if (services.schemas?.isActive === true) return appendValidated(produce, services.schemas);
+  return append(produce, calls);
 }
 
-function appendValidated(produce: IncomingProduce, parts: Part[], schemas: SchemaValidation) {
+function appendValidated(produce: IncomingProduce, schemas: SchemaValidation): Result {
+  const { context, parts } = produce;
   const accepted = (): AppendCall[] => parts.flatMap(({ call }) => call ?? []);
-  return schemas.check(produce.context.connection, parts, () => append(produce, parts, accepted()));
+  return schemas.check(context.connection, parts, () => append(produce, accepted()));
 }
 
-function append(produce: IncomingProduce, parts: readonly Part[], calls: readonly AppendCall[]) {
+function append(produce: IncomingProduce, calls: readonly AppendCall[]): Result {
   const { services, request, context } = produce;
   const terms = { timeoutMs: request.timeoutMs };
   const outcomes = calls.length === 0 ? [] : services.partitions.append(calls, terms);
   context.releaseRequest?.();
-  if (!(outcomes instanceof Promise)) return answer(produce, parts, outcomes);
-  return outcomes.then((settled) => answer(produce, parts, settled));
+  return andThen(outcomes, answer, produce);
 }
 
 /** Merges repeated topics. A repeated partition keeps its first position, and its last batch. */
@@ -216,31 +220,24 @@ function checkAcks(acks: number): void {
   }
 }
 
-function answer(
-  produce: IncomingProduce,
-  parts: readonly Part[],
-  outcomes: Outcomes<AppendAnswer>,
-): ProduceResponse | undefined {
-  const { floods, request, context } = produce;
+function answer(outcomes: Outcomes<AppendAnswer>, produce: IncomingProduce): Result {
+  const { floods, request, context, parts } = produce;
   let next = 0;
   for (const part of parts) {
     if (part.call === undefined) continue;
     part.outcome = asKnownIn(context.version, outcomes[next++]);
     if (part.outcome && isRefused(part.outcome)) floods?.report(context, part.outcome);
   }
-  if (request.acks !== ACKS_NONE) return responseOf(produce, parts);
+  if (request.acks !== ACKS_NONE) return responseOf(produce);
   // With acks=0 there is no response, so closing the connection reports the error.
   if (parts.some(({ outcome }) => outcome === undefined || isRefused(outcome))) {
-    context.unsentResponse = responseOf(produce, parts);
+    context.unsentResponse = responseOf(produce);
     context.closeConnection();
   }
   return undefined;
 }
 
-function responseOf(
-  { services, context }: IncomingProduce,
-  parts: readonly Part[],
-): ProduceResponse {
+function responseOf({ services, context, parts }: IncomingProduce): ProduceResponse {
   const leaders: number[] = [];
   const responses: TopicAnswer[] = [];
   const image = services.image();

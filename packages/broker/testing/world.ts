@@ -25,7 +25,7 @@ export interface World {
   readonly disk: SimulatedDisk;
   readonly context: OpenContext;
   /** Lets time pass until it has settled. */
-  settle<T>(promise: Promise<T> | T): Promise<T>;
+  settle<T>(promise: PromiseLike<T> | T): Promise<T>;
 }
 
 export function simulatedWorld(seed = 1): World {

@@ -35,12 +35,12 @@ export class EntryFile<T> {
     this.#last = last;
   }
 
-  get #entryBytes(): number {
+  #entryBytes(): number {
     return this.#format.sizeBytes;
   }
 
-  get #entriesPerBlock(): number {
-    return Math.floor(POOL.blockBytes / this.#entryBytes);
+  #entriesPerBlock(): number {
+    return Math.floor(POOL.blockBytes / this.#entryBytes());
   }
 
   get count(): number {
@@ -48,12 +48,12 @@ export class EntryFile<T> {
   }
 
   get unwrittenBytes(): number {
-    return this.#pendingCount * this.#entryBytes;
+    return this.#pendingCount * this.#entryBytes();
   }
 
   append(entry: T): void {
-    const at = this.#pendingCount * this.#entryBytes;
-    if (at + this.#entryBytes > this.#pendingBytesMax) this.#grow();
+    const at = this.#pendingCount * this.#entryBytes();
+    if (at + this.#entryBytes() > this.#pendingBytesMax) this.#grow();
     this.#format.write(this.#pending, at, entry);
     this.#pendingCount++;
   }
@@ -66,10 +66,10 @@ export class EntryFile<T> {
   at(index: number): T {
     const { read } = this.#format;
     if (index >= this.#written) {
-      return read(this.#pending, (index - this.#written) * this.#entryBytes);
+      return read(this.#pending, (index - this.#written) * this.#entryBytes());
     }
-    const view = this.#block(Math.floor(index / this.#entriesPerBlock));
-    return read(view, (index % this.#entriesPerBlock) * this.#entryBytes);
+    const view = this.#block(Math.floor(index / this.#entriesPerBlock()));
+    return read(view, (index % this.#entriesPerBlock()) * this.#entryBytes());
   }
 
   /** The last entry for which `isWithin` holds; it must hold for a prefix of all entries. */
@@ -90,7 +90,7 @@ export class EntryFile<T> {
 
   /** A binary search over blocks, which tries the most recent one first. */
   #countWritten(isWithin: (entry: T) => boolean): number {
-    const perBlock = this.#entriesPerBlock;
+    const perBlock = this.#entriesPerBlock();
     let count = 0;
     let low = 0;
     let high = Math.ceil(this.#written / perBlock);
@@ -118,20 +118,20 @@ export class EntryFile<T> {
     );
     if (
       count >= this.#written &&
-      this.file.size === this.#written * this.#entryBytes
+      this.file.size === this.#written * this.#entryBytes()
     ) return;
     this.#written = Math.min(this.#written, count);
     this.#last = undefined;
     this.#blocks?.clear();
-    await this.file.truncate(this.#written * this.#entryBytes);
+    await this.file.truncate(this.#written * this.#entryBytes());
   }
 
   /** Writes the new entries, and frees their memory. After a Fault nothing has changed. */
   write(): void {
     if (this.#pendingCount === 0) return;
     const { last } = this;
-    const bytes = new Uint8Array(this.#pending.buffer, 0, this.#pendingCount * this.#entryBytes);
-    this.file.write([bytes], this.#written * this.#entryBytes);
+    const bytes = new Uint8Array(this.#pending.buffer, 0, this.#pendingCount * this.#entryBytes());
+    this.file.write([bytes], this.#written * this.#entryBytes());
     this.#written += this.#pendingCount;
     this.#last = last;
     this.#pendingCount = 0;
@@ -145,7 +145,7 @@ export class EntryFile<T> {
     let high = count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (isWithin(read(view, middle * this.#entryBytes))) low = middle + 1;
+      if (isWithin(read(view, middle * this.#entryBytes()))) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -153,14 +153,14 @@ export class EntryFile<T> {
 
   /** The written entries of a block. Valid until the next call. */
   #block(number: number): DataView {
-    const first = number * this.#entriesPerBlock;
-    const end = Math.min(this.#written, first + this.#entriesPerBlock);
+    const first = number * this.#entriesPerBlock();
+    const end = Math.min(this.#written, first + this.#entriesPerBlock());
     this.#blocks ??= new BlockCache(this.file, POOL);
-    return this.#blocks.get(first * this.#entryBytes, end * this.#entryBytes).view;
+    return this.#blocks.get(first * this.#entryBytes(), end * this.#entryBytes()).view;
   }
 
   #grow(): void {
-    this.#pendingBytesMax = Math.max(this.#entryBytes * 8, this.#pendingBytesMax * 2);
+    this.#pendingBytesMax = Math.max(this.#entryBytes() * 8, this.#pendingBytesMax * 2);
     const grown = new Uint8Array(this.#pendingBytesMax);
     grown.set(new Uint8Array(this.#pending.buffer));
     this.#pending = new DataView(grown.buffer);

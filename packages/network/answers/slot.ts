@@ -2,6 +2,7 @@
 // its handler gets. One object for both saves an allocation for each request.
 
 import type { Lease } from "@odradek/base";
+import type { ResultListener } from "@odradek/base/async/pending";
 import type { ConnectionFacts, RequestContext } from "../context.ts";
 import type { AnsweredRequest } from "../counters/request_counters.ts";
 import type { Opened, RequestOutcome } from "../dispatch.ts";
@@ -13,9 +14,11 @@ export interface SlotStart {
   /** Monotonic ms. */
   readonly receivedAtMs: number;
   readonly signal: AbortSignal;
+  /** Called with an outcome that arrives later. */
+  readonly settle: (slot: Slot, outcome: RequestOutcome) => void;
 }
 
-export class Slot implements RequestContext, AnsweredRequest {
+export class Slot implements RequestContext, AnsweredRequest, ResultListener<RequestOutcome> {
   readonly opened: Opened;
   readonly sizeBytes: number;
   readonly connection: ConnectionFacts;
@@ -30,6 +33,7 @@ export class Slot implements RequestContext, AnsweredRequest {
   reservation: Reservation | undefined;
   /** Set for a listing that has started while unread responses exceed their pool. */
   mustBeSmall = false;
+  readonly #settle: SlotStart["settle"];
   #isRequestReleased = false;
   #hasHandlerReturned = false;
   /** See `AnsweredRequest`. */
@@ -44,6 +48,16 @@ export class Slot implements RequestContext, AnsweredRequest {
     this.connection = start.connection;
     this.receivedAtMs = start.receivedAtMs;
     this.signal = start.signal;
+    this.#settle = start.settle;
+  }
+
+  settled(outcome: RequestOutcome): void {
+    this.#settle(this, outcome);
+  }
+
+  /** Dispatch turns the errors of handlers into outcomes, so this is a bug that ends the thread. */
+  failed(error: unknown): void {
+    void Promise.reject(error);
   }
 
   get api(): string {

@@ -1,6 +1,7 @@
 // Carries out a request of a client that may have a quota. The answer says how long the client has
 // to wait, and leaves at once; then the connection is not read for that time (KIP-219).
 
+import { type Eventual, isLater } from "@odradek/base/async/pending";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
@@ -31,8 +32,8 @@ const OF_BROKERS_SINCE = 4;
 export function throttled<Done extends Outcome>(
   quotas: ClientQuotas,
   request: Request,
-  carryOut: () => Done | Promise<Done>,
-): Done | Promise<Done> {
+  carryOut: () => Eventual<Done>,
+): Eventual<Done> {
   // Whose quota it is shows when the client has logged in.
   if (request.context.connection.login?.isOver === false) return carryOut();
   const { endpoint, body } = request.opened;
@@ -41,7 +42,7 @@ export function throttled<Done extends Outcome>(
   const beganMs = quotas.timeMs;
   const outcome = carryOut();
   const workedMs = quotas.timeMs - beganMs;
-  if (!(outcome instanceof Promise)) {
+  if (!isLater(outcome)) {
     return withThrottle(quotas, request, { outcome, workedMs, producedBytes });
   }
   return outcome.then((settled) => {

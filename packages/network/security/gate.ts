@@ -2,6 +2,7 @@
 // expired but another login. `connection.ts` asks when a request starts, not when it is read: the
 // one before it may change the answer.
 
+import { type Eventual, isLater } from "@odradek/base/async/pending";
 import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import type { SaslAuthenticateResponse } from "@odradek/protocol/messages/sasl_authenticate";
 import { SaslHandshake } from "@odradek/protocol/messages/sasl_handshake";
@@ -14,7 +15,7 @@ import type { Dispatch, Opened, RequestOutcome } from "../dispatch.ts";
 import type { LoginState } from "./login_state.ts";
 import { BARE_TOKEN } from "./sasl/endpoints.ts";
 
-type Outcome = RequestOutcome | Promise<RequestOutcome>;
+type Outcome = Eventual<RequestOutcome>;
 
 /** Opens a frame, which may be a token without a header. Malformed as `Dispatch.open`. */
 export function openFrame(dispatch: Dispatch, frame: Uint8Array, login: LoginState): Opened {
@@ -65,7 +66,7 @@ function bareAnswer({ answer, version }: RequestOutcome): RequestOutcome {
 
 /** Who asks for an unknown version, or names no proper software, may ask again. */
 function isAnswered(outcome: Outcome): boolean {
-  if (outcome instanceof Promise) return true;
+  if (isLater(outcome)) return true;
   return (outcome.answer as { readonly errorCode: number }).errorCode === 0;
 }
 
@@ -74,7 +75,7 @@ function untilAnswered(login: LoginState, answer: () => Outcome): Outcome {
   login.isBusy = true;
   try {
     const outcome = answer();
-    if (outcome instanceof Promise) return outcome.finally(() => (login.isBusy = false));
+    if (isLater(outcome)) return Promise.resolve(outcome).finally(() => (login.isBusy = false));
     login.isBusy = false;
     return outcome;
   } catch (error) {

@@ -120,7 +120,7 @@ export class LoginState {
   /** How a request of an API is treated in the current state. */
   admit(key: number): Admittance {
     if (this.#stage === "over") {
-      if (!this.#isExpired || (key === SaslHandshake.key && this.mayBegin)) return "served";
+      if (!this.#isExpired() || (key === SaslHandshake.key && this.mayBegin)) return "served";
       return "closed";
     }
     if (this.#stage === "exchange") return key === SaslAuthenticate.key ? "served" : "refused";
@@ -218,7 +218,7 @@ export class LoginState {
     return this.#user !== undefined;
   }
 
-  get #isExpired(): boolean {
+  #isExpired(): boolean {
     if (this.#expiresAtMs === Number.POSITIVE_INFINITY) return false;
     return this.#offered.clock.monotonic() > this.#expiresAtMs;
   }

@@ -151,7 +151,7 @@ export class TcpSocket implements Socket {
     if (this.#receiver === undefined) return 0;
     const length = Math.min(buffer.length - offset, this.#receiver.extraReadBytes?.() ?? Infinity);
     try {
-      return length === 0 ? 0 : readSync(this.#fd, buffer, offset, length, null);
+      return length === 0 ? 0 : readSync(this.#fd(), buffer, offset, length, null);
     } catch {
       // Nothing more has arrived, or the stream will report that the connection has ended.
       return 0;
@@ -243,7 +243,7 @@ export class TcpSocket implements Socket {
     if (!isReading || this.#cover !== undefined || this.#buffer === undefined) return;
     let length: number;
     try {
-      length = readSync(this.#fd, this.#buffer, 0, FIRST_READ_BYTES, null);
+      length = readSync(this.#fd(), this.#buffer, 0, FIRST_READ_BYTES, null);
     } catch {
       // Nothing has arrived yet, or the stream will report that the connection has ended.
       return;
@@ -252,7 +252,7 @@ export class TcpSocket implements Socket {
   }
 
   /** Negative if the socket has no descriptor. */
-  get #fd(): number {
+  #fd(): number {
     const handle = (this.#socket as unknown as WithHandle)._handle;
     return (handle as Partial<WithDescriptor> | null)?.fd ?? -1;
   }
@@ -299,7 +299,7 @@ export class TcpSocket implements Socket {
   tryWrite(bytes: Uint8Array): number {
     const socket = this.#socket;
     if (!socket?.writable || socket.writableLength > 0 || this.#cover !== undefined) return 0;
-    const fd = this.#fd;
+    const fd = this.#fd();
     try {
       return fd < 0 ? 0 : writeSync(fd, bytes, 0, bytes.length);
     } catch {
@@ -362,7 +362,7 @@ export class TcpSocket implements Socket {
     if (socket === undefined || this.#hasInputEnded || !socket.writable) return undefined;
     // Its keys are known to this thread only.
     if (this.#cover !== undefined) return undefined;
-    const copy = this.#fd < 0 ? undefined : this.#calls?.duplicate?.(this.#fd);
+    const copy = this.#fd() < 0 ? undefined : this.#calls?.duplicate?.(this.#fd());
     if (copy === undefined) return undefined;
     this.#receiver = undefined;
     // It closes its own descriptor only.

@@ -80,7 +80,7 @@ export class Shard<T extends FoldTypes> {
 
   /** Decides a command. Resolves with its reply when that is committed. Rejects with Refusal. */
   ask(command: T["command"]): Promise<T["reply"]> {
-    return this.#calls.wait((call) => this.#live.decide(command, call));
+    return this.#calls.wait((call) => this.#live().decide(command, call));
   }
 
   /**
@@ -88,7 +88,7 @@ export class Shard<T extends FoldTypes> {
    * Rejects with Refusal.
    */
   async endTransaction(marker: TransactionMarker): Promise<void> {
-    await this.#calls.wait((call) => this.#live.endTransaction(marker, call));
+    await this.#calls.wait((call) => this.#live().endTransaction(marker, call));
   }
 
   /**
@@ -101,7 +101,7 @@ export class Shard<T extends FoldTypes> {
    */
   query(query: T["query"]): T["reply"] {
     const { fold } = this.#options;
-    const live = this.#live;
+    const live = this.#live();
     if (!live.isCurrent && fold.mustBeCurrent(query)) {
       throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS");
     }
@@ -119,7 +119,7 @@ export class Shard<T extends FoldTypes> {
   }
 
   /** Throws Refusal unless the coordinator serves. */
-  get #live(): LiveState<T> {
+  #live(): LiveState<T> {
     if (this.#phase.name === "serving") return this.#phase.live;
     throw new Refusal(
       this.#phase.name === "loading" ? "COORDINATOR_LOAD_IN_PROGRESS" : "NOT_COORDINATOR",

@@ -25,10 +25,10 @@ const OFFSET_SPAN_MAX = 2 ** 31;
 export async function appendCopy(
   partition: Replica,
   call: CopyCall,
-  { access, deletions, reader, clock }: CopyContext,
+  { access, deletions, reader, requests }: CopyContext,
 ): Promise<CopyResult> {
   const { log, leaderEpoch } = partition;
-  const wait = { timeoutMs: WAIT_MS, clock };
+  const wait = { timeoutMs: WAIT_MS, requests };
   const commit = (nextOffset: number) =>
     untilCommitted(access, { partition, leaderEpoch, nextOffset }, wait);
   await partition.holdWrites(() => append(partition, call, leaderEpoch));

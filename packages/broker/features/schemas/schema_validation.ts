@@ -2,6 +2,7 @@
 // node's registry decides; each reactor caches what it has confirmed, so a Produce request waits
 // only for an id that is new to the reactor.
 
+import type { Eventual } from "@odradek/base/async/pending";
 import { type Clock, reason, type Uuid } from "@odradek/base";
 import { withTimeout } from "@odradek/base/async/deadline";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
@@ -12,7 +13,6 @@ import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { checkSize } from "../../replica/batches/validate.ts";
 import { type Refused, refusedBy } from "../../calls/refused.ts";
-import type { MaybePromise } from "../../partitions/service.ts";
 import { type ProducedPart, RetryOrder } from "./retry_order.ts";
 import { ClaimCollector, invalidRecord, type SchemaClaim } from "./schema_claims.ts";
 import { ValidatedTopics } from "./validated_topics.ts";
@@ -71,12 +71,12 @@ export class SchemaValidation {
   check<T>(
     connection: ConnectionFacts,
     parts: readonly ProducedPart[],
-    append: () => MaybePromise<T>,
-  ): MaybePromise<T> {
+    append: () => Eventual<T>,
+  ): Eventual<T> {
     const earlier = this.#waiting.get(connection);
     const checkOrder = this.#order.prepare(connection, parts);
     const copies: BatchCopies = new Map();
-    const appendInOrder = (): MaybePromise<T> => {
+    const appendInOrder = (): Eventual<T> => {
       checkOrder();
       const result = append();
       // The request releases its reservation now, but its response may wait for replicas.

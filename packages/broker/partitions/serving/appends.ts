@@ -2,12 +2,14 @@
 // batch, and with acks=1 when the leader's log does. `replica/writing/append.ts` appends it.
 
 import type { Clock, MemoryBudget } from "@odradek/base";
+import type { Eventual } from "@odradek/base/async/pending";
 import { isPinned } from "@odradek/network/incoming/spare_buffers";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
 import { RejectedFirstBatches } from "../../replica/batches/first_batches.ts";
 import { claimSpace, fullVolumeFault } from "../../directories/free_space.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../calls/refused.ts";
+import type { WaitingRequests } from "../../calls/waiting_requests.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { appendFromClient } from "../../replica/writing/append.ts";
 import type { Appended } from "../../replica/writing/appended.ts";
@@ -15,18 +17,24 @@ import type {
   AppendAnswer,
   AppendCall,
   AppendTerms,
-  MaybePromise,
   Outcomes,
   TransactionTerms,
 } from "../service.ts";
 import { SharedAppend } from "../../replica/writing/shared_write.ts";
 import { type GatheringTerms, WriteTurn } from "../../replica/writing/write_turn.ts";
-import { CommitWait, whenDecided } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
+import {
+  ACKS_ALL,
+  type AppendResult,
+  type AppendsOwner,
+  Gathered,
+  PendingAppends,
+  Uncommitted,
+  type WantedAppend,
+  type WrittenResult,
+} from "./pending_appends.ts";
 import type { ProducerLimit } from "./producer_limit.ts";
 import { TransactionEntry, type TransactionEntryOptions } from "./transaction_entry.ts";
-
-const ACKS_ALL = -1;
 
 /** With these errors Kafka's produce answers leave out the log start offset. */
 const WITHOUT_LOG_START = new Set<ErrorName>([
@@ -40,31 +48,9 @@ const WITHOUT_LOG_START = new Set<ErrorName>([
   "KAFKA_STORAGE_ERROR",
 ]);
 
-interface WantedAppend {
-  readonly partition: Replica;
-  readonly sizeBytes: number;
-  readonly acks: number;
-  readonly timeoutMs: number;
-  /** The batch was appended in this one. */
-  readonly leaderEpoch: number;
-}
-
-/** An append that is in the log, and is not yet confirmed as its acks require. */
-class Uncommitted extends CommitWait {
-  readonly appended: Appended;
-
-  constructor({ partition, leaderEpoch, acks }: WantedAppend, appended: Appended) {
-    super({ partition, leaderEpoch, nextOffset: appended.nextOffset, isLocal: acks !== ACKS_ALL });
-    this.appended = appended;
-  }
-}
-
-type WrittenResult = MaybePromise<CallOutcome<AppendAnswer>> | Uncommitted;
-/** A function returns the result once the turn of the event loop is over. */
-type AppendResult = WrittenResult | (() => WrittenResult);
-
 export interface AppendsOptions {
   readonly clock: Clock;
+  readonly requests: WaitingRequests;
   /** As `OwnPartitionsOptions.gathering`. */
   readonly gathering?: GatheringTerms | undefined;
   /** As `OwnPartitionsOptions.transactions`. */
@@ -75,7 +61,8 @@ export interface AppendsOptions {
   readonly unwritten?: MemoryBudget | undefined;
 }
 
-export class Appends {
+export class Appends implements AppendsOwner {
+  readonly requests: WaitingRequests;
   readonly #access: PartitionAccess;
   readonly #clock: Clock;
   readonly #turn: WriteTurn;
@@ -83,11 +70,11 @@ export class Appends {
   readonly #producerLimit: ProducerLimit | undefined;
   readonly #unwritten: MemoryBudget | undefined;
   readonly #rejected = new RejectedFirstBatches();
-  /** How many appends wait for the in-sync replicas. */
   waiting = 0;
 
   constructor(access: PartitionAccess, options: AppendsOptions) {
     const { clock, gathering, transactions } = options;
+    this.requests = options.requests;
     this.#producerLimit = options.producerLimit;
     this.#unwritten = options.unwritten;
     this.#access = access;
@@ -101,35 +88,21 @@ export class Appends {
     return this.#turn.over;
   }
 
-  /** Returns a promise only if an append has to wait. */
-  answer(calls: readonly AppendCall[], terms: AppendTerms): MaybePromise<Outcomes<AppendAnswer>> {
-    const results = calls.map((call) => this.#answer(call, terms));
-    const { over } = this.#turn;
-    const areDone = over === undefined || results.every((result) => typeof result !== "function");
-    if (areDone) return this.#commit(results as WrittenResult[], terms);
-    // All that wait for the end of the turn share a promise, so their responses leave together.
-    return over.then(() => {
-      const written = results.map((result) => (typeof result === "function" ? result() : result));
-      return this.#commit(written, terms);
-    });
+  /** Returns the outcomes at once unless an append has to wait. */
+  answer(calls: readonly AppendCall[], terms: AppendTerms): Eventual<Outcomes<AppendAnswer>> {
+    const results: AppendResult[] = [];
+    for (const call of calls) results.push(this.#answer(call, terms));
+    return this.#complete(results, terms);
   }
 
-  /** Waits for the in-sync replicas, with one timer and one promise for all appends. */
-  #commit(
-    results: readonly WrittenResult[],
-    { timeoutMs }: Pick<AppendTerms, "timeoutMs">,
-  ): MaybePromise<Outcomes<AppendAnswer>> {
-    const waits = results.filter((result) => result instanceof Uncommitted);
-    if (waits.length === 0) return together(results as MaybePromise<CallOutcome<AppendAnswer>>[]);
-    this.waiting += waits.length;
-    const terms = { timeoutMs, clock: this.#clock };
-    return new Promise<void>((resolve) => whenDecided(waits, terms, resolve)).then(() => {
-      this.waiting -= waits.length;
-      return together(results.map((one) => (one instanceof Uncommitted ? this.#result(one) : one)));
-    });
+  #complete(results: AppendResult[], { timeoutMs }: AppendTerms): Eventual<Outcomes<AppendAnswer>> {
+    const request = new PendingAppends(this, results, timeoutMs);
+    if (!results.some(isGathered)) return request.commit();
+    this.#turn.listen(request);
+    return request;
   }
 
-  #result(wait: Uncommitted): CallOutcome<AppendAnswer> {
+  resultOfCommit(wait: Uncommitted): CallOutcome<AppendAnswer> {
     try {
       wait.check(this.#access);
       return wait.appended;
@@ -186,9 +159,7 @@ export class Appends {
     call: AppendCall,
     terms: AppendTerms,
   ): Promise<CallOutcome<AppendAnswer>> {
-    const result = this.#append(partition, call, terms);
-    if (typeof result === "function") await this.#turn.over;
-    const [outcome] = await this.#commit([typeof result === "function" ? result() : result], terms);
+    const [outcome] = await this.#complete([this.#append(partition, call, terms)], terms);
     return outcome as CallOutcome<AppendAnswer>;
   }
 
@@ -219,13 +190,13 @@ export class Appends {
       }
       countAccepted(wanted, recordCount);
       if (!(appended instanceof SharedAppend)) return this.#finish(wanted, appended);
-      return () => this.#written(wanted, appended);
+      return new Gathered(wanted, appended);
     } catch (error) {
       return this.#remembered(call, this.#refused(wanted, error));
     }
   }
 
-  #written(wanted: WantedAppend, shared: SharedAppend): WrittenResult {
+  resultOfWrite({ wanted, shared }: Gathered): WrittenResult {
     try {
       return this.#finish(wanted, shared.result);
     } catch (error) {
@@ -249,7 +220,7 @@ export class Appends {
       .attempt(partition, async () => {
         const done = await appended;
         if (wanted.acks !== ACKS_ALL && isConfirmed(wanted, done)) return done;
-        const [outcome] = await this.#commit([new Uncommitted(wanted, done)], wanted);
+        const [outcome] = await this.#complete([new Uncommitted(wanted, done)], wanted);
         return outcome as CallOutcome<AppendAnswer>;
       })
       .then((outcome) => (isRefused(outcome) ? withLogStart(outcome, partition) : outcome));
@@ -296,8 +267,6 @@ function withLogStart(refused: Refused, { log }: Replica): Refused {
     : { ...refused, logStartOffset: log.logStartOffset };
 }
 
-/** Avoids a promise if no result is one: most appends are done at once. */
-function together<T>(results: readonly MaybePromise<T>[]): MaybePromise<readonly T[]> {
-  if (results.some((result) => result instanceof Promise)) return Promise.all(results);
-  return results as readonly T[];
+function isGathered(result: AppendResult): boolean {
+  return result instanceof Gathered;
 }

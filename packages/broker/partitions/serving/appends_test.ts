@@ -1,6 +1,7 @@
 // Appends to several partitions at a time, in order, each with an outcome of its own.
 
 import { nodeId, type Uuid } from "@odradek/base";
+import { isLater } from "@odradek/base/async/pending";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { fetchedBy } from "../../replica/isr/followers.ts";
@@ -33,7 +34,7 @@ test("OwnPartitions.append answers at once where nothing has to wait", async () 
     appendCall(ALPHA, ["d"], 0),
   ];
   const outcomes = service.append(calls, { timeoutMs: 100 });
-  assert.not.instance(outcomes, Promise);
+  assert.not(isLater(outcomes));
   const offsets = (outcomes as Outcomes<object>).map(
     (one) => (one as { baseOffset: number }).baseOffset,
   );
@@ -56,7 +57,7 @@ test("OwnPartitions.append with acks -1 waits until all in-sync replicas have it
     { name: "alpha", id: ALPHA, partitions: [{ replicas: [1, 2] }] },
   ]);
   const appending = owned.service.append([appendCall(ALPHA, ["a"], -1)], { timeoutMs: 60_000 });
-  assert.instance(appending, Promise);
+  assert.ok(isLater(appending));
   let isDone = false;
   void Promise.resolve(appending).then(() => (isDone = true));
   await owned.world.clock.runUntil(owned.world.clock.monotonic() + 1000);
@@ -73,7 +74,7 @@ test("OwnPartitions.append with acks 1 does not wait for other replicas", async 
     { name: "alpha", id: ALPHA, partitions: [{ replicas: [1, 2] }] },
   ]);
   const outcomes = owned.service.append([appendCall(ALPHA, ["a"], 1)], { timeoutMs: 100 });
-  assert.not.instance(outcomes, Promise);
+  assert.not(isLater(outcomes));
 });
 
 test("OwnPartitions.append that waits too long is refused, but written", async () => {

@@ -1,9 +1,9 @@
-// Waits until what a leader has appended is committed. All partitions of a request share one timer
-// and one promise.
+// Waits until what a leader has appended is committed. All partitions of a request share one
+// deadline.
 
-import type { Clock, Timer } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Waiters, Watcher } from "../../calls/waiters.ts";
+import { WaitingRequest, type WaitingRequests } from "../../calls/waiting_requests.ts";
 import { isOffline } from "../../directories/log_directories.ts";
 import { checkStillInSync } from "../../replica/isr/checks.ts";
 import type { Replica } from "../../replica/replica.ts";
@@ -21,53 +21,72 @@ export interface CommitTarget {
 
 export interface CommitTerms {
   readonly timeoutMs: number;
-  readonly clock: Clock;
+  readonly requests: WaitingRequests;
 }
 
 /** Resolves when the in-sync replicas have everything below an offset. Rejects as `check`. */
 export async function untilCommitted(
   access: PartitionAccess,
   target: CommitTarget,
-  terms: CommitTerms,
+  { timeoutMs, requests }: CommitTerms,
 ): Promise<void> {
   const wait = new CommitWait(target);
-  await new Promise<void>((resolve) => whenDecided([wait], terms, resolve));
+  const request = new SingleCommit(requests);
+  request.begin([wait], timeoutMs);
+  await request;
   wait.check(access);
 }
 
-/** Calls `decided` when each wait has its result, or the time is up. It must not use partitions. */
-export function whenDecided(
-  waits: readonly CommitWait[],
-  { timeoutMs, clock }: CommitTerms,
-  decided: () => void,
-): void {
-  let left = waits.length;
-  let timer: Timer | undefined;
-  const oneDecided = (): void => {
-    if (--left > 0) return;
-    timer?.cancel();
-    decided();
-  };
-  for (const wait of waits) wait.begin(oneDecided);
-  if (left === 0) return;
-  timer = clock.schedule(timeoutMs, () => {
-    for (const wait of waits) wait.end();
-  });
+/** A request that resumes when each of its waits has its result, or the time is up. */
+export abstract class CommitRequest<T> extends WaitingRequest<T> {
+  readonly #requests: WaitingRequests;
+  #waits: readonly CommitWait[] | undefined;
+  #left = 0;
+
+  constructor(requests: WaitingRequests) {
+    super();
+    this.#requests = requests;
+  }
+
+  begin(waits: readonly CommitWait[], timeoutMs: number): void {
+    this.#waits = waits;
+    this.#left = waits.length;
+    for (const wait of waits) wait.begin(this);
+    if (this.#left > 0) this.#requests.add(this, timeoutMs);
+  }
+
+  /** Called once by each wait. */
+  decided(): void {
+    if (--this.#left === 0) this.#requests.end(this);
+  }
+
+  expire(): void {
+    for (const wait of this.#waits ?? []) wait.end();
+  }
+}
+
+class SingleCommit extends CommitRequest<void> {
+  resume(): void {
+    this.resolve();
+  }
 }
 
 /** The wait for one partition. Its result is fixed at the first change that decides it. */
 export class CommitWait implements Watcher {
   readonly #target: CommitTarget;
+  readonly #waiters: Waiters;
   /** Undefined before `begin` and after `end`. */
-  #decided: (() => void) | undefined;
+  #request: Pick<CommitRequest<unknown>, "decided"> | undefined;
   #result: "timeout" | "not led" | "committed" | Refusal = "timeout";
 
   constructor(target: CommitTarget) {
+    const { partition, isLocal } = target;
     this.#target = target;
+    this.#waiters = isLocal ? partition.activity.syncWaiters : partition.waiters;
   }
 
-  begin(decided: () => void): void {
-    this.#decided = decided;
+  begin(request: Pick<CommitRequest<unknown>, "decided">): void {
+    this.#request = request;
     this.#waiters.add(this);
     this.look();
   }
@@ -81,17 +100,12 @@ export class CommitWait implements Watcher {
     this.end();
   }
 
-  get #waiters(): Waiters {
-    const { partition, isLocal } = this.#target;
-    return isLocal ? partition.activity.syncWaiters : partition.waiters;
-  }
-
   end(): void {
-    const decided = this.#decided;
-    if (decided === undefined) return;
-    this.#decided = undefined;
+    const request = this.#request;
+    if (request === undefined) return;
+    this.#request = undefined;
     this.#waiters.remove(this);
-    decided();
+    request.decided();
   }
 
   /**

@@ -2,7 +2,6 @@
 // committed, decides, and appends on the condition that the log still ends where it has read to.
 // A committed offset identifies the whole log before it, so the condition needs no leader epoch.
 
-import type { Clock } from "@odradek/base";
 import { copyBytes } from "@odradek/base/mapped_memory";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -17,6 +16,7 @@ import type {
   CommittedReadCall,
   Outcomes,
 } from "../service.ts";
+import type { WaitingRequests } from "../../calls/waiting_requests.ts";
 import { untilCommitted } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
@@ -24,12 +24,12 @@ const CONSUMER = -1;
 
 export class ConditionalAppends {
   readonly #access: PartitionAccess;
-  readonly #clock: Clock;
+  readonly #requests: WaitingRequests;
   readonly #conflicts = new WeakMap<Replica, number>();
 
-  constructor(access: PartitionAccess, clock: Clock) {
+  constructor(access: PartitionAccess, requests: WaitingRequests) {
     this.#access = access;
-    this.#clock = clock;
+    this.#requests = requests;
   }
 
   read(calls: readonly CommittedReadCall[]): Promise<Outcomes<CommittedBatches>> {
@@ -58,7 +58,7 @@ export class ConditionalAppends {
     }
     // The loser of a conflict waits too: it can decide again only once it can read the winner.
     const target = { partition, leaderEpoch, nextOffset: appendedEnd ?? partition.log.endOffset };
-    await untilCommitted(this.#access, target, { timeoutMs, clock: this.#clock });
+    await untilCommitted(this.#access, target, { timeoutMs, requests: this.#requests });
     const conflicts = this.#conflicts.get(partition) ?? 0;
     return { isAppended: appendedEnd !== undefined, conflicts };
   }

@@ -1,6 +1,6 @@
 // The interface through which `features/restore/` serves AppendCopy requests.
 
-import type { Clock } from "@odradek/base";
+import type { WaitingRequests } from "../../calls/waiting_requests.ts";
 import type { LogReader } from "../../replica/reading/log_reader.ts";
 import type { Replica } from "../../replica/replica.ts";
 import type { CopyCall, CopyResult } from "../service.ts";
@@ -11,7 +11,7 @@ export interface CopyContext {
   readonly access: PartitionAccess;
   readonly deletions: RecordDeletions;
   readonly reader: LogReader;
-  readonly clock: Clock;
+  readonly requests: WaitingRequests;
 }
 
 export type CopyAppender = (

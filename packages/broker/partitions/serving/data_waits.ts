@@ -1,17 +1,19 @@
 // Lets a fetch wait while there are too few bytes for it. The wait also ends when the client has to
 // hear of something else, such as a new leader.
 
-import { type Clock, Fault } from "@odradek/base";
+import { Fault } from "@odradek/base";
+import type { Later } from "@odradek/base/async/pending";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
 import { bytesFor, type FetchTerms } from "../../replica/reading/fetch.ts";
 import type { Partitions } from "../partitions.ts";
 import type { FetchCall, WaitTerms } from "../service.ts";
-import { type Waitable, Waiters, whenReady } from "../../calls/waiters.ts";
+import { type Waiters, type Watcher, waitersOf } from "../../calls/waiters.ts";
+import { WaitingRequest, type WaitingRequests } from "../../calls/waiting_requests.ts";
 
 export interface DataWaitsOptions {
   readonly partitions: Partitions;
-  readonly clock: Clock;
+  readonly requests: WaitingRequests;
   /** Holds back what followers get. Undefined: nothing does. */
   readonly throttle: Throttle | undefined;
 }
@@ -25,78 +27,101 @@ interface WatchedCall {
 
 /** Each wakeup checks all partitions, so a wait for more than these coalesces its wakeups. */
 const DIRECT_PARTITIONS_MAX = 64;
+const RESOLVED = Promise.resolve();
 
 export class DataWaits {
-  readonly #options: DataWaitsOptions;
+  readonly options: DataWaitsOptions;
   /** How many fetches wait. */
   waiting = 0;
 
   constructor(options: DataWaitsOptions) {
-    this.#options = options;
+    this.options = options;
   }
 
   /** As `PartitionService.waitForData`. Also resolves when the client has gone. */
-  untilReady(calls: readonly FetchCall[], terms: WaitTerms): Promise<void> {
-    const { clock, throttle } = this.#options;
-    const { replicaId, isReadCommitted, resting, bytesMin, timeoutMs, signal } = terms;
-    const isFollower = replicaId >= 0;
-    const watched = this.#watch(calls);
-    const reader = isFollower ? { replicaId, isReadCommitted, throttle } : terms;
-    const sources = waitablesOf(watched, terms);
-    const relay = watched.length > DIRECT_PARTITIONS_MAX ? coalesced(sources) : undefined;
-    const waitables = relay === undefined ? sources : [relay];
-    const isReady = (): boolean =>
-      resting?.isAwake() === true || bytesForAll(watched, reader) >= bytesMin;
-    this.waiting++;
-    return new Promise((resolve) =>
-      whenReady({ waitables, isReady, timeoutMs, clock, signal }, (end) => {
-        this.waiting--;
-        relay?.end();
-        // Other appends of the same turn go to the follower in the same response.
-        if (end === "ready" && isFollower) clock.soon(resolve);
-        else resolve();
-      }),
-    );
-  }
-
-  /** Leaves out partitions that are not here. The next fetch will refuse them. */
-  #watch(calls: readonly FetchCall[]): WatchedCall[] {
+  untilReady(calls: readonly FetchCall[], terms: WaitTerms): Later<void> {
     const watched: WatchedCall[] = [];
     for (const call of calls) {
-      const partition = this.#options.partitions.get(call.topicId, call.partition);
+      // The next read rejects a partition that is not here.
+      const partition = this.options.partitions.get(call.topicId, call.partition);
       if (partition === undefined) continue;
       watched.push({ call, partition, leaderEpoch: partition.leaderEpoch });
     }
-    return watched;
+    const wait = new DataWait(this, watched, terms);
+    wait.begin();
+    return wait;
   }
 }
 
-/** Wakes once, in a microtask, after any number of changes of the sources. */
-function coalesced(sources: readonly Waitable[]): Waitable & { end(): void } {
-  const waiters = new Waiters();
-  let pending: Promise<void> | undefined;
-  const wake = (): void => {
-    pending = undefined;
-    waiters.wake();
-  };
-  const watcher = { look: () => void (pending ??= Promise.resolve().then(wake)) };
-  for (const source of sources) source.waiters.add(watcher);
-  const end = (): void => {
-    for (const source of sources) source.waiters.remove(watcher);
-  };
-  return { waiters, end };
-}
+class DataWait extends WaitingRequest<void> implements Watcher {
+  readonly #owner: DataWaits;
+  readonly #watched: readonly WatchedCall[];
+  readonly #terms: WaitTerms;
+  readonly #reader: FetchTerms;
+  /** The lists that this wait is in. */
+  readonly #lists: Waiters[] = [];
+  #isCheckPlanned = false;
+  #hasEnded = false;
 
-function waitablesOf(
-  watched: readonly WatchedCall[],
-  { resting, replicaId }: WaitTerms,
-): Waitable[] {
-  const waitables: Waitable[] = resting === undefined ? [] : [resting];
-  for (const { partition } of watched) {
-    waitables.push(partition);
-    if (replicaId >= 0) waitables.push(partition.followers);
+  constructor(owner: DataWaits, watched: readonly WatchedCall[], terms: WaitTerms) {
+    super();
+    const { replicaId, isReadCommitted } = terms;
+    const { throttle } = owner.options;
+    this.#owner = owner;
+    this.#watched = watched;
+    this.#terms = terms;
+    this.#reader = replicaId >= 0 ? { replicaId, isReadCommitted, throttle } : terms;
   }
-  return waitables;
+
+  begin(): void {
+    this.#owner.waiting++;
+    this.#check();
+    if (this.#hasEnded) return;
+    const { resting, replicaId, signal, timeoutMs } = this.#terms;
+    const lists = this.#lists;
+    lists.push(waitersOf(signal));
+    if (resting !== undefined) lists.push(resting.waiters);
+    for (const { partition } of this.#watched) {
+      lists.push(partition.waiters);
+      if (replicaId >= 0) lists.push(partition.followers.waiters);
+    }
+    for (const list of lists) list.add(this);
+    this.#owner.options.requests.add(this, timeoutMs);
+  }
+
+  look(): void {
+    if (this.#watched.length <= DIRECT_PARTITIONS_MAX) return this.#check();
+    if (this.#isCheckPlanned) return;
+    this.#isCheckPlanned = true;
+    void RESOLVED.then(() => this.#check());
+  }
+
+  expire(): void {
+    this.#end(false);
+  }
+
+  resume(): void {
+    this.resolve();
+  }
+
+  #check(): void {
+    this.#isCheckPlanned = false;
+    if (this.#hasEnded) return;
+    const { resting, bytesMin, replicaId, signal } = this.#terms;
+    if (resting?.isAwake() === true || bytesForAll(this.#watched, this.#reader) >= bytesMin) {
+      // Other appends of the same turn go to a follower in the same response.
+      this.#end(replicaId >= 0);
+    } else if (signal.aborted) this.#end(false);
+  }
+
+  #end(isAfterInput: boolean): void {
+    const { requests } = this.#owner.options;
+    this.#hasEnded = true;
+    this.#owner.waiting--;
+    for (const list of this.#lists) list.remove(this);
+    if (isAfterInput) requests.endAfterInput(this);
+    else requests.end(this);
+  }
 }
 
 function bytesForAll(watched: readonly WatchedCall[], terms: FetchTerms): number {

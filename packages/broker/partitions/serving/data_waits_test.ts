@@ -18,6 +18,7 @@ import {
   TOPICS,
 } from "../../testing/partition_calls.ts";
 import type { FetchCall, WaitTerms } from "../service.ts";
+import { WaitingRequests } from "../../calls/waiting_requests.ts";
 import { DataWaits } from "./data_waits.ts";
 
 const test = suite("partitions/serving/data_waits");
@@ -121,7 +122,7 @@ test("the work of waking all partitions of a fetch grows linearly with their num
     }));
     const partitions = { get: (_: unknown, index: number) => replicas[index] };
     const clock = new SimulatedClock();
-    const waits = new DataWaits({ partitions, clock } as never);
+    const waits = new DataWaits({ partitions, requests: new WaitingRequests(clock) } as never);
     const calls = replicas.map((_, partition) => ({ partition, fetchOffset: 0 }) as FetchCall);
     void waits.untilReady(calls, terms({ replicaId: 2 }));
     for (const { waiters } of replicas) waiters.wake();

@@ -3,6 +3,7 @@
 // their own beside this one.
 
 import type { Clock, MemoryBudget, PartitionRef } from "@odradek/base";
+import type { Eventual, Later } from "@odradek/base/async/pending";
 import type { EpochEnd } from "@odradek/log";
 import type { Replica } from "../../replica/replica.ts";
 import type { Throttle } from "../../replica/throttle.ts";
@@ -18,6 +19,7 @@ import {
 } from "../offset_lookups.ts";
 import type { Partitions } from "../partitions.ts";
 import { attempt, type CallOutcome, refusedBy } from "../../calls/refused.ts";
+import { WaitingRequests } from "../../calls/waiting_requests.ts";
 import { Rest, type RestWish } from "../../replica/reading/rest.ts";
 import type {
   AppendAnswer,
@@ -82,7 +84,7 @@ export interface OwnPartitionsOptions {
 
 export class OwnPartitions implements PartitionService {
   readonly #partitions: Partitions;
-  readonly #clock: Clock;
+  readonly #requests: WaitingRequests;
   readonly #access: PartitionAccess;
   readonly #appends: Appends;
   readonly #fetches: Fetches;
@@ -94,15 +96,16 @@ export class OwnPartitions implements PartitionService {
 
   constructor(partitions: Partitions, options: OwnPartitionsOptions) {
     const { clock, throttle } = options;
+    const requests = new WaitingRequests(clock);
     this.#partitions = partitions;
-    this.#clock = clock;
+    this.#requests = requests;
     this.#access = new PartitionAccess(partitions);
-    this.#appends = new Appends(this.#access, options);
+    this.#appends = new Appends(this.#access, { ...options, requests });
     this.#fetches = new Fetches(this.#access, options);
-    this.#dataWaits = new DataWaits({ partitions, clock, throttle });
+    this.#dataWaits = new DataWaits({ partitions, requests, throttle });
     this.#deletions = new RecordDeletions(this.#access, clock);
-    this.#ends = new TransactionEnds(this.#access, clock);
-    this.#conditional = new ConditionalAppends(this.#access, clock);
+    this.#ends = new TransactionEnds(this.#access, requests);
+    this.#conditional = new ConditionalAppends(this.#access, requests);
     this.#appendCopy = options.appendCopy;
   }
 
@@ -115,7 +118,7 @@ export class OwnPartitions implements PartitionService {
     };
   }
 
-  append(calls: readonly AppendCall[], terms: AppendTerms): MaybePromise<Outcomes<AppendAnswer>> {
+  append(calls: readonly AppendCall[], terms: AppendTerms): Eventual<Outcomes<AppendAnswer>> {
     return this.#appends.answer(calls, terms);
   }
 
@@ -127,7 +130,7 @@ export class OwnPartitions implements PartitionService {
     return this.#fetches.answer(calls, limits);
   }
 
-  waitForData(calls: readonly FetchCall[], terms: WaitTerms): Promise<void> {
+  waitForData(calls: readonly FetchCall[], terms: WaitTerms): Later<void> {
     return this.#dataWaits.untilReady(calls, terms);
   }
 
@@ -196,7 +199,8 @@ export class OwnPartitions implements PartitionService {
 
   appendCopy(calls: readonly CopyCall[]): Promise<Outcomes<CopyResult>> {
     const [access, deletions] = [this.#access, this.#deletions];
-    const context = { access, deletions, reader: this.#partitions.reader, clock: this.#clock };
+    const { reader } = this.#partitions;
+    const context = { access, deletions, reader, requests: this.#requests };
     return Promise.all(
       calls.map((call) => access.answer(call, (one) => this.#appendCopy(one, call, context))),
     );

@@ -1,21 +1,21 @@
 // Ends transactions in the partitions that this reactor owns, and answers when the in-sync replicas
 // have the markers. `replica/writing/markers.ts` writes them.
 
-import type { Clock } from "@odradek/base";
 import { type CallOutcome, refusedBy } from "../../calls/refused.ts";
 import type { Replica } from "../../replica/replica.ts";
 import { endTransactions } from "../../replica/writing/markers.ts";
 import type { EndAnswer, EndCall, EndTerms, MaybePromise, Outcomes } from "../service.ts";
+import type { WaitingRequests } from "../../calls/waiting_requests.ts";
 import { untilCommitted } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
 export class TransactionEnds {
   readonly #access: PartitionAccess;
-  readonly #clock: Clock;
+  readonly #requests: WaitingRequests;
 
-  constructor(access: PartitionAccess, clock: Clock) {
+  constructor(access: PartitionAccess, requests: WaitingRequests) {
     this.#access = access;
-    this.#clock = clock;
+    this.#requests = requests;
   }
 
   async answer(calls: readonly EndCall[], terms: EndTerms): Promise<Outcomes<EndAnswer>> {
@@ -48,7 +48,7 @@ export class TransactionEnds {
       // A fenced partition rejects the retry of a marker, which may not be committed yet.
       if (refusals.includes(undefined) || partition.origin === "fenced") {
         const target = { partition, leaderEpoch, nextOffset };
-        await untilCommitted(this.#access, target, { timeoutMs, clock: this.#clock });
+        await untilCommitted(this.#access, target, { timeoutMs, requests: this.#requests });
       }
       return { refusals };
     });

@@ -5,6 +5,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { isRefused } from "../../calls/refused.ts";
 import { ALPHA, appendCall, openTopics } from "../../testing/partition_calls.ts";
+import { WaitingRequests } from "../../calls/waiting_requests.ts";
 import { Appends } from "./appends.ts";
 import { PartitionAccess } from "./partition_access.ts";
 
@@ -12,7 +13,9 @@ test("copies of batches are charged until they are in the log", async () => {
   const { world, partitions } = await openTopics();
   world.disk.isWriteSlow = () => true;
   const unwritten = NodeBounds.of().pools.produce;
-  const appends = new Appends(new PartitionAccess(partitions), { clock: world.clock, unwritten });
+  const { clock } = world;
+  const options = { clock, requests: new WaitingRequests(clock), unwritten };
+  const appends = new Appends(new PartitionAccess(partitions), options);
   const calls = [appendCall(ALPHA, ["x".repeat(200_000)]), appendCall(ALPHA, ["y"])];
   const appending = Promise.resolve(appends.answer(calls, { timeoutMs: 1000 }));
   assert.ok(unwritten.usedBytes > 200_000);

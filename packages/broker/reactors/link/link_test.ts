@@ -343,7 +343,7 @@ test("ReactorLink.partitions.waitForData ends over there when the client goes he
     const waiting = near.partitions.waitForData([fetch(1)], { ...TERMS, signal: first.signal });
     void near.partitions
       .waitForData([fetch(2)], { ...TERMS, signal: second.signal })
-      .catch((error) => error);
+      .then(undefined, (error) => error);
     await near.partitions.producers([]);
     assert.equal(ends, []);
     first.abort();

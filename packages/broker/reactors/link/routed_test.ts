@@ -6,6 +6,7 @@ import { queryObjects } from "node:v8";
 import type { PartitionRef, Uuid } from "@odradek/base";
 import type { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import * as fc from "fast-check";
+import { isLater } from "@odradek/base/async/pending";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { OwnPartitions } from "../../partitions/serving/own_partitions.ts";
@@ -92,7 +93,7 @@ test("routedOver gives each call to its owner, and the answers in the order of c
 
 test("routedOver does not wait where one reactor has all of it at once", () => {
   const { service } = routed(3, { append: () => appended(1) });
-  assert.not.instance(service.append([append(1), append(4)], { timeoutMs: 1 }), Promise);
+  assert.not(isLater(service.append([append(1), append(4)], { timeoutMs: 1 })));
   assert.equal(service.append([], { timeoutMs: 1 }), []);
 });
 
@@ -292,7 +293,7 @@ test("routedOver.waitForData is not too late for what came after the read", asyn
   await odd.append([{ ...append(1), batch: batchOf(["late"]).bytes }], { timeoutMs: 1 });
   const bytesFound = read.map((one) => (isRefused(one) ? 0 : one.sizeBytes));
   const wanted = { bytesMin: 100, bytesFound };
-  assert.ok(await isEndedBy(world.clock, () => service.waitForData(calls, terms(wanted))));
+  assert.ok(await isEndedBy(world.clock, async () => service.waitForData(calls, terms(wanted))));
 });
 
 /** Whether a wait ends before its time. */

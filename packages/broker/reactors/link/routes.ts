@@ -2,6 +2,7 @@
 // one call with its part.
 
 import { onAbort, type PartitionRef, type Uuid } from "@odradek/base";
+import { type Eventual, isLater, type Later } from "@odradek/base/async/pending";
 import {
   addLookup,
   type FoundOffsets,
@@ -13,7 +14,7 @@ import {
   type OffsetLookups,
   setFound,
 } from "../../partitions/offset_lookups.ts";
-import type { MaybePromise, WaitTerms } from "../../partitions/service.ts";
+import type { WaitTerms } from "../../partitions/service.ts";
 
 /** The reactors of a node, as one of them sees them. */
 export interface ReactorCircle {
@@ -32,7 +33,7 @@ export type Route<Call extends AnyCall> = (
   args: Parameters<Call>,
 ) => ReturnType<Call>;
 
-type ListCall = (calls: readonly never[], ...terms: never[]) => MaybePromise<readonly unknown[]>;
+type ListCall = (calls: readonly never[], ...terms: never[]) => Eventual<readonly unknown[]>;
 
 /** One answer in the list that a call returns. */
 type AnswerIn<Call extends ListCall> = Awaited<ReturnType<Call>>[number];
@@ -70,7 +71,7 @@ export function eachPartition<Call extends ListCall>(
       }
       return gather === undefined ? all : gather(all, args);
     };
-    const mustWait = asked.some((answers) => answers instanceof Promise);
+    const mustWait = asked.some(isLater);
     const joined = mustWait ? Promise.all(asked).then(join) : join(asked);
     return joined as ReturnType<Call>;
   };
@@ -152,7 +153,7 @@ type SplitWait = Pick<WaitTerms, "bytesMin" | "bytesFound" | "signal" | "resting
  */
 export async function firstOfAny<Call extends PartitionRef, Terms extends SplitWait>(
   circle: ReactorCircle,
-  ask: (reactor: number, args: [readonly Call[], Terms]) => Promise<void>,
+  ask: (reactor: number, args: [readonly Call[], Terms]) => Later<void>,
   [calls, terms]: [readonly Call[], Terms],
 ): Promise<void> {
   const { own } = circle;

@@ -2,6 +2,7 @@
 // writes to a moving partition are held in order, and a read that missed it is repeated.
 
 import { assert, idKeyOf, type Lease, type PartitionRef, withLinkedSignal } from "@odradek/base";
+import type { Eventual } from "@odradek/base/async/pending";
 import { isRefused } from "../../calls/refused.ts";
 import {
   type FoundOffsets,
@@ -39,7 +40,7 @@ interface Hold {
   readonly over: AbortController;
 }
 
-type Send<Call, Result> = (calls: readonly Call[]) => MaybePromise<Outcomes<Result>>;
+type Send<Call, Result> = (calls: readonly Call[]) => Eventual<Outcomes<Result>>;
 
 /** `eachPartition` splits a write between these two pseudo-reactors. */
 const NOW = 0;
@@ -118,7 +119,7 @@ export class PartitionRouter implements PartitionService {
       return waiting ?? this.#all.waitForData(calls, terms);
     }
     // The wait may reach a reactor that no longer has the partition, and would never be woken.
-    return withLinkedSignal([terms.signal, hold.over.signal], (signal) =>
+    return withLinkedSignal([terms.signal, hold.over.signal], async (signal) =>
       this.#all.waitForData(calls, { ...terms, signal }),
     );
   };
@@ -191,7 +192,7 @@ export class PartitionRouter implements PartitionService {
     calls: readonly Call[],
     send: Send<Call, Result>,
     keep: (call: Call) => Call = (call) => call,
-  ): MaybePromise<Outcomes<Result>> {
+  ): Eventual<Outcomes<Result>> {
     const hold = this.#holdOf(calls);
     if (hold === undefined) return send(calls);
     const ownerOf = (topicId: Call["topicId"], partition: number): number =>
@@ -246,7 +247,7 @@ function missedLookups(lookups: OffsetLookups, { errors }: FoundOffsets): Partit
   return [...errors].filter(([, error]) => isNotHere(error)).map(([row]) => lookupAt(lookups, row));
 }
 
-function afterMove<T>({ queue }: Hold, call: () => MaybePromise<T>): Promise<T> {
+function afterMove<T>({ queue }: Hold, call: () => Eventual<T>): Promise<T> {
   const run = async (): Promise<T> => await call();
   return new Promise((resolve) => queue.push(() => resolve(run())));
 }

@@ -2,6 +2,7 @@
 // answered when they are done. What it fetches is lent to it.
 
 import { assert, Bug, type Lease, reason } from "@odradek/base";
+import { isLater } from "@odradek/base/async/pending";
 import { TAIL_BYTES_MAX } from "@odradek/log/reading/tail";
 import { isRefused, type Refused, unlessRevoked } from "../../calls/refused.ts";
 import type { FetchTerms } from "../../replica/reading/fetch.ts";
@@ -69,7 +70,7 @@ export class ServedCalls {
     this.#inTurn(ask, (service) => {
       try {
         const outcomes = service.partitions.append(ask.calls, { timeoutMs: ask.timeoutMs });
-        if (!(outcomes instanceof Promise)) return this.#appended(ask, outcomes);
+        if (!isLater(outcomes)) return this.#appended(ask, outcomes);
         outcomes.then((settled) => this.#appended(ask, settled)).catch(this.#failing(ask.id));
       } finally {
         this.#giveBack(frame, service.partitions.written?.());
@@ -92,8 +93,7 @@ export class ServedCalls {
     const cancel = new AbortController();
     this.#waits.set(ask.id, cancel);
     this.#inTurn(ask, ({ partitions }) => {
-      partitions
-        .waitForData(ask.calls, { ...ask.terms, signal: cancel.signal })
+      Promise.resolve(partitions.waitForData(ask.calls, { ...ask.terms, signal: cancel.signal }))
         .finally(() => this.#waits.delete(ask.id))
         .then(() => this.#waited(ask))
         .catch(this.#failing(ask.id));

@@ -3,6 +3,7 @@
 import { type Random, seededRandom, sleep } from "@odradek/base";
 import { TailRing } from "@odradek/log/reading/tail";
 import { readBatches } from "@odradek/protocol/records/batch";
+import { isLater } from "@odradek/base/async/pending";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type {
@@ -72,7 +73,7 @@ class Two {
   async append(count: number, value = "value"): Promise<void> {
     for (let i = 0; i < count; i++) {
       const appended = appendTo(this.partition, batchOf([`${value} ${i}`]), 1);
-      if (appended instanceof Promise) await this.world.settle(appended);
+      if (isLater(appended)) await this.world.settle(appended);
     }
   }
 

@@ -53,7 +53,7 @@ export class RecordChecks {
     this.#batchTimestamp = batch.maxTimestamp;
     this.#usual =
       config.timestampType === "CreateTime"
-        ? { oldest: Math.max(NO_TIMESTAMP + 1, this.#oldest), newest: this.#newest }
+        ? { oldest: Math.max(NO_TIMESTAMP + 1, this.#oldest()), newest: this.#newest() }
         : { oldest: this.#isAppendTime ? Infinity : -Infinity, newest: Infinity };
   }
 
@@ -89,18 +89,18 @@ export class RecordChecks {
     throw new RecordsRefusal(error, detail, this.#refused);
   }
 
-  get #oldest(): number {
+  #oldest(): number {
     return this.#now - this.#config.timestampBeforeMaxMs;
   }
 
-  get #newest(): number {
+  #newest(): number {
     return this.#now + this.#config.timestampAfterMaxMs;
   }
 
   #timestampProblem(timestamp: number): string | undefined {
     if (this.#config.timestampType === "CreateTime" && timestamp !== NO_TIMESTAMP) {
-      if (timestamp >= this.#oldest && timestamp <= this.#newest) return undefined;
-      const range = `[${this.#oldest}, ${this.#newest}]`;
+      if (timestamp >= this.#oldest() && timestamp <= this.#newest()) return undefined;
+      const range = `[${this.#oldest()}, ${this.#newest()}]`;
       return `Timestamp ${timestamp} is outside the allowed range ${range}`;
     }
     return this.#isAppendTime ? "Producers must not set LogAppendTime" : undefined;

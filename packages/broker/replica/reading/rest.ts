@@ -51,7 +51,7 @@ export class Rest implements Resting, Watcher {
     this.#terms = terms;
     this.#sleeper = sleeper;
     this.#leaderEpoch = partition.leaderEpoch;
-    this.#watched.waiters.add(this);
+    this.#watched().waiters.add(this);
   }
 
   /** Returns undefined if the partition may not rest now. */
@@ -85,7 +85,7 @@ export class Rest implements Resting, Watcher {
   end(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#watched.waiters.remove(this);
+    this.#watched().waiters.remove(this);
     this.#tellLeader();
   }
 
@@ -102,7 +102,7 @@ export class Rest implements Resting, Watcher {
     this.partition.leadership?.keptUp(nodeId(replicaId), { atMs, brokerEpoch });
   }
 
-  get #watched(): Pick<Replica, "waiters"> {
+  #watched(): Pick<Replica, "waiters"> {
     return this.#terms.replicaId < 0 ? this.partition : this.partition.followers;
   }
 }

@@ -13,6 +13,11 @@ const ROOM_BYTES = 256 * 1024;
 /** To copy a larger batch costs more than a write of its own. */
 const LARGE_BYTES = 32 * 1024;
 
+export interface TurnListener {
+  /** Called when all that was gathered has been written, or has failed. It must not throw. */
+  turnEnded(): void;
+}
+
 /** Says when batches are gathered. */
 export interface GatheringTerms {
   /** Coalescing stops unless it saves as many writes per turn as this many batches in one log. */
@@ -44,6 +49,7 @@ export class WriteTurn {
   #room: Uint8Array | undefined;
   #roomUsedBytes = 0;
   #over: PromiseWithResolvers<void> | undefined;
+  #listeners: TurnListener[] = [];
 
   constructor(clock: Clock, terms = WHERE_IT_PAYS) {
     this.#clock = clock;
@@ -56,6 +62,11 @@ export class WriteTurn {
   /** Resolves when all that is gathered has been written, or has failed. Undefined: nothing is. */
   get over(): Promise<void> | undefined {
     return this.#over?.promise;
+  }
+
+  /** For a request with a batch that `append` has gathered in this turn. */
+  listen(listener: TurnListener): void {
+    this.#listeners.push(listener);
   }
 
   /**
@@ -109,6 +120,9 @@ export class WriteTurn {
     this.#partitions = [];
     this.#over?.resolve();
     this.#over = undefined;
+    const listeners = this.#listeners;
+    this.#listeners = [];
+    for (const listener of listeners) listener.turnEnded();
   }
 
   #count(): void {

@@ -2,6 +2,7 @@
 // fails together. Whatever else happens to the log in that turn comes before or after it.
 
 import type { Uuid } from "@odradek/base";
+import { isLater } from "@odradek/base/async/pending";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { BatchOptions } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";
@@ -144,7 +145,7 @@ test("WriteTurn gathers only while turns bring many batches", async () => {
     const answers = Array.from({ length: count }, () => service.append([call(ALPHA, "a")], TERMS));
     await world.settle(Promise.all(answers));
     await world.clock.runUntil(world.clock.monotonic() + 1);
-    return answers.map((answer) => !(answer instanceof Promise));
+    return answers.map((answer) => !isLater(answer));
   };
   assert.equal(await atOnce(3), [true, true, true]);
   assert.equal(await atOnce(4), [false, false, false, false]);
@@ -158,7 +159,7 @@ test("WriteTurn stops gathering if each batch of a turn is for another partition
   for (let turn = 0; turn < 3; turn++) {
     await world.clock.runUntil(world.clock.monotonic() + 1);
     const answer = service.append([call(ALPHA, "a"), call(BETA, "b")], TERMS);
-    isAtOnce.push(!(answer instanceof Promise));
+    isAtOnce.push(!isLater(answer));
     await world.settle(answer);
   }
   assert.equal(isAtOnce, [false, true, false]);
