@@ -77,6 +77,8 @@ jobs:
         run: sudo apt-get install -y debootstrap debian-archive-keyring
       - if: matrix.task == 'applications debezium'
         run: sudo apt-get install -y postgresql
+      - if: startsWith(matrix.task, 'smoke')
+        run: sudo apt-get install -y redis-server
       - if: startsWith(matrix.task, 'platforms ')
         run: .ci/install-emulators
       - name: Run the task

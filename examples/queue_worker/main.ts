@@ -1,18 +1,13 @@
 // A worker in a share group. It enqueues three jobs: one succeeds, one needs a retry, and one is
 // invalid.
 
-import { connect, json, Rejected, topic, unwrap } from "@odradek/client";
+import { connect, json, Rejected, topic } from "@odradek/client";
 
 const jobs = topic("thumbnails", { value: json<{ file: string }>() });
 const kafka = connect(process.env["BOOTSTRAP_SERVERS"] ?? "localhost:9092", {
   onWarning: ({ code, message }) => console.log(`${code}: ${message}`),
 });
 await kafka.admin.createTopics([{ name: jobs.name }]);
-
-// Without this, a new group skips the jobs that precede its first fetch.
-const set = { "share.auto.offset.reset": "earliest" };
-const outcomes = await kafka.admin.alterConfigs([{ type: "group", name: "resizers", set }]);
-for (const outcome of outcomes.values()) unwrap(outcome);
 
 const records = ["cat.png", "busy.png", "notes.txt"].map((file) => ({ value: { file } }));
 await kafka.producer().sendAll(jobs, records);
@@ -23,7 +18,7 @@ try {
   await kafka.queue("resizers").run(
     jobs,
     ({ value }, { deliveryCount }) => {
-      // `Rejected` is permanent. After any other error, the job is delivered again.
+      // `Rejected` is permanent. After any other error, the job is retried.
       if (!value?.file.endsWith(".png")) throw new Rejected("not an image");
       if (value.file === "busy.png" && deliveryCount === 1) throw new Error("the file is locked");
       console.log(`resized ${value.file} on delivery ${deliveryCount}`);

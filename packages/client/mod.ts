@@ -168,6 +168,7 @@ export type {
   QueueCloseOptions,
   QueueOptions,
   QueueRunOptions,
+  QueueScheduleOptions,
 } from "./queue/options.ts";
 export type { Queue } from "./queue/queue.ts";
 export { RecordError, type RecordPlace } from "./record_error.ts";

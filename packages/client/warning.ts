@@ -19,15 +19,13 @@ export type WarningCode =
   | "ODRADEK_RETRY"
   /** A record was written to the dead letter topic. */
   | "ODRADEK_DEAD_LETTER"
-  /** A queue has rejected a record, which is not delivered again. */
-  | "ODRADEK_REJECTED"
-  /** A queue has received a record for the last time: a crash would now discard it. */
+  /** A queue has received a job for the last time: a crash would now make it a dead letter. */
   | "ODRADEK_LAST_DELIVERY"
-  /** The last delivery of a queue's record has failed, so the broker archives the record. */
+  /** A queue has released a job in its last delivery, so the broker archives it. */
   | "ODRADEK_DISCARDED"
   /** A queue has lost a record's lock, so the record may be delivered again. */
   | "ODRADEK_LOCK_LOST"
-  /** A record that cannot be deserialized was skipped. */
+  /** A record that cannot be deserialized was skipped, or a worker has passed a job on. */
   | "ODRADEK_SKIPPED"
   /** The log does not contain the consumer's position, so `reset` was applied. */
   | "ODRADEK_OFFSET_RESET"

@@ -28,6 +28,7 @@ export const SEEDS: Readonly<Record<string, SeedCounts>> = {
   histories: { scheduled: 100, ci: 2, failed: [162097059, 850126717, 987958540] },
   node: { scheduled: 200, ci: 2, failed: [31023, 323731553] },
   queues: { scheduled: 200, ci: 2, failed: [4411, 9102, 9134] },
+  delays: { scheduled: 100, ci: 2 },
   controllers: { scheduled: 100, ci: 2, failed: [3, 9109, 9116, 9128, 20032] },
   streams: { scheduled: 200, ci: 4 },
   groups: { scheduled: 200, ci: 4 },

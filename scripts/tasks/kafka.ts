@@ -160,7 +160,7 @@ export const KAFKA_TASKS: readonly Task[] = [
     name: "queue-kills",
     purpose: "Kills workers, leaders and coordinators under the client's queue",
     module: "test/queues/main.ts",
-    usage: "[--of kafka] [--workers N] [--records N] [--kills N] [--reactors N] [--history DIR]",
+    usage: "[--of kafka] [--workers N] [--records N] [--kills N] [--reactors N]",
     smoke: { runs: ["--workers 2 --records 1000 --kills 1"], seconds: 20 },
     scheduled: [""],
   },

@@ -20,7 +20,7 @@ export const BENCH_CASES: readonly Task[] = [
     purpose: "Measures the tables of BENCHMARKS.md, and writes them with their captions",
     module: "test/measure/publish/main.ts",
     usage: "[--small [--no-build]] [TABLE …]",
-    needs: ["Kafka", "Go", "MinIO", "rclone", "strace", "Linux"],
+    needs: ["Kafka", "Go", "MinIO", "Redis", "rclone", "strace", "Linux"],
     smoke: { runs: ["--small --no-build"], seconds: 480 },
   },
   {
@@ -64,6 +64,22 @@ export const BENCH_CASES: readonly Task[] = [
       runs: ["--quick --rounds 1 --client odradek/client --only ^1,000.sends"],
       seconds: 15,
     },
+  },
+  {
+    name: "bench queue",
+    purpose: "Measures a job queue beside BullMQ on Redis",
+    module: "test/measure/queue/throughput.ts",
+    usage: "[--jobs N]",
+    needs: ["Redis", "Linux"],
+    smoke: { runs: ["--jobs 1000"], seconds: 20 },
+  },
+  {
+    name: "bench delayed-jobs",
+    purpose: "Measures the memory and punctuality of a queue with many delayed jobs",
+    module: "test/measure/queue/delayed.ts",
+    usage: "[--jobs N]",
+    needs: ["Linux"],
+    smoke: { runs: ["--jobs 2000"], seconds: 40 },
   },
   {
     name: "bench idle-cost",

@@ -11,6 +11,7 @@ export type Requirement =
   | "nginx"
   | "MinIO"
   | "PostgreSQL"
+  | "Redis"
   | "rclone"
   | "strace"
   | "debootstrap"

@@ -11,6 +11,7 @@ import {
   topic as topicNamed,
   unwrap,
 } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import { randomSalt, saltedPassword } from "@odradek/network/security/sasl/scram";
 import { recordEncoder, type SchemaRegistryClient } from "@odradek/serdes";
 import { StreamsMember } from "../integration/group_tools/members.ts";
@@ -217,7 +218,9 @@ export function runShop(demo: DemoCluster, scale: number, signal: AbortSignal): 
     consume("fulfillment", "orders", "consumer"),
     consume("fulfillment", "orders", "consumer"),
     consume("analytics", "page-views", "classic"),
-    demo.connect("mailer").queue("email-senders").run(topicNamed("emails"), handle),
+    new ShareConsumer(demo.connect("mailer"), "email-senders").run(topicNamed("emails"), handle, {
+      signal,
+    }),
     stream(demo.connect("stock-levels-app"), signal),
   ]);
 }

@@ -83,7 +83,7 @@ for (const api of APIS.filter(({ traits }) => traits.includes("dispatches"))) {
     }));
 }
 
-test("queue: the warning for a missing dead letter topic names the ACL", () =>
+test("queue: the error for a missing dead letter topic names the ACL", () =>
   Stage.run(
     async (stage) => {
       const resource = { resourceType: "topic", resourceName: "dead" } as const;
@@ -93,9 +93,8 @@ test("queue: the warning for a missing dead letter topic names the ACL", () =>
         { ...cluster, principal: "User:*", operation: "all", permission: "allow" },
         { ...cluster, principal: "User:*", operation: "create", permission: "deny" },
       ]);
-      const { app } = new Service(stage, QUEUE);
-      await stage.scenario.sleep(12_000);
-      assert.match(app.warned("ODRADEK_REFUSED").join(), /"dead".*CREATE/);
+      const error = await new Service(stage, QUEUE).ended();
+      assert.match(String(error), 'needs CREATE on topic "dead"');
     },
     1,
     {

@@ -43,12 +43,9 @@ for (const concurrency of [1, 50]) {
       let app = start();
       for (let kills = 0; kills < 3; kills++) {
         await stage.scenario.sleep(20_000);
-        assert.is(app.queue.health, "stuck");
-        assert.match(app.warned("ODRADEK_STUCK").join(), "All handlers are failing");
         void app.kill();
         app = start();
       }
-      await stage.scenario.sleep(5000);
       isDown = false;
       await stage.untilDone();
       assert.equal([app.queue.health, app.warned("ODRADEK_LAST_DELIVERY")], ["reading", []]);
@@ -56,7 +53,7 @@ for (const concurrency of [1, 50]) {
 }
 
 for (const crashMs of [0, 2000]) {
-  test(`a record that kills its worker after ${crashMs} ms is the only one lost`, () =>
+  test(`a record that kills its worker after ${crashMs} ms is the only dead letter`, () =>
     Stage.run(async (stage) => {
       const work: Work = (value, app) =>
         value === 4 ? app.sleep(crashMs).then(() => app.kill()) : app.sleep(1.5 * crashMs + 5);
@@ -71,6 +68,7 @@ for (const crashMs of [0, 2000]) {
       worker(stage, work);
       await stage.untilDone(1);
       assert.equal(stage.missing, [4]);
+      await stage.scenario.until(async () => (await stage.values(`dlq.${GROUP}`)).join() === "4");
     }));
 }
 
@@ -95,11 +93,10 @@ test("a worker whose handlers all fail does not block the healthy workers", () =
     const set = { "share.partition.max.record.locks": "120" };
     await stage.scenario.operator.admin.alterConfigs([{ type: "group", name: GROUP, set }]);
     await stage.write(150);
-    const broken = worker(stage, () => failIf(true), { concurrency: 10 });
+    worker(stage, () => failIf(true), { concurrency: 10 });
     await stage.scenario.sleep(3000);
     worker(stage, () => undefined, { concurrency: 50 });
     await stage.untilDone();
-    assert.is(broken.queue.health, "stuck");
   }));
 
 test("a long series of bad records does not block the records behind it", () =>
@@ -109,9 +106,9 @@ test("a long series of bad records does not block the records behind it", () =>
     await stage.untilDone(150);
   }));
 
-test("a record that has crashed in all of maxAttempts becomes a dead letter", () =>
+test("a record that keeps crashing its worker goes to the topic of deadLetters", () =>
   Stage.run(async (stage) => {
-    const options = { deadLetters: "dead", retry: { maxAttempts: 4 } };
+    const options = { deadLetters: "dead" };
     const start = () => worker(stage, (value, own) => value === 0 && own.kill(), options);
     await stage.write(2);
     for (let crashes = 0; crashes < 4; crashes++) {
@@ -140,34 +137,6 @@ test("a frozen broker does not keep the only handler from the other brokers' rec
     const tookMs = await scenario.until(() => stage.missing.length === 0);
     assert.ok(tookMs < 5000, `${tookMs} ms`);
   }, 3));
-
-test("bad records delay no others, and each is reported and counted", () =>
-  Stage.run(async (stage) => {
-    await stage.write(24);
-    let calls = 0;
-    const app = worker(stage, (value) => failIf(value % 2 === 0 && ++calls > 0));
-    await stage.untilDone(12);
-    assert.ok(calls <= 24, `${calls} calls`);
-    await stage.scenario.until(() => app.warned("ODRADEK_DISCARDED").length === 12);
-    const metric = app.kafka.metrics().find(({ name }) => name.includes("discarded_records"));
-    assert.equal([calls, metric?.values[0]?.value], [60, 12]);
-  }));
-
-test("with deadLetters, records that all fail become dead letters within a minute", () =>
-  Stage.run(async (stage) => {
-    await stage.write(3);
-    const app = worker(stage, () => failIf(true), { deadLetters: "dead" });
-    assert.ok(
-      (await stage.scenario.until(() => app.warned("ODRADEK_DEAD_LETTER").length === 3)) < 60_000,
-    );
-  }));
-
-test("deliveryCount also advances during an outage", () =>
-  Stage.run(async (stage) => {
-    await stage.write(5);
-    worker(stage, (_, __, { deliveryCount }) => failIf(deliveryCount < 3));
-    assert.ok((await stage.scenario.until(() => stage.missing.length === 0)) < 10_000);
-  }));
 
 test("a stop runs the last deliveries that have arrived", () =>
   Stage.run(async (stage) => {

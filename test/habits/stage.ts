@@ -62,6 +62,11 @@ export class Stage {
     );
   }
 
+  async values(name: string): Promise<(string | null)[]> {
+    const batches = this.scenario.operator.read(topic(name, { value: text }), { until: "end" });
+    return (await Array.fromAsync(batches)).flatMap((batch) => Array.from(batch, (r) => r.value));
+  }
+
   launch(): Application {
     const application = new Application(this.scenario, `app-${this.applications.length}`);
     this.applications.push(application);

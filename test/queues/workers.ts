@@ -2,43 +2,28 @@
 
 import { fileURLToPath } from "node:url";
 import { RestartedProgram } from "../harness/restarted_program.ts";
-import { type HistoryFile, now } from "./workload.ts";
-
-export interface WorkersOptions {
-  readonly count: number;
-  readonly addresses: string;
-  readonly folder: string;
-  readonly history: HistoryFile;
-}
+import type { AttemptEvent } from "./judge.ts";
 
 const PROGRAM = fileURLToPath(new URL("worker.ts", import.meta.url));
 
 export class Workers {
-  /** Accepts and rejects that were confirmed and reported. */
-  completed = 0;
+  readonly events: AttemptEvent[] = [];
   killed = 0;
-  readonly #history: HistoryFile;
   readonly #programs: RestartedProgram[];
-  /** The name of each program's current process; undefined while it starts. */
-  readonly #names: (string | undefined)[];
-  /** When each program last completed a record. */
+  /** For each program, the number of events of all workers at its last one. */
   readonly #activeAt: number[];
 
-  constructor({ count, addresses, folder, history }: WorkersOptions) {
-    const command = [process.execPath, ...process.execArgv, PROGRAM, addresses, folder];
-    this.#history = history;
+  constructor(count: number, addresses: string) {
+    const command = [process.execPath, ...process.execArgv, PROGRAM, addresses];
     // Each program listens for the exit of this process.
     process.setMaxListeners(process.getMaxListeners() + count);
-    this.#names = Array.from({ length: count }, () => undefined);
-    this.#activeAt = this.#names.map(() => 0);
-    this.#programs = this.#names.map((_, index) => {
-      const take = (line: string): void => this.#take(index, line);
+    this.#activeAt = Array.from({ length: count }, () => 0);
+    this.#programs = this.#activeAt.map((_, index) => {
+      const take = (line: string): void => {
+        this.#activeAt[index] = this.events.push(JSON.parse(line) as AttemptEvent);
+      };
       return new RestartedProgram({ name: `worker ${index}`, command, take });
     });
-  }
-
-  get areStarted(): boolean {
-    return this.#names.every((name) => name !== undefined);
   }
 
   /** Unexpected exits. */
@@ -46,28 +31,17 @@ export class Workers {
     return this.#programs.flatMap(({ failures }) => failures);
   }
 
-  /** Sends SIGKILL to the workers that were active last, so that they probably hold records. */
+  /** Sends SIGKILL to the workers that were active last, so that they probably hold jobs. */
   kill(count: number): void {
-    const running = [...this.#names.keys()].filter((index) => this.#names[index] !== undefined);
-    running.sort((a, b) => (this.#activeAt[b] ?? 0) - (this.#activeAt[a] ?? 0));
-    for (const index of running.slice(0, count)) {
-      const [holder, since] = [this.#names[index], now()];
+    const active = this.#activeAt;
+    const order = [...active.keys()].sort((a, b) => (active[b] ?? 0) - (active[a] ?? 0));
+    for (const index of order.slice(0, count)) {
       this.#programs[index]?.kill();
-      this.#history.add({ type: "ok", op: "unlock", process: "test", holder, since });
-      this.#names[index] = undefined;
       this.killed++;
     }
   }
 
   async stop(): Promise<void> {
     await Promise.all(this.#programs.map((program) => program.stop()));
-  }
-
-  #take(index: number, line: string): void {
-    if (line.startsWith("worker")) this.#names[index] = line;
-    else {
-      this.completed += Number(line);
-      this.#activeAt[index] = now();
-    }
   }
 }

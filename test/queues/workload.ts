@@ -1,50 +1,45 @@
-// What the driver and its workers share: names, the fate of each record, and the history's files.
+// What the kill test and the simulation of jobs share: names, the handler, and the dead letters.
 
-import { closeSync, openSync, writeSync } from "node:fs";
-import { text, topic } from "@odradek/client";
-import type { HistoryEvent } from "../history/events.ts";
+import { type Clock, sleep } from "@odradek/base";
+import {
+  type Cluster,
+  DEAD_LETTER_HEADERS,
+  headerText,
+  type QueueContext,
+  Rejected,
+  text,
+  topic,
+} from "@odradek/client";
+import { queueNames } from "@odradek/protocol/queues/names";
+import { type AttemptEvent, fails, kindOf, ON_PURPOSE } from "./judge.ts";
 
 export const GROUP = "workers";
 export const JOBS = topic("jobs", { value: text });
-export const DEAD_LETTERS = topic("dlq.jobs", { value: text });
-export const PARTITIONS = 6;
-export const DELIVERY_LIMIT = 10;
-export const LOCK_MS = 15_000;
+export const NAMES = queueNames(GROUP);
 
-/** "slow" outlasts a renewal; "poison" fails until the delivery limit. */
-export function kindOf(value: number): "slow" | "poison" | "invalid" | "flaky" | "plain" {
-  if (value % 10_000 === 7) return "slow";
-  if (value % 5000 === 11) return "poison";
-  if (value % 1000 === 13) return "invalid";
-  return value % 100 === 17 ? "flaky" : "plain";
+const SLOW_MS = 1500;
+const PLAIN_MS = 5;
+
+export function handlerOf(clock: Clock, record: (event: AttemptEvent) => void) {
+  return async (job: { readonly value: string | null }, context: QueueContext): Promise<void> => {
+    const [id, { failures }] = [Number(job.value), context];
+    record({ id, failures, atMs: clock.now() });
+    await sleep(clock, kindOf(id) === "slow" ? SLOW_MS : PLAIN_MS);
+    const result = fails(id, failures) ? "failed" : "done";
+    record({ id, failures, atMs: clock.now(), result });
+    if (kindOf(id) === "invalid") throw new Rejected(ON_PURPOSE);
+    if (result === "failed") throw new Error(ON_PURPOSE);
+  };
 }
 
-/** Milliseconds on the monotonic clock that all processes of the machine share. */
-export function now(): number {
-  return Number(process.hrtime.bigint() / 1000n) / 1000;
-}
-
-/** Writes in a microtask, so an event is in the file before any request that follows it. */
-export class HistoryFile implements Disposable {
-  readonly #descriptor: number;
-  #lines = "";
-
-  constructor(path: string) {
-    this.#descriptor = openSync(path, "w");
+/** The message of each job's dead letter. */
+export async function readLetters(kafka: Cluster): Promise<Map<number, string>> {
+  const letters = new Map<number, string>();
+  const source = topic(NAMES.deadLetters, { value: text });
+  for await (const batch of kafka.read(source, { until: "end" })) {
+    for (const letter of batch) {
+      letters.set(Number(letter.value), headerText(letter, DEAD_LETTER_HEADERS.message) ?? "");
+    }
   }
-
-  add(event: HistoryEvent): void {
-    if (this.#lines === "") queueMicrotask(() => this.#flush());
-    this.#lines += `${JSON.stringify({ time: now(), ...event })}\n`;
-  }
-
-  [Symbol.dispose](): void {
-    this.#flush();
-    closeSync(this.#descriptor);
-  }
-
-  #flush(): void {
-    if (this.#lines !== "") writeSync(this.#descriptor, this.#lines);
-    this.#lines = "";
-  }
+  return letters;
 }

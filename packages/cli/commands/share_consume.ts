@@ -2,7 +2,8 @@
 // (kafka-console-share-consumer).
 
 import { shellWord } from "@odradek/base/texts/shell_word";
-import { bytes, type Queue, Rejected, topic } from "@odradek/client";
+import { bytes, Rejected, topic } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import { Option } from "commander";
 import { consumerProperties } from "../client_properties/consumer.ts";
 import type { CliCommand } from "../command.ts";
@@ -80,29 +81,30 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
   const name = checkedTopic(flags);
   const isLenient = flags.rejectMessageOnError === true;
   const printer = new Printer(flags, { formatter: await formatterOf(flags), isLenient, terminal });
-  const ignoredWarnings = ["ODRADEK_RETRY", "ODRADEK_REJECTED", "ODRADEK_LAST_DELIVERY"] as const;
-  const defaults = { terminal, clientId: NAME, isConsumer: true, ignoredWarnings };
+  const defaults = { terminal, clientId: NAME, isConsumer: true };
   const { cluster, properties: given } = await connection({ ...flags }, defaults);
   await using _ = cluster;
   const properties = consumerProperties(given, flags);
   const group = properties["group.id"] ?? NAME;
   rejectGroupSettings({ ...flags, group }, given);
-  const queue = cluster.queue(group, { rack: properties["client.rack"], isolationLevel: "group" });
+  const member = new ShareConsumer(cluster, group);
   await reach(cluster, terminal, flags.timeoutMs);
   const idle = untilIdle(flags.timeoutMs);
   const signal = AbortSignal.any([terminal.interruption(), idle.signal, printer.signal]);
   try {
     const found = await readable(cluster, { topic: name }, signal);
     if (found instanceof Error && idle.signal.aborted) throw found;
-    using silence = new Silence(terminal, () => awaited(queue, { ...flags, group }, printer.count));
-    await queue.run(
+    using silence = new Silence(terminal, () =>
+      awaited(member, { ...flags, group }, printer.count),
+    );
+    await member.run(
       topic(name, { key: bytes }),
       (record, { deliveryCount }) => {
         idle.postpone();
         silence.break();
         return printer.handle({ ...record, deliveryCount });
       },
-      { concurrency: printer.concurrency, retry: { initialMs: 0 }, signal },
+      { concurrency: printer.concurrency, rack: properties["client.rack"], signal },
     );
     printer.throwIfFailed();
     if (idle.signal.aborted) terminal.remark(idle.message, "warning");
@@ -142,15 +144,19 @@ function rejectGroupSettings(
 }
 
 /** Explains why no record arrives. */
-function awaited(queue: Queue, flags: ShareConsumeFlags, count: number): string | undefined {
-  if (queue.health === "joining") return `Waiting for group ${flags.group} to assign partitions`;
-  if (queue.health !== "reading" || flags.timeoutMs !== undefined) return undefined;
+function awaited(
+  member: ShareConsumer,
+  flags: ShareConsumeFlags,
+  count: number,
+): string | undefined {
+  if (member.health === "joining") return `Waiting for group ${flags.group} to assign partitions`;
+  if (member.health !== "reading" || flags.timeoutMs !== undefined) return undefined;
   if (count > 0) return "Waiting for more records; exit with Ctrl-C, or use --timeout-ms";
   const note = "a new group skips existing records unless its share.auto.offset.reset is earliest";
   return `Waiting for records from ${flags.topic}; ${note}`;
 }
 
-/** The queue's handler: it prints a record, and then returns or throws as the flags say. */
+/** The handler: it prints a record, and then returns or throws as the flags say. */
 class Printer {
   count = 0;
   readonly #flags: ShareConsumeFlags;

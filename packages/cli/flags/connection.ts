@@ -23,7 +23,7 @@ import {
 } from "../profiles/selection.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
-import { type IgnoredWarnings, PatientCluster } from "./patient_cluster.ts";
+import { PatientCluster } from "./patient_cluster.ts";
 import { readClientProperties } from "./references.ts";
 import { securityOf } from "./security.ts";
 import { withTypedPassword } from "./typed_login.ts";
@@ -87,7 +87,7 @@ export interface ConnectedCluster {
   readonly profile?: ConnectionProfile | undefined;
 }
 
-export interface ConnectionDefaults extends ClusterSettings, IgnoredWarnings {
+export interface ConnectionDefaults extends ClusterSettings {
   readonly terminal: Terminal;
   /** The command tells by itself who does not answer. */
   readonly isQuiet?: boolean;

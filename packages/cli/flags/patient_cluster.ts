@@ -3,19 +3,14 @@
 
 import { Fault } from "@odradek/base";
 import { shellWord } from "@odradek/base/texts/shell_word";
-import { type CallOptions, Cluster, type ClusterOptions, type WarningCode } from "@odradek/client";
+import { type CallOptions, Cluster, type ClusterOptions } from "@odradek/client";
 import { BrokerRefused, mayRetry } from "@odradek/client/refused";
 import { QUORUM_LOST } from "@odradek/operations/snapshot/unknown";
 import { failureText } from "../failure_text.ts";
 import { Silence, SILENT_MS } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
 
-export interface IgnoredWarnings {
-  /** Warnings that the command causes on purpose. */
-  readonly ignoredWarnings?: readonly WarningCode[];
-}
-
-export interface PatientClusterOptions extends ClusterOptions, IgnoredWarnings {
+export interface PatientClusterOptions extends ClusterOptions {
   readonly terminal: Pick<Terminal, "notice">;
   /** As they were given: `host:port,…`. */
   readonly servers: string;
@@ -44,13 +39,12 @@ export class PatientCluster extends Cluster {
   #isTold = false;
 
   constructor(
-    { terminal, servers, ignoredWarnings, confirmLostQuorum, ...options }: PatientClusterOptions,
+    { terminal, servers, confirmLostQuorum, ...options }: PatientClusterOptions,
   ) {
     super({
       ...options,
       // `noteFailure` tells sooner who cannot be reached or refuses, and with a remedy.
       onWarning({ code, message }) {
-        if (ignoredWarnings?.includes(code) === true) return;
         if (code !== "ODRADEK_UNREACHABLE" && code !== "ODRADEK_REFUSED") terminal.notice(message);
       },
     });

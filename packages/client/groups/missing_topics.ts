@@ -7,8 +7,6 @@ import { BrokerRefused, mayRetry } from "../refused.ts";
 export interface MissingTopicsOptions {
   readonly cluster: Connections;
   readonly groupId: string;
-  /** Appended to the warning. */
-  readonly note?: string;
 }
 
 export class MissingTopics {
@@ -21,13 +19,13 @@ export class MissingTopics {
 
   /** Warns once of each topic that is missing. */
   async tell(topics: readonly string[]): Promise<void> {
-    const { cluster, groupId, note = "" } = this.#options;
+    const { cluster, groupId } = this.#options;
     for (const topic of topics) {
       if (this.#told.has(topic) || !(await this.#isMissing(topic))) continue;
       this.#told.add(topic);
       const message =
         `Group "${groupId}" is waiting for topic "${topic}", which does not exist: ` +
-        `it will be consumed once it is created${note}`;
+        "it will be consumed once it is created";
       cluster.settings.onWarning({ code: "ODRADEK_REFUSED", message });
     }
   }

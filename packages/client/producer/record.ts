@@ -19,6 +19,10 @@ export interface TypedRecord<K = Content, V = Content> {
   readonly headers?: readonly HeaderContent[];
   /** Epoch ms. Default: now. */
   readonly timestamp?: number;
+  /** Queues start the job only after this delay, up to a year. Consumers get it at once. */
+  readonly delayMs?: number | undefined;
+  /** Like `delayMs`, as a time. */
+  readonly deliverAt?: Date | undefined;
 }
 
 /** A record that names its topic. */

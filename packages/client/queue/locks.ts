@@ -36,8 +36,8 @@ export interface Lock extends DeliveredRange {
   times: LockTimes;
   /** Undefined while the record is being processed. */
   outcome: LockOutcome | undefined;
-  /** False lets the lock expire. */
-  isRenewed: boolean;
+  /** Changes when the partition gets another leader. */
+  holder: PartitionLocks;
   /** Called once, when the outcome is confirmed (without an error) or the lock is lost. */
   onEnd: ((error: Error | undefined) => void) | undefined;
 }
@@ -97,7 +97,7 @@ export class PartitionLocks {
   /** Renews the locks of records in progress before any outcome is sent. */
   renewFirst(): void {
     for (const lock of this.#locks.values()) {
-      if (lock.outcome === undefined && lock.isRenewed) this.#renewedFirst.add(lock);
+      if (lock.outcome === undefined) this.#renewedFirst.add(lock);
     }
   }
 
@@ -111,7 +111,7 @@ export class PartitionLocks {
       deliveryCount,
       times,
       outcome: undefined,
-      isRenewed: true,
+      holder: this,
       onEnd: undefined,
     };
     this.#locks.set(firstOffset, lock);
@@ -128,8 +128,7 @@ export class PartitionLocks {
   /** Schedules the renewal of the locks that were last renewed until then. */
   renew(untilMs: number): void {
     for (const lock of this.#locks.values()) {
-      const isOpen = lock.outcome === undefined && lock.isRenewed;
-      if (isOpen && lock.times.renewedMs <= untilMs) this.#due.add(lock);
+      if (lock.outcome === undefined && lock.times.renewedMs <= untilMs) this.#due.add(lock);
     }
   }
 
@@ -147,6 +146,34 @@ export class PartitionLocks {
   loseAll(error: Error): void {
     this.#sent = [];
     for (const lock of [...this.#locks.values()]) this.#end(lock, error);
+  }
+
+  /**
+   * The broker may have lost the locks, so they are renewed or acknowledged again, which lets a new
+   * leader grant them. A release is dropped: it is redelivered anyway, and must not count twice.
+   */
+  reclaim(error: Error): void {
+    this.#sent = [];
+    for (const lock of [...this.#locks.values()]) {
+      if (lock.outcome === "release") this.#end(lock, error);
+      else this.#due.add(lock);
+    }
+  }
+
+  /** Hands all locks to the session with the new leader. */
+  moveTo(other: PartitionLocks): void {
+    const error = new Error("The partition has a new leader");
+    this.reclaim(error);
+    for (const lock of [...this.#locks.values()]) {
+      if (other.#locks.has(lock.firstOffset)) this.#end(lock, error);
+      else {
+        lock.holder = other;
+        other.#locks.set(lock.firstOffset, lock);
+        other.#due.add(lock);
+      }
+    }
+    for (const locks of [this.#locks, this.#due, this.#renewedFirst]) locks.clear();
+    this.#suspects.length = 0;
   }
 
   /** The batches of the next request. One of the four methods below takes its result. */

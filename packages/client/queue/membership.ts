@@ -65,8 +65,7 @@ export class ShareMembership {
     this.#lane = cluster.newLane("member");
     this.#coordinator = new Coordinator(cluster, groupId, { lane: this.#lane });
     this.#subscribed = new SubscribedTopics(cluster, selection);
-    const note = ". Its first records are skipped unless share.auto.offset.reset is earliest";
-    this.#missing = new MissingTopics({ cluster, groupId, note });
+    this.#missing = new MissingTopics({ cluster, groupId });
   }
 
   /** Whether the last heartbeat has had no response. */

@@ -11,10 +11,12 @@ import {
 import { checkCloseOptions, checkOptions, type OptionNames } from "../options/check_options.ts";
 import type { RecordPlace } from "../record_error.ts";
 import { withDefaults, wrongArgument } from "../settings.ts";
+import type { RetryLimits } from "./worker/retry_policy.ts";
 
 /** The result of acknowledging one delivery. */
 export interface Acknowledgement extends RecordPlace {
   readonly deliveryCount: number;
+  /** The job has succeeded, will be delivered again, or has become a dead letter. */
   readonly type: "accept" | "release" | "reject";
   /** Undefined if the broker has confirmed it. Otherwise the record may be delivered again. */
   readonly error: Error | undefined;
@@ -26,8 +28,8 @@ export interface QueueOptions {
   /** Whether the worker also fetches partitions that are assigned to others. Default: "all". */
   readonly partitions?: "all" | "assigned" | undefined;
   /**
-   * "read_committed" sets that `share.isolation.level` if the group has none, which needs
-   * DescribeConfigs and AlterConfigs. "group" neither reads nor sets it. Default: "read_committed".
+   * "read_committed" sets that `share.isolation.level` if the group has none. "group" does not.
+   * Default: "read_committed".
    */
   readonly isolationLevel?: "read_committed" | "group" | undefined;
   /** Called when an acknowledgement is confirmed or has failed. If it throws, `run` does. */
@@ -38,24 +40,28 @@ export interface QueueRunOptions extends Omit<RunOptions, "order"> {
   /** Maximum number of concurrent handlers. The worker fetches only for free ones. Default: 1. */
   readonly concurrency?: number;
   /**
-   * An attempt is a delivery, to any worker. During a backoff the worker holds the record, and
-   * releases it afterwards. Default: a backoff of 1 s, 2 s … 30 s, up to the group's
-   * `share.delivery.count.limit`. Without `maxAttempts` and `initialMs`, a worker whose handlers
-   * all fail retries its records without releasing them.
+   * The attempts of a job, on any worker, and the backoff between them, which doubles without
+   * jitter. A job that waits occupies no handler. Default: 10 attempts, with a backoff of 1 s, 2 s,
+   * 4 s and so on, unless the group has a delivery limit or backoff of its own.
    */
   readonly retry?: RetryOptions;
   /**
-   * The topic to which the worker writes records that fail permanently; `run` creates it. A crash
-   * may duplicate a dead letter. Default: none, so such records are rejected.
+   * The topic for jobs that fail permanently; `run` creates it. A crash may duplicate a letter.
+   * Default: the group's `errors.deadletterqueue.topic.name`, else `dlq.` and the queue's name.
    */
   readonly deadLetters?: NonNullable<RunOptions["deadLetters"]>;
   /** Timeout of one attempt, which aborts the handler's signal. Default: 5 minutes. */
   readonly timeoutMs?: number;
   /**
-   * What follows a timeout. "wait": the handler may finish, but its lock is no longer renewed.
+   * What follows a timeout. "wait": the handler has the duration of a lock to finish.
    * "abandon": the attempt fails immediately. Default: "wait".
    */
   readonly onTimeout?: "wait" | "abandon";
+}
+
+export interface QueueScheduleOptions {
+  /** Stops the scheduler, without an error. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface QueueCloseOptions {
@@ -67,10 +73,8 @@ export interface QueueCloseOptions {
 }
 
 export interface WorkerSettings extends RunSettings {
-  /** Whether the application leaves the number and timing of attempts to the worker. */
-  readonly detectsOutages: boolean;
-  /** Whether a record in its backoff counts towards `concurrency`. */
-  readonly backoffOccupiesSlot: boolean;
+  /** The options that the application has set. */
+  readonly retryLimits: RetryLimits;
 }
 
 export const DEFAULT_TIMEOUT_MS = 300_000;
@@ -91,6 +95,9 @@ const QUEUE_NAMES: OptionNames<QueueOptions> = {
     clientRack: "rack",
     concurrency: "concurrency in run()",
     deadLetters: "deadLetters in run()",
+    retry: "retry in run()",
+    attempts: "retry: { maxAttempts } in run()",
+    backoff: "retry: { initialMs, maxMs } in run()",
   },
 };
 
@@ -103,9 +110,16 @@ const QUEUE_RUN_NAMES: OptionNames<QueueRunOptions> = {
   foreign: {
     ...FOREIGN,
     ...GROUP_CONFIGS,
+    attempts: "retry: { maxAttempts }",
+    backoff: "retry: { initialMs, maxMs }",
     isolationLevel: "isolationLevel in queue()",
     order: "the group config odradek.share.key.order.enable, or a consumer",
   },
+};
+
+export const SCHEDULE_NAMES: OptionNames<QueueScheduleOptions> = {
+  of: "schedule()",
+  known: { signal: true },
 };
 
 const CLOSE_NAMES: OptionNames<QueueCloseOptions> = {
@@ -133,12 +147,10 @@ export function queueRunSettings(
   topics: RunContext["topics"],
 ): WorkerSettings {
   checkOptions(options, QUEUE_RUN_NAMES);
-  const retryDefaults = { maxAttempts: Number.POSITIVE_INFINITY, initialMs: 1000 };
-  const context = { topics, usualTimeoutMs: DEFAULT_TIMEOUT_MS, retryDefaults };
-  const settings = runSettings(options, context);
-  const hasBackoff = options.retry?.initialMs !== undefined;
-  const detectsOutages = !hasBackoff && options.retry?.maxAttempts === undefined;
-  return { ...settings, detectsOutages, backoffOccupiesSlot: hasBackoff };
+  const settings = runSettings(options, { topics, usualTimeoutMs: DEFAULT_TIMEOUT_MS });
+  // `runSettings` has validated these, but limits durations to those of a timer.
+  const { maxAttempts, initialMs, maxMs } = options.retry ?? {};
+  return { ...settings, retryLimits: { maxAttempts, initialMs, maxMs } };
 }
 
 /** Undefined for the default. Throws Fault "configuration" for an invalid option. */

@@ -1,22 +1,50 @@
-// One run of a queue: a member of the share group, from joining to leaving.
+// One run of a queue or share consumer: a member of the share group, from joining to leaving.
 
 import { uuidFromBytes } from "@odradek/base";
 import { within } from "@odradek/base/async/deadline";
+import type { Connections } from "../cluster/connections.ts";
+import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import type { ConsumerHealth } from "../groups/consumer_state.ts";
 import { ClusterClosed } from "../refused.ts";
-import { QueueHandlers, type QueueHandlersOptions } from "./worker/handlers.ts";
 import { ShareMembership } from "./membership.ts";
+import type { QueueDelivery } from "./queue_session.ts";
 import { QueueSessions } from "./queue_sessions.ts";
-import { explained } from "./unsupported.ts";
+import { explained, withRemedy } from "./unsupported.ts";
 
-export interface QueueRunSettings
-  extends Omit<QueueHandlersOptions, "stopping" | "freed" | "failed"> {
+export interface RunHooks {
+  /** Aborts when the run begins to stop. */
+  readonly stopping: AbortSignal;
+  /** Called when the capacity may have grown. */
+  readonly freed: () => void;
+  /** Ends the run with an error. */
+  readonly failed: (error: unknown) => void;
+}
+
+/** Processes the records that a run acquires. */
+export interface DeliveryHandlers {
+  /** The number of records to fetch. */
+  readonly capacity: number;
+  readonly isStuck: boolean;
+  /** Resolves when the member may join its group. An error ends the run. */
+  prepare?(): Promise<void>;
+  take(delivery: QueueDelivery): void;
+  limitDrain?(timeoutMs: number): void;
+  /** Resolves when no delivery is in progress, or the handlers are abandoned. */
+  drain(): Promise<void>;
+  close?(): Promise<void>;
+}
+
+export interface QueueRunSettings {
+  readonly cluster: Connections;
+  readonly events: RecordEvents;
+  readonly groupId: string;
   readonly rack: string | undefined;
   readonly fetchesUnassigned: boolean;
   readonly selection: TopicSelection;
   /** Stops the run, without an error. */
   readonly signal: AbortSignal;
+  readonly handlers: (hooks: RunHooks) => DeliveryHandlers;
 }
 
 /** How long a run that is stopping waits for each of its last requests, including retries. */
@@ -25,7 +53,7 @@ const CLOSE_STEP_MS_MAX = 5000;
 export class QueueRun {
   readonly #settings: QueueRunSettings;
   readonly #stopping = new AbortController();
-  readonly #handlers: QueueHandlers;
+  readonly #handlers: DeliveryHandlers;
   readonly #sessions: QueueSessions;
   readonly #membership: ShareMembership;
   #failure: { readonly error: unknown } | undefined;
@@ -34,8 +62,7 @@ export class QueueRun {
     const { cluster, events, groupId } = settings;
     const member = { cluster, events, groupId, memberId: uuidFromBytes(cluster.random.bytes(16)) };
     this.#settings = settings;
-    this.#handlers = new QueueHandlers({
-      ...settings,
+    this.#handlers = settings.handlers({
       stopping: this.#stopping.signal,
       freed: () => this.#sessions.wake(),
       failed: (error) => this.#fail(error),
@@ -45,16 +72,13 @@ export class QueueRun {
       fetchesUnassigned: settings.fetchesUnassigned,
       capacity: () => this.#handlers.capacity,
       deliver: (delivery) => this.#handlers.take(delivery),
-      failed: (error) => this.#fail(explained(error, groupId)),
+      failed: (error) => this.#fail(explained(withRemedy(error), groupId)),
     });
     this.#membership = new ShareMembership({
       ...member,
       rack: settings.rack,
       selection: settings.selection,
-      assigned: (assignment) => {
-        this.#handlers.joined();
-        this.#sessions.assign(assignment);
-      },
+      assigned: (assignment) => this.#sessions.assign(assignment),
     });
   }
 
@@ -66,13 +90,13 @@ export class QueueRun {
 
   /** Replaces the time after which handlers are no longer awaited. The run must be stopping. */
   limitDrain(timeoutMs: number): void {
-    this.#handlers.limitDrain(timeoutMs);
+    this.#handlers.limitDrain?.(timeoutMs);
   }
 
   /** Resolves when the signal has aborted, or throws what ends the run, after all handlers. */
   async run(): Promise<void> {
     const { signal } = this.#settings;
-    if (signal.aborted) return this.#handlers.close();
+    if (signal.aborted) return await this.#handlers.close?.();
     const stopping = this.#stopping.signal;
     const stopped = new Promise((resolve) => stopping.addEventListener("abort", resolve));
     const stop = (): void => this.#stop();
@@ -86,11 +110,11 @@ export class QueueRun {
   }
 
   async #join(): Promise<void> {
-    await this.#handlers.prepare();
+    await this.#handlers.prepare?.();
     try {
       await this.#membership.run(this.#stopping.signal);
     } catch (error) {
-      throw explained(error, this.#settings.groupId);
+      throw explained(withRemedy(error), this.#settings.groupId);
     }
   }
 
@@ -117,7 +141,7 @@ export class QueueRun {
     await this.#handlers.drain();
     // A fetch in flight can still bring a last delivery, whose handler runs during this step.
     await this.#sessions.close(CLOSE_STEP_MS_MAX);
-    const closing = this.#handlers.close().catch(() => undefined);
+    const closing = Promise.allSettled([this.#handlers.close?.()]);
     await within(this.#settings.cluster.clock, CLOSE_STEP_MS_MAX, closing);
   }
 }

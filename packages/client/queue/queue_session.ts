@@ -1,8 +1,8 @@
 // A member's share session with one broker: it fetches, acknowledges and renews.
 //
 // Invariants: one request is in flight, because ShareFetch and ShareAcknowledge count one epoch;
-// the locks end with the connection that opened the session; a response's acknowledgements are
-// applied before its records, which may be the same offsets again.
+// a lock lasts until it expires or a leader denies it, even across connections; a response's
+// acknowledgements are applied before its records, which may be the same offsets again.
 
 import { Fault, type Uuid } from "@odradek/base";
 import { ShareAcknowledge } from "@odradek/protocol/messages/share_acknowledge";
@@ -14,7 +14,7 @@ import type { ConsumerRecord } from "../consumer/record.ts";
 import { BrokerRefused, mayRetry, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { type Acquired, acquiredOf } from "./acquired.ts";
 import { type FetchSource, type PlannedFetch, PROBE_MS } from "./fetch_plan.ts";
-import type { Lock, LockOutcome, LockTimes } from "./locks.ts";
+import type { Lock, LockOutcome, LockTimes, PartitionLocks } from "./locks.ts";
 import {
   FailureBackoff,
   isFetchable,
@@ -106,6 +106,13 @@ export class QueueSession implements FetchSource {
     } else if (partitions.acknowledgeable.length > 0) void this.#run(() => this.#acknowledge());
   }
 
+  /** Takes over a partition's locks from the session with its previous leader. */
+  adopt(locks: PartitionLocks, previous: QueueSession): void {
+    locks.moveTo(this.partitions.track(locks.partition).locks);
+    this.#lockMs ||= previous.#lockMs;
+    this.#watch();
+  }
+
   /** Closes the session at the broker. Throws Fault "network". */
   async close(): Promise<void> {
     const isOpen = this.#isOpen && !this.#isInFlight;
@@ -147,10 +154,14 @@ export class QueueSession implements FetchSource {
       return;
     }
     this.#failures.add(`use the share session with broker ${node}`, error);
-    if (error instanceof Fault) this.#lose(error);
+    if (error instanceof Fault) return this.#reclaim(error);
     // The broker may have kept the locks. The renewals in the next session show whether it has.
     for (const { locks } of this.partitions.all) locks.retry();
     this.partitions.renew(Number.POSITIVE_INFINITY);
+  }
+
+  #reclaim(error: Error): void {
+    for (const { locks } of this.partitions.all) locks.reclaim(error);
   }
 
   #lose(error: Error): void {
@@ -160,7 +171,9 @@ export class QueueSession implements FetchSource {
   #checkConnection(): void {
     if (this.#link?.isOpen !== false) return;
     this.#link = undefined;
-    this.#lose(new Fault("network", `The connection to broker ${this.#options.node} has closed`));
+    const { cluster, node } = this.#options;
+    this.#reclaim(new Fault("network", `The connection to broker ${node} has closed`));
+    if (this.partitions.hasLocks) cluster.invalidate();
   }
 
   /** Acquires nothing, so that a slow connection attempt reserves no handler. */
@@ -280,7 +293,7 @@ export class QueueSession implements FetchSource {
     for (const range of ranges) {
       const lock = locks.add(range, times);
       const finish = (outcome: LockOutcome): void => {
-        locks.finish(lock, outcome);
+        lock.holder.finish(lock, outcome);
         wake();
       };
       if (typeof range.content === "string") finish(range.content);

@@ -1,6 +1,7 @@
 // Routes a member's assignment to sessions with the partitions' leaders, and sends their requests.
 
 import { within } from "@odradek/base/async/deadline";
+import { queueOfTopic } from "@odradek/protocol/queues/names";
 import type { Lane } from "../cluster/links.ts";
 import type { ClusterView, TopicView } from "../cluster/view.ts";
 import { mayRetry } from "../refused.ts";
@@ -84,7 +85,9 @@ export class QueueSessions {
   #step(): void {
     const { cluster, capacity } = this.#options;
     const isStopping = this.#isStopping;
-    if (!isStopping && this.isAssigned && !cluster.isFresh) void this.#refresh();
+    if (!cluster.isFresh && ((!isStopping && this.isAssigned) || this.#hasLocks)) {
+      void this.#refresh();
+    }
     if (this.#routedBy !== cluster.view) this.#route(cluster.view);
     const sessions = [...this.#sessions.values()];
     const sources = isStopping ? [] : sessions.filter(({ isSource }) => isSource);
@@ -111,15 +114,37 @@ export class QueueSessions {
     for (const { topicId, partitions } of assigned) {
       for (const one of partitions) isComplete = add(byId.get(topicId), one, true) && isComplete;
     }
-    const others = fetchesUnassigned ? unassignedPartitions(known, assigned, memberId) : [];
+    // A worker that is assigned only its queue's due topic would get no new jobs.
+    const isIdle = assigned.every(({ topicId }) => queueOfTopic(byId.get(topicId)?.name ?? ""));
+    const others =
+      fetchesUnassigned || isIdle ? unassignedPartitions(known, assigned, memberId) : [];
     for (const one of others) isComplete = add(one.topic, one.partition, false) && isComplete;
     for (const node of byLeader.keys()) this.#ensureSession(node);
     for (const [node, { partitions }] of this.#sessions)
       partitions.assign(byLeader.get(node) ?? []);
+    isComplete = this.#moveLocks(view) && isComplete;
     this.#routedBy = view;
     if (isComplete) return;
     this.#options.cluster.invalidate();
     this.wake();
+  }
+
+  get #hasLocks(): boolean {
+    return this.#sessions.values().some(({ partitions }) => partitions.hasLocks);
+  }
+
+  /** Running jobs survive a leader change. Returns false if a lock has no leader to go to. */
+  #moveLocks(view: ClusterView): boolean {
+    let isComplete = true;
+    for (const [node, session] of [...this.#sessions]) {
+      for (const { locks } of session.partitions.all.filter((one) => !one.locks.isEmpty)) {
+        const { topic, partition } = locks.partition;
+        const leader = view.topics.get(topic)?.partitions[partition]?.leader;
+        if (leader === undefined) isComplete = false;
+        else if (leader !== node) this.#ensureSession(leader).adopt(locks, session);
+      }
+    }
+    return isComplete;
   }
 
   #checkTopicId({ name, topicId }: TopicView): void {
@@ -130,10 +155,10 @@ export class QueueSessions {
     this.#options.events.warn("ODRADEK_OFFSET_RESET", `Topic "${name}" was recreated. ${effect}`);
   }
 
-  #ensureSession(node: number): void {
-    if (this.#sessions.has(node)) return;
+  #ensureSession(node: number): QueueSession {
     const own = { node, lane: this.#lane, timers: this.#timers, wake: this.wake };
-    this.#sessions.set(node, new QueueSession({ ...this.#options, ...own }));
+    const create = (): QueueSession => new QueueSession({ ...this.#options, ...own });
+    return this.#sessions.getOrInsertComputed(node, create);
   }
 
   /** Fetches continue with the old metadata meanwhile. */

@@ -84,10 +84,13 @@ export interface RequestTopic {
   }[];
 }
 
-/** With these errors the broker has dropped the partition's locks. */
+/** After these errors the locks move to the new leader. */
 const LEADER_ERRORS: ReadonlySet<string> = new Set([
   "NOT_LEADER_OR_FOLLOWER",
   "FENCED_LEADER_EPOCH",
+]);
+/** In response to an acknowledgement, these mean that the leader has none of the locks. */
+const UNKNOWN_ERRORS: ReadonlySet<string> = new Set([
   "UNKNOWN_TOPIC_OR_PARTITION",
   "UNKNOWN_TOPIC_ID",
 ]);
@@ -133,20 +136,22 @@ export class SessionPartitions {
       one.isAssigned = false;
     }
     for (const { isOwn, ...partition } of partitions) {
-      const key = shareKey(partition.topicId, partition.partition);
-      const one = this.#partitions.get(key) ?? {
-        locks: new PartitionLocks(partition),
-        fetches: new FailureBackoff(this.#context),
-        acknowledgements: new FailureBackoff(this.#context),
-        isOwn,
-        isAssigned: true,
-        isInSession: false,
-      };
+      const one = this.track(partition);
       if (isOwn && !one.isOwn) one.fetches.reset();
       one.isOwn = isOwn;
       one.isAssigned = true;
-      this.#partitions.set(key, one);
     }
+  }
+
+  /** Adds the partition without fetching it, unless the session has it. */
+  track(partition: QueuePartition): TrackedPartition {
+    const key = shareKey(partition.topicId, partition.partition);
+    return this.#partitions.getOrInsertComputed(key, () => ({
+      locks: new PartitionLocks(partition),
+      fetches: new FailureBackoff(this.#context),
+      acknowledgements: new FailureBackoff(this.#context),
+      ...{ isOwn: false, isAssigned: false, isInSession: false },
+    }));
   }
 
   /** Schedules the renewal of the locks that were last renewed until then. */
@@ -169,7 +174,14 @@ export class SessionPartitions {
       this.#context.events.warn("ODRADEK_REFUSED", `${what}: ${effect}`);
     } else if (error.error === "INVALID_RECORD_STATE" || error.error === "INVALID_REQUEST") {
       locks.invalid(error);
-    } else if (!this.#endsLocks(one, error)) {
+    } else if (LEADER_ERRORS.has(error.error)) {
+      locks.reclaim(error);
+      this.#context.cluster.invalidate();
+      acknowledgements.add(undefined, error);
+    } else if (UNKNOWN_ERRORS.has(error.error)) {
+      locks.loseAll(error);
+      this.#context.cluster.invalidate();
+    } else if (!this.#endsRun(one, error)) {
       // An outcome waits for the share coordinator, and the renewals beside it wait or fail too.
       if (this.#canRenew && locks.hasSentOutcome) {
         for (const other of this.#partitions.values()) other.locks.renewFirst();
@@ -185,15 +197,16 @@ export class SessionPartitions {
     if (one.isOwn && error.error === "CORRUPT_MESSAGE") {
       this.#context.failed(new Fault("corrupt", `Cannot read ${nameOf(one)}: ${error.message}`));
     }
-    this.#endsLocks(one, error);
+    if (LEADER_ERRORS.has(error.error) || UNKNOWN_ERRORS.has(error.error)) {
+      this.#context.cluster.invalidate();
+    }
+    this.#endsRun(one, error);
     one.fetches.add(one.isOwn ? `fetch from ${nameOf(one)}` : undefined, error);
   }
 
-  /** Ends the partition's locks if the error rules out acknowledging them. */
-  #endsLocks({ locks }: TrackedPartition, error: BrokerRefused): boolean {
-    if (error.error.endsWith("AUTHORIZATION_FAILED")) this.#context.failed(error);
-    else if (LEADER_ERRORS.has(error.error)) this.#context.cluster.invalidate();
-    else return false;
+  #endsRun({ locks }: TrackedPartition, error: BrokerRefused): boolean {
+    if (!error.error.endsWith("AUTHORIZATION_FAILED")) return false;
+    this.#context.failed(error);
     locks.loseAll(error);
     return true;
   }

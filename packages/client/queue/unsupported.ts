@@ -17,13 +17,19 @@ export function requireShareApis(link: Link): void {
   throw new BrokerRefused("UNSUPPORTED_VERSION", why);
 }
 
-/** Adds the queue and, if there is one, the remedy to an error of a broker that ends a run. */
+/** Adds the queue's name to an error of a broker that ends a run. */
 export function explained(error: unknown, groupId: string): unknown {
   if (!(error instanceof BrokerRefused)) return error;
-  const what = `Cannot run queue "${groupId}": ${error.message.replace(/\.$/, "")}`;
+  return new BrokerRefused(error.error, `Cannot run queue "${groupId}": ${error.message}`);
+}
+
+/** Adds the remedy, if there is one, to an error of the share group. */
+export function withRemedy(error: unknown): unknown {
   // Odradek's own message has the command.
-  const remedy = what.includes("share.version=") ? undefined : REMEDIES[error.error];
-  return new BrokerRefused(error.error, remedy === undefined ? what : `${what}. ${remedy}`);
+  if (!(error instanceof BrokerRefused) || error.message.includes("share.version=")) return error;
+  const remedy = REMEDIES[error.error];
+  if (remedy === undefined) return error;
+  return new BrokerRefused(error.error, `${error.message.replace(/\.$/, "")}. ${remedy}`);
 }
 
 const REMEDIES: Partial<Record<BrokerRefused["error"], string>> = {

@@ -33,7 +33,7 @@ export function threadAdmission(options: ThreadAdmissionOptions): () => Promise<
   const fits = (): boolean =>
     plan.totalBytes - plan.parts.kernel - (usedBytes() ?? 0) >= FREE_BYTES_MIN;
   const wait = async (sinceMs: number): Promise<void> => {
-    for (let idleChecks = 0; idleChecks < IDLE_CHECKS && !fits(); ) {
+    for (let idleChecks = 0; idleChecks < IDLE_CHECKS && !fits();) {
       if (clock.monotonic() - sinceMs >= WAIT_MS_MAX) {
         const problem = "Compaction or scrubbing starts after waiting 5 minutes for memory in vain";
         return logger.warn(`${problem}; give the node more memory, or reduce its load`);

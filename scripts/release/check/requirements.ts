@@ -20,6 +20,7 @@ const PROBES: Partial<Record<Requirement, Probe>> = {
   Go: () => has("go"),
   "MIT Kerberos": () => has("krb5kdc"),
   MinIO: () => has(env["MINIO"] ?? "minio"),
+  Redis: () => has("redis-server"),
   strace: () => has("strace"),
   debootstrap: () => has("debootstrap"),
   Linux: () => process.platform === "linux",

@@ -2,6 +2,7 @@
 
 import { setTimeout } from "node:timers/promises";
 import { connect, Rejected, text, topic } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 
 const options = Object.fromEntries(
   process.argv.slice(2).map((one) => one.split("=") as [string, string]),
@@ -13,15 +14,13 @@ function report(event: string): void {
   console.log(`${group} ${name} ${event}`);
 }
 
-await using kafka = connect(bootstrap, { clientId: name });
-await using queue = kafka.queue(group, {
-  onAcknowledgement: ({ partition, offset, error }) => {
-    if (error !== undefined) report(`failed ${partition}:${offset} ${error.message}`);
-  },
+await using kafka = connect(bootstrap, {
+  clientId: name,
+  onWarning: ({ code, message }) => code === "ODRADEK_LOCK_LOST" && report(`failed ${message}`),
 });
 const closing = new AbortController();
 process.stdin.on("end", () => closing.abort()).resume();
-await queue.run(
+await new ShareConsumer(kafka, group).run(
   topic(input, { value: text }),
   async ({ partition, offset, value }, { deliveryCount }) => {
     report(`received ${partition}:${offset} ${deliveryCount}`);
@@ -32,5 +31,5 @@ await queue.run(
     if (task === "release" && deliveryCount <= number) throw new Error("Planned failure");
     if (task === "reject") throw new Rejected("Planned rejection");
   },
-  { concurrency: 20, retry: { initialMs: 0 }, signal: closing.signal },
+  { concurrency: 20, signal: closing.signal },
 );

@@ -14,7 +14,6 @@ import {
   text,
   topic,
   topicPattern,
-  unwrap,
 } from "@odradek/client";
 import * as assert from "uvu/assert";
 import {
@@ -30,14 +29,6 @@ import {
 } from "./client_suite.ts";
 
 const test = clientSuite("queues");
-
-/** Returns the name of a new group that starts at the earliest offset. */
-async function newGroup(kafka: Cluster, configs: Record<string, string> = {}): Promise<string> {
-  const set = { "share.auto.offset.reset": "earliest", ...configs };
-  const change = { type: "group", name: newName("queue"), set } as const;
-  unwrap((await kafka.admin.alterConfigs([change])).get(change));
-  return change.name;
-}
 
 async function newJobs(
   kafka: Cluster,
@@ -61,10 +52,10 @@ function collector(): { confirmed: string[]; onAcknowledgement: (one: Acknowledg
   return { confirmed, onAcknowledgement };
 }
 
-test("returning accepts, throwing releases, and Rejected rejects", async ({ kafka }) => {
+test("returning accepts, throwing retries, and Rejected rejects", async ({ kafka }) => {
   const jobs = await newJobs(kafka, ["good", "flaky", "invalid", "good"]);
   const { confirmed, onAcknowledgement } = collector();
-  const queue = kafka.queue(await newGroup(kafka), { onAcknowledgement });
+  const queue = kafka.queue(newName("queue"), { onAcknowledgement });
   const running = queue.run(
     jobs,
     ({ value }, { failures }) => {
@@ -73,16 +64,45 @@ test("returning accepts, throwing releases, and Rejected rejects", async ({ kafk
     },
     { retry: { maxMs: 1 } },
   );
-  await until(() => confirmed.length === 6);
+  await until(() => confirmed.filter((one) => !one.includes("release")).length === 4);
   await queue.close();
   await running;
-  const flaky = ["1 accept 3", "1 release 1", "1 release 2"];
-  assert.equal(confirmed.sort(), ["0 accept 1", ...flaky, "2 reject 1", "3 accept 1"]);
+  const outcomes = confirmed.filter((one) => !one.includes("release"));
+  assert.equal(outcomes.sort(), ["0 accept 1", "1 accept 3", "2 reject 1", "3 accept 1"]);
+});
+
+test("a delayed job starts at its time, with its own record", async ({ kafka }) => {
+  const jobs = await newJobs(kafka, []);
+  const deliverAt = new Date(Date.now() + 700);
+  const headers = [{ key: "from", value: "Max" }];
+  await using producer = kafka.producer();
+  await producer.sendAll(jobs, [
+    { value: "next year", delayMs: 365 * 86_400_000 },
+    { value: "soon", headers, deliverAt },
+    { value: "now" },
+  ]);
+  const seen: unknown[] = [];
+  let startMs = 0;
+  const stop = new AbortController();
+  await kafka.queue(newName("queue")).run(
+    jobs,
+    (job) => {
+      seen.push([job.topic, job.offset, job.value, headerText(job, "from")]);
+      if (job.value === "soon") startMs = Date.now();
+      if (seen.length === 2) stop.abort();
+    },
+    { signal: stop.signal },
+  );
+  assert.ok(startMs >= deliverAt.getTime());
+  assert.equal(seen.sort(), [
+    [jobs.name, 1, "soon", "Max"],
+    [jobs.name, 2, "now", undefined],
+  ]);
 });
 
 test("workers share a partition, and take only what they can start", async ({ kafka }) => {
   const jobs = await newJobs(kafka, numbers(200));
-  const group = await newGroup(kafka);
+  const group = newName("queue");
   const gate = Promise.withResolvers<void>();
   const started: [string | null, number][] = [];
   const queues = [kafka.queue(group), kafka.queue(group)];
@@ -111,7 +131,7 @@ test("workers share a partition, and take only what they can start", async ({ ka
 test("a stop finishes running handlers, and releases the other records", async ({ kafka }) => {
   const jobs = await newJobs(kafka, numbers(4));
   const { confirmed, onAcknowledgement } = collector();
-  const queue = kafka.queue(await newGroup(kafka), { onAcknowledgement });
+  const queue = kafka.queue(newName("queue"), { onAcknowledgement });
   const stop = new AbortController();
   const options = { concurrency: 3, signal: stop.signal };
   await queue.run(
@@ -135,7 +155,7 @@ test("a stop finishes running handlers, and releases the other records", async (
 test("deadLetters gets rejected, undecodable and exhausted records", async ({ kafka }) => {
   const { name } = await newJobs(kafka, ['"invalid"', "{", '"failing"', '"good"']);
   const { confirmed, onAcknowledgement } = collector();
-  const queue = kafka.queue(await newGroup(kafka), { onAcknowledgement });
+  const queue = kafka.queue(newName("queue"), { onAcknowledgement });
   const deadLetters = newName("dead");
   const running = queue.run(
     topic(name, { value: json<string>() }),
@@ -145,7 +165,7 @@ test("deadLetters gets rejected, undecodable and exhausted records", async ({ ka
     },
     { deadLetters, concurrency: 2, retry: { maxMs: 1 } },
   );
-  await until(() => confirmed.filter((one) => one.includes("accept")).length === 4);
+  await until(() => confirmed.filter((one) => !one.includes("release")).length === 4);
   await queue.close();
   await running;
   const letters = (await firstRecords(kafka, deadLetters, { count: 3 })).map((letter) => [
@@ -154,7 +174,7 @@ test("deadLetters gets rejected, undecodable and exhausted records", async ({ ka
     headerText(letter, DEAD_LETTER_HEADERS.errorClass),
   ]);
   assert.equal(letters.sort(), [
-    ['"failing"', "5", "Error"],
+    ['"failing"', "10", "Error"],
     ['"invalid"', "1", "Rejected"],
     ["{", "0", "RecordError"],
   ]);
@@ -176,7 +196,7 @@ test("transaction markers are acknowledged as gaps", async ({ kafka }) => {
   // More than the 2000 offsets beyond an unacknowledged marker that a broker delivers.
   for (let i = 0; i < 5; i++) await send(numbers(500));
   await producer.close();
-  const group = await newGroup(kafka);
+  const group = newName("queue");
   const queue = kafka.queue(group);
   const values: (string | null)[] = [];
   const beganMs = Date.now();
@@ -199,7 +219,7 @@ test("a pattern selects topics, and a handler runs in its record's trace", async
   const names: string[] = [];
   for (const id of ["a", "b"]) names.push((await trace.run(id, newJobs, kafka, [id, id], 2)).name);
   const seen: string[] = [];
-  const queue = kafka.queue(await newGroup(kafka));
+  const queue = kafka.queue(newName("queue"));
   const pattern = topicPattern((name) => names.includes(name), { value: text });
   const running = queue.run(pattern, ({ value }) => seen.push(`${value} in ${trace.getStore()}`));
   await until(() => seen.length === 4);

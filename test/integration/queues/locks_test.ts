@@ -4,15 +4,11 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { until } from "../../harness/wait.ts";
-import { QueueBench } from "./queue_bench.ts";
+import { QueueBench, SHORT_LOCKS } from "./queue_bench.ts";
 
 const test = suite("queue locks");
 
 const LOCK_MS = 30_000;
-const SHORT_LOCKS = {
-  group: { "share.record.lock.duration.ms": "1000" },
-  config: { "group.share.min.record.lock.duration.ms": 1000 },
-};
 
 test("a lock is renewed while its handler runs", async () => {
   await using b = await QueueBench.start();
@@ -64,8 +60,7 @@ test("a redelivery to the same worker supersedes the running handler", async () 
   assert.equal([first.context.signal.aborted, second.context.signal.aborted], [true, false]);
   first.resolve();
   second.reject(new Error("on purpose"));
-  assert.is((await worker.call(2)).context.deliveryCount, 3);
-  assert.equal(worker.acknowledged, ["0 release"]);
+  assert.is((await worker.call(2)).context.failures, 1);
 });
 
 test("one lost lock does not fail the acknowledgements beside it", async () => {
@@ -146,18 +141,6 @@ test("the worker survives errors of the coordinator and of sessions", async () =
   assert.is(worker.queue.health, "joining");
   assert.is((await worker.call(0)).context.deliveryCount, 1);
   assert.is(worker.queue.health, "reading");
-});
-
-test("the group's backoff passes with the test clock", async () => {
-  await using b = await QueueBench.start({
-    group: { "odradek.share.delivery.backoff.ms": "40000" },
-  });
-  const worker = b.worker();
-  (await worker.call(0)).reject(new Error("on purpose"));
-  await until(() => worker.acknowledged.length > 0);
-  assert.is(worker.calls.length, 1);
-  await b.broker.clock.advance(60_000);
-  assert.is((await worker.call(1)).context.deliveryCount, 2);
 });
 
 test.run();

@@ -17,6 +17,18 @@ import { until } from "../../harness/wait.ts";
 export const JOBS = topic("jobs", { value: text });
 export const GROUP = "workers";
 
+export const SHORT_LOCKS: QueueBenchOptions = {
+  group: { "share.record.lock.duration.ms": "1000" },
+  config: { "group.share.min.record.lock.duration.ms": 1000 },
+};
+
+export function errorOf(running: Promise<unknown>): Promise<Error> {
+  return running.then(
+    () => Promise.reject(new Error("expected an error")),
+    (error: Error) => error,
+  );
+}
+
 export interface Call extends Omit<PromiseWithResolvers<void>, "promise"> {
   readonly offset: number;
   readonly context: QueueContext;
@@ -56,8 +68,7 @@ export class QueueBench {
   static async start(options: QueueBenchOptions = {}): Promise<QueueBench> {
     const { records = 1, group = {}, config = {} } = options;
     const bench = new QueueBench(await startBroker({ topics: [JOBS], config }));
-    const set = { "share.auto.offset.reset": "earliest", ...group };
-    const change = { type: "group", name: GROUP, set } as const;
+    const change = { type: "group", name: GROUP, set: group } as const;
     unwrap((await bench.kafka.admin.alterConfigs([change])).get(change));
     await bench.send(records);
     return bench;

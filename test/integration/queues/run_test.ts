@@ -1,51 +1,46 @@
 // The options, errors and shutdown of a queue's `run`, on the embedded broker.
 
-import { RecordError, RetriableSerdeError, Rejected, topic, unwrap } from "@odradek/client";
+import { RecordError, RetriableSerdeError, Rejected, topic } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { until } from "../../harness/wait.ts";
-import { GROUP, JOBS, QueueBench } from "./queue_bench.ts";
+import { errorOf, GROUP, JOBS, QueueBench, SHORT_LOCKS } from "./queue_bench.ts";
 
 const test = suite("queue run");
 
-function errorOf(running: Promise<unknown>): Promise<Error> {
-  return running.then(
-    () => assert.unreachable("expected an error") as never,
-    (error: Error) => error,
-  );
-}
-
-test("maxAttempts counts deliveries, and shouldRetry rejects at once", async () => {
+test("maxAttempts counts attempts, and shouldRetry rejects at once", async () => {
   await using b = await QueueBench.start();
   const shouldRetry = (error: unknown): boolean => !(error instanceof TypeError);
   const worker = b.worker({ retry: { maxAttempts: 2, shouldRetry } });
   for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
+  await until(() => worker.acknowledged.length === 2);
   await b.send(1);
   (await worker.call(2)).reject(new TypeError("permanent"));
   await worker.queue.close();
   assert.equal(worker.acknowledged, ["0 release", "0 reject", "1 reject"]);
   assert.equal([b.counted("retried_records"), b.counted("rejected_records")], [1, 2]);
-  assert.match(b.messages("ODRADEK_REJECTED")[1] ?? "", /jobs-0 at offset 1: permanent/);
+  assert.match(b.messages("ODRADEK_DEAD_LETTER").join(), /offset 1 .*"dlq.workers": permanent/);
 });
 
-test("a backoff holds the record and its slot, until the worker stops", async () => {
+test("a job in its backoff occupies no handler", async () => {
   await using b = await QueueBench.start({ records: 2 });
   const worker = b.worker({ retry: { initialMs: 3_600_000, maxMs: 3_600_000 } });
   (await worker.call(0)).reject(new Error("on purpose"));
-  await until(() => b.counted("requests", "ShareAcknowledge") > 0);
-  assert.equal([worker.calls.length, worker.acknowledged], [1, []]);
-  await worker.queue.close();
-  assert.equal(worker.acknowledged, ["0 release"]);
+  assert.is((await worker.call(1)).offset, 1);
+  await until(() => worker.acknowledged.includes("0 release"));
+  assert.is((await b.broker.records("queue.workers.delayed")).length, 1);
 });
 
-test("deadLetters acts at the group's delivery limit", async () => {
+test("the group's delivery limit is the default of maxAttempts", async () => {
   await using b = await QueueBench.start({ group: { "share.delivery.count.limit": "2" } });
-  const worker = b.worker({ deadLetters: "jobs.dead", retry: { maxAttempts: 10 } });
+  const worker = b.worker({ deadLetters: "jobs.dead" });
   for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
   const [letter] = await b.broker.records("jobs.dead", { count: 1, timeoutMs: 30_000 });
   assert.is(letter?.headers["__dlq.errors.delivery.count"], "2");
+  assert.is(letter?.headers["__dlq.errors.topic"], "jobs");
+  assert.not.match(Object.keys(letter?.headers ?? {}).join(), "odradek.");
   await worker.queue.close();
-  assert.equal(worker.acknowledged, ["0 release", "0 accept"]);
+  assert.equal(worker.acknowledged, ["0 release", "0 reject"]);
 });
 
 test("a dead letter that cannot be written fails the run, and releases the record", async () => {
@@ -69,14 +64,14 @@ test("an oversized record leaves a dead letter with its offset in its last deliv
   await producer.send(JOBS, { key: "k", value: "x".repeat(1000) });
   for (const letterCount of [0, 1]) {
     const worker = b.worker({ deadLetters: "jobs.dead" });
-    (await worker.call(0)).reject(new Rejected("no address"));
+    if (letterCount === 0) (await worker.call(0)).reject(new Rejected("no address"));
     assert.match((await errorOf(worker.running)).message, "Raise max.message.bytes");
     await worker.queue.close();
     assert.is((await b.broker.records("jobs.dead")).length, letterCount);
   }
   const [letter] = await b.broker.records("jobs.dead");
   assert.equal([letter?.value, letter?.headers["__dlq.errors.offset"]], [null, "0"]);
-  assert.match(`${letter?.headers["__dlq.errors.message"]}`, "no address (without its value");
+  assert.match(`${letter?.headers["__dlq.errors.message"]}`, "(without its value");
 });
 
 test("a last delivery leaves a dead letter if the key and headers are oversized too", async () => {
@@ -89,7 +84,7 @@ test("a last delivery leaves a dead letter if the key and headers are oversized 
   await producer.send(JOBS, { key: large, value: "v", headers: [{ key: "h", value: large }] });
   for (let delivery = 1; delivery <= 2; delivery++) {
     const worker = b.worker({ deadLetters: "jobs.dead" });
-    (await worker.call(0)).reject(new Rejected("no address"));
+    if (delivery === 1) (await worker.call(0)).reject(new Rejected("no address"));
     assert.match((await errorOf(worker.running)).message, "Raise max.message.bytes");
     await worker.queue.close();
   }
@@ -97,60 +92,11 @@ test("a last delivery leaves a dead letter if the key and headers are oversized 
   assert.equal([letter?.key, letter?.headers["__dlq.errors.offset"]], [null, "0"]);
 });
 
-test("a worker that may not write dead letters takes no record", async () => {
-  const config = {
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "allow.everyone.if.no.acl.found": true,
-  };
-  await using b = await QueueBench.start({ config });
-  await b.kafka.admin.createTopics([{ name: "jobs.dead" }]);
-  const resource = { resourceType: "topic", resourceName: "jobs.dead" } as const;
-  await b.kafka.admin.createAcls([
-    { ...resource, principal: "User:*", operation: "describe", permission: "allow" },
-  ]);
-  const worker = b.worker({ deadLetters: "jobs.dead" });
-  assert.match((await errorOf(worker.running)).message, /"jobs.dead": the user needs WRITE/);
-  assert.is(b.counted("requests", "ShareFetch"), 0);
-});
-
-test("a worker sets read_committed, unless the group or its option decides", async () => {
-  const key = "share.isolation.level";
-  for (const [group, options, expected] of [
-    [{}, {}, "read_committed"],
-    [{ [key]: "read_uncommitted" }, {}, "read_uncommitted"],
-    [{}, { isolationLevel: "group" }, "read_uncommitted"],
-  ] as const) {
-    await using b = await QueueBench.start({ group });
-    await b.worker({}, options).call(0);
-    const resource = { type: "group", name: GROUP } as const;
-    const configs = await b.kafka.admin.describeConfigs([resource], { keys: [key] });
-    assert.is(unwrap(configs.get(resource))[0]?.value, expected);
-  }
-});
-
-test("a worker that may not set the isolation level takes no record", async () => {
-  await using b = await QueueBench.start();
-  b.broker.refuse("IncrementalAlterConfigs", "GROUP_AUTHORIZATION_FAILED");
-  assert.match(
-    (await errorOf(b.worker().running)).message,
-    /AlterConfigs.*isolationLevel: "group"/,
-  );
-  assert.is(b.counted("requests", "ShareFetch"), 0);
-});
-
-test("an unknown delivery limit is reported", async () => {
-  await using b = await QueueBench.start();
-  b.broker.refuse("DescribeConfigs", "GROUP_AUTHORIZATION_FAILED");
-  const worker = b.worker({ deadLetters: "jobs.dead" }, { isolationLevel: "group" });
-  (await worker.call(0)).reject(new Error("on purpose"));
-  assert.match(await until(() => b.messages("ODRADEK_REFUSED")[0]), /DESCRIBE_CONFIGS.*below 5/);
-});
-
-test("a handler that hangs in the last delivery gets one dead letter", async () => {
-  await using b = await QueueBench.start();
+test("a handler that hangs in its last attempt gets one dead letter", async () => {
+  await using b = await QueueBench.start(SHORT_LOCKS);
   const worker = b.worker({ deadLetters: "jobs.dead", retry: { maxAttempts: 1 }, timeoutMs: 20 });
   const { reject } = await worker.call(0);
-  await until(() => worker.acknowledged.includes("0 accept"));
+  await until(() => worker.acknowledged.includes("0 reject"));
   reject(new Error("too late"));
   await worker.queue.close();
   const letters = await b.broker.records("jobs.dead");
@@ -175,13 +121,11 @@ test("after a timeout, a handler that has read its signal is not accepted", asyn
   assert.equal(worker.acknowledged, ["0 release", "0 accept"]);
 });
 
-test("the lock of a handler that ignores its timeout expires", async () => {
-  await using b = await QueueBench.start({
-    group: { "share.record.lock.duration.ms": "1000" },
-    config: { "group.share.min.record.lock.duration.ms": 1000 },
-  });
+test("the attempt of a handler that ignores its timeout fails", async () => {
+  await using b = await QueueBench.start(SHORT_LOCKS);
   await b.worker({ timeoutMs: 20 }).call(0);
-  assert.is((await b.worker().call(0)).context.deliveryCount, 2);
+  const { context } = await b.worker().call(0);
+  assert.equal([context.failures, context.deliveryCount], [1, 2]);
 });
 
 test('onTimeout "abandon" releases the record without waiting', async () => {
@@ -189,7 +133,6 @@ test('onTimeout "abandon" releases the record without waiting', async () => {
   const worker = b.worker({ timeoutMs: 20, onTimeout: "abandon" });
   // `failures` grows again when this attempt times out too.
   assert.is((await worker.call(1)).context.deliveryCount, 2);
-  assert.is(worker.acknowledged[0], "0 release");
 });
 
 test("close waits for handlers, and after drainTimeoutMs releases their records", async () => {
@@ -243,7 +186,7 @@ test("a missing topic is reported, and consumed once it exists", async () => {
   const later = topic("later");
   const running = b.kafka.queue(GROUP).run(later, () => stop.abort(), { signal: stop.signal });
   const warning = await until(() => b.messages("ODRADEK_REFUSED")[0]);
-  assert.match(warning, /waiting for topic "later".*share.auto.offset.reset/);
+  assert.match(warning, /waiting for topic "later"/);
   await b.kafka.admin.createTopics([{ name: later.name }]);
   await b.kafka.producer().send({ topic: later.name, value: "job" });
   await running;

@@ -7,6 +7,7 @@ import { GROUP, QueueBench } from "./queue_bench.ts";
 
 const test = suite("share-consume");
 
+const EARLIEST = { "share.auto.offset.reset": "earliest" };
 const FIELDS = "--formatter-property print.offset=true --formatter-property print.delivery=true";
 
 function consume({ broker }: QueueBench, flags: string): Promise<string> {
@@ -15,7 +16,7 @@ function consume({ broker }: QueueBench, flags: string): Promise<string> {
 }
 
 test("records are accepted, released or rejected", async () => {
-  await using b = await QueueBench.start({ records: 4 });
+  await using b = await QueueBench.start({ records: 4, group: EARLIEST });
   const one = `--max-messages 1 ${FIELDS}`;
   assert.match(await consume(b, `${one} --release`), /^Offset:0\tDelivery:1\tjob\n.*total of 1 /s);
   assert.match(await consume(b, one), /^Offset:0\tDelivery:2\tjob\n/);
@@ -30,7 +31,7 @@ test("records are accepted, released or rejected", async () => {
 });
 
 test("a record that cannot be formatted is released, or rejected on request", async () => {
-  await using b = await QueueBench.start({ records: 2 });
+  await using b = await QueueBench.start({ records: 2, group: EARLIEST });
   const flags = "--max-messages 1 --value-deserializer long";
   assert.match(await consume(b, flags), /Cannot format jobs-0 at offset 0.*exit 1/s);
   const lenient = await consume(b, `${flags} --reject-message-on-error`);

@@ -5,6 +5,7 @@ import { openBucket } from "@odradek/cli/flags/bucket";
 import { openBackup } from "@odradek/cli/restore/backup_source";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { type Cluster, text, topic as topicOf, unwrap } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import { executeRestore } from "@odradek/operations/restore/execute";
 import { readTieredStatus } from "@odradek/operations/tiered/status";
 import type { TestCluster } from "../../harness/cluster.ts";
@@ -65,8 +66,7 @@ export async function useGroups(site: RollbackSite): Promise<void> {
     `configs --alter --entity-type groups --entity-name ${SHARE_GROUP} --add-config ${configs}`,
   );
   const stop = new AbortController();
-  await using queue = cluster.queue(SHARE_GROUP);
-  await queue.run(
+  await new ShareConsumer(cluster, SHARE_GROUP).run(
     topicOf("orders", { value: text }),
     ({ offset }) => {
       if (offset >= 10) stop.abort();

@@ -19,7 +19,7 @@ export interface GroupPlan {
   readonly id: string;
   /** The maximum number of running members. */
   readonly members: number;
-  /** The share of members that run `kafka.queue()`. The others are models. */
+  /** The share of members that run the client's share consumer. The others are models. */
   readonly clientPercent: number;
   readonly lockMs: number;
   readonly deliveryLimit: number;

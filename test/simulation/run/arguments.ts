@@ -45,6 +45,7 @@ SIMULATION
   --client     the model test of @odradek/client: random API calls on one or three nodes
   --groups     classic, consumer, mixed and streams groups on one or three nodes
   --queues     share groups on one or three nodes
+  --delays     kafka.queue() with retries and delayed jobs, on one or three nodes
   --streams    three instances of @odradek/streams
 
 MODE
@@ -62,7 +63,8 @@ MODE
                with a pinned seed runs that one first
   --also LIST  with --seeds or --planted: runs these seeds first
   --jobs N     how many seeds or bugs run in parallel, else one per core
-  --reactors N  of --node, --cluster, --groups and --queues: reactors per node, else 1 or 3`;
+  --reactors N  of --node, --cluster, --groups, --queues and --delays: reactors per node, else
+               1 or 3`;
 
 /** Fault "configuration" if nothing can be made of it. */
 export function readArguments(argv: readonly string[]): Command {

@@ -20,6 +20,7 @@ import {
   TRANSACTION_BUGS,
   UPKEEP_BUGS,
 } from "../planted/mod.ts";
+import { JOB_BUGS } from "../delays/planted_bugs.ts";
 import { QUEUE_BUGS } from "../queues/planted_bugs.ts";
 import { START_BUGS } from "../starts/planted_bugs.ts";
 import { STREAMS_BUGS } from "../streams/planted_bugs.ts";
@@ -143,6 +144,12 @@ export const SIMULATIONS = {
     load: async () => (await import("../queues/simulation.ts")).simulateQueues,
     planted: QUEUE_BUGS,
     plantedSeeds: 200,
+    hasReactors: true,
+  },
+  delays: {
+    load: async () => (await import("../delays/simulation.ts")).simulateJobs,
+    planted: JOB_BUGS,
+    plantedSeeds: 20,
     hasReactors: true,
   },
   streams: {

@@ -55,7 +55,7 @@ export class RecordEvents {
   lastDelivery(record: RecordPlace, deliveryCount: number): void {
     this.#cluster.meter.consumerEvent("lastDelivery", record.topic);
     const what = `Delivery ${deliveryCount} of ${placeText(record)} is its last`;
-    this.#warnAlways("ODRADEK_LAST_DELIVERY", `${what}: if the worker crashes, it is discarded`);
+    this.#warnAlways("ODRADEK_LAST_DELIVERY", `${what}: after a crash it is a dead letter`);
   }
 
   discarded(record: RecordPlace, deliveryCount: number, error: unknown): void {
@@ -63,11 +63,6 @@ export class RecordEvents {
     const what = `Giving up ${placeText(record)} after ${deliveryCount} deliveries`;
     const note = "the broker archives it at share.delivery.count.limit";
     this.#warnAlways("ODRADEK_DISCARDED", `${what} (${note}): ${reason(error)}`);
-  }
-
-  rejected(record: RecordPlace, error: unknown): void {
-    this.#cluster.meter.consumerEvent("rejected", record.topic);
-    this.#warnAlways("ODRADEK_REJECTED", `Rejecting ${placeText(record)}: ${reason(error)}`);
   }
 
   lockLost(record: RecordPlace, error: unknown): void {

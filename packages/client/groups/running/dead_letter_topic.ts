@@ -6,7 +6,7 @@ import type { Connections } from "../../cluster/connections.ts";
 import { warnLimited } from "../../consumer/records/record_events.ts";
 import { BrokerRefused } from "../../refused.ts";
 
-export const NEEDS_CREATE = "it does not exist. Create it, or grant the user CREATE on it";
+const NEEDS_CREATE = "it does not exist. Create it, or grant the user CREATE on it";
 const CHECK_INTERVAL_MS = 2000;
 
 export class DeadLetterTopic {

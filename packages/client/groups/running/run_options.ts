@@ -118,14 +118,12 @@ export interface RunContext {
   /** The topics that are consumed by name. */
   readonly topics: ReadonlyMap<string, unknown>;
   readonly usualTimeoutMs: number;
-  /** Replaces defaults of `retry`. */
-  readonly retryDefaults?: Partial<typeof RETRY_DEFAULTS>;
 }
 
 /** Throws Fault "configuration" for an invalid option. */
 export function runSettings(
   options: RunOptions,
-  { topics, usualTimeoutMs, retryDefaults }: RunContext,
+  { topics, usualTimeoutMs }: RunContext,
 ): RunSettings {
   const { retry, deadLetters, signal: _, ...others } = checkOptions(options, RUN_NAMES);
   const all = withDefaults({ ...DEFAULTS, timeoutMs: usualTimeoutMs }, others, CHOICES);
@@ -133,21 +131,18 @@ export function runSettings(
   if (!(concurrency >= 1)) throw wrongArgument("concurrency", concurrency, "a number >= 1");
   return {
     ...{ concurrency, order, deadLetterTimeoutMs, timeoutMs, onTimeout },
-    ...retrySettings(retry, retryDefaults),
+    ...retrySettings(retry),
     deadLetters: deadLetterTopicOf(deadLetters, topics),
   };
 }
 
 /** Throws Fault "configuration" for an invalid option. */
-export function retrySettings(
-  retry: RetryOptions | undefined,
-  defaults: RunContext["retryDefaults"] = {},
-): RetrySettings {
+function retrySettings(retry: RetryOptions | undefined): RetrySettings {
   if (retry !== undefined && (typeof retry !== "object" || retry === null)) {
     throw wrongArgument("retry", retry, "{ maxAttempts, initialMs, maxMs, shouldRetry }");
   }
   const given = checkOptions(retry ?? {}, RETRY_NAMES);
-  const all = withDefaults({ ...RETRY_DEFAULTS, ...defaults }, given);
+  const all = withDefaults(RETRY_DEFAULTS, given);
   const { maxAttempts, initialMs, maxMs, shouldRetry } = all;
   if (!(maxAttempts >= 1)) throw wrongArgument("maxAttempts", maxAttempts, "a number >= 1");
   return { maxAttempts, shouldRetry, backoff: { initialMs, maxMs } };

@@ -12,6 +12,7 @@ import type { AnyTopic, Topic } from "../../serdes/topic.ts";
 import { checkWellFormed } from "../../serdes/utf8.ts";
 import { shown, wrongArgument } from "../../settings.ts";
 import type { HeaderContent, ProducerRecord, TypedRecord } from "../record.ts";
+import { headersWithTime } from "./delivery_time.ts";
 import { checkRecordFields } from "./record_fields.ts";
 
 export type AnyRecord = TypedRecord<unknown, unknown>;
@@ -59,7 +60,8 @@ export class OutgoingRecord {
     }
     this.source = record;
     this.partition = record.partition;
-    this.headers = headers;
+    const isTimed = record.delayMs !== undefined || record.deliverAt !== undefined;
+    this.headers = isTimed ? headersWithTime(record, now) : headers;
     this.timestamp = timestamp;
     const keyContent = encoded(topic, key, { isKey: true, record: this, key });
     const valueContent = encoded(topic, value, { isKey: false, record: this, key });

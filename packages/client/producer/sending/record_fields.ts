@@ -4,7 +4,7 @@
 import { Fault } from "@odradek/base";
 import { similarName } from "../../options/similar_name.ts";
 
-const FIELDS = ["key", "value", "headers", "partition", "timestamp"];
+const FIELDS = ["key", "value", "headers", "partition", "timestamp", "delayMs", "deliverAt"];
 const CACHE_SIZE_MAX = 1000;
 
 /** The field that each other name resembles, or null. */

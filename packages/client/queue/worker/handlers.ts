@@ -1,27 +1,29 @@
-// Offers a worker's deliveries to the dispatcher, and decides their acknowledgements.
+// Offers a worker's jobs to the dispatcher, and decides where each goes next.
 //
-// Invariants: a delivery is in `#tasks` from its fetch until its outcome is decided and its handler
-// has returned or is abandoned; a last delivery that is not accepted is always reported.
+//  take ─▶ handler ─▶ accept
+//    │        ├─▶ no attempt left ─▶ dead-letter topic ─▶ accept
+//    └────────┴─▶ not due yet ─────▶ delay topic ───────▶ accept
+//
+// Invariants: a job is accepted only after it has succeeded or is written to another topic; it is
+// in `#tasks` from its fetch until its outcome is decided and its handler has returned.
 
-import { onAbort, reason, type Timer } from "@odradek/base";
-import { backoffMs } from "../../cluster/backoff.ts";
+import { onAbort, reason } from "@odradek/base";
+import { within } from "@odradek/base/async/deadline";
 import { Dispatcher, type HandlerOptions } from "../../dispatch/dispatcher.ts";
+import { allowsRetry } from "../../dispatch/rejected.ts";
 import type { TaskSource } from "../../dispatch/task_source.ts";
-import type { HandlerFailure } from "../../groups/running/dead_letters.ts";
+import { type HandlerFailure, isTooLarge } from "../../groups/running/dead_letters.ts";
 import { isPromise } from "../../serdes/is_promise.ts";
-import {
-  type Acknowledgement,
-  DEFAULT_TIMEOUT_MS,
-  type QueueOptions,
-  type WorkerSettings,
-} from "../options.ts";
+import { isPlainJob, parseJob } from "../jobs/job.ts";
+import type { JobStore } from "../jobs/job_store.ts";
+import type { LockOutcome } from "../locks.ts";
+import { DEFAULT_TIMEOUT_MS, type QueueOptions, type WorkerSettings } from "../options.ts";
+import type { DeliveryHandlers, RunHooks } from "../queue_run.ts";
 import type { QueueDelivery } from "../queue_session.ts";
-import { QueueDeadLetters } from "./dead_letters.ts";
-import { FailedRecords, HANDOVER_MS } from "./failed_records.ts";
-import { GroupConfigs } from "./group_configs.ts";
-import { requireIsolation } from "./isolation.ts";
-import { OutageDetector } from "./outage.ts";
+import { Capacity } from "./capacity.ts";
+import { FailureStreak } from "./failure_streak.ts";
 import { type QueueContext, QueueTask } from "./queue_task.ts";
+import { RetrySchedule } from "./retry_policy.ts";
 import { SerdeReadiness, type SerdeReadinessOptions } from "./serde_readiness.ts";
 import { StartOrder } from "./start_order.ts";
 
@@ -29,112 +31,89 @@ export interface QueueHandlersOptions
   extends WorkerSettings,
     SerdeReadinessOptions,
     HandlerOptions<QueueContext>,
+    RunHooks,
     Pick<QueueOptions, "onAcknowledgement"> {
-  readonly groupId: string;
-  /** Whether the worker makes its group skip aborted records. */
-  readonly readsCommitted: boolean;
-  /** After it aborts only last deliveries start, because releasing one would discard its record. */
-  readonly stopping: AbortSignal;
-  /** Called when the capacity may have grown. */
-  readonly freed: () => void;
+  readonly store: JobStore;
+  /** Whether the worker has a handler for jobs of this topic. */
+  readonly consumes: (topic: string) => boolean;
 }
 
-/** During an outage the backoff stops growing after this many attempts: at 4 s. */
-const OUTAGE_BACKOFF_STEPS = 3;
+/** Until its scheduler has joined, a worker keeps jobs that are due this soon. */
+const STARTUP_HOLD_MS_MAX = 6000;
+/** The delay of a retry that belongs to the workers of another topic. */
+const FOREIGN_DELAY_MS = 1000;
+const COMMIT_WAIT_MS_MAX = 1000;
 
-export class QueueHandlers implements TaskSource<QueueTask> {
+export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
   readonly #options: QueueHandlersOptions;
   readonly #dispatcher: Dispatcher<QueueTask>;
-  readonly #deadLetters: QueueDeadLetters | undefined;
-  readonly configs: GroupConfigs;
   readonly #serdes: SerdeReadiness;
   readonly #order: StartOrder;
-  readonly #outage = new OutageDetector();
+  readonly #policy: RetrySchedule;
+  readonly #capacity: Capacity;
+  readonly #streak = new FailureStreak();
   readonly #tasks = new Set<QueueTask>();
-  readonly #retrying = new FailedRecords();
-  /** Set while the worker leaves the records that it has handed over to other workers. */
-  #handover: Timer | undefined;
-  #configuring: Promise<void> | undefined;
-  #isStuckOnIsolation = false;
-  #sequence = 0;
-  #hasReportedOutage = false;
+  readonly #monotonic = (): number => this.#options.cluster.clock.monotonic();
+  #scheduling: Promise<void> | undefined;
   #onIdle: (() => void) | undefined;
 
   constructor(options: QueueHandlersOptions) {
-    const { cluster, deadLetters: topic, stopping } = options;
+    const { cluster, concurrency, retryLimits, store, stopping } = options;
     this.#options = options;
-    // A run that failed for an unavailable serde would use up a delivery with each restart.
-    const serdeTimeoutMs = Number.POSITIVE_INFINITY;
     this.#dispatcher = new Dispatcher<QueueTask>(this, {
       ...options,
-      serdeTimeoutMs,
+      // `retry` counts the attempts, since the group's config can change their limit.
+      maxAttempts: Number.POSITIVE_INFINITY,
+      // A run that failed for an unavailable serde would use up a delivery with each restart.
+      serdeTimeoutMs: Number.POSITIVE_INFINITY,
       tickRecordsMax: 1,
     });
-    this.configs = new GroupConfigs(options);
     this.#serdes = new SerdeReadiness(options);
     this.#order = new StartOrder(cluster.clock, () => this.#proceed());
-    const signal = this.#dispatcher.drain.abandoned;
-    this.#deadLetters =
-      topic === undefined ? undefined : new QueueDeadLetters({ ...options, topic, signal });
+    this.#policy = new RetrySchedule(retryLimits, store.setup.configs);
+    this.#capacity = new Capacity(concurrency);
     onAbort(stopping, () => this.#stop());
-    onAbort(signal, () => this.#abandon());
+    onAbort(this.#dispatcher.drain.abandoned, () => this.#abandon());
   }
 
-  /** The number of records to fetch. */
   get capacity(): number {
-    const { concurrency, backoffOccupiesSlot } = this.#options;
-    if (!this.configs.isLoaded || !this.#order.allowsFetch || this.#handover) return 0;
-    const aside = backoffOccupiesSlot ? 0 : this.#retrying.exemptCount;
-    return Math.max(0, Math.floor(concurrency) - this.#tasks.size + aside);
+    return this.#order.allowsFetch ? this.#capacity.free(this.#tasks.size, this.#monotonic()) : 0;
   }
 
   get isStuck(): boolean {
-    if (this.#isStuckOnIsolation) return true;
-    const hasFailed = this.#retrying.size > 0 || this.#handover !== undefined;
-    return this.#serdes.isStuck || this.#dispatcher.isStuck || (hasFailed && this.#isOutage);
+    if (this.#streak.isStuck(this.#monotonic())) return true;
+    return this.#options.store.setup.isStuck || this.#serdes.isStuck || this.#dispatcher.isStuck;
   }
 
-  /** Resolves when the worker may join its group. Throws BrokerRefused. */
   async prepare(): Promise<void> {
+    const { store, stopping, failed } = this.#options;
     this.#dispatcher.open();
-    await this.#deadLetters?.prepare(this.#options.stopping);
-    await this.#serdes.wait(this.#options.stopping);
-  }
-
-  /** The worker has reached its coordinator. It has no capacity before that. */
-  joined(): void {
-    const { cluster, events, groupId, readsCommitted, stopping, freed, failed } = this.#options;
-    const stuck = (message: string): void => {
-      this.#isStuckOnIsolation = true;
-      events.warn("ODRADEK_STUCK", message);
-    };
-    this.#configuring ??= (async () => {
-      if (readsCommitted) await requireIsolation(cluster, groupId, { signal: stopping, stuck });
-      this.#isStuckOnIsolation = false;
-      await this.configs.load();
-    })().then(freed, (error: unknown) => (stopping.aborted ? undefined : failed(error)));
+    await store.setup.prepare(stopping);
+    this.#scheduling = store.schedule(stopping).catch(failed);
+    await this.#serdes.wait(stopping);
   }
 
   take(delivery: QueueDelivery): void {
-    const task = new QueueTask(delivery);
-    delivery.lock.onEnd = (error) => this.#lockEnded(task, error);
+    const { cluster, store } = this.#options;
+    const { due } = store.setup.names;
+    const { record, lock } = delivery;
+    const job = isPlainJob(record, due) ? undefined : parseJob(record, due, cluster.clock.now());
+    const task = new QueueTask(delivery, job);
+    lock.onEnd = (error) => this.#lockEnded(task, error);
     this.#tasks.add(task);
-    if (this.#isLast(task)) this.#options.events.lastDelivery(task.record, task.deliveryCount);
-    if (this.#isOnlyForDeadLetter(task)) {
-      const error = new Error(
-        "No attempt is left: the last one ended in a crash, stop or lost lock",
-      );
-      return this.giveUp(task, { error, deliveryCount: task.failures });
+    if (job?.problem !== undefined) {
+      return this.giveUp(task, { error: new Error(job.problem), deliveryCount: 0 });
     }
-    this.putBack(task);
-    this.#dispatcher.fill();
+    // A job that crashed or blocked this process before the scheduler's commit would be duplicated.
+    const moving = record.topic === due ? store.moving : undefined;
+    if (moving === undefined) return this.#admit(task);
+    void within(cluster.clock, COMMIT_WAIT_MS_MAX, moving).then(() => this.#admit(task));
   }
 
   limitDrain(timeoutMs: number): void {
     this.#dispatcher.drain.limit(timeoutMs);
   }
 
-  /** Resolves when no delivery is in progress, or the handlers are abandoned. */
   async drain(): Promise<void> {
     const { drain } = this.#dispatcher;
     if (this.#tasks.size === 0) return;
@@ -145,24 +124,25 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   async close(): Promise<void> {
     this.#dispatcher.drain.abandon();
     this.#dispatcher.close();
-    await this.#deadLetters?.close();
+    await this.#scheduling;
+    await this.#options.store.close();
   }
 
   next(): QueueTask | undefined {
     for (let task = this.#order.next(); task !== undefined; task = this.#order.next()) {
-      task.sequence = ++this.#sequence;
-      task.deliveryCount = task.failures + 1;
+      task.deliveryCount = task.failures + task.work.lock.deliveryCount;
       if (this.mayStart(task)) return task;
       this.putBack(task);
     }
     return undefined;
   }
 
+  /** During a stop only last deliveries start, because releasing one would end its job. */
   mayStart(task: QueueTask): boolean {
     const { drain, nowMs } = this.#dispatcher;
     if (task.isLost || drain.abandoned.aborted) return false;
     const isLocked = nowMs < task.work.lock.times.expiresMs;
-    return (isLocked && !this.#options.stopping.aborted) || this.#isLast(task);
+    return (isLocked && !this.#options.stopping.aborted) || this.#deliveriesLeft(task) === 0;
   }
 
   isLost(task: QueueTask): boolean {
@@ -170,88 +150,106 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   }
 
   isCancelled(task: QueueTask): boolean {
-    return task.isLost || task.isGivenUp;
+    return task.isDecided || task.written !== undefined;
   }
 
+  /** The handler gets the rest of its lock to finish. Then the attempt has failed. */
   overdue(task: QueueTask, error: Error): string {
-    const { deliveryCount } = task;
-    const isFinal = this.#isLast(task) || deliveryCount >= this.#options.maxAttempts;
+    const graceMs = Math.max(0, task.work.lock.times.expiresMs - this.#monotonic());
     this.#order.delete(task);
-    if (isFinal && this.#deadLetters !== undefined && !task.isLost) {
-      this.giveUp(task, { error, deliveryCount });
-      return "its record becomes a dead letter";
-    }
-    // A record that is never acknowledged would eventually stop its partition for all workers.
-    task.work.lock.isRenewed = false;
-    return "its lock will expire";
+    task.grace = this.#options.cluster.clock.schedule(graceMs, () => {
+      if (this.isCancelled(task)) return;
+      const deliveryCount = ++task.failures;
+      if (allowsRetry(error, this.#options)) this.#retry(task, error, false);
+      else this.giveUp(task, { error, deliveryCount });
+    });
+    return `the attempt fails unless it ends within ${Math.ceil(graceMs / 1000)} s`;
   }
 
   succeeded(task: QueueTask): void {
-    this.#finish(task, "accept");
-    if (!this.#outage.succeeded(task, this.#dispatcher.nowMs)) return;
-    this.#hasReportedOutage = false;
-    this.#endHandover();
-    for (const waiting of this.#retrying.all) {
-      this.#dispatcher.forget(waiting);
-      this.putBack(waiting);
-    }
+    this.#streak.succeeded();
+    if (task.written === undefined) this.#finish(task, "accept");
   }
 
   retry(task: QueueTask, error: unknown): void {
-    const { cluster, events, detectsOutages } = this.#options;
-    const isLast = task.work.lock.deliveryCount >= this.configs.deliveryLimit();
-    if (detectsOutages) this.#outage.failed(task, cluster.clock.monotonic());
-    this.#order.delete(task);
-    if (!isLast) events.retried(task.record, task.failures, error);
-    if (isLast && !detectsOutages) this.#endDelivery(task, error);
-    // A last delivery waits only for other records to show whether this is an outage.
-    else this.#backOff(task, isLast ? 1 : task.work.lock.deliveryCount, error);
+    this.#retry(task, error, true);
   }
 
   postpone(task: QueueTask, waitMs: number, error: unknown): void {
     this.#order.delete(task);
-    if (this.#options.stopping.aborted) return this.#endDelivery(task, error);
-    this.#dispatcher.backOff(task, waitMs, () => this.#restart(task));
+    if (this.#options.stopping.aborted) return this.#giveBack(task, error);
+    this.#dispatcher.backOff(task, waitMs, () => this.#start(task));
   }
 
+  /** The record is accepted afterwards, so that the broker does not write a second letter. */
   giveUp(task: QueueTask, failure: HandlerFailure): void {
-    task.isGivenUp = true;
-    if (this.#deadLetters !== undefined) return void this.#deadLetter(task, failure);
-    this.#finish(task, "reject");
-    this.#options.events.rejected(task.record, failure.error);
+    const { cluster, store, deadLetterTimeoutMs } = this.#options;
+    const letter = { record: task.record, failure, isCancelled: () => task.isLost };
+    const writing = store.writer.deadLetter(letter, {
+      deadLetterTimeoutMs,
+      signal: this.#dispatcher.drain.abandoned,
+      isLastDelivery: this.#deliveriesLeft(task) === 0,
+    });
+    cluster.meter.consumerEvent("rejected", task.record.topic);
+    task.written = "reject";
+    void this.#acceptAfter(task, writing);
   }
 
   putBack(task: QueueTask): void {
-    this.#retrying.delete(task);
     if (this.isCancelled(task)) return;
     if (this.mayStart(task)) this.#order.add(task, this.#deliveriesLeft(task));
-    else this.#release(task, "The queue has stopped");
+    else this.#giveBack(task, "The queue has stopped");
   }
 
   ended(task: QueueTask): void {
-    task.work.lock.isRenewed = true;
+    task.grace?.cancel();
     this.#retire(task);
   }
 
-  get #isOutage(): boolean {
-    const hasDeadLetters = this.#deadLetters !== undefined || this.configs.hasDeadLetters;
-    return this.#outage.isOutage(this.#options.cluster.clock.monotonic(), hasDeadLetters);
+  /** A job that left the share partition would let the next job of its key start. */
+  get #isOrdered(): boolean {
+    return this.#options.store.setup.configs.isEnabled("keyOrder");
   }
 
   /** A first delivery is never the last or a suspect, because the lowest limit is 2. */
   #deliveriesLeft({ work: { lock } }: QueueTask): number {
     if (lock.deliveryCount <= 1) return Number.POSITIVE_INFINITY;
-    return Math.max(0, this.configs.deliveryLimit() - lock.deliveryCount);
+    return Math.max(0, this.#options.store.setup.configs.deliveryLimit - lock.deliveryCount);
   }
 
-  #isLast(task: QueueTask): boolean {
-    return this.#deliveriesLeft(task) === 0;
+  #admit(task: QueueTask): void {
+    const { cluster, consumes, events, store } = this.#options;
+    if (this.isCancelled(task)) return;
+    if (task.record !== task.work.record && !consumes(task.record.topic)) return this.#pass(task);
+    if (task.dueMs > 0 && task.dueMs > cluster.clock.now()) {
+      if (!this.#isOrdered) this.#capacity.tookDelayed(this.#monotonic());
+      return this.#wait(task);
+    }
+    if (this.#deliveriesLeft(task) === 0) {
+      const { deliveryCount } = task.work.lock;
+      if (!store.setup.brokerKeepsJobs) {
+        const why = `${deliveryCount - 1} deliveries have ended in a crash, stop or lost lock`;
+        return this.giveUp(task, { error: new Error(why), deliveryCount: task.deliveryCount - 1 });
+      }
+      events.lastDelivery(task.record, deliveryCount);
+    }
+    if (this.#capacity.tookReady(this.#tasks.size, this.#monotonic)) this.#delay(task);
+    else this.#start(task);
   }
 
-  /** Another crash would archive the record without a letter. */
-  #isOnlyForDeadLetter(task: QueueTask): boolean {
-    const hasAttempts = task.failures < this.#options.maxAttempts;
-    return !hasAttempts && this.#deadLetters !== undefined && this.#isLast(task);
+  /** All job topics of a queue share its due topic, even if its workers consume different ones. */
+  #pass(task: QueueTask): void {
+    const { cluster, events } = this.#options;
+    const what = `Passing on a job of topic "${task.record.topic}", which is not consumed here`;
+    events.warn("ODRADEK_SKIPPED", `${what}: give all workers of a queue the same topics`);
+    task.dueMs = Math.max(task.dueMs, cluster.clock.now() + FOREIGN_DELAY_MS);
+    this.#delay(task);
+  }
+
+  #start(task: QueueTask): void {
+    this.#capacity.unpark(task);
+    this.putBack(task);
+    this.#dispatcher.fill();
   }
 
   #proceed(): void {
@@ -259,93 +257,89 @@ export class QueueHandlers implements TaskSource<QueueTask> {
     this.#options.freed();
   }
 
-  #restart(task: QueueTask): void {
-    this.putBack(task);
-    this.#proceed();
+  #retry(task: QueueTask, error: unknown, hasReturned: boolean): void {
+    const { cluster, events } = this.#options;
+    const { failures } = task;
+    this.#order.delete(task);
+    this.#dispatcher.forget(task);
+    this.#streak.failed(failures, this.#monotonic());
+    if (failures >= this.#policy.maxAttempts) {
+      return this.giveUp(task, { error, deliveryCount: failures });
+    }
+    events.retried(task.record, failures, error);
+    task.hasFailed = true;
+    task.dueMs = cluster.clock.now() + this.#policy.backoffMs(failures);
+    if (hasReturned) this.#wait(task);
+    else this.#giveBack(task, error);
   }
 
-  /** Holds the record, and then releases it. During an outage it retries it instead. */
-  #backOff(task: QueueTask, step: number, error: unknown): void {
-    const { cluster, backoff, stopping } = this.#options;
-    const steps = this.#isOutage ? Math.min(task.failures, OUTAGE_BACKOFF_STEPS) : step;
-    const waitMs = backoffMs(steps, backoff, cluster.random);
-    if (waitMs === 0 || stopping.aborted) return this.#endDelivery(task, error);
-    this.#retrying.add(task);
+  /** Has the job start again at its time. The worker keeps it only if the ladder cannot. */
+  #wait(task: QueueTask): void {
+    const { cluster, store, stopping, freed } = this.#options;
+    const waitMs = task.dueMs - cluster.clock.now();
+    const isStarting = !store.isScheduling && waitMs <= STARTUP_HOLD_MS_MAX;
+    const keeps = (task.hasFailed && this.#isOrdered) || (isStarting && this.#capacity.mayPark);
+    if (!keeps) return this.#delay(task);
+    if (stopping.aborted) return this.#giveBack(task, "The queue has stopped");
+    this.#capacity.park(task);
     this.#dispatcher.backOff(task, waitMs, () => {
-      if (!this.#isOutage) return this.#endDelivery(task, error);
-      this.#reportOutage(error);
-      if (this.#handOver(task)) return this.#endDelivery(task, error);
-      // Retries that queued for a slot would keep out the new records that can end the outage.
-      if (this.#dispatcher.hasFreeSlot) this.#restart(task);
-      else this.#backOff(task, step, error);
+      if (cluster.clock.now() < task.dueMs) this.#wait(task);
+      else this.#start(task);
     });
+    freed();
   }
 
-  #handOver(task: QueueTask): boolean {
-    const { cluster, stopping } = this.#options;
-    const outageMs = this.#outage.endlessSinceMs;
-    if (outageMs === undefined || stopping.aborted) return false;
-    const nowMs = cluster.clock.monotonic();
-    const deliveriesLeft = this.configs.deliveryLimit() - task.work.lock.deliveryCount;
-    if (!this.#retrying.handOver(task, { nowMs, outageMs, deliveriesLeft })) return false;
-    this.#handover?.cancel();
-    this.#handover = cluster.clock.schedule(HANDOVER_MS, () => this.#endHandover());
-    return true;
+  /** Leaves the job to other workers, with its failures and its time if it has any. */
+  #giveBack(task: QueueTask, error: unknown): void {
+    const isWaiting = task.hasFailed || task.dueMs > this.#options.cluster.clock.now();
+    const keepsOrder = task.hasFailed && this.#isOrdered && this.#deliveriesLeft(task) > 0;
+    if (isWaiting && !keepsOrder) this.#delay(task);
+    else this.#release(task, error);
   }
 
-  #endHandover(): void {
-    this.#handover?.cancel();
-    this.#handover = undefined;
-    this.#options.freed();
+  #delay(task: QueueTask): void {
+    const { cluster, store, freed } = this.#options;
+    task.dueMs = Math.max(task.dueMs, cluster.clock.now());
+    task.written = "release";
+    this.#capacity.park(task);
+    void this.#acceptAfter(
+      task,
+      store.writer.delay(task, () => task.isLost),
+    );
+    freed();
   }
 
-  #reportOutage(error: unknown): void {
-    if (this.#hasReportedOutage) return;
-    this.#hasReportedOutage = true;
-    const what =
-      "All handlers are failing, so the worker retries its records without releasing them";
-    const remedy = "If the records are invalid, throw Rejected";
-    this.#options.events.warn("ODRADEK_STUCK", `${what}: ${reason(error)}. ${remedy}`);
-  }
-
-  /** With dead letters, the worker must act before the broker archives the record. */
-  #endDelivery(task: QueueTask, error: unknown): void {
-    this.#retrying.delete(task);
-    if (this.#deadLetters === undefined || !this.#isLast(task)) this.#release(task, error);
-    else this.giveUp(task, { error, deliveryCount: task.work.lock.deliveryCount });
-  }
-
-  /** The record is then accepted, so that the broker does not write a second letter. */
-  async #deadLetter(task: QueueTask, failure: HandlerFailure): Promise<void> {
+  async #acceptAfter(task: QueueTask, writing: Promise<void>): Promise<void> {
     this.#dispatcher.block(task);
     try {
-      const letter = { record: task.record, failure, isCancelled: () => task.isLost };
-      await this.#deadLetters?.write(letter, this.#isLast(task));
+      await writing;
       this.#finish(task, "accept");
     } catch (error) {
-      task.isGivenUp = false;
+      if (task.isLost) return;
+      if (task.written === "release" && error instanceof Error && isTooLarge(error.cause)) {
+        return this.giveUp(task, { error, deliveryCount: task.failures });
+      }
       this.#release(task, error);
-      if (!task.isLost) this.#options.failed(error);
+      this.#options.failed(error);
     }
   }
 
   #release(task: QueueTask, error: unknown): void {
     const { record, work } = task;
-    const isDiscarded = !task.isGivenUp && work.lock.outcome !== "accept" && this.#isLast(task);
+    const isEnded = work.lock.outcome === undefined && this.#deliveriesLeft(task) === 0;
     this.#finish(task, "release");
-    if (!isDiscarded) return;
-    task.isGivenUp = true;
-    this.#options.events.discarded(record, work.lock.deliveryCount, error);
+    if (isEnded) this.#options.events.discarded(record, work.lock.deliveryCount, error);
   }
 
-  #finish(task: QueueTask, outcome: Acknowledgement["type"]): void {
+  #finish(task: QueueTask, outcome: LockOutcome): void {
     task.work.finish(outcome);
     this.#retire(task);
   }
 
   #retire(task: QueueTask): void {
+    // A handler that ignores its timeout keeps its slot.
+    if (task.isDecided) this.#capacity.unpark(task);
     if (task.isDecided && !task.isActive && this.#tasks.delete(task)) {
-      this.#retrying.delete(task);
       this.#dispatcher.forget(task);
       if (this.#tasks.size === 0) this.#onIdle?.();
     }
@@ -353,7 +347,6 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   }
 
   #stop(): void {
-    this.#handover?.cancel();
     for (const task of this.#order.waiting) {
       this.#order.delete(task);
       this.putBack(task);
@@ -374,21 +367,25 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   }
 
   #lose(task: QueueTask, message: string): void {
+    if (task.isLost) return;
     this.#order.delete(task);
+    task.grace?.cancel();
     task.lose(message);
     this.#release(task, message);
   }
 
   #lockEnded(task: QueueTask, error: Error | undefined): void {
     const { events, onAcknowledgement, failed } = this.#options;
-    const { topic, partition, offset } = task.record;
-    const { outcome: type, deliveryCount } = task.work.lock;
+    const { outcome } = task.work.lock;
     this.#order.delete(task);
     if (error !== undefined) {
       events.lockLost(task.record, error);
-      if (type === undefined) this.#lose(task, `The record's lock was lost: ${reason(error)}`);
+      if (outcome === undefined) this.#lose(task, `The record's lock was lost: ${reason(error)}`);
     }
-    if (type === undefined || type === "gap" || onAcknowledgement === undefined) return;
+    if (outcome === undefined || outcome === "gap" || onAcknowledgement === undefined) return;
+    const { topic, partition, offset } = task.record;
+    const type = (outcome === "accept" && task.written) || outcome;
+    const { deliveryCount } = task;
     try {
       const result = onAcknowledgement({ topic, partition, offset, deliveryCount, type, error });
       if (isPromise<unknown>(result)) result.then(undefined, failed);

@@ -1,38 +1,40 @@
-// One delivery of a record to a worker.
+// One delivery of a job to a worker.
 
+import type { Timer } from "@odradek/base";
 import { type HandlerContext, RecordTask } from "../../dispatch/record_task.ts";
+import type { StoredJob } from "../jobs/job.ts";
+import type { Acknowledgement } from "../options.ts";
 import type { QueueDelivery } from "../queue_session.ts";
 
 /** The second argument of a queue's handler. */
 export interface QueueContext extends HandlerContext {
   /**
-   * Aborts when the worker loses the record's lock or the attempt exceeds `timeoutMs`. If the
-   * handler has read it, the record is then not accepted, even if the handler returns normally.
+   * Aborts when the worker loses the job's lock or the attempt exceeds `timeoutMs`. If the handler
+   * has read it, the job is then not accepted, even if the handler returns normally.
    */
   readonly signal: AbortSignal;
-  /**
-   * How often the record has been delivered to any worker, including this time, plus this worker's
-   * retries during an outage.
-   */
+  /** `failures` plus one, plus the deliveries since the last failure that a crash or stop ended. */
   readonly deliveryCount: number;
 }
 
-export class QueueTask extends RecordTask<QueueDelivery> implements QueueContext {
+export class QueueTask extends RecordTask<QueueDelivery> implements QueueContext, StoredJob {
   deliveryCount: number;
-  /** Monotonic ms. */
-  readonly acquiredMs: number;
-  /** The position of its latest attempt among all that the worker has started. */
-  sequence = 0;
+  dueMs: number;
   /** Whether the worker can no longer acknowledge the record. */
   isLost = false;
-  /** Whether the record is being dead-lettered, or has been reported as rejected or discarded. */
-  isGivenUp = false;
+  /** Set once the job is being written to another topic: what its acceptance then stands for. */
+  written: Exclude<Acknowledgement["type"], "accept"> | undefined;
+  /** Whether an attempt of this delivery has failed. A release would forget that. */
+  hasFailed = false;
+  /** Set while a handler that has timed out may still finish. */
+  grace: Timer | undefined;
 
-  constructor(delivery: QueueDelivery) {
-    super(delivery, delivery.record, undefined);
-    this.deliveryCount = delivery.lock.deliveryCount;
-    this.acquiredMs = delivery.lock.times.renewedMs;
-    this.failures = this.deliveryCount - 1;
+  /** `job` is undefined for a record that has no time and has not failed. */
+  constructor(delivery: QueueDelivery, job?: StoredJob) {
+    super(delivery, job?.record ?? delivery.record, undefined);
+    this.failures = job?.failures ?? 0;
+    this.dueMs = job?.dueMs ?? 0;
+    this.deliveryCount = this.failures + delivery.lock.deliveryCount;
   }
 
   /** Whether nothing remains to be acknowledged. */

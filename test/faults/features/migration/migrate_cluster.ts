@@ -68,7 +68,8 @@ export const MIGRATE_CLUSTER = scenario({
     workloads: basicWorkloads(),
     async faults(run) {
       const { ids, origin } = run.deployment.nodes;
-      const replacements = new Replacements(run, await startGroups(run), options.signal);
+      await startGroups(run);
+      const replacements = new Replacements(run, options.signal);
       await compactInternalTopics(run);
       if (origin.kind === "kafka") await checkBeforeMigration(run);
       for (let moved = 1; moved <= Number(options.nodes); moved++) {
@@ -100,18 +101,16 @@ function basicWorkloads(): Workload[] {
 }
 
 /** Starts a streams group and a share group, if the cluster has them. */
-async function startGroups(run: Migration): Promise<JobQueue> {
+async function startGroups(run: Migration): Promise<void> {
   await using cluster = connectTo(run.site.operator);
   const { finalizedFeatures } = await cluster.admin.apiVersions();
-  const queue = new JobQueue();
   for (const [workload, feature, level] of [
     [new WordCounts("streams"), STREAMS_VERSION, 1],
-    [queue, SHARE_VERSION, SHARE_LEVEL],
+    [new JobQueue(), SHARE_VERSION, SHARE_LEVEL],
   ] as const) {
     if ((finalizedFeatures.get(feature) ?? 0) >= level) await run.start([workload]);
     else run.log(`no workload ${workload.name}: the cluster has no ${feature}=${level}`);
   }
-  return queue;
 }
 
 async function compactInternalTopics({ site }: Migration): Promise<void> {

@@ -10,7 +10,6 @@ import { kill } from "../../faults/processes.ts";
 import { node } from "../../faults/victims.ts";
 import type { Run } from "../../run.ts";
 import { connectTo, type ProcessSite } from "../../site.ts";
-import type { JobQueue } from "../../workloads/queue.ts";
 
 /** Longer than `broker.session.timeout.ms`, so that some killed nodes are fenced and some not. */
 const DOWN_MS_MAX = 12_000;
@@ -20,12 +19,11 @@ const ELECTION_MS = 2000;
 
 export class Replacements {
   readonly #run: Run<ProcessSite>;
-  readonly #queue: JobQueue;
   readonly #signal: "TERM" | "KILL";
 
   /** `signal` stops a node that is replaced. */
-  constructor(run: Run<ProcessSite>, queue: JobQueue, signal: "TERM" | "KILL") {
-    [this.#run, this.#queue, this.#signal] = [run, queue, signal];
+  constructor(run: Run<ProcessSite>, signal: "TERM" | "KILL") {
+    [this.#run, this.#signal] = [run, signal];
   }
 
   /** Returns false if all nodes already run `target`. */
@@ -60,14 +58,12 @@ export class Replacements {
 
   async #restart(fault: Fault<ProcessSite>, program: Software, downMs: number): Promise<void> {
     const run = this.#run;
-    await this.#queue.movingLeaders(async () => {
-      // `migrate status` waits for the replicas, as it does for an operator.
-      await inject(run, fault, { hold: forMs(downMs), inSyncMsMax: false });
-      await this.#untilSafe(program);
-      await using cluster = connectTo(run.site.operator);
-      await cluster.admin.electLeaders("preferred", "all");
-      await pause(ELECTION_MS);
-    });
+    // `migrate status` waits for the replicas, as it does for an operator.
+    await inject(run, fault, { hold: forMs(downMs), inSyncMsMax: false });
+    await this.#untilSafe(program);
+    await using cluster = connectTo(run.site.operator);
+    await cluster.admin.electLeaders("preferred", "all");
+    await pause(ELECTION_MS);
     await this.#changeMetadata();
     await run.untilProgress();
   }

@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { connect, type NewTopic, topic as topicOf, unwrap } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import { javaLogging, kafkaClasses, quickJava } from "../../../harness/java/kafka.ts";
 import { runCommand } from "../../../harness/run_command.ts";
 import { eventually, pause } from "../../../harness/wait.ts";
@@ -39,20 +40,20 @@ const readWithShareGroup: Reader = async (addresses, { name, partitions = 1 }, s
   await eventually(async () => (await admin.alterShareGroupOffsets(GROUP, starts)).forEach(unwrap));
   // A share group may deliver a record more than once, and in any order.
   const lines = new Map<string, ReadRecord>();
-  const queue = cluster.queue(GROUP);
+  const stop = new AbortController();
   const closeAtEnd = async (): Promise<void> => {
     const hasLag = async () =>
       (await admin.listShareGroupOffsets(GROUP)).some(({ lag }) => lag !== 0);
     while (!signal.aborted && (await hasLag())) await pause(250);
-    await queue.close();
+    stop.abort();
   };
-  const working = queue.run(
+  const working = new ShareConsumer(cluster, GROUP).run(
     topicOf(name),
     (record) => {
       const [{ partition, offset }, value] = [record, historyValue(record)];
       lines.set(`${partition} ${offset} ${value}`, { partition, offset, value });
     },
-    { concurrency: 100 },
+    { concurrency: 100, signal: stop.signal },
   );
   await Promise.all([working, closeAtEnd()]);
   return [...lines.values()].sort((a, b) => a.partition - b.partition || a.offset - b.offset);

@@ -9,6 +9,7 @@ import {
   topic as rawTopic,
   unwrap,
 } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import {
   checkNotReset,
   checkStart,
@@ -122,7 +123,8 @@ export class ShareReader {
       this.#deliveries.add(describe(record));
     };
     const options = { concurrency: 64, signal };
-    if (topics.length > 0) await this.#cluster.queue(SHARE_GROUP).run(topics, handle, options);
+    const consumer = new ShareConsumer(this.#cluster, SHARE_GROUP);
+    if (topics.length > 0) await consumer.run(topics, handle, options);
   }
 }
 

@@ -1,8 +1,9 @@
-// A member that runs `kafka.queue()`. It checks that the client accepts only records whose handler
-// has returned, and that `run` survives every fault.
+// A member that runs the client's share consumer. It checks that the client accepts only records
+// whose handler has returned, and that `run` survives every fault.
 
 import type { Clock, Random, Socket } from "@odradek/base";
 import { type Cluster, type ConsumerRecord, Rejected, topic as rawTopic } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import { oneOf } from "../../workload/chances.ts";
 import { clusterOf } from "../clients.ts";
 import { TOPIC } from "../plan.ts";
@@ -43,7 +44,7 @@ export class ClientMember implements Member {
   async run(): Promise<void> {
     const { model, group } = this.#options;
     const topics = topicsOf(model).map((name) => rawTopic(name));
-    await this.#kafka.queue(group.id).run(topics, (record) => this.#handle(record), {
+    await new ShareConsumer(this.#kafka, group.id).run(topics, (record) => this.#handle(record), {
       concurrency: oneOf(this.#random, [4, 16, 64]),
       signal: this.#stopping.signal,
     });

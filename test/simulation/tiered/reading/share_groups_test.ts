@@ -3,6 +3,7 @@
 
 import { sleep } from "@odradek/base";
 import { Consumer, type ConsumerRecord, Producer, Rejected, topic, unwrap } from "@odradek/client";
+import { ShareConsumer } from "@odradek/client/queue/share_consumer";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { TOPIC, valueAt } from "../tiered_cluster.ts";
@@ -38,10 +39,8 @@ async function work(
     values.push(textOf(record));
     await handle?.(record);
   };
-  void cluster
-    .connect("worker")
-    .queue("workers")
-    .run([topic(TOPIC)], deliver, { concurrency: 8 })
+  void new ShareConsumer(cluster.connect("worker"), "workers")
+    .run([topic(TOPIC)], deliver, { concurrency: 8, signal: new AbortController().signal })
     .catch((error: unknown) => values.push(String(error)));
   return values;
 }

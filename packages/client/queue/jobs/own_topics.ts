@@ -1,0 +1,148 @@
+// Creates the topics that a queue writes to, and verifies that they can keep its jobs.
+
+import { Fault } from "@odradek/base";
+import { Metadata } from "@odradek/protocol/messages/metadata";
+import { RUNG_COUNT } from "@odradek/protocol/queues/names";
+import { describeConfigs } from "../../admin/configs.ts";
+import { createTopics, type NewTopic } from "../../admin/topics.ts";
+import type { Connections } from "../../cluster/connections.ts";
+import { BrokerRefused, mayRetry, noAnswer, refusalOf, throwIfRefused } from "../../refused.ts";
+
+export interface OwnTopic extends NewTopic {
+  readonly needs: readonly (keyof typeof OPERATION_BITS)[];
+}
+
+export interface FoundTopic {
+  readonly name: string;
+  readonly partitions: number;
+  /** Whether the user may read its configs, which a queue does not require. */
+  readonly isDescribable: boolean;
+}
+
+const OPERATION_BITS = { READ: 1 << 3, WRITE: 1 << 4, DELETE: 1 << 6, DESCRIBE_CONFIGS: 1 << 10 };
+/** The authorized operations of a broker that does not report them. */
+const UNKNOWN_OPERATIONS = -0x8000_0000;
+const DENIED = "TOPIC_AUTHORIZATION_FAILED";
+const ACCEPTS_LETTERS = "errors.deadletterqueue.group.enable";
+
+/** A job that fits its own topic must also fit these, decompressed and with more headers. */
+const COMMON = { "cleanup.policy": "delete", "max.message.bytes": String(32 * 1024 * 1024) };
+
+/** The scheduler deletes what it has moved. Small segments free the space soon after. */
+export function delayTopic(name: string): OwnTopic {
+  const configs = {
+    ...COMMON,
+    ...{ "retention.ms": "-1", "retention.bytes": "-1" },
+    ...{ "segment.bytes": String(64 * 1024 * 1024), "message.timestamp.type": "CreateTime" },
+  };
+  return { name, partitions: RUNG_COUNT, configs, needs: ["READ", "WRITE", "DELETE"] };
+}
+
+export function dueTopic(name: string): OwnTopic {
+  return { name, partitions: 1, configs: COMMON, needs: ["READ", "WRITE"] };
+}
+
+/** Brokers that write no dead letters themselves reject the config that allows it. */
+export function deadLetterTopic(name: string, hasBrokerLetters: boolean): OwnTopic {
+  const configs = { ...COMMON, "retention.ms": "-1", "retention.bytes": "-1" };
+  const all = hasBrokerLetters ? { ...configs, [ACCEPTS_LETTERS]: "true" } : configs;
+  return { name, configs: all, needs: ["WRITE"] };
+}
+
+/**
+ * Creates the topic if it is missing, and adds it to `created`. Throws BrokerRefused, which
+ * is retriable while a new topic is not in the metadata yet.
+ */
+export async function ensureTopic(
+  cluster: Connections,
+  own: OwnTopic,
+  created: Set<string>,
+): Promise<FoundTopic> {
+  const { needs, ...topic } = own;
+  const denied = (what: string): BrokerRefused =>
+    new BrokerRefused(DENIED, `the user needs ${what} on topic "${topic.name}"`);
+  let found = await lookUp(cluster, topic.name);
+  if (refusalOf(found.errorCode)?.error === "UNKNOWN_TOPIC_OR_PARTITION") {
+    const outcome = (await createTopics(cluster, [topic])).get(topic);
+    if (outcome instanceof BrokerRefused && outcome.error !== "TOPIC_ALREADY_EXISTS") {
+      if (outcome.error.endsWith("AUTHORIZATION_FAILED")) throw denied("CREATE");
+      const what = `cannot create topic "${topic.name}"`;
+      throw new BrokerRefused(outcome.error, `${what}: ${outcome.message}`);
+    }
+    if (!(outcome instanceof Error)) created.add(topic.name);
+    found = await lookUp(cluster, topic.name);
+  }
+  if (refusalOf(found.errorCode)?.error === DENIED) throw denied(["CREATE", ...needs].join(", "));
+  throwIfRefused(found.errorCode);
+  const allowed = found.topicAuthorizedOperations;
+  const may = (operation: keyof typeof OPERATION_BITS): boolean =>
+    allowed === UNKNOWN_OPERATIONS || (allowed & OPERATION_BITS[operation]) !== 0;
+  const lacking = needs.filter((operation) => !may(operation));
+  if (lacking.length > 0) throw denied(lacking.join(", "));
+  const partitions = found.partitions.length;
+  return { name: topic.name, partitions, isDescribable: may("DESCRIBE_CONFIGS") };
+}
+
+/** Throws Fault "configuration" if an existing delay topic would lose jobs or cannot hold them. */
+export async function checkDelayTopic(cluster: Connections, found: FoundTopic): Promise<void> {
+  const { name, partitions } = found;
+  if (partitions < RUNG_COUNT) {
+    const what = `Topic "${name}" has ${partitions} partitions, and a queue needs ${RUNG_COUNT}`;
+    throw new Fault("configuration", `${what}: add partitions, or delete it if it is empty`);
+  }
+  const expected = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1" };
+  const values = await topicConfigs(cluster, found, Object.keys(expected));
+  for (const [key, value] of Object.entries(expected)) {
+    if ((values.get(key) ?? value) === value) continue;
+    const what = `Topic "${name}" has ${key}=${values.get(key)}, which can delete delayed jobs`;
+    throw new Fault("configuration", `${what}: set ${key}=${value}`);
+  }
+}
+
+/** Whether brokers may write dead letters to the topic. False if the user cannot find out. */
+export async function acceptsBrokerLetters(
+  cluster: Connections,
+  found: FoundTopic,
+): Promise<boolean> {
+  const values = await topicConfigs(cluster, found, [ACCEPTS_LETTERS]);
+  return values.get(ACCEPTS_LETTERS) === "true";
+}
+
+/** The highest replication factor of the topics that exist; undefined: the brokers' default. */
+export async function replicationOf(
+  cluster: Connections,
+  names: readonly string[],
+): Promise<number | undefined> {
+  const topics = await Promise.all(names.map((name) => lookUp(cluster, name)));
+  // A partition that is being reassigned has more replicas than the others.
+  const factors = topics
+    .filter(({ partitions }) => partitions.length > 0)
+    .map(({ partitions }) => partitions.map(({ replicaNodes }) => replicaNodes.length))
+    .map((counts) => counts.reduce((a, b) => Math.min(a, b)));
+  const highest = Math.max(1, ...factors);
+  return highest > 1 ? highest : undefined;
+}
+
+async function lookUp(cluster: Connections, name: string) {
+  const { topics } = await cluster.ask("any", Metadata, {
+    topics: [{ name }],
+    allowAutoTopicCreation: false,
+    includeTopicAuthorizedOperations: true,
+  });
+  if (topics[0] === undefined) throw noAnswer();
+  return topics[0];
+}
+
+/** Empty without the permission to read them. */
+async function topicConfigs(
+  cluster: Connections,
+  { name, isDescribable }: FoundTopic,
+  keys: readonly string[],
+): Promise<Map<string, string | null>> {
+  if (!isDescribable) return new Map();
+  const topic = { type: "topic", name } as const;
+  const entries = (await describeConfigs(cluster, [topic], { keys })).get(topic);
+  if (Array.isArray(entries)) return new Map(entries.map((one) => [one.name, one.value]));
+  if (mayRetry(entries)) throw entries;
+  return new Map();
+}

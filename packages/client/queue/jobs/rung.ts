@@ -1,0 +1,77 @@
+// Moves the jobs of one partition of the delay topic when their stay on that rung ends.
+//
+// Every job stays equally long and none is due earlier, so the first job of a partition is always
+// the next to leave. Only one batch is in memory, and the committed offset is the only state.
+
+import { sleep } from "@odradek/base";
+import { rungDelayMs, rungOf } from "@odradek/protocol/queues/names";
+import type { Connections } from "../../cluster/connections.ts";
+import type { ConsumerRecord } from "../../consumer/record.ts";
+import { deliveryTimeOf } from "./job.ts";
+
+export interface RungOptions {
+  readonly cluster: Connections;
+  readonly partition: number;
+  /** Writes the jobs to their next rung, and commits the offset after them. */
+  readonly move: (jobs: readonly RungJob[], signal: AbortSignal) => Promise<void>;
+}
+
+export interface RungJob {
+  readonly record: ConsumerRecord;
+  /** Epoch ms. */
+  readonly dueMs: number;
+  readonly leavesMs: number;
+}
+
+/** Timers follow the monotonic clock, so a long wait must look at the wall clock again. */
+const SLEEP_MS_MAX = 5000;
+
+export class Rung {
+  readonly #options: RungOptions;
+  readonly #stopping = new AbortController();
+  #draining: Promise<void> = Promise.resolve();
+
+  constructor(options: RungOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when all records have left, or the rung has stopped. Throws what `move` throws. */
+  drain(records: Iterable<ConsumerRecord>): Promise<void> {
+    const nowMs = this.#options.cluster.clock.now();
+    const jobs = Array.from(records, (record) => this.#jobOf(record, nowMs));
+    this.#draining = this.#draining.then(() => this.#drain(jobs));
+    return this.#draining;
+  }
+
+  /** Resolves when a move in progress has ended. Never rejects. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#draining.catch(() => undefined);
+  }
+
+  /** An invalid time sends the job to the workers at once, which make it a dead letter. */
+  #jobOf(record: ConsumerRecord, nowMs: number): RungJob {
+    const { partition } = this.#options;
+    const time = deliveryTimeOf(record, nowMs);
+    const dueMs = typeof time === "number" ? time : 0;
+    // Partition 0 also gets jobs with any delay, from workers that do not know the ladder.
+    if (partition === 0 && rungOf(dueMs - nowMs) === 0) return { record, dueMs, leavesMs: dueMs };
+    const enteredMs = Math.min(record.timestamp, nowMs);
+    return { record, dueMs, leavesMs: Math.min(dueMs, enteredMs + rungDelayMs(partition)) };
+  }
+
+  async #drain(jobs: RungJob[]): Promise<void> {
+    const { cluster, move } = this.#options;
+    const { signal } = this.#stopping;
+    try {
+      for (let first = jobs[0]; first !== undefined && !signal.aborted; first = jobs[0]) {
+        const nowMs = cluster.clock.now();
+        const staying = jobs.findIndex(({ leavesMs }) => leavesMs > nowMs);
+        if (staying !== 0) await move(jobs.splice(0, staying < 0 ? jobs.length : staying), signal);
+        else await sleep(cluster.clock, Math.min(first.leavesMs - nowMs, SLEEP_MS_MAX), signal);
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+}

@@ -1,0 +1,230 @@
+// Retries and delayed jobs start at their time, in simulated time.
+// Runs in test:full.
+
+import { type QueueRunOptions, type Topic, text, topic, unwrap } from "@odradek/client";
+import { queueNames } from "@odradek/protocol/queues/names";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { GROUP, INPUT, Stage } from "./stage.ts";
+
+const test = suite("habits/queue_delays");
+
+const NAMES = queueNames(GROUP);
+const DAY_MS = 86_400_000;
+const LATE_MS_MAX = 500;
+
+interface Start {
+  readonly value: string | null;
+  readonly atMs: number;
+}
+
+interface WorkerOptions extends QueueRunOptions {
+  readonly source?: Topic<string, string>;
+}
+
+/** Its handler fails for values that begin with "bad". */
+function worker(stage: Stage, starts: Start[], { source = INPUT, ...options }: WorkerOptions = {}) {
+  const app = stage.launch();
+  const queue = app.kafka.queue(GROUP);
+  const handle = ({ value }: Pick<Start, "value">): void => {
+    starts.push({ value, atMs: app.ports.clock.now() });
+    if (value?.startsWith("bad")) throw new Error("on purpose");
+  };
+  return Object.assign(app, { queue, running: queue.run(source, handle, options) });
+}
+
+/** Returns the time of the call. */
+async function send(stage: Stage, delays: readonly (readonly [string, number])[]): Promise<number> {
+  await using producer = stage.scenario.operator.producer();
+  const nowMs = stage.scenario.world.clock.now();
+  const records = delays.map(([value, ms]) => ({
+    key: "k",
+    value,
+    deliverAt: new Date(nowMs + ms),
+  }));
+  await producer.sendAll(INPUT, records);
+  return nowMs;
+}
+
+async function configure({ scenario }: Stage, set: Record<string, string>): Promise<void> {
+  const change = { type: "group", name: GROUP, set } as const;
+  unwrap((await scenario.operator.admin.alterConfigs([change])).get(change));
+}
+
+function assertOnTime(tookMs: number, dueMs: number): void {
+  assert.ok(tookMs >= dueMs && tookMs < dueMs + LATE_MS_MAX, `${tookMs} ms instead of ${dueMs}`);
+}
+
+function assertGaps(starts: readonly Start[], expected: readonly number[]): void {
+  assert.is(starts.length, expected.length + 1);
+  for (const [i, ms] of expected.entries()) {
+    assertOnTime((starts[i + 1]?.atMs ?? 0) - (starts[i]?.atMs ?? 0), ms);
+  }
+}
+
+test("jobs start at their times, in whatever order they were sent", () =>
+  Stage.run(async (stage) => {
+    const starts: Start[] = [];
+    const { queue } = worker(stage, starts);
+    await stage.scenario.until(() => queue.health === "reading");
+    const delays = [200_000, 65_535, 20_000, 16_385, 7000, 4095, 1500, 1023, 700, 0];
+    const sentMs = await send(stage, [
+      ["never", 300 * DAY_MS],
+      ...delays.map((ms) => [`${ms}`, ms] as const),
+    ]);
+    await stage.scenario.sleep(210_000);
+    assert.equal(
+      starts.map(({ value }) => Number(value)),
+      delays.toReversed(),
+    );
+    for (const { value, atMs } of starts) assertOnTime(atMs - sentMs, Number(value));
+    // The scheduler has deleted all but the job that still waits.
+    await stage.scenario.sleep(30_000);
+    assert.equal(await stage.values(NAMES.delayed), ["never"]);
+  }));
+
+test("a job for next year starts then, after restarts of its worker and broker", () =>
+  Stage.run(async (stage) => {
+    const { scenario } = stage;
+    const starts: Start[] = [];
+    const sentMs = await send(stage, [["next year", 365 * DAY_MS]]);
+    const first = worker(stage, starts);
+    await scenario.sleep(10_000);
+    void first.kill();
+    for (const machine of scenario.brokers.machines) {
+      machine.jump(200 * DAY_MS);
+      machine.crash("kill");
+    }
+    const app = stage.launch();
+    const { clock } = app.ports;
+    let offsetMs = 200 * DAY_MS;
+    clock.now = () => scenario.world.clock.now() + offsetMs;
+    void app.kafka
+      .queue(GROUP)
+      .run(INPUT, ({ value }) => starts.push({ value, atMs: clock.now() }));
+    await scenario.sleep(60_000);
+    assert.equal(starts, []);
+    const stepMs = sentMs + 365 * DAY_MS - 20_000 - clock.now();
+    for (const machine of scenario.brokers.machines) machine.jump(stepMs);
+    offsetMs += stepMs;
+    await scenario.until(() => starts.length > 0);
+    assertOnTime((starts[0]?.atMs ?? 0) - sentMs, 365 * DAY_MS);
+  }));
+
+test("attempts and backoff are exact, across restarts of the worker", () =>
+  Stage.run(async (stage) => {
+    const starts: Start[] = [];
+    const retry = { maxAttempts: 12, initialMs: 10, maxMs: 8000 };
+    await send(stage, [["bad", 0]]);
+    const first = worker(stage, starts, { retry });
+    await stage.scenario.sleep(12_000);
+    await first.queue.close();
+    worker(stage, starts, { retry });
+    await stage.scenario.sleep(30_000);
+    assertGaps(starts, [10, 20, 40, 80, 160, 320, 640, 1280, 2560, 5120, 8000]);
+    assert.equal(await stage.values(NAMES.deadLetters), ["bad"]);
+  }));
+
+test("a stop right after a failure keeps its count and its backoff", () =>
+  Stage.run(async (stage) => {
+    const starts: Start[] = [];
+    const retry = { maxAttempts: 2, initialMs: 5000 };
+    await send(stage, [["bad", 0]]);
+    const first = worker(stage, starts, { retry });
+    await stage.scenario.until(() => starts.length > 0);
+    await first.queue.close();
+    worker(stage, starts, { retry });
+    await stage.scenario.sleep(30_000);
+    assertGaps(starts, [5000]);
+  }));
+
+test("the group's limit and backoff are the defaults", () =>
+  Stage.run(async (stage) => {
+    const starts: Start[] = [];
+    await configure(stage, {
+      "share.delivery.count.limit": "3",
+      "odradek.share.delivery.backoff.ms": "7000",
+    });
+    await send(stage, [["bad", 0]]);
+    worker(stage, starts);
+    await stage.scenario.sleep(60_000);
+    assertGaps(starts, [7000, 14_000]);
+  }));
+
+test("with key order, a job that waits for its retry holds back its key", () =>
+  Stage.run(async (stage) => {
+    const starts: Start[] = [];
+    await configure(stage, { "odradek.share.key.order.enable": "true" });
+    await send(stage, [
+      ["bad", 0],
+      ["good", 0],
+    ]);
+    worker(stage, starts, { concurrency: 2, retry: { maxAttempts: 3, initialMs: 20_000 } });
+    await stage.scenario.until(() => starts.length === 4);
+    assert.equal(
+      starts.map(({ value }) => value),
+      ["bad", "bad", "bad", "good"],
+    );
+    assertGaps(starts.slice(0, 3), [20_000, 40_000]);
+  }));
+
+test("a retry goes to a worker of its own topic", () =>
+  Stage.run(async (stage) => {
+    const [own, foreign]: [Start[], Start[]] = [[], []];
+    await stage.scenario.create("other");
+    worker(stage, foreign, { source: topic("other", { value: text }) });
+    const first = worker(stage, own);
+    await stage.scenario.sleep(10_000);
+    await send(stage, [["later", 10_000]]);
+    await stage.scenario.sleep(5000);
+    await first.queue.close();
+    await stage.scenario.sleep(10_000);
+    worker(stage, own);
+    await stage.scenario.until(() => own.length === 1);
+    assert.equal(foreign, []);
+  }));
+
+test("a queue continues after its topics are deleted", () =>
+  Stage.run(async (stage) => {
+    const { scenario } = stage;
+    const starts: Start[] = [];
+    worker(stage, starts, { retry: { maxAttempts: 2 } });
+    await send(stage, [
+      ["before", 9000],
+      ["deleted", 600_000],
+    ]);
+    await scenario.sleep(12_000);
+    await scenario.operator.admin.deleteTopics([NAMES.delayed, NAMES.due, NAMES.deadLetters]);
+    await send(stage, [["bad", 9000]]);
+    await scenario.sleep(90_000);
+    assert.equal(
+      starts.map(({ value }) => value),
+      ["before", "bad", "bad"],
+    );
+    assert.equal(await stage.values(NAMES.deadLetters), ["bad"]);
+  }));
+
+test("one handler passes on many delayed jobs quickly, and takes only one other job", () =>
+  Stage.run(async (stage) => {
+    await send(
+      stage,
+      Array.from({ length: 3000 }, (_, i) => ["job", i < 2900 ? DAY_MS : 0] as const),
+    );
+    const counts = [0, 0];
+    for (const [i, ms] of [3_600_000, 1].entries()) {
+      const app = stage.launch();
+      app.kafka.metrics();
+      void app.kafka
+        .queue(GROUP)
+        .run(INPUT, () => app.sleep(ms).then(() => (counts[i] as number)++));
+      await stage.scenario.sleep(20_000);
+    }
+    assert.equal(counts, [0, 99]);
+    const requests = stage.applications[0]?.kafka
+      .metrics()
+      .find(({ name }) => name === "odradek_client_requests_total");
+    const fetches = requests?.values.find(({ labels }) => labels["api"] === "ShareFetch")?.value;
+    assert.ok(fetches !== undefined && fetches < 500, `${fetches} fetches`);
+  }));
+
+test.run();

@@ -1,0 +1,161 @@
+// What a queue creates and verifies before it takes a job, on the embedded broker.
+
+import { type Acl, unwrap } from "@odradek/client";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { until } from "../../harness/wait.ts";
+import { errorOf, GROUP, JOBS, QueueBench } from "./queue_bench.ts";
+
+const test = suite("queue setup");
+
+const DELAYED = "queue.workers.delayed";
+const AUTHORIZER = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "allow.everyone.if.no.acl.found": true,
+};
+
+async function groupConfigs({ kafka }: QueueBench): Promise<string[]> {
+  const group = { type: "group", name: GROUP } as const;
+  const entries = unwrap((await kafka.admin.describeConfigs([group])).get(group));
+  const own = entries.filter(({ source }) => source === 8);
+  return own.map(({ name, value }) => `${name}=${value}`).sort();
+}
+
+test("a new queue reads all committed records, and has the broker write dead letters", async () => {
+  await using b = await QueueBench.start();
+  await b.worker().call(0);
+  assert.equal(await groupConfigs(b), [
+    "errors.deadletterqueue.copy.record.enable=true",
+    "errors.deadletterqueue.topic.name=dlq.workers",
+    "share.auto.offset.reset=earliest",
+    "share.isolation.level=read_committed",
+  ]);
+});
+
+test("the group's own isolation level stays, and the option leaves it unset", async () => {
+  const key = "share.isolation.level";
+  await using own = await QueueBench.start({ group: { [key]: "read_uncommitted" } });
+  await own.worker().call(0);
+  assert.ok((await groupConfigs(own)).includes(`${key}=read_uncommitted`));
+  await using unset = await QueueBench.start();
+  await unset.worker({}, { isolationLevel: "group" }).call(0);
+  assert.not.match((await groupConfigs(unset)).join(), key);
+});
+
+test("a group that starts at the latest record skips no job that is due", async () => {
+  await using b = await QueueBench.start({ group: { "share.auto.offset.reset": "latest" } });
+  const scheduler = b.kafka.queue(GROUP);
+  const scheduling = scheduler.schedule();
+  await until(() => scheduler.health === "reading");
+  // A worker in another language passes a job on like this.
+  const headers = [{ key: "odradek.job.topic", value: JOBS.name }];
+  const job = { topic: DELAYED, partition: 0, value: "later", headers, delayMs: 100 };
+  await b.kafka.producer().send(job);
+  await b.broker.records("queue.workers.due", { count: 1, timeoutMs: 30_000 });
+  await Promise.all([scheduler.close(), scheduling]);
+  await b.worker().call(0);
+});
+
+const DENIALS: [Pick<Acl, "resourceType" | "resourceName" | "operation">, string][] = [
+  [
+    { resourceType: "group", resourceName: GROUP, operation: "describe-configs" },
+    "DESCRIBE_CONFIGS",
+  ],
+  [{ resourceType: "group", resourceName: GROUP, operation: "alter-configs" }, "ALTER_CONFIGS"],
+  [
+    { resourceType: "topic", resourceName: "dlq.workers", operation: "write" },
+    'WRITE on topic "dlq',
+  ],
+  [{ resourceType: "topic", resourceName: DELAYED, operation: "delete" }, 'DELETE on topic "queue'],
+  [
+    { resourceType: "group", resourceName: "queue.workers.scheduler", operation: "describe" },
+    'READ on group "queue.workers.scheduler"',
+  ],
+];
+
+for (const [acl, permission] of DENIALS) {
+  test(`a worker without ${acl.operation} on ${acl.resourceName} takes no job`, async () => {
+    await using b = await QueueBench.start({ config: AUTHORIZER });
+    await b.kafka.admin.createAcls([
+      { ...acl, principal: "User:*", operation: "all", permission: "allow" },
+      { ...acl, principal: "User:*", permission: "deny" },
+    ]);
+    const { message } = await errorOf(b.worker().running);
+    assert.match(message, /^Cannot run queue "workers": /);
+    assert.match(message, `the user needs ${permission}`);
+    assert.is(b.counted("requests", "ShareFetch"), 0);
+  });
+}
+
+test("the permissions of the manual suffice for a retry and a dead letter", async () => {
+  await using b = await QueueBench.start({ config: AUTHORIZER });
+  const needs = [
+    ["topic", DELAYED, ["create", "read", "write", "delete"]],
+    ["topic", "queue.workers.due", ["create", "read", "write"]],
+    ["topic", "dlq.workers", ["create", "write"]],
+    ["group", GROUP, ["read", "describe-configs", "alter-configs"]],
+    ["group", "queue.workers.scheduler", ["read"]],
+  ] as const;
+  const allow = { principal: "User:*", permission: "allow" } as const;
+  await b.kafka.admin.createAcls(
+    needs.flatMap(([resourceType, resourceName, operations]) =>
+      operations.map((operation) => ({ ...allow, resourceType, resourceName, operation })),
+    ),
+  );
+  const worker = b.worker({ retry: { maxAttempts: 2 } });
+  for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
+  await until(() => worker.acknowledged.includes("0 reject"));
+  assert.ok((await groupConfigs(b)).includes("errors.deadletterqueue.topic.name=dlq.workers"));
+});
+
+test("a delay topic that cannot keep jobs is an error", async () => {
+  for (const [partitions, expected] of [
+    [1, /has 1 partitions, and a queue needs 16/],
+    [16, /can delete delayed jobs: set retention.ms=-1/],
+  ] as const) {
+    await using b = await QueueBench.start();
+    const configs = { "retention.ms": "1000" };
+    await b.kafka.admin.createTopics([{ name: DELAYED, partitions, configs }]);
+    assert.match((await errorOf(b.worker().running)).message, expected);
+  }
+});
+
+test("an invalid time makes a dead letter, and a producer cannot forge a job's state", async () => {
+  await using b = await QueueBench.start({ records: 0 });
+  const seconds = `${Math.round(Date.now() / 1000) + 60}`;
+  const invalid = ["tomorrow", seconds, "", `${Date.now() + 400 * 86_400_000}`];
+  const forged = [
+    { key: "odradek.deliver.at", value: `${Date.now()}` },
+    { key: "odradek.job.failures", value: "9" },
+    { key: "odradek.job.offset", value: "77" },
+  ];
+  await b.kafka
+    .producer()
+    .sendAll(JOBS, [
+      ...invalid.map((value) => ({ value, headers: [{ key: "odradek.deliver.at", value }] })),
+      { value: "forged", headers: forged },
+    ]);
+  const { offset, context } = await b.worker().call(0);
+  assert.equal([offset, context.failures], [4, 0]);
+  const letters = await b.broker.records("dlq.workers", { count: 4, timeoutMs: 30_000 });
+  assert.equal(letters.map(({ value }) => value).sort(), invalid.toSorted());
+  assert.match(`${letters[0]?.headers["__dlq.errors.message"]}`, "expected decimal milliseconds");
+});
+
+test("send rejects an invalid delay", async () => {
+  await using b = await QueueBench.start({ records: 0 });
+  const producer = b.kafka.producer();
+  for (const [fields, expected] of [
+    [{ delayMs: 400 * 86_400_000 }, /Invalid delayMs.*a year/],
+    [{ delayMs: Number.NaN }, /Invalid delayMs NaN/],
+    [{ deliverAt: new Date("never") }, /Invalid deliverAt/],
+    [{ deliverAt: Date.now() }, /expected a valid Date/],
+    [{ delayMs: 1, deliverAt: new Date() }, /both delayMs and deliverAt/],
+    [{ delay: 1000 }, /use delayMs/],
+  ] as const) {
+    const sending = producer.send(JOBS, { value: "job", ...(fields as object) });
+    assert.match((await errorOf(sending)).message, expected);
+  }
+});
+
+test.run();
