@@ -21,6 +21,8 @@ const PROBES = 50;
 const PROBE_DELAY_MS_MAX = forPrecision(5000);
 /** Longer than an empty group's wait for more members. */
 const JOIN_MS = 4000;
+/** V8 returns the memory of a burst only after a while. */
+const REST_MS = forPrecision(20_000);
 const MIB = 1024 * 1024;
 const TARGETS = { growth: 1.2, lateMs: 1000 };
 
@@ -71,6 +73,7 @@ async function measure(count: number): Promise<Result> {
     await Promise.all([worker.run(1), producer.send(MAILS, { value: mail(0) })]);
     takenMs ||= nowMs() - startMs;
     late.push(...(await probe(kafka, worker)));
+    if (!isRestart) await pause(REST_MS);
     memory.push(...[worker.pid, node.pid].map((pid) => anonymousBytes(pid) / MIB));
   }
   const [workerMib, nodeMib, restartedWorkerMib, restartedNodeMib] = memory.map(numberText);
