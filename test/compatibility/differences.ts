@@ -49,6 +49,24 @@ export const DIFFERENT: readonly DifferentCase[] = [
         '"acquiredRecords":[{"deliveryCount":2}]}]}], Kafka empty',
     ],
   },
+  ...[
+    "MaxRecords is rounded up to a batch, and BatchSize cuts the ranges",
+    "the window is rounded up to a batch",
+  ].map((name) => ({
+    scenario: "share/acquiring",
+    case: name,
+    because: "the locks of records beyond the limit would expire before a worker gets to them",
+  })),
+  {
+    scenario: "share/acquiring",
+    case: "one open record stops a partition whose window is full",
+    because: "here the window counts only unfinished records, so a long job blocks nothing",
+  },
+  {
+    scenario: "share/acquiring",
+    case: "record_limit does not exceed the window",
+    because: "Kafka counts the rest of a partly acquired batch against the window",
+  },
   {
     scenario: "share/log",
     case: "the log start is inside a batch",

@@ -26,7 +26,7 @@ import {
   type ShareSession,
 } from "../features/share/share_sessions.ts";
 import { forDataPath } from "./services.ts";
-import { RECORD_LIMIT_MODE, ShareFetchReading, type SharePart } from "./share_fetch_reading.ts";
+import { ShareFetchReading, type SharePart } from "./share_fetch_reading.ts";
 import {
   acknowledgeAll,
   type IncomingShare,
@@ -121,9 +121,9 @@ function checkRenewal(request: ShareFetchRequest): void {
   throw new Refusal("INVALID_REQUEST", detail);
 }
 
-/** The error code is Kafka's. */
+/** MaxRecords is exact in both modes. The error code is Kafka's. */
 function checkAcquireMode({ shareAcquireMode: mode }: ShareFetchRequest): void {
-  if (mode === 0 || mode === RECORD_LIMIT_MODE) return;
+  if (mode === 0 || mode === 1) return;
   throw new Refusal("UNKNOWN_SERVER_ERROR", `Invalid ShareAcquireMode ${mode}: expected 0 or 1`);
 }
 

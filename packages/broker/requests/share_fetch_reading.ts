@@ -19,7 +19,6 @@ export interface SharePart {
   outcome: CallOutcome<Acquisition>;
 }
 
-export const RECORD_LIMIT_MODE = 1;
 const NOT_READ = nothingAcquired("blocked");
 /** A fetch that others keep beating to the records pauses after this many attempts. */
 const ATTEMPTS_PER_PAUSE = 32;
@@ -111,8 +110,6 @@ export class ShareFetchReading {
       groupId: member.groupId,
       memberId: member.memberId,
       recordsMax,
-      isRecordLimit: this.#request.shareAcquireMode === RECORD_LIMIT_MODE,
-      batchSize: Math.max(1, this.#request.batchSize),
       bytesMax: this.#partitionBytesMax,
       minOneBatch: true,
       isRetry,

@@ -336,10 +336,21 @@ test("decideAlterConfigs sets no odradek.* group config while a broker runs Kafk
   const { image: ordered } = alter(before, [key, SET, "true"]);
   const mixed = imageOf([brokerRecord({ id: 2, isKafka: true })], ordered);
   assert.equal(settings(mixed, GROUP, "g"), { [key]: "true" });
-  const { messages } = alter(mixed, ["odradek.share.fairness.enable", SET, "true"]);
+  const { messages } = alter(mixed, ["odradek.share.delivery.backoff.ms", SET, "5"]);
   assert.match(`${messages}`, /run Kafka or an older release \(2\)/);
   assert.equal(alter(mixed, ["share.auto.offset.reset", SET, "earliest"]).errors, ["NONE"]);
   assert.equal(alter(mixed, [key, DELETE, null]).errors, ["NONE"]);
+});
+
+test("decideAlterConfigs alters a group that has a config of an earlier release", () => {
+  const name = "odradek.share.fairness.enable";
+  const record = { resourceType: GROUP, resourceName: "g", name, value: "true" };
+  const stored = imageOf([{ type: "ConfigRecord", ...record }], before);
+  const alter = (image: ClusterImage, change: Change) =>
+    decided({ resources: [resource(GROUP, "g", change)] }, image);
+  assert.equal(alter(stored, ["share.auto.offset.reset", SET, "earliest"]).errors, ["NONE"]);
+  assert.equal(settings(alter(stored, [name, DELETE, null]).image, GROUP, "g"), {});
+  assert.equal(alter(before, [name, SET, "true"]).errors, ["INVALID_CONFIG"]);
 });
 
 test("decideAlterConfigs accepts a new cordon only from a broker, and from 4.3 on", () => {

@@ -97,11 +97,6 @@ export class BatchList {
     return Math.max(offset, this.#lastOffsets[this.#floorIndex(offset)] ?? offset);
   }
 
-  /** The lowest base offset at or after `offset`; Infinity if there is none. */
-  nextBaseOffset(offset: number): number {
-    return this.#baseOffsets[this.#floorIndex(offset - 1) + 1] ?? Number.POSITIVE_INFINITY;
-  }
-
   /** The bytes of the whole batches from one listed offset to another. This is a lookup too. */
   lease(firstOffset: number, lastOffset: number): Lease {
     const position = this.#positions[Math.max(0, this.#floorIndex(firstOffset))] as number;

@@ -49,7 +49,7 @@ const STORED: Record<KindName, readonly [key: string, text: string]> = {
   balancerMoves: ["odradek.balancing.state", "orders:0,leader.replication.throttled.rate=1024"],
   maintenance: ["odradek.maintenance.brokers", "7,8"],
   topicPolicies: ["odradek.topic.policies", "prod.*:deletion=deny"],
-  shareGroupConfigs: ["odradek.share.fairness.enable", "true"],
+  shareGroupConfigs: ["odradek.share.key.order.enable", "true"],
   schemaValidation: ["confluent.value.schema.validation", "true"],
 };
 

@@ -31,7 +31,6 @@ export interface GroupPlan {
   readonly copiesRecord: boolean;
   readonly backoffMs: number;
   readonly isKeyOrdered: boolean;
-  readonly isFair: boolean;
 }
 
 export interface Plan {
@@ -83,7 +82,6 @@ function groupPlanOf(random: Random, id: string): GroupPlan {
     copiesRecord: random.below(3) > 0,
     backoffMs: oneOf(random, [0, 0, 300]),
     isKeyOrdered: random.below(3) === 0,
-    isFair: random.below(3) === 0,
   };
 }
 
@@ -105,7 +103,6 @@ export function groupConfigs(group: GroupPlan): Record<string, string> {
     "odradek.share.delivery.backoff.ms": `${group.backoffMs}`,
     "odradek.share.delivery.backoff.max.ms": "1500",
     "odradek.share.key.order.enable": `${group.isKeyOrdered}`,
-    "odradek.share.fairness.enable": `${group.isFair}`,
     ...(group.deadLetters === "none" ? {} : deadLetters),
   };
 }

@@ -7,7 +7,7 @@ import { simulateQueues } from "./simulation.ts";
 
 const test = suite("simulation/queues");
 
-const SEEDS = { "one node": 9, "three nodes": 7 };
+const SEEDS = { "one node": 9, "three nodes": 2 };
 
 async function transcriptOf(seed: number): Promise<string[]> {
   const lines: string[] = [];

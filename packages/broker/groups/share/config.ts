@@ -29,7 +29,7 @@ export interface DeadLetterConfig {
 export interface ShareGroupConfig {
   readonly lockDurationMs: number;
   readonly deliveryCountLimit: number;
-  /** The size of a partition's in-flight window, in records. */
+  /** The size of a partition's in-flight window, in unfinished records. */
   readonly maxRecordLocks: number;
   readonly offsetReset: ShareOffsetReset;
   readonly isReadCommitted: boolean;
@@ -42,8 +42,6 @@ export interface ShareGroupConfig {
   readonly backoffMaxMs: number;
   /** Whether a record is held back while an earlier one with the same key is not done. */
   readonly isKeyOrdered: boolean;
-  /** Whether the in-flight window is divided among the consumers that wait for records. */
-  readonly isFair: boolean;
 }
 
 /** By broker configuration and group overrides, which are both immutable. */
@@ -88,7 +86,6 @@ function readConfig(
   const backoffMs = Number(own("odradek.share.delivery.backoff.ms"));
   const backoffMaxMs = Math.max(backoffMs, Number(own("odradek.share.delivery.backoff.max.ms")));
   const isKeyOrdered = own("odradek.share.key.order.enable") === true;
-  const isFair = own("odradek.share.fairness.enable") === true;
   return {
     lockDurationMs,
     deliveryCountLimit,
@@ -100,7 +97,6 @@ function readConfig(
     backoffMs,
     backoffMaxMs,
     isKeyOrdered,
-    isFair,
   };
 }
 

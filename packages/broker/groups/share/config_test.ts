@@ -29,7 +29,6 @@ test("a group without overrides has the broker's values, and the options are off
     backoffMs: 0,
     backoffMaxMs: 60_000,
     isKeyOrdered: false,
-    isFair: false,
   });
 });
 
@@ -46,7 +45,6 @@ test("overrides apply to their group only, within the broker's limits", () => {
     "errors.deadletterqueue.copy.record.enable": "true",
     "odradek.share.delivery.backoff.ms": "90000",
     "odradek.share.key.order.enable": "true",
-    "odradek.share.fairness.enable": "true",
   });
   assert.equal(shareGroupConfig(config, image, "g"), {
     lockDurationMs: 15_000,
@@ -59,7 +57,6 @@ test("overrides apply to their group only, within the broker's limits", () => {
     backoffMs: 90_000,
     backoffMaxMs: 90_000,
     isKeyOrdered: true,
-    isFair: true,
   });
   assert.is(shareGroupConfig(config, image, "g"), shareGroupConfig(config, image, "g"));
   assert.is(shareGroupConfig(config, image, "other").deliveryCountLimit, 5);

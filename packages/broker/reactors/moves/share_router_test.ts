@@ -16,8 +16,6 @@ const test = suite("reactors/moves/share_router");
 
 const MEMBER = { groupId: "workers", memberId: "a" };
 const LIMITS = {
-  isRecordLimit: true,
-  batchSize: 1,
   bytesMax: 1,
   minOneBatch: true,
   isRetry: false,

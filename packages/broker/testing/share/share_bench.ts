@@ -90,6 +90,10 @@ export class ShareBench {
     const draft = { topics: [testTopic(...partitions)], brokers: [{ id: 1 }, { id: 2 }] };
     this.#image = { ...clusterImage(draft), features: new Map([[SHARE_VERSION, 2]]) };
     await this.owned.apply(draft);
+    for (const index of partitions.keys()) {
+      const replica = this.owned.partitions.get(TOPIC_ID, index);
+      if (replica !== undefined) this.shares.roleChanged(replica);
+    }
   }
 
   /** Appends one batch: of these records, or of so many without keys. */

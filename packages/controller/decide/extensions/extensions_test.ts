@@ -227,7 +227,7 @@ test("the listing keeps the kind and the number of entries whose names are not v
     );
   const kindIn = (json: string) => kindOf(JSON.parse(json).resource, JSON.parse(json).key)?.key;
   assert.not.match(list(true).join(), "unauthorized");
-  assert.not.match(list(false).join(), /orders|\.old|fairness|validation/);
+  assert.not.match(list(false).join(), /orders|\.old|key\.order|validation/);
   assert.equal([...new Set(list(false))].map(kindIn), list(true).map(kindIn));
 });
 

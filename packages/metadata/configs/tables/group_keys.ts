@@ -61,9 +61,6 @@ export const GROUP_KEYS = table({
   "odradek.share.key.order.enable": boolean(false, { internal: true },
     "Whether a record is held back until all earlier records with its key in the partition are " +
       "acknowledged or archived."),
-  "odradek.share.fairness.enable": boolean(false, { internal: true },
-    "Whether the record locks of a partition are divided among the consumers that wait for " +
-      "records."),
 
   // Streams groups.
   "streams.session.timeout.ms": int(45_000,

@@ -25,6 +25,11 @@ export interface LoadedShareState {
   readonly confirmed: StoredProgress;
 }
 
+export interface LoadResult extends LoadedShareState {
+  /** Whether this load has decided the start offset, so that no record was ever delivered. */
+  readonly isFirst: boolean;
+}
+
 interface LoadContext extends ShareContext {
   /** The first offset at or after a timestamp, in either tier. */
   readonly findOffset: (timestamp: number) => Promise<number | undefined>;
@@ -40,7 +45,7 @@ export async function loadState(
   partition: Replica,
   ref: SharePartitionRef,
   context: LoadContext,
-): Promise<CallOutcome<LoadedShareState>> {
+): Promise<CallOutcome<LoadResult>> {
   const { stateClient, configOf } = context;
   const { leaderEpoch } = partition;
   // `latest` means the time of the first fetch, however long the coordinator takes.
@@ -71,7 +76,7 @@ export async function loadState(
   }
   const confirmed = { startOffset, stateBatches: stored.stateBatches };
   const records = InFlightRecords.load({ ...stored, startOffset }, deliveryCountLimit);
-  return { epochs, records, confirmed };
+  return { epochs, records, confirmed, isFirst: stored.startOffset < 0 };
 }
 
 /**

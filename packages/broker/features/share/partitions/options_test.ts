@@ -1,9 +1,14 @@
-// The group options that Kafka does not have: backoff, order per key and fairness.
+// What Kafka does not have: backoff, order per key and fair delivery.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { appendOwn } from "../../../replica/writing/append.ts";
-import { ShareBench, summaryOf, TOPIC_ID } from "../../../testing/share/share_bench.ts";
+import {
+  FIRST_PARTITION,
+  ShareBench,
+  summaryOf,
+  TOPIC_ID,
+} from "../../../testing/share/share_bench.ts";
 import { batchOf, text } from "../../../testing/world.ts";
 
 const test = suite("partitions/share/options");
@@ -62,7 +67,7 @@ test("key order holds under a new leader, and past a full window of one key", as
   for (let offset = 0; offset < 6; offset++) {
     await a.acknowledge(`accept ${offset}`);
     if (offset === 3) await bench.follow({ leaderEpoch: 2 });
-    delivered.push(await a.fetch());
+    delivered.push(await a.fetch(WAIT));
   }
   assert.equal(delivered, ["0", "1", "2", "3", "4", "5", "6 8"]);
 });
@@ -96,8 +101,8 @@ test("key order can be switched on with records in flight, and off again", async
   assert.is(await a.fetch(), "2x2 3-4");
 });
 
-test("with fairness, one large batch does not give one member the whole window", async () => {
-  const bench = await ShareBench.open({ isFair: true, maxRecordLocks: 120 });
+test("one large batch does not give one member the whole window", async () => {
+  const bench = await ShareBench.open({ maxRecordLocks: 120 });
   const members = ["a", "b", "c"].map((id) => bench.member(id));
   for (const member of members) await member.fetch();
   await bench.produce(1000);
@@ -106,8 +111,8 @@ test("with fairness, one large batch does not give one member the whole window",
   assert.equal(fetched, ["0-39", "40-79", "80-119", "", "", ""]);
 });
 
-test("with fairness, waiting fetches divide what arrives", async () => {
-  const bench = await ShareBench.open({ isFair: true });
+test("waiting fetches divide what arrives", async () => {
+  const bench = await ShareBench.open();
   const members = ["a", "b", "c"].map((id) => bench.member(id));
   for (const member of members) await member.fetch();
   const waiting = Promise.all(members.map((member) => member.send(WAIT).then(summaryOf)));
@@ -116,13 +121,64 @@ test("with fairness, waiting fetches divide what arrives", async () => {
   assert.equal(await bench.settle(waiting), ["0-2", "3-5", "6-8"]);
 });
 
-test("with fairness, one open record does not stop the partition", async () => {
-  const bench = await ShareBench.open({ isFair: true, maxRecordLocks: 100 });
+test("one open record does not stop the partition", async () => {
+  const bench = await ShareBench.open({ maxRecordLocks: 100 });
   await bench.produce(1000);
   const a = bench.member("a");
   assert.is(await a.fetch(), "0-99");
   assert.is(await a.fetch({ acks: "accept 1-99" }), "100-198");
   assert.is(await a.fetch({ acks: "accept 100-198" }), "199-297");
 });
+
+test("a fetch gets no more records than it asks for, in either acquire mode", async () => {
+  const bench = await ShareBench.open();
+  await bench.produce(40);
+  const a = bench.member("a");
+  assert.is(await a.fetch({ maxRecords: 1, shareAcquireMode: 0 }), "0");
+  assert.is(await a.fetch({ maxRecords: 3, shareAcquireMode: 1 }), "1-3");
+  await a.acknowledge("release 0-3");
+  assert.is(await a.fetch({ maxRecords: 2, shareAcquireMode: 0 }), "0-1x2");
+});
+
+test("a response does not span the records between a redelivery and far newer ones", async () => {
+  const bench = await ShareBench.open();
+  const a = bench.member("a");
+  for (let first = 0; first < 3000; first += 500) {
+    await bench.produce(500);
+    await a.fetch();
+    await a.acknowledge(`accept ${first || 1}-${first + 499}`);
+  }
+  await bench.produce(1);
+  await a.acknowledge("release 0");
+  assert.equal([await a.fetch(), await a.fetch()], ["0x2", "3000"]);
+});
+
+for (const isKeyOrdered of [false, true]) {
+  test(`stored state stays small behind an open record; key order ${isKeyOrdered}`, async () => {
+    const bench = await ShareBench.open({ isKeyOrdered });
+    const a = bench.member("a");
+    await bench.produce(1);
+    assert.is(await a.fetch(), "0");
+    // Accepted and rejected records alternate, so the coordinator cannot join their batches.
+    for (let first = 1; first < 40_000; first += 500) {
+      await bench.produce(500);
+      assert.is(await a.fetch(), `${first}-${first + 499}`);
+      const acks = Array.from(
+        { length: 10 },
+        (_, i) => `${i % 2 ? "accept" : "reject"} ${first + i * 50}-${first + i * 50 + 49}`,
+      );
+      const single = Array.from(
+        { length: 50 },
+        (_, i) => `${i % 2 ? "accept" : "reject"} ${first + i}`,
+      );
+      assert.is(await a.acknowledge([...single, ...acks.slice(1)].join()), "NONE");
+    }
+    const { stateBatches = [] } = bench.store.get(FIRST_PARTITION) ?? {};
+    assert.ok(stateBatches.length < 1100, `${stateBatches.length} batches`);
+    await bench.follow({ leaderEpoch: 2 });
+    assert.is(await a.fetch(WAIT), "0");
+    assert.is(await a.fetch({ acks: "accept 0" }), "");
+  });
+}
 
 test.run();

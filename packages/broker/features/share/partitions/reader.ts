@@ -19,14 +19,7 @@ import {
   withoutSpans,
 } from "./state/acquisition.ts";
 import type { OffsetSpan } from "./state/ranges.ts";
-import {
-  fairShare,
-  freeCapacity,
-  furthestEnd,
-  nextOffsetOf,
-  orderedWindowEnd,
-  WINDOW_FULL,
-} from "./state/window.ts";
+import { fairShare, nextOffsetOf, WINDOW_FULL, windowEnd } from "./state/window.ts";
 import type { StateDriver } from "./state_driver.ts";
 import type { BatchTrimmer } from "./trimming.ts";
 
@@ -190,7 +183,7 @@ export class ShareReader {
     const offset = this.#nextOffset(config);
     if (offset < this.#partition.log.logStartOffset) return true;
     if (this.#isDownloading) return false;
-    return offset < this.#readableEnd(config) && (!config.isFair || this.#fairShare(demand) > 0);
+    return offset < this.#readableEnd(config) && this.#fairShare(demand) > 0;
   }
 
   /** The bytes from the next offset on. Infinity if a fetch should not wait for more. */
@@ -227,24 +220,10 @@ export class ShareReader {
   #limitsOf(options: AcquireOptions, demand: Demand): AcquireLimits {
     const { ranges, keysEndOffset } = this.#driver.records;
     const { config } = demand;
-    let { recordsMax } = options;
-    let endOffset = this.#readableEnd(config);
-    if (config.isFair) recordsMax = Math.min(recordsMax, this.#fairShare(demand));
-    if (config.isKeyOrdered) {
-      endOffset = Math.min(endOffset, keysEndOffset, orderedWindowEnd(ranges, config));
-    } else {
-      const capacity = freeCapacity(ranges, config);
-      if (capacity > 0) recordsMax = Math.min(recordsMax, capacity);
-      endOffset = Math.min(
-        endOffset,
-        capacity > 0 ? furthestEnd(ranges, config) : ranges.endOffset,
-      );
-    }
+    let endOffset = Math.min(this.#readableEnd(config), windowEnd(ranges, config));
+    if (config.isKeyOrdered) endOffset = Math.min(endOffset, keysEndOffset);
     return {
-      recordsMax,
-      // One large batch would otherwise take the shares of the other members.
-      isRecordLimit: options.isRecordLimit || config.isFair,
-      batchSize: options.batchSize,
+      recordsMax: Math.min(options.recordsMax, this.#fairShare(demand)),
       lastOffset: endOffset - 1,
       deliveryCountLimit: config.deliveryCountLimit,
     };
@@ -303,7 +282,7 @@ export class ShareReader {
     const firstOffset = records.keysEndOffset;
     const upTo = Math.min(this.#readableEnd(config), source.endOffset);
     // Reading ahead by a window saves decompressing a batch again whenever the window moves.
-    const lastOffset = orderedWindowEnd(records.ranges, config) + config.maxRecordLocks - 1;
+    const lastOffset = windowEnd(records.ranges, config) + config.maxRecordLocks - 1;
     try {
       if (firstOffset < upTo)
         records.addKeys(await readKeys(source, { firstOffset, lastOffset, upTo }));

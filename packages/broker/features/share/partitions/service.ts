@@ -17,8 +17,6 @@ export interface ShareMember {
 export interface AcquireOptions extends ShareMember {
   /** Limits all partitions together, which use it up in turn. 0: only report `availableBytes`. */
   readonly recordsMax: number;
-  readonly isRecordLimit: boolean;
-  readonly batchSize: number;
   /** Limits each partition. */
   readonly bytesMax: number;
   /**

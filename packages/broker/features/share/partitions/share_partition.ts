@@ -1,5 +1,6 @@
-// One partition as one share group consumes it, at the partition's leader. The first fetch loads
-// it. It is dropped when the leader changes, or when it has no members and nothing in flight.
+// One partition as one share group consumes it, at the partition's leader. The first fetch, or an
+// acknowledgement that reclaims a lock, loads it. It is dropped when the leader changes, or when it
+// has no members and nothing in flight.
 
 import { Fault, sleep } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -9,9 +10,9 @@ import type { Replica } from "../../../replica/replica.ts";
 import type { StoredProgress } from "../state_batches.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../../calls/refused.ts";
 import type { MaybePromise } from "../../../partitions/service.ts";
-import { type Waitable, Waiters, type Watcher } from "../../../calls/waiters.ts";
+import { type Waitable, Waiters, waitFor, type Watcher } from "../../../calls/waiters.ts";
 import type { ShareContext } from "./context.ts";
-import { type LoadedShareState, loadState, type WriteEpochs } from "./loading.ts";
+import { type LoadedShareState, type LoadResult, loadState, NOT_LEADER, type WriteEpochs } from "./loading.ts";
 import { type Demand, ShareReader } from "./reader.ts";
 import {
   type Acknowledged,
@@ -26,6 +27,7 @@ import type { PauseDetector } from "./pauses.ts";
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import { type InFlightHandover, InFlightRecords } from "./state/in_flight.ts";
 import { DONE, StateDriver } from "./state_driver.ts";
+import { RECLAIM_MS, type Takeovers } from "./takeovers.ts";
 import type { BatchTrimmer } from "./trimming.ts";
 
 export interface SharePartitionOptions {
@@ -34,6 +36,7 @@ export interface SharePartitionOptions {
   readonly context: ShareContext;
   readonly trimmer: BatchTrimmer;
   readonly pauses: PauseDetector;
+  readonly takeovers: Takeovers;
   readonly logReader: LogReader;
   /** Called once, when it is dropped. */
   readonly closed: () => void;
@@ -52,6 +55,12 @@ export interface ShareHandover {
 /** A fetch waits at least this long for a load that it has started, whatever its MaxWaitMs. */
 export const LOAD_WAIT_MS = 500;
 const SEARCH_BACKOFF_MS = 500;
+/** An acknowledgement that reclaims a lock waits so long for the load. */
+const RECLAIM_LOAD_WAIT_MS = 5000;
+const STILL_LOADING: Refused = {
+  refused: "COORDINATOR_NOT_AVAILABLE",
+  detail: "The new leader has not loaded the share partition yet",
+};
 
 export class SharePartition implements Watcher, Waitable {
   readonly partition: Replica;
@@ -121,8 +130,26 @@ export class SharePartition implements Watcher, Waitable {
   }
 
   acknowledge(request: Acknowledgements): MaybePromise<CallOutcome<Acknowledged>> {
+    if (this.#driver !== undefined) return this.#driver.acknowledge(request);
+    if (this.#inheritedEnd > 0) return this.#reclaim(request);
     const detail = "The share partition is not loaded, so it has no acquired records";
-    return this.#driver?.acknowledge(request) ?? { refused: "INVALID_RECORD_STATE", detail };
+    return { refused: "INVALID_RECORD_STATE", detail };
+  }
+
+  async #reclaim(request: Acknowledgements): Promise<CallOutcome<Acknowledged>> {
+    const { clock } = this.#options.context;
+    this.#members.set(request.memberId, true);
+    if (this.#loadingSinceMs === undefined) void this.#load(clock.monotonic());
+    const isReady = (): boolean => !this.isLoading;
+    await waitFor({ waitables: [this], isReady, timeoutMs: RECLAIM_LOAD_WAIT_MS, clock });
+    if (this.#isClosed) return NOT_LEADER;
+    return (await this.#driver?.acknowledge(request)) ?? this.#loadError ?? STILL_LOADING;
+  }
+
+  get #inheritedEnd(): number {
+    const { takeovers, context } = this.#options;
+    const { lockDurationMs } = context.configOf(this.groupId);
+    return takeovers.inheritedEnd(this.partition, this.groupId, lockDurationMs);
   }
 
   leave({ unsent }: LeaveCall, options: LeaveOptions): MaybePromise<CallOutcome<Acknowledged>> {
@@ -224,9 +251,18 @@ export class SharePartition implements Watcher, Waitable {
       context.counts.shareLoads++;
       context.counts.shareLoadMs += context.clock.monotonic() - startMs;
       if (context.supportsDeadLetters()) context.deadLetters.checkTopic(this.groupId);
+      this.#inherit(loaded);
       this.#start(loaded);
     }
     this.#changed();
+  }
+
+  #inherit({ records, isFirst }: LoadResult): void {
+    const { takeovers, context } = this.#options;
+    const endOffset = this.#inheritedEnd;
+    if (endOffset === 0) return;
+    takeovers.inherited(this.partition, this.groupId);
+    if (!isFirst) records.inherit(endOffset, context.clock.monotonic() + RECLAIM_MS);
   }
 
   /** Retries while tiered storage is unavailable, because any other offset could skip records. */

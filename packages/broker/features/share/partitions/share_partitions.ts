@@ -29,6 +29,7 @@ import {
 import { type ShareHandover, SharePartition } from "./share_partition.ts";
 import { PauseDetector } from "./pauses.ts";
 import { ACCEPT, eachRun, REJECT, RELEASE, RENEW } from "./state/acknowledgement.ts";
+import { type Takeover, Takeovers } from "./takeovers.ts";
 import { BatchTrimmer } from "./trimming.ts";
 import { DONE } from "./state_driver.ts";
 
@@ -37,10 +38,16 @@ export interface ShareTotals extends ShareCounts {
   readonly waitingShareFetches: number;
 }
 
+/** The share state of one partition between two reactors. */
+export interface PartitionShares {
+  readonly shares: readonly ShareHandover[];
+  readonly takeover: Takeover | undefined;
+}
+
 const SWEEP_INTERVAL_MS = 120_000;
 const NOT_IN_MEMORY: Refused = { refused: "UNKNOWN_TOPIC_OR_PARTITION" };
 
-export class SharePartitions implements ShareService, ReplicaFeature<readonly ShareHandover[]> {
+export class SharePartitions implements ShareService, ReplicaFeature<PartitionShares> {
   readonly #partitions: Partitions;
   readonly #access: PartitionAccess;
   readonly #context: ShareContext;
@@ -49,6 +56,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
   readonly #trimmer: BatchTrimmer;
   readonly #pauses: PauseDetector;
   readonly #idleChecks: IdleChecks;
+  readonly #takeovers: Takeovers;
   #sweep: Timer | undefined;
   #configs: ClusterImage["configs"] | undefined;
   #waiting = 0;
@@ -61,6 +69,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
     this.#trimmer = new BatchTrimmer(context.memory);
     this.#pauses = new PauseDetector(context.clock);
     this.#idleChecks = new IdleChecks(context.clock);
+    this.#takeovers = new Takeovers(context.clock);
   }
 
   acquire(
@@ -115,18 +124,24 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
     for (const share of this.#all()) share.waiters.wake();
   }
 
+  roleChanged(partition: Replica): void {
+    this.#takeovers.roleChanged(partition);
+  }
+
   isMovable(partition: Replica): boolean {
     return this.#sharesOf(partition).every(({ isMovable }) => isMovable);
   }
 
   /** The state of a movable, quiescent partition, for another reactor's `adopt`. */
-  handOver(partition: Replica): ShareHandover[] {
-    return this.#sharesOf(partition).flatMap((share) => share.handOver() ?? []);
+  handOver(partition: Replica): PartitionShares {
+    const shares = this.#sharesOf(partition).flatMap((share) => share.handOver() ?? []);
+    return { shares, takeover: this.#takeovers.handOver(partition) };
   }
 
-  adopt(partition: Replica, handovers: readonly ShareHandover[]): void {
+  adopt(partition: Replica, { shares, takeover }: PartitionShares): void {
     if (this.#isClosed || !partition.isLeader) return;
-    for (const handover of handovers) this.#add(partition, handover.groupId).resume(handover);
+    if (takeover !== undefined) this.#takeovers.adopt(partition, takeover);
+    for (const handover of shares) this.#add(partition, handover.groupId).resume(handover);
   }
 
   totals(): ShareTotals {
@@ -212,9 +227,19 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
       return outcome;
     };
     if (traffic !== undefined) traffic.shareAcknowledgeRequests++;
-    const share = this.#find(call, member);
-    const outcome = share?.acknowledge({ memberId: member.memberId, batches }) ?? NOT_IN_MEMORY;
+    const share = this.#find(call, member) ?? this.#addForReclaim(call, member);
+    const { memberId } = member;
+    const outcome = isRefused(share) ? share : share.acknowledge({ memberId, batches });
     return outcome instanceof Promise ? outcome.then(count) : count(outcome);
+  }
+
+  #addForReclaim(call: PartitionRef, { groupId }: ShareMember): CallOutcome<SharePartition> {
+    const partition = this.#partitions.usable(call.topicId, call.partition);
+    if (partition === undefined) return refusedBy(this.#access.notLed(call.topicId));
+    if (this.#isClosed || !allows(partition, "read")) return NOT_LEADER;
+    const { lockDurationMs } = this.#context.configOf(groupId);
+    const inherits = this.#takeovers.inheritedEnd(partition, groupId, lockDurationMs) > 0;
+    return inherits ? this.#add(partition, groupId) : NOT_IN_MEMORY;
   }
 
   readonly #countRun = (firstOffset: number, lastOffset: number, type: number): void => {
@@ -247,6 +272,7 @@ export class SharePartitions implements ShareService, ReplicaFeature<readonly Sh
       context: this.#context,
       trimmer: this.#trimmer,
       pauses: this.#pauses,
+      takeovers: this.#takeovers,
       logReader: this.#partitions.reader,
       diskFailed: (fault) => this.#partitions.failed(partition, fault),
       closed: () => {

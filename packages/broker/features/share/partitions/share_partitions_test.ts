@@ -183,7 +183,7 @@ test("locks survive the next leader epoch, but not a later one", async () => {
   assert.is(await a.acknowledge("accept 0"), "NONE");
   assert.is(await b.fetch(), "");
   await bench.follow({ leaderEpoch: 3 });
-  assert.is(await b.fetch(), "1-2");
+  assert.is(await b.fetch({ maxWaitMs: 5000 }), "1-2");
 });
 
 test("a fenced write drops the share partition, and the next fetch loads the reset", async () => {
@@ -335,8 +335,8 @@ test("a huge batch is cut, so that its stored ranges fit in a snapshot", async (
   const bench = await ShareBench.open();
   await bench.produce(40_000);
   const a = bench.member("a");
-  assert.is(await a.fetch(), "0-32767");
-  assert.is(await a.fetch({ acks: "accept 0-32767" }), "32768-39999");
+  assert.is(await a.fetch({ maxRecords: 40_000 }), "0-1999");
+  assert.is(await a.fetch({ maxRecords: 40_000, acks: "accept 0-1999" }), "2000-3999");
 });
 
 test("a re-created group is noticed even before the first write", async () => {
@@ -376,7 +376,7 @@ test("a deleted record stays Archiving until its dead letter is written", async 
   await a.acknowledge("release 2-3");
   assert.is(await a.fetch(), "");
   await bench.follow({ leaderEpoch: 2 });
-  await a.fetch();
+  await a.fetch({ maxWaitMs: 5000 });
   const ranges = bench.deadLetters.map((one) => [one.firstOffset, one.lastOffset, one.cause]);
   assert.equal(ranges, Array(2).fill([1, 1, "rejected"]));
   bench.deadLetters[1]?.finish();
@@ -404,7 +404,10 @@ test("the state in memory does not depend on the backlog or on the records consu
   await a.fetch();
   for (let first = 0; first < 10_000; first += 500) {
     await a.fetch({ acks: `accept ${first}-${first + 499}` });
-    assert.is(bench.shares.handOver(bench.owned.find(TOPIC_ID))[0]?.records.ranges.length, 1);
+    assert.is(
+      bench.shares.handOver(bench.owned.find(TOPIC_ID)).shares[0]?.records.ranges.length,
+      1,
+    );
   }
   assert.is(bench.shares.totals().shareRecordsAccepted, 10_000);
 });

@@ -221,7 +221,7 @@ export class StateDriver {
     const { ref, context } = this.#options;
     this.#current = this.#next;
     this.#next = undefined;
-    const changes = this.records.beginWrite();
+    const changes = this.records.beginWrite(this.#event());
     const written = context.stateClient.write({
       groupId: ref.groupId,
       topicId: ref.topicId,

@@ -2,7 +2,7 @@
 // not at all, so every check comes before the first change.
 
 import type { Refused } from "../../../../calls/refused.ts";
-import { isLocked, type OffsetSpan, type RangeList } from "./ranges.ts";
+import { isLocked, isReclaimable, type OffsetSpan, type RangeList } from "./ranges.ts";
 
 /** Acknowledgement types, numbered as in the protocol. */
 export const GAP = 0;
@@ -36,7 +36,10 @@ export function eachRun(
   visit(firstOffset + from, lastOffset, types[from] as number);
 }
 
-/** Returns the first error. Offsets below the start offset are done, and need no lock. */
+/**
+ * Returns the first error. Offsets below the start offset are done, and need no lock. A release
+ * reclaims no lock: the previous leader may have stored it, and it would then count twice.
+ */
 export function checkAcknowledgements(
   ranges: RangeList,
   { memberId, batches }: Acknowledgements,
@@ -54,9 +57,11 @@ export function checkAcknowledgements(
       return { refused: "INVALID_REQUEST", detail };
     }
     if (firstOffset === unlockedOffset) return notAcquired(firstOffset);
+    const mayReclaim = !types.includes(RELEASE);
     for (let i = ranges.indexOf(firstOffset), offset = firstOffset; offset <= lastOffset; i++) {
       const range = ranges.at(i);
-      if (!isLocked(range) || range.owner !== memberId) return notAcquired(offset);
+      const isOwn = isLocked(range) && range.owner === memberId;
+      if (!isOwn && !(mayReclaim && isReclaimable(range))) return notAcquired(offset);
       offset = range.lastOffset + 1;
     }
     const skipped = types.length > 1 ? firstOffset - batch.firstOffset : 0;

@@ -11,11 +11,8 @@ import {
 } from "./ranges.ts";
 
 export interface AcquireLimits {
+  /** Exact in both acquire modes: records beyond it would lose their locks before they run. */
   readonly recordsMax: number;
-  /** Whether `recordsMax` is exact. Otherwise it is rounded up to the end of a batch. */
-  readonly isRecordLimit: boolean;
-  /** The preferred number of records in a new in-flight batch. */
-  readonly batchSize: number;
   /** The highest offset that may be acquired. */
   readonly lastOffset: number;
   readonly deliveryCountLimit: number;
@@ -26,15 +23,12 @@ export interface BatchBounds {
   readonly lastOffset: number;
   /** The last offset of the batch that contains `offset`; `offset` itself if none does. */
   endOfBatch(offset: number): number;
-  /** The lowest base offset at or after `offset`; Infinity if there is none. */
-  nextBaseOffset(offset: number): number;
 }
 
 /** Plans as if each offset were a batch, to learn how far the log must be read. */
 export const UNREAD: BatchBounds = {
   lastOffset: Number.POSITIVE_INFINITY,
   endOfBatch: (offset) => offset,
-  nextBaseOffset: () => Number.POSITIVE_INFINITY,
 };
 
 export interface AcquiredRange extends OffsetSpan {
@@ -48,6 +42,9 @@ export interface Grant extends AcquiredRange {
   readonly batchSize: number;
 }
 
+/** A response can contain every batch between its records, so it ends before a longer gap. */
+const GAP_MAX = 2000;
+
 /** Returns the offsets to acquire, in ascending order. */
 export function planAcquisition(
   ranges: RangeList,
@@ -60,6 +57,7 @@ export function planAcquisition(
     const range = ranges.at(i);
     if (range.firstOffset > plan.lastOffset) break;
     if (!isAcquirable(range)) continue;
+    if (plan.isFarFrom(range.firstOffset)) break;
     if (range.batchOffset === NO_BATCH) {
       plan.takeNew(range.firstOffset, range.lastOffset);
       continue;
@@ -71,7 +69,9 @@ export function planAcquisition(
     }
     plan.takeAgain(available);
   }
-  if (plan.left > 0) plan.takeNew(ranges.endOffset, plan.lastOffset);
+  if (plan.left > 0 && !plan.isFarFrom(ranges.endOffset)) {
+    plan.takeNew(ranges.endOffset, plan.lastOffset);
+  }
   return plan.grants;
 }
 
@@ -90,26 +90,24 @@ class Plan {
     this.left = limits.recordsMax;
   }
 
-  /** Takes offsets that were never acquired, and makes in-flight batches of them. */
-  takeNew(from: number, to: number): void {
-    const { isRecordLimit, batchSize } = this.#limits;
-    const wanted = from + this.left - 1;
-    const last = Math.min(to, this.lastOffset, this.#batches.endOfBatch(wanted));
-    for (let firstOffset = from; firstOffset <= last;) {
-      const batchLast = isRecordLimit
-        ? last
-        : Math.min(last, this.#batches.nextBaseOffset(firstOffset + batchSize) - 1);
-      const lastOffset = isRecordLimit ? Math.min(wanted, last) : batchLast;
-      this.grants.push({
-        firstOffset,
-        lastOffset,
-        deliveryCount: 1,
-        batchOffset: firstOffset,
-        batchSize: batchLast - firstOffset + 1,
-      });
-      this.left -= lastOffset - firstOffset + 1;
-      firstOffset = batchLast + 1;
-    }
+  isFarFrom(offset: number): boolean {
+    return offset - (this.grants.at(-1)?.lastOffset ?? offset) > GAP_MAX;
+  }
+
+  /** Takes offsets that were never acquired, and makes an in-flight batch of them. */
+  takeNew(firstOffset: number, to: number): void {
+    const wanted = firstOffset + this.left - 1;
+    const batchLast = Math.min(to, this.lastOffset, this.#batches.endOfBatch(wanted));
+    if (firstOffset > batchLast) return;
+    const lastOffset = Math.min(wanted, batchLast);
+    this.grants.push({
+      firstOffset,
+      lastOffset,
+      deliveryCount: 1,
+      batchOffset: firstOffset,
+      batchSize: batchLast - firstOffset + 1,
+    });
+    this.left -= lastOffset - firstOffset + 1;
   }
 
   /**
@@ -117,10 +115,10 @@ class Plan {
    * and in ever smaller portions, so that one bad record does not use up its neighbours' attempts.
    */
   takeAgain(available: readonly RecordRange[]): void {
-    const { isRecordLimit, deliveryCountLimit: limit } = this.#limits;
+    const { deliveryCountLimit: limit } = this.#limits;
     const failingCount = Math.max(2, Math.ceil(limit / 2));
     const isFailing = available.some(({ deliveryCount }) => deliveryCount >= failingCount);
-    let most = isRecordLimit ? this.left : Number.POSITIVE_INFINITY;
+    let most = this.left;
     if (isFailing && this.grants.length > 0) most = 0;
     let taken = 0;
     for (const range of available) {

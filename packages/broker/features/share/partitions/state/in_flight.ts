@@ -4,6 +4,8 @@
 // Acquiring is never stored, and takes effect at once. Every other change of a delivered record is
 // first only its `nextState`: the driver collects these with `beginWrite`, and they take effect
 // with `commitWrite`. So no record is redelivered, or leaves the window, on unstored state.
+//
+// Locks survive a leader change because the members reclaim them: see `inherit`.
 
 import { exponentialBackoff } from "@odradek/base/async/backoff";
 import type { ShareGroupConfig } from "../../../../groups/share/config.ts";
@@ -64,6 +66,12 @@ export interface InFlightHandover {
 }
 
 const INT32_MAX = 2 ** 31 - 1;
+/** Covers the largest window, and the aborted records that the previous leader has skipped. */
+const INHERITED_BEYOND_STORED = 32_768;
+/** The number of stored batches after which the finished ones are merged. */
+const MERGE_AFTER_BATCHES = 1000;
+/** It exceeds every delivery count limit, so a merged batch replaces the stored ones. */
+const MERGED_DELIVERY_COUNT = 127;
 
 export class InFlightRecords {
   /** Only this class changes them. */
@@ -71,6 +79,8 @@ export class InFlightRecords {
   /** Whether there is a change for `beginWrite`. */
   hasChanges = false;
   #keys: KeyOrder | undefined;
+  /** The number of batches loaded or written since the finished ones were last merged. */
+  #unmergedBatches = 0;
 
   constructor(startOffset: number) {
     this.ranges = new RangeList(startOffset);
@@ -94,13 +104,30 @@ export class InFlightRecords {
       ranges.all.push(range);
     }
     ranges.compact();
+    records.#unmergedBatches = stored.stateBatches.length;
     return records;
   }
 
   static resume({ startOffset, ranges }: InFlightHandover, nowMs: number): InFlightRecords {
     const records = new InFlightRecords(startOffset);
     for (const range of ranges) records.ranges.all.push({ ...range, dueMs: nowMs + range.dueMs });
+    records.#unmergedBatches = MERGE_AFTER_BATCHES;
     return records;
+  }
+
+  /**
+   * Marks the open records below `endOffset` as possibly locked by the previous leader. None is
+   * delivered before `dueMs`. Until one is, a member that acknowledges or renews it gets its lock.
+   */
+  inherit(endOffset: number, dueMs: number): void {
+    const { ranges } = this;
+    const lastOffset = Math.min(endOffset, ranges.endOffset + INHERITED_BEYOND_STORED) - 1;
+    ranges.extendTo(lastOffset);
+    for (const range of ranges.select(ranges.startOffset, lastOffset)) {
+      if (range.state !== AVAILABLE) continue;
+      range.isInherited = true;
+      range.dueMs = dueMs;
+    }
   }
 
   /** No write may be pending. The keys are a cache, which the next reactor reads again. */
@@ -148,6 +175,7 @@ export class InFlightRecords {
         range.deliveryCount = deliveryCount;
         range.owner = memberId;
         range.dueMs = dueMs;
+        range.isInherited = false;
       }
     }
   }
@@ -171,6 +199,7 @@ export class InFlightRecords {
     let needsWrite = false;
     const apply = (firstOffset: number, lastOffset: number, type: number): void => {
       for (const range of this.ranges.select(firstOffset, lastOffset)) {
+        if (range.state === AVAILABLE) reclaim(range, request.memberId, context);
         if (type === RENEW) range.dueMs = nowMs + config.lockDurationMs;
         else if (type === ACCEPT) range.nextState = ACKNOWLEDGED;
         else if (type === RELEASE) range.nextState = stateAfterRelease(range, context);
@@ -262,19 +291,31 @@ export class InFlightRecords {
   }
 
   /** Only one write may be in flight. As in Kafka, its start offset is that before the changes. */
-  beginWrite(): StateChanges {
+  beginWrite({ config }: EventContext): StateChanges {
     const stateBatches: StateBatch[] = [];
     let complete = 0;
+    const merges = this.#isMergeDue(config.maxRecordLocks);
     for (const range of this.ranges.all) {
       const { firstOffset, lastOffset, nextState: deliveryState, deliveryCount } = range;
       if (isDone(range.state) || isDone(deliveryState)) complete += sizeOf(range);
+      if (merges && isDone(range.state)) stateBatches.push(mergedBatchOf(range));
       if (deliveryState === NO_STATE) continue;
       range.isWriting = true;
       stateBatches.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
     }
     this.hasChanges = false;
+    this.#unmergedBatches = merges ? 0 : this.#unmergedBatches + stateBatches.length;
     const deliveryCompleteCount = Math.min(complete, INT32_MAX);
     return { startOffset: this.ranges.startOffset, deliveryCompleteCount, stateBatches };
+  }
+
+  /**
+   * The coordinator joins only batches with the same state and count. Behind a record that stays
+   * open, they would accumulate until their snapshot no longer fits in a record batch.
+   */
+  #isMergeDue(maxRecordLocks: number): boolean {
+    const { startOffset, endOffset } = this.ranges;
+    return this.#unmergedBatches >= MERGE_AFTER_BATCHES && endOffset - startOffset > maxRecordLocks;
   }
 
   /** Applies the stored changes. Returns the ranges that have become Archiving. */
@@ -366,6 +407,23 @@ export class InFlightRecords {
     range.owner = NO_OWNER;
     this.hasChanges = true;
   }
+}
+
+/** Acquiring is never stored, so the member's delivery is the one after the stored count. */
+function reclaim(range: RecordRange, memberId: string, { nowMs, config }: EventContext): void {
+  range.state = ACQUIRED;
+  range.deliveryCount++;
+  range.owner = memberId;
+  range.dueMs = nowMs + config.lockDurationMs;
+  range.isInherited = false;
+  if (range.batchOffset !== NO_BATCH) return;
+  range.batchOffset = range.firstOffset;
+  range.batchSize = sizeOf(range);
+}
+
+function mergedBatchOf({ firstOffset, lastOffset }: OffsetSpan): StateBatch {
+  const deliveryCount = MERGED_DELIVERY_COUNT;
+  return { firstOffset, lastOffset, deliveryState: ACKNOWLEDGED, deliveryCount };
 }
 
 function undoAcquisition(range: RecordRange): void {

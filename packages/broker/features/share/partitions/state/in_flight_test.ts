@@ -8,7 +8,7 @@ import { ACCEPT, REJECT, RELEASE, RENEW } from "./acknowledgement.ts";
 import { type BatchBounds, planAcquisition, withoutSpans } from "./acquisition.ts";
 import { type DeadLetters, type EventContext, InFlightRecords } from "./in_flight.ts";
 import { isDone, NEVER, NO_STATE, type OffsetSpan, sizeOf } from "./ranges.ts";
-import { freeCapacity, nextOffsetOf, orderedWindowEnd, WINDOW_FULL } from "./window.ts";
+import { nextOffsetOf, WINDOW_FULL, windowEnd } from "./window.ts";
 
 const test = suite("partitions/share/state/in_flight");
 
@@ -19,7 +19,6 @@ const MEMBERS = ["a", "b", "c"];
 const BATCHES: BatchBounds = {
   lastOffset: LOG_END - 1,
   endOfBatch: (offset) => offset - (offset % BATCH) + BATCH - 1,
-  nextBaseOffset: (offset) => Math.ceil(offset / BATCH) * BATCH,
 };
 
 function offsetsOf(span: OffsetSpan): number[] {
@@ -75,7 +74,6 @@ class Run {
       backoffMs: 20 * random.below(2),
       backoffMaxMs: 50,
       isKeyOrdered: random.below(3) === 0,
-      isFair: random.below(3) === 0,
     };
   }
 
@@ -115,7 +113,7 @@ class Run {
     assert.equal(this.#records.ranges.all, []);
   }
 
-  get #event(): EventContext {
+  get event(): EventContext {
     return { nowMs: this.#nowMs, config: this.#config, hasDeadLetters: true };
   }
 
@@ -129,18 +127,14 @@ class Run {
     const offsets = offsetsOf(known);
     records.addKeys({ ...known, offsets, hashes: offsets.map((one) => this.#keys[one] as number) });
     if (nextOffsetOf(ranges, config) === WINDOW_FULL) return [];
-    const capacity = config.isKeyOrdered ? LOG_END : freeCapacity(ranges, config);
-    const windowEnd = config.isKeyOrdered ? orderedWindowEnd(ranges, config) : LOG_END;
     const limits = {
-      recordsMax: Math.min(1 + this.#random.below(10), capacity > 0 ? capacity : LOG_END),
-      isRecordLimit: this.#random.below(2) === 0,
-      batchSize: 1 + this.#random.below(8),
-      lastOffset: (capacity > 0 ? windowEnd : ranges.endOffset) - 1,
+      recordsMax: 1 + this.#random.below(10),
+      lastOffset: windowEnd(ranges, config) - 1,
       deliveryCountLimit: config.deliveryCountLimit,
     };
     const grants = planAcquisition(ranges, limits, BATCHES);
     const acquired = grants.flatMap(offsetsOf);
-    assert.ok(!limits.isRecordLimit || acquired.length <= limits.recordsMax);
+    assert.ok(acquired.length <= limits.recordsMax);
     const dueMs = this.#nowMs + LOCK_MS;
     records.acquire(grants, memberId, dueMs);
     if (this.#random.below(20) === 0) {
@@ -186,7 +180,7 @@ class Run {
     const offsets = offsetsOf(batch).filter((offset) => offset >= ranges.startOffset);
     const isHeld = offsets.every((offset) => this.#locks.get(offset)?.memberId === memberId);
     const before = structuredClone(ranges.all);
-    const result = this.#records.acknowledge({ memberId, batches: [batch] }, this.#event);
+    const result = this.#records.acknowledge({ memberId, batches: [batch] }, this.event);
     assert.is(typeof result === "boolean", isHeld);
     if (!isHeld) return assert.equal(ranges.all, before);
     for (const offset of offsets) {
@@ -206,14 +200,14 @@ class Run {
     const write = this.#write;
     if (write === undefined) {
       if (!this.#records.hasChanges) return;
-      this.#write = this.#records.beginWrite();
+      this.#write = this.#records.beginWrite(this.event);
       this.#writing = this.#queued.splice(0);
       return;
     }
     this.#write = undefined;
     if (!fails || this.#random.below(2) === 0) this.#stored = merged(this.#stored, write);
     if (fails) this.#records.failWrite(write);
-    else this.#deadLetters.push(...this.#records.commitWrite(this.#event));
+    else this.#deadLetters.push(...this.#records.commitWrite(this.event));
     for (const { offset, type, isOpen, ...lock } of this.#writing.splice(0)) {
       if (fails && isOpen) this.#locks.set(offset, lock);
       if (!fails && type !== RELEASE) this.#confirmed.add(offset);
@@ -223,7 +217,7 @@ class Run {
 
   #pass(ms: number): void {
     this.#nowMs += ms;
-    this.#records.expire(this.#event);
+    this.#records.expire(this.event);
     assert.ok(this.#records.nextDueMs > this.#nowMs);
     for (const [offset, { dueMs }] of this.#locks) {
       if (dueMs <= this.#nowMs) this.#locks.delete(offset);
@@ -238,7 +232,7 @@ class Run {
   }
 
   #closeSession(memberId: string): void {
-    this.#records.releaseMember(memberId, this.#event);
+    this.#records.releaseMember(memberId, this.event);
     for (const [offset, lock] of this.#locks) {
       if (lock.memberId === memberId) this.#locks.delete(offset);
     }
@@ -309,7 +303,7 @@ test("a gap of a trillion offsets takes one range, and the stored count fits in 
   const records = new InFlightRecords(0);
   records.skip([{ firstOffset: 1, lastOffset: 1e12 }]);
   assert.is(records.ranges.all.length, 2);
-  assert.is(records.beginWrite().deliveryCompleteCount, 2 ** 31 - 1);
+  assert.is(records.beginWrite(new Run(1).event).deliveryCompleteCount, 2 ** 31 - 1);
 });
 
 test.run();

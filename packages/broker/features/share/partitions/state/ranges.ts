@@ -43,6 +43,8 @@ export interface RecordRange {
   isRejected: boolean;
   /** Whether an earlier record with the same key is still open. */
   isHeld: boolean;
+  /** Whether a member may hold a lock of the previous leader, which it can reclaim. */
+  isInherited: boolean;
 }
 
 /** Offsets that have never been acquired. */
@@ -60,6 +62,7 @@ export function newRange(firstOffset: number, lastOffset: number): RecordRange {
     isWriting: false,
     isRejected: false,
     isHeld: false,
+    isInherited: false,
   };
 }
 
@@ -79,6 +82,10 @@ export function isAcquirable(range: RecordRange): boolean {
 /** Whether the lock can be acknowledged or can expire. */
 export function isLocked(range: RecordRange): boolean {
   return range.state === ACQUIRED && range.nextState === NO_STATE;
+}
+
+export function isReclaimable(range: RecordRange): boolean {
+  return range.isInherited && range.state === AVAILABLE && range.nextState === NO_STATE;
 }
 
 /** The ranges cover every offset from `startOffset` to below `endOffset`. */
@@ -165,6 +172,7 @@ function isAlike(a: RecordRange, b: RecordRange): boolean {
     a.nextState === b.nextState &&
     a.isWriting === b.isWriting &&
     a.isRejected === b.isRejected &&
-    a.isHeld === b.isHeld
+    a.isHeld === b.isHeld &&
+    a.isInherited === b.isInherited
   );
 }

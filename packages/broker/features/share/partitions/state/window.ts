@@ -1,50 +1,34 @@
 // The in-flight window of a share partition: where a fetch begins, and how much it may acquire.
+//
+// The window is the first `maxRecordLocks` offsets that are not done. Finished records do not
+// count, so one record that stays open holds no other back. The number of ranges, and of keys in
+// memory, is still limited by the size of the window.
 
 import type { ShareGroupConfig } from "../../../../groups/share/config.ts";
-import { isAcquirable, isDone, isLocked, type RangeList, sizeOf } from "./ranges.ts";
+import { isAcquirable, isDone, isLocked, NEVER, type RangeList, sizeOf } from "./ranges.ts";
 
-export type WindowConfig = Pick<ShareGroupConfig, "maxRecordLocks" | "isFair" | "isKeyOrdered">;
+export type WindowConfig = Pick<ShareGroupConfig, "maxRecordLocks">;
 
 /** `nextOffsetOf` while the window is full and no record awaits redelivery. */
 export const WINDOW_FULL = Number.POSITIVE_INFINITY;
 
-/**
- * Limits the distance from the start offset where the window does not: if only open records count,
- * or a batch is huge. The share coordinator stores up to one range per offset, and a snapshot of
- * them must fit in a record batch.
- */
-const DISTANCE_MAX = 32_768;
-
-/** No new offset is acquired from here on. */
-export function furthestEnd(ranges: RangeList, config: WindowConfig): number {
-  return ranges.startOffset + Math.max(config.maxRecordLocks, DISTANCE_MAX);
-}
-
-/** The number of new records that the window admits; not positive if it is full. */
-export function freeCapacity(ranges: RangeList, config: WindowConfig): number {
-  const { maxRecordLocks, isFair } = config;
-  const distance = ranges.endOffset - ranges.startOffset;
-  if (!isFair) return maxRecordLocks - distance;
-  let open = 0;
+/** No offset is acquired from here on. */
+export function windowEnd(ranges: RangeList, config: WindowConfig): number {
+  let left = config.maxRecordLocks;
   for (const range of ranges.all) {
-    if (range.deliveryCount > 0 && !isDone(range.state)) open += sizeOf(range);
+    if (isDone(range.state)) continue;
+    // Newer records do not overtake those that members may still reclaim.
+    if (range.isInherited && range.dueMs !== NEVER) return range.firstOffset;
+    if (sizeOf(range) >= left) return range.firstOffset + left;
+    left -= sizeOf(range);
   }
-  return Math.min(maxRecordLocks - open, furthestEnd(ranges, config) - ranges.endOffset);
-}
-
-/** With key order, the window also limits the keys in memory, so it is always a distance. */
-export function orderedWindowEnd(ranges: RangeList, config: WindowConfig): number {
-  return ranges.startOffset + config.maxRecordLocks;
+  return ranges.endOffset + left;
 }
 
 /** The lowest offset that can be acquired, whether or not the log has it yet. */
 export function nextOffsetOf(ranges: RangeList, config: WindowConfig): number {
-  const available = ranges.all.find(isAcquirable)?.firstOffset;
-  if (config.isKeyOrdered) {
-    const next = available ?? ranges.endOffset;
-    return next < orderedWindowEnd(ranges, config) ? next : WINDOW_FULL;
-  }
-  return available ?? (freeCapacity(ranges, config) > 0 ? ranges.endOffset : WINDOW_FULL);
+  const next = ranges.all.find(isAcquirable)?.firstOffset ?? ranges.endOffset;
+  return next < windowEnd(ranges, config) ? next : WINDOW_FULL;
 }
 
 /** The members that compete for the records of a share partition. */
@@ -59,8 +43,8 @@ export interface Competition {
 }
 
 /**
- * The most records that a member may acquire with `odradek.share.fairness.enable`: the rest of its
- * share of the window, and no more than its share of what the waiting fetches could get now.
+ * The most records that a member may acquire: the rest of its share of the window, and no more
+ * than its share of what the waiting fetches could get now.
  */
 export function fairShare(
   ranges: RangeList,
