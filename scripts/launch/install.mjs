@@ -46,7 +46,10 @@ function npmArguments(root, withDev) {
   // npm writes this file last, so an interrupted `npm ci` leaves none.
   const present = packagesOf(join(root, "node_modules", ".package-lock.json"));
   const isStale = [...present].some(([path, one]) => one.version !== locked.get(path)?.version);
-  const missing = [...locked].filter(([path, one]) => path && !one.optional && !present.has(path));
+  // The list can be wrong, as after a package was deleted or in a hard-linked copy of the folder.
+  const isInstalled = (/** @type {string} */ path) =>
+    present.has(path) && existsSync(join(root, path));
+  const missing = [...locked].filter(([path, one]) => path && !one.optional && !isInstalled(path));
   if (!isStale && missing.every(([, one]) => one.dev && !withDev)) return undefined;
   const includesDev = withDev || [...present.values()].some((one) => one.dev);
   // `npm ci` would delete the packages of a node that is running from this clone.

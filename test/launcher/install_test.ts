@@ -26,6 +26,7 @@ function install(present: object | undefined, withDev: boolean, npm = 'echo "$@"
   write("package-lock.json", LOCKED);
   mkdirSync(join(root, "node_modules"));
   if (present) write("node_modules/.package-lock.json", present);
+  for (const path of Object.keys(present ?? {})) mkdirSync(join(root, path), { recursive: true });
   if (npm) writeFileSync(join(root, "npm"), `#!/bin/sh\n${npm}\n`, { mode: 0o755 });
   const script = `(await import("${MODULE}")).install(${JSON.stringify({ withDev, root })})`;
   const args = ["--input-type=module", "--eval", script];
