@@ -30,8 +30,11 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
   /** `name` must be in lower case. */
   header(name: string): string | undefined;
-  /** Reads the body, once. Throws HttpError 413, and 503 if too many bodies are buffered. */
-  body(maxBytes: number): Promise<Uint8Array>;
+  /**
+   * Reads the body, once. Throws HttpError 413, and 503 if too many bodies are buffered.
+   * `received` gets the size of each chunk before it is kept, and may throw HttpError.
+   */
+  body(maxBytes: number, received?: (bytes: number) => void): Promise<Uint8Array>;
   /** Like `body`. Throws HttpError 400 unless the body is JSON. */
   json(maxBytes: number): Promise<unknown>;
 }

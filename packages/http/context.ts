@@ -61,6 +61,8 @@ export interface AppAccess {
    * client certificate with SSL, and otherwise ANONYMOUS. Throws like `signIn`.
    */
   authenticate(request: HttpRequest): Promise<Principal>;
+  /** Like `authenticate`, with the credentials if the listener has SASL. */
+  identify(request: HttpRequest): Promise<Partial<SignedIn> & Pick<SignedIn, "principal">>;
   /** Whether the ACLs allow an operation. A denial is logged. */
   authorize(caller: Caller, operation: Operation, resource: Resource): boolean;
   /** Like `authorize` without logging, for filtering lists. */

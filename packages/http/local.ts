@@ -40,8 +40,9 @@ export async function serveLocal(
 
 function open(local: LocalRequest, signal: AbortSignal): HttpRequest {
   const { method, target, headers, principal, clientAddress } = local;
-  const body = async (maxBytes: number): Promise<Uint8Array> => {
+  const body: HttpRequest["body"] = async (maxBytes, received) => {
     if (local.body.length > maxBytes) throw bodyTooLarge(maxBytes);
+    received?.(local.body.length);
     return local.body;
   };
   return {

@@ -22,10 +22,12 @@ export function parseTarget(target: string): Pick<HttpRequest, "path" | "segment
 }
 
 /** Throws HttpError 400. */
-export function parseJson(bytes: Uint8Array): unknown {
+export function parseJson(bytes: Uint8Array, reviver?: Parameters<JSON["parse"]>[1]): unknown {
   try {
-    return JSON.parse(utf8.decode(bytes));
+    return JSON.parse(utf8.decode(bytes), reviver);
   } catch (error) {
+    if (error instanceof RangeError)
+      throw new HttpError(400, "The request body is nested too deeply");
     // V8 quotes the input after a comma, and it may contain a password.
     const [problem] = reason(error).split(/[,"']/);
     throw new HttpError(400, `The request body is not valid JSON: ${problem?.trim()}`);

@@ -1,7 +1,7 @@
 // Verifies, for the broker's schema validation, that a record's schema id belongs to its topic.
 
 import { type SubjectNameStrategy, subjectName } from "@odradek/schemas/subjects";
-import type { SchemaId } from "@odradek/schemas/wire";
+import { readSchemaId, type RecordPart, type SchemaId } from "@odradek/schemas/wire";
 import type { Analysis } from "./analysis/analysis.ts";
 import { contextOf } from "./model/subject.ts";
 import { resolveAlias } from "./state/queries.ts";
@@ -13,6 +13,25 @@ export interface RecordClaim {
   readonly isKey: boolean;
   readonly strategy: SubjectNameStrategy;
   readonly schemaId: SchemaId;
+}
+
+type ClaimingRecord = Pick<RecordPart, "headers"> & Record<"key" | "value", Uint8Array | null>;
+
+/** The distinct claims of some records, or the index of the first record without a schema id. */
+export function recordClaims(
+  records: readonly ClaimingRecord[],
+  rule: Omit<RecordClaim, "schemaId">,
+): RecordClaim[] | number {
+  const { isKey } = rule;
+  const claims = new Map<number | string, RecordClaim>();
+  for (const [index, { key, value, headers }] of records.entries()) {
+    const bytes = isKey ? key : value;
+    if (bytes === null) continue;
+    const schemaId = readSchemaId(bytes, { isKey, headers })?.schemaId;
+    if (schemaId === undefined) return index;
+    claims.set("id" in schemaId ? schemaId.id : schemaId.guid, { ...rule, schemaId });
+  }
+  return [...claims.values()];
 }
 
 /** Returns why a claim is false, or null. The message names no subject but the topic's own. */

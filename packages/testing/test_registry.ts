@@ -3,11 +3,16 @@
 import { addressText, Fault } from "@odradek/base";
 import type { RegistryLink } from "@odradek/broker/features/schemas/registry_link";
 import { serveApp } from "@odradek/http";
+import { tcpTransport } from "@odradek/network";
 import { type ContextOptions, openContext } from "@odradek/node/http/context";
+import { topicRulesReader } from "@odradek/node/http/produce/topic_rules";
+import { withProduceApi } from "@odradek/node/http/produce/with_produce";
 import { bindFault } from "@odradek/node/metrics/http";
 import { SchemaRegistry } from "@odradek/registry";
 import { runJobInline } from "@odradek/registry/analysis/jobs";
 import { TestClock } from "./time/test_clock.ts";
+
+const PRODUCE_MEMORY_BYTES = 32 * 1024 * 1024;
 
 export interface TestRegistry {
   readonly url: string;
@@ -22,7 +27,9 @@ export async function startRegistry(
   const { listener, logger } = options;
   const closing = new AbortController();
   const unused = { registryFetch: () => undefined, signal: closing.signal };
-  const { context, tls } = await openContext({ ...options, ...unused });
+  // The produce API connects to the broker as a client does.
+  const ports = { ...options.ports, transport: tcpTransport() };
+  const { context, tls } = await openContext({ ...options, ...unused, ports });
   const registry = new SchemaRegistry({
     ...context,
     log,
@@ -33,8 +40,15 @@ export async function startRegistry(
     invalidate: () => validation.invalidate(),
   });
   validation.attach((claims) => registry.verify(claims));
+  const rulesOf = topicRulesReader(options.node, options.image);
+  const app = withProduceApi({
+    context,
+    registry,
+    rulesOf: async (topic) => rulesOf(topic),
+    memoryBytes: PRODUCE_MEMORY_BYTES,
+  });
   try {
-    const served = await serveApp(registry, listener.address, { logger, tls, isUnref: true });
+    const served = await serveApp(app, listener.address, { logger, tls, isUnref: true });
     const url = `${tls === undefined ? "http" : "https"}://${addressText(served.address)}`;
     return { url, close: () => served.close().finally(() => closing.abort()) };
   } catch (error) {

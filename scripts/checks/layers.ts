@@ -39,6 +39,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
     "http",
     "registry",
     "console",
+    "serdes",
     "tiered",
   ],
   cli: [
@@ -108,6 +109,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
       [/^packages\/schemas\/json_schema\/drafts\.ts$/],
     ]),
   ),
+  "@cfworker/json-schema": [/^packages\/node\/http\/produce\/json_schema\.ts$/],
   "csv-parse/sync": [/^packages\/cli\/input\/csv\.ts$/],
   "jsonc-parser": [/^packages\/cli\/input\/json_syntax\.ts$/],
   "asn1js": [/^packages\/cli\/certificates\/issue\.ts$/],

@@ -85,6 +85,7 @@ test("a read-only console rejects every change before it reaches a broker", asyn
   } as unknown as AppContext["logger"];
   const access = {
     mechanisms: [],
+    identify: async () => ({ principal: { type: "User", name: "ANONYMOUS" } }),
     authenticate: async () => ({ type: "User", name: "ANONYMOUS" }),
     hasHostRules: () => false,
     allowsAll: () => true,

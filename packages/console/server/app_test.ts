@@ -22,6 +22,7 @@ async function rejectedOf(count: number): Promise<number> {
     address: { port: 1 },
     access: {
       mechanisms: [],
+      identify: () => Promise.resolve({ principal: { type: "User", name: "ANONYMOUS" } }),
       authenticate: () => Promise.resolve({ type: "User", name: "ANONYMOUS" }),
       hasHostRules: () => false,
     },

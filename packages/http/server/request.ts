@@ -48,12 +48,13 @@ export class IncomingRequest implements HttpRequest {
     return Array.isArray(value) ? value.join(", ") : value;
   }
 
-  async body(maxBytes: number): Promise<Uint8Array> {
+  async body(maxBytes: number, received?: (bytes: number) => void): Promise<Uint8Array> {
     if (Number(this.header("content-length")) > maxBytes) throw bodyTooLarge(maxBytes);
     const chunks: Buffer[] = [];
     try {
       for await (const chunk of this.#message.iterator({ destroyOnReturn: false })) {
         this.#hold(chunk.length, maxBytes);
+        received?.(chunk.length);
         chunks.push(chunk);
       }
     } catch (error) {

@@ -11,11 +11,13 @@ import {
   type NodeConfigSources,
 } from "@odradek/metadata/configs/mod";
 import type { Logger, LoggingOptions } from "@odradek/network";
+import type { MemoryPlan } from "../memory/plan.ts";
 import type { Family } from "../metrics/family.ts";
 import { systemPorts } from "../ports.ts";
 import type { Prepared } from "../prepare.ts";
 import type { Threads } from "../threads.ts";
 import { serviceFamilies } from "./families.ts";
+import { topicRulesReader } from "./produce/topic_rules.ts";
 import { ServicePort } from "./service_port.ts";
 import { type ConfiguredService, REGISTRY } from "./services.ts";
 import { ServiceSupervisor } from "./supervisor.ts";
@@ -23,6 +25,7 @@ import type { MainServices } from "./thread/messages.ts";
 
 export interface HttpServicesOptions {
   readonly node: NodeConfig;
+  readonly memory: MemoryPlan;
   readonly sources: NodeConfigSources;
   readonly prepared: Pick<Prepared, "clusterId" | "places">;
   /** Ports that the node's listeners will open. */
@@ -92,7 +95,7 @@ export class HttpServices {
           logging: { ...logging, thread: name },
         },
         image: () => broker.image,
-        main: this.#mainServices(threads),
+        main: this.#mainServices({ broker, threads }),
         logger,
       });
       this.#supervisors.set(name, supervisor);
@@ -110,12 +113,15 @@ export class HttpServices {
     await Promise.all([...this.#supervisors.values()].map((one) => one.stop()));
   }
 
-  #mainServices(threads: RunningBroker["threads"]): MainServices {
-    const { config } = this.#options.node;
+  #mainServices({ broker, threads }: RunningBroker): MainServices {
+    const { node, memory } = this.#options;
+    const { config } = node;
     return {
       lookUp: async (texts) => (await config.lookUp?.(texts)) ?? new Map(),
       connectRegistry: (port: MessagePort) => this.#supervisors.get(REGISTRY)?.accept(port),
       reactorCount: () => threads.reactorCount,
+      topicRules: topicRulesReader(node, () => broker.image),
+      produceMemoryBytes: () => memory.parts.httpProduce,
       connectReactors: (ports) => threads.serveRegistry(ports),
     };
   }

@@ -16,6 +16,7 @@ const LABELS = {
   responses: "responses",
   controllerRequests: "controller requests",
   controllerResponses: "controller responses",
+  httpProduce: "HTTP produce",
   replication: "replication",
   compaction: "compaction",
   journals: "journals",
@@ -79,6 +80,9 @@ const KERNEL_SHARE = 1 / 10;
 /** The smallest part that S3 accepts. */
 const UPLOAD_PART_BYTES_MIN = 5 * MIB;
 
+/** Its weight comes out of that of the requests. */
+const HTTP_PRODUCE = { min: 2 * MIB, max: 128 * MIB, weight: 0.04 };
+
 /** Throws Fault "configuration" if the minimums and the configured sizes exceed `totalBytes`. */
 export function planMemory(totalBytes: number, demand: MemoryDemand): MemoryPlan {
   const claims = claimsOf(totalBytes, demand);
@@ -122,6 +126,7 @@ function claimsOf(totalBytes: number, demand: MemoryDemand): Claims {
     runtime: { min: MAIN_AND_QUORUM_BYTES + reactors * REACTOR_BYTES + sum(helpers) },
     heaps: heapsClaim(demand),
     ...networkClaims(demand),
+    ...(services.includes("registry") && { httpProduce: HTTP_PRODUCE }),
     ...(roles.broker ? brokerClaims(demand) : {}),
     ...(isTiered ? tieredClaims(totalBytes, demand.config) : {}),
     pageCache: { min: PAGE_CACHE_BYTES_MIN },
@@ -137,11 +142,12 @@ function heapsClaim({ config, roles, reactors }: MemoryDemand): Claim {
 }
 
 /** As in Kafka, a controller has its own budget, so that a flood at the broker does not stop it. */
-function networkClaims({ config, roles }: MemoryDemand): Claims {
+function networkClaims({ config, roles, services }: MemoryDemand): Claims {
   const key = "queued.max.request.bytes";
   const max = Math.max(GIB, 2 * config.value("socket.request.max.bytes"));
   const given = config.value(key);
-  const requests = given > 0 ? { min: given, key } : { min: 16 * MIB, max, weight: 0.28 };
+  const weight = 0.28 - (services.includes("registry") ? HTTP_PRODUCE.weight : 0);
+  const requests = given > 0 ? { min: given, key } : { min: 16 * MIB, max, weight };
   const responses = { min: 8 * MIB, max: given > 0 ? Math.min(given, GIB) : GIB, weight: 0.1 };
   if (!roles.broker) return { controllerRequests: requests, controllerResponses: responses };
   if (!roles.controller) return { requests, responses };

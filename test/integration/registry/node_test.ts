@@ -71,6 +71,17 @@ test("the metrics count versions and responses", async ({ port }) => {
   assert.match(served, 'odradek_http_responses_total{service="registry",status="404"} 1\n');
 });
 
+test("the examples for producing over HTTP print what the manual shows", async (context) => {
+  const { folder, port } = context;
+  const chapters = ["Send records", "Formats"];
+  const page = "docs/develop/http_produce.md";
+  const blocks = (await Promise.all(chapters.map((one) => blocksOf(page, one)))).flat();
+  const replaced = new Map([["localhost:8081", `127.0.0.1:${port + 1}`]]);
+  const environment = { ODRADEK_BOOTSTRAP_SERVER: `127.0.0.1:${port}` };
+  const { code, missing, output } = await runBlocks(blocks, { folder, replaced, environment });
+  assert.equal({ code, missing }, { code: 0, missing: [] }, output);
+});
+
 test("hostile schemas are rejected while lookups go on", async ({ registry }) => {
   const many = (count: number, make: (at: number) => string): string =>
     Array.from({ length: count }, (_, at) => make(at)).join("");
@@ -143,7 +154,7 @@ test("a certificate in a file enables HTTPS", async (context) => {
   await context.node.stop();
   context.node = await start(context, `odradek.schema.registry.tls.file=${file}`);
   const secure = new RegistryClient(`https://127.0.0.1:${context.port + 1}`, { ca: cert });
-  assert.equal(await secure.ok("GET /subjects"), ["next", "orders-value"]);
+  assert.equal(await secure.ok("GET /subjects"), ["events-value", "next", "orders-value"]);
 });
 
 test.run();

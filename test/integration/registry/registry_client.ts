@@ -32,7 +32,7 @@ export class RegistryClient {
     const [method, path] = route.split(" ");
     const { request } = this.#url.startsWith("https") ? https : http;
     const sent = request(this.#url, { ...this.#options, method, path });
-    sent.on("error", () => undefined).end(JSON.stringify(body));
+    sent.on("error", () => undefined).end(body instanceof Buffer ? body : JSON.stringify(body));
     const [response] = (await once(sent, "response")) as [IncomingMessage];
     const { statusCode: status = 0, headers } = response;
     return { status, headers, body: JSON.parse(await text(response)) };

@@ -115,13 +115,17 @@ export class NodeAccess implements AppAccess {
   }
 
   async authenticate(request: HttpRequest): Promise<Principal> {
-    if (request.principal !== undefined) return request.principal;
+    return (await this.identify(request)).principal;
+  }
+
+  async identify(request: HttpRequest): ReturnType<AppAccess["identify"]> {
+    if (request.principal !== undefined) return { principal: request.principal };
     const certified = this.#certified(request);
-    if (this.#signIns === undefined) return certified;
+    if (this.#signIns === undefined) return { principal: certified };
     this.#rejectIfKerberosOnly();
     try {
       const secret = secretIn(request.header("authorization"));
-      return (await this.signIn(secret, request)).principal;
+      return await this.signIn(secret, request);
     } catch (error) {
       if (!(error instanceof HttpError) || error.status !== 401) throw error;
       const schemes = this.mechanisms

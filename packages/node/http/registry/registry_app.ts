@@ -7,6 +7,7 @@ import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { closableCalls, type PortCalls } from "@odradek/network";
 import { SchemaRegistry } from "@odradek/registry";
 import type { RecordClaim } from "@odradek/registry/claims";
+import { withProduceApi } from "../produce/with_produce.ts";
 import { ParserThread } from "./parser_thread.ts";
 
 /** `main`: the calls of `MainServices`. */
@@ -42,5 +43,10 @@ export async function createRegistry(
     sizeBytesMax: config.value("odradek.schema.registry.max.bytes"),
     invalidate: () => void Promise.allSettled([...verifying].map((one) => one.ask("invalidate"))),
   });
-  return registry;
+  return withProduceApi({
+    context,
+    registry,
+    rulesOf: (topic) => main.ask("topicRules", topic),
+    memoryBytes: await main.ask<number>("produceMemoryBytes"),
+  });
 }

@@ -7,6 +7,7 @@ import type { HttpListener, LookUp, NodeConfigSources } from "@odradek/metadata/
 import type { LoggingOptions } from "@odradek/network";
 import type { Places } from "../../places.ts";
 import type { AccessDelta } from "../access/access_image.ts";
+import type { TopicRules } from "../produce/topic_rules.ts";
 
 export interface ServiceThreadOptions {
   readonly name: string;
@@ -44,6 +45,9 @@ export interface MainServices {
   /** Passes the port to `accept` on the registry's thread. */
   connectRegistry(port: MessagePort): void;
   reactorCount(): number;
+  topicRules(topic: string): TopicRules | undefined;
+  /** The part of the memory plan for the produce API. */
+  produceMemoryBytes(): number;
   /** Gives each reactor one of the ports, on which it serves the registry. */
   connectReactors(ports: readonly MessagePort[]): Promise<unknown>;
 }

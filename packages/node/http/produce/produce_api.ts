@@ -1,0 +1,145 @@
+// `POST /topics/NAME` of Confluent's REST Proxy v2: authenticates and authorizes a request, reads
+// and checks its records, and writes them with acks=all.
+
+import {
+  type AppContext,
+  type Caller,
+  type HttpApp,
+  type HttpRequest,
+  type HttpResponse,
+  Router,
+  serveLocal,
+} from "@odradek/http";
+import { ANONYMOUS } from "@odradek/network";
+import { schemaRegistry } from "@odradek/serdes";
+import { localFetch } from "../local_fetch.ts";
+import { formatOf, parseBody, quoted } from "./body.ts";
+import { COPIES, ProduceBudget, type RequestMemory } from "./budget.ts";
+import { Encoders } from "./encoding.ts";
+import { ProduceError } from "./errors.ts";
+import { responseOf } from "./outcomes.ts";
+import { UserProducers } from "./producers.ts";
+import { type PreparedRecords, prepareRecords, type RecordOptions } from "./records.ts";
+import type { TopicRules } from "./topic_rules.ts";
+
+export interface ProduceApiOptions {
+  readonly context: AppContext;
+  readonly registry: HttpApp & Pick<RecordOptions, "verify">;
+  readonly rulesOf: (topic: string) => Promise<TopicRules | undefined>;
+  /** The part of the memory plan for requests in progress. */
+  readonly memoryBytes: number;
+}
+
+interface Target {
+  readonly caller: Caller;
+  readonly topic: string;
+  readonly partition: number | undefined;
+  readonly reservation: RequestMemory;
+}
+
+const ROUTER = new Router({
+  "POST /topics/:topic": true,
+  "POST /topics/:topic/partitions/:partition": true,
+});
+/** The objects of a record that waits in a producer, and its entry in the response. */
+const RECORD_BYTES = 512;
+/** A check may have to wait for the start of the registry's parser thread. */
+const REGISTRY_TIMEOUT_MS = 20_000;
+
+export class ProduceApi {
+  readonly #options: ProduceApiOptions;
+  readonly #budget: ProduceBudget;
+  readonly #producers: UserProducers;
+  readonly #encoders = new Encoders();
+
+  constructor(options: ProduceApiOptions) {
+    this.#options = options;
+    this.#budget = new ProduceBudget(options.memoryBytes);
+    this.#producers = new UserProducers(options.context);
+  }
+
+  /** Throws HttpError if no record was sent. */
+  async handle(request: HttpRequest): Promise<HttpResponse> {
+    const { access } = this.#options.context;
+    const { principal, credentials } = await access.identify(request);
+    const { route, params } = ROUTER.match(request);
+    const { topic = "" } = params;
+    const user = `${principal.type}:${principal.name}`;
+    const caller = { principal, clientAddress: request.clientAddress, api: route };
+    // Brokers see this node's address, so only this check applies an ACL for the client's host.
+    if (!access.authorize(caller, "Write", { type: "Topic", name: topic })) {
+      throw new ProduceError("FORBIDDEN", `${user} needs Write on topic ${quoted(topic)}`);
+    }
+    if (credentials === undefined && principal !== ANONYMOUS) {
+      throw new ProduceError(
+        "FORBIDDEN",
+        `The node cannot produce as ${user}, because it cannot pass a client certificate on: ` +
+          "set odradek.schema.registry.security.listener to a listener with SASL",
+      );
+    }
+    const partition = partitionOf(params["partition"]);
+    using reservation = this.#budget.reserve(`${request.clientAddress} ${user}`);
+    const prepared = await this.#prepare(request, { caller, topic, partition, reservation });
+    using borrowed = this.#producers.borrow(credentials);
+    const outcomes = await Promise.allSettled(
+      prepared.records.map(({ partition: chosen, ...record }) =>
+        borrowed.producer.send({
+          topic,
+          ...record,
+          ...(chosen !== undefined && { partition: chosen }),
+        }),
+      ),
+    );
+    if (outcomes.some(({ status }) => status === "rejected")) borrowed.retire();
+    return responseOf(outcomes, prepared);
+  }
+
+  close(): void {
+    this.#producers.close();
+  }
+
+  async #prepare(request: HttpRequest, target: Target): Promise<PreparedRecords> {
+    const { topic, partition, reservation } = target;
+    const format = formatOf(request);
+    const rules = await this.#options.rulesOf(topic);
+    if (rules === undefined) {
+      throw new ProduceError("TOPIC_NOT_FOUND", `Topic ${quoted(topic)} does not exist: create it`);
+    }
+    const received = (length: number): void => reservation.grow(COPIES * length);
+    const bytes = await request.body(this.#budget.bodyBytesMax, received);
+    const body = parseBody(bytes, format);
+    const headerCount = body.records.reduce((sum, { headers }) => sum + headers.length, 0);
+    reservation.grow(RECORD_BYTES * (body.records.length + headerCount));
+    const encoding = { topic, body, registry: this.#registryFor(target.caller) };
+    const key = await this.#encoders.of("key", encoding);
+    const value = await this.#encoders.of("value", encoding);
+    let reservedBytes = bytes.length;
+    return await prepareRecords(body, {
+      topic,
+      rules,
+      partition,
+      encoders: { key, value },
+      verify: (claims) => this.#options.registry.verify(claims),
+      encoded(size) {
+        // The excess is held as a record and in a batch.
+        if (size > reservedBytes) reservation.grow(2 * (size - reservedBytes));
+        reservedBytes = Math.max(0, reservedBytes - size);
+      },
+    });
+  }
+
+  #registryFor(caller: Caller) {
+    const { registry, context } = this.#options;
+    const fetch = localFetch(caller, (local) => serveLocal(registry, local, context.logger));
+    const onWarning = ({ message }: { message: string }): void => context.logger.debug(message);
+    const options = { fetch, onWarning, retries: 0, timeoutMs: REGISTRY_TIMEOUT_MS };
+    return schemaRegistry("http://registry", options);
+  }
+}
+
+function partitionOf(segment: string | undefined): number | undefined {
+  if (segment === undefined) return undefined;
+  if (/^\d{1,9}$/.test(segment)) return Number(segment);
+  const message = `Invalid partition ${quoted(segment)}: expected a number`;
+  throw new ProduceError("PARTITION_NOT_FOUND", message);
+}
