@@ -57,6 +57,7 @@ const ASKING: readonly (readonly string[])[] = [
   ["replicas", "verify"],
   ["api-versions"],
   ["transactions", "list"],
+  ["queues"],
   ["share-groups", "--list"],
   ["streams-groups", "--list"],
   ["streams-application-reset", "--application-id", "a"],

@@ -85,6 +85,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/groups.ts")).groups,
   },
   {
+    name: "queues",
+    summary: "count the waiting, running, delayed and dead jobs of queues",
+    tools: [],
+    load: async () => (await import("./commands/queues.ts")).queues,
+  },
+  {
     name: "share-groups",
     summary: "manage share groups: show members and lag, reset offsets, delete",
     tools: ["kafka-share-groups"],

@@ -296,14 +296,14 @@ groups:
           description: Run `odradek doctor` for the topics that reject writes, and the clients that lack permissions. Otherwise see the clients' logs.
       # Tune: the acceptable lag per partition, in records.
       - alert: TooLargeConsumerGroupLag
-        expr: kafka_consumergroup_lag > 1000
+        expr: kafka_consumergroup_lag{consumergroup!~"queue[.].+[.]scheduler"} > 1000
         for: 10s
         labels: { severity: warning }
         annotations:
           summary: Consumer group {{ $labels.consumergroup }} has a lag of {{ $value }} records on {{ $labels.topic }}-{{ $labels.partition }}
           description: Check that its consumers are running, and that there are enough of them.
       - alert: LagKeepsIncreasing
-        expr: sum by (cluster, consumergroup, topic) (delta(kafka_consumergroup_lag[5m])) > 0
+        expr: sum by (cluster, consumergroup, topic) (delta(kafka_consumergroup_lag{consumergroup!~"queue[.].+[.]scheduler"}[5m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -319,7 +319,7 @@ groups:
           description: The node's log names the client addresses. The cause is an outdated password or certificate, or a brute-force attack.
       # By topic, not by partition: records with few keys leave partitions idle.
       - alert: NoMessageForTooLong
-        expr: sum by (cluster, topic) (changes(kafka_topic_partition_current_offset{topic!~"__.*"}[10m])) == 0
+        expr: sum by (cluster, topic) (changes(kafka_topic_partition_current_offset{topic!~"__.*|dlq[.].*|queue[.].+[.](delayed|due)"}[10m])) == 0
         for: 10s
         labels: { severity: info }
         annotations:
@@ -334,6 +334,21 @@ groups:
         annotations:
           summary: Hanging transactions block read_committed consumers of {{ $value }} partitions led by {{ $labels.broker }}
           description: Run `odradek transactions find-hanging --broker-id` with the node.id of this broker. Abort only the transactions that it lists, since others may still commit.
+      - alert: QueueDeadLetters
+        expr: max by (cluster, queue) (odradek_queue_jobs{state="dead"}) - min by (cluster, queue) (min_over_time(odradek_queue_jobs{state="dead"}[15m])) > 0
+        for: 10s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} jobs of queue {{ $labels.queue }} have become dead letters in 15 minutes"
+          description: Run `odradek queues` for the dead-letter topic, `odradek dead-letters list` for the reasons, and `odradek dead-letters resend` after the fix.
+      # Tune: the longest time for which all workers may be busy without finishing a job.
+      - alert: QueueNotMoving
+        expr: (max by (cluster, queue) (odradek_queue_oldest_waiting_seconds) > 300 unless max by (cluster, queue) (changes(odradek_queue_finished_offsets[5m])) > 0) or max by (cluster, queue) (odradek_queue_overdue_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Queue {{ $labels.queue }} is not moving, and a job has waited for {{ $value | humanizeDuration }}
+          description: Run `odradek queues`. Start workers if there are none, and otherwise see their logs. Delayed jobs need a worker of @odradek/client or its scheduler.
       - alert: DeadLettersFailing
         expr: odradek_share_dead_letters_pending > 0 and increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[1m]) > 0
         for: 2m

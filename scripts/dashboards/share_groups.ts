@@ -17,6 +17,28 @@ export const SHARE_GROUPS: readonly (readonly Panel[])[] = [
   ],
   [
     graph(
+      "Jobs",
+      [
+        {
+          expr: `max by (queue, state) (${of("odradek_queue_jobs")})`,
+          legend: "{{queue}} {{state}}",
+        },
+      ],
+      { unit: "short" },
+    ),
+    graph(
+      "Oldest Waiting Job",
+      [
+        {
+          expr: `max by (queue) (${of("odradek_queue_oldest_waiting_seconds")})`,
+          legend: "{{queue}}",
+        },
+      ],
+      { unit: "s" },
+    ),
+  ],
+  [
+    graph(
       "Acknowledgements",
       [
         {

@@ -2,6 +2,7 @@
 
 import { connect } from "@odradek/client";
 import { certificateFamilies } from "@odradek/node/metrics/families/certificates";
+import { queueFamilies } from "@odradek/node/metrics/families/share/queues";
 import { MetricsText } from "@odradek/node/metrics/metrics";
 import { mirrorFamilies } from "@odradek/node/mirroring/families";
 import { backupFamilies } from "@odradek/node/tiered/backup_families";
@@ -66,7 +67,12 @@ export async function metricTables(port: number): Promise<string[]> {
     copiedBytes: 0,
     errors: 0,
   };
-  const unused = [...tls, ...tiered, ...backup, ...mirrorFamilies([link])];
+  const jobs = { waiting: 0, running: 0, delayed: 0, dead: 0, finished: 0 };
+  const ages = { oldestSeconds: 0, overdueSeconds: 0 };
+  const queues = queueFamilies([
+    { queue: "q", workers: 0, ...jobs, ...ages, deadLetterTopics: [], problems: [] },
+  ]);
+  const unused = [...queues, ...tls, ...tiered, ...backup, ...mirrorFamilies([link])];
   const optional = Buffer.concat(await new MetricsText().of(unused));
   const scrape = (path: string, expected: readonly RegExp[]) =>
     until(async () => {

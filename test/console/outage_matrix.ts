@@ -46,6 +46,7 @@ export const COMMAND_ROWS: Readonly<Record<string, Row>> = {
   "quorum describe --status": NEEDS_QUORUM,
   "groups --describe --group g --json": ["flags", "flags", "-", "-"],
   "groups --reset-offsets --group g --topic solo --to-latest --dry-run": READS_SOLO,
+  "queues queue": ["fails", "fails", "-", "-"],
   "share-groups --reset-offsets --group queue --topic solo --to-latest --dry-run": READS_SOLO,
   "streams-groups --reset-offsets --group app --input-topic pair --to-latest --dry-run": [
     "-",
@@ -133,6 +134,7 @@ export const ROUTE_ROWS: { readonly [Name in RouteName]?: readonly [InputOf<Name
   "groups.list": [{}, FLAGS],
   "groups.describe": [{ groupId: "g" }, FLAGS],
   "groups.offsets": [{ groupId: "g" }, FLAGS],
+  "groups.queue": [{ groupId: "queue" }, ["flags", "flags", "-", "-"]],
   "groups.planReset": [{ groupId: "g", topic: "solo", to: "latest" }, READS_SOLO],
   "records.planDeletion": [{ topic: "solo", before: "end" }, READS_SOLO],
   "deadLetters.plan": [{ topic: "solo" }, READS_SOLO],

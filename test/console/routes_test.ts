@@ -76,6 +76,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "groups.list": [{}, 200],
   "groups.describe": [{ groupId }, 403],
   "groups.offsets": [{ groupId }, 403],
+  "groups.queue": [{ groupId }, 403],
   "groups.delete": [{ groupId }, 403],
   "groups.planReset": [{ groupId, to: "earliest" }, 403],
   "brokers.list": [{}, 403],

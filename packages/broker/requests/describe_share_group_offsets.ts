@@ -22,7 +22,7 @@ import { resolveTopic } from "./topics.ts";
 
 type DescribeServices = GroupServices &
   EndOffsetServices &
-  Pick<Services, "clock" | "config" | "image" | "shareState">;
+  Pick<Services, "clock" | "config" | "image" | "shares" | "shareState">;
 type RequestedGroup = DescribeShareGroupOffsetsRequest["groups"][number];
 type GroupOffsets = DescribeShareGroupOffsetsResponse["groups"][number];
 type TopicOffsets = GroupOffsets["topics"][number];
@@ -45,8 +45,9 @@ export function describeShareGroupOffsetsEndpoint(services: DescribeServices): E
   return endpoint(DescribeShareGroupOffsets, {
     handle: async (request, context) => {
       checkProtocolEnabled(services, "share");
+      const { includeLocks } = request;
       const groups = await mapInSlices(services.clock, distinct(request.groups), (group) =>
-        describe(services, context, group).catch((error: unknown) => {
+        describe(services, context, { ...group, includeLocks }).catch((error: unknown) => {
           if (error instanceof Refusal) return rejected(group.groupId, error);
           throw error;
         }),
@@ -78,7 +79,7 @@ function rejected(groupId: string, { code, detail }: Refusal): GroupOffsets {
 async function describe(
   services: DescribeServices,
   context: RequestContext,
-  { groupId, topics: named }: RequestedGroup,
+  { groupId, topics: named, includeLocks }: RequestedGroup & { readonly includeLocks: boolean },
 ): Promise<GroupOffsets> {
   authorizeGroup(services, context, { operation: "Describe", groupId });
   const wanted = named === null ? await initializedTopics(services, context, groupId) : [];
@@ -99,7 +100,9 @@ async function describe(
       partitions: partitions.map((partition) => withoutOffsets(partition, failure)),
     });
   }
-  const found = await offsetsOf(services, groupId, wanted);
+  let found = await offsetsOf(services, groupId, wanted);
+  if (includeLocks)
+    found = await mapInSlices(services.clock, found, (one) => withLocks(services, groupId, one));
   return { groupId, topics: [...found, ...unknown, ...denied], ...errorFields(undefined) };
 }
 
@@ -154,6 +157,23 @@ async function offsetsOf(
     topicId: topic.id,
     partitions: (byTopic[i] ?? []).map((one) => offsets(one.partition, one.summary, ends.get(one))),
   }));
+}
+
+async function withLocks(
+  { shares }: DescribeServices,
+  groupId: string,
+  topic: TopicOffsets,
+): Promise<TopicOffsets> {
+  const { topicId } = topic;
+  const calls = topic.partitions.map(({ partitionIndex: partition }) => ({ topicId, partition }));
+  const outcomes = calls.length === 0 ? [] : await shares.locks(calls, { groupId });
+  const partitions = topic.partitions.map((one, i) => {
+    const locks = outcomes[i];
+    if (locks === undefined || isRefused(locks)) return one;
+    const { acquiredRecords, firstWaitingOffset } = locks;
+    return { ...one, acquiredRecords, firstWaitingOffset: BigInt(firstWaitingOffset) };
+  });
+  return { ...topic, partitions };
 }
 
 function hasLag(summary: CallOutcome<StateSummary>): boolean {

@@ -10,6 +10,7 @@ import { resendLetters } from "../dead_letters/resend.ts";
 import { showLetters } from "../dead_letters/show.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
+import { addRegistryFlags } from "../schemas/registry_flags.ts";
 import type { Terminal } from "../terminal.ts";
 
 export const deadLetters: CliCommand = {
@@ -33,7 +34,8 @@ export const deadLetters: CliCommand = {
       "--json",
       "output as JSON",
     );
-    verb("show", "print full records, as `consume` does", showLetters)
+    const show = verb("show", "print full records, as `consume` does", showLetters);
+    addRegistryFlags(show, "print records with a schema id as JSON, using this registry")
       .option("--max-messages <n>", "exit after this many records", integer)
       .option("--key-deserializer <name>", "key format: string, json, hex, integer, long, …")
       .option("--value-deserializer <name>", "value format; same choices as for keys")
@@ -55,7 +57,7 @@ async function run(
   terminal: Terminal,
   carryOut: DeadLettersVerb,
 ): Promise<void> {
-  const { cluster } = await connection({ ...flags }, { terminal });
+  const { cluster, profile } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
-  await carryOut({ cluster, flags, terminal });
+  await carryOut({ cluster, flags, terminal, profile });
 }

@@ -2,13 +2,15 @@
 
 import { DEAD_LETTER_HEADERS } from "@odradek/client";
 import { formatterNamed, printRecord } from "../console/formatters.ts";
+import { hasRegistry } from "../schemas/registry_flags.ts";
 import { choiceOf } from "./choice.ts";
 import type { DeadLettersContext } from "./context.ts";
 import { storedLetters, stretchesOf } from "@odradek/operations/dead_letters/stored_letters";
 
 const SHOWN = ["timestamp", "partition", "offset", "headers", "key", "value"];
 
-export async function showLetters({ cluster, flags, terminal }: DeadLettersContext): Promise<void> {
+export async function showLetters(context: DeadLettersContext): Promise<void> {
+  const { cluster, flags, terminal, profile } = context;
   const { topic, json = false, maxMessages = Number.POSITIVE_INFINITY } = flags;
   const { keyDeserializer, valueDeserializer, formatterProperty = [] } = flags;
   const properties = new Map([
@@ -18,6 +20,14 @@ export async function showLetters({ cluster, flags, terminal }: DeadLettersConte
   if (keyDeserializer !== undefined) properties.set("key.deserializer", keyDeserializer);
   if (valueDeserializer !== undefined) properties.set("value.deserializer", valueDeserializer);
   const format = formatterNamed(json ? "json" : "line", properties);
+  const printing = { formatter: format, isLenient: false, terminal };
+  const decode = hasRegistry(flags)
+    ? await (await import("../schemas/decoding.ts")).letterDecoder(flags, {
+        properties,
+        terminal,
+        profile,
+      })
+    : undefined;
   const isChosen = choiceOf(flags);
   const stretches = await stretchesOf(cluster, topic);
   let left = maxMessages;
@@ -27,7 +37,7 @@ export async function showLetters({ cluster, flags, terminal }: DeadLettersConte
     // A stack trace has many lines, and the text format has one line per record.
     const { record } = letter;
     const headers = record.headers.filter(({ key }) => json || key !== DEAD_LETTER_HEADERS.stack);
-    printRecord({ ...record, headers }, { formatter: format, isLenient: false, terminal });
+    printRecord({ ...record, ...(await decode?.(letter)), headers }, printing);
     if (--left <= 0) return;
   }
 }

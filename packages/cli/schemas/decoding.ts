@@ -1,5 +1,7 @@
-// Prints the records of `consume` with their keys and values decoded through a schema registry.
+// Prints the records of commands with their keys and values decoded through a schema registry.
 
+import { reason } from "@odradek/base";
+import type { Letter } from "@odradek/operations/dead_letters/letter";
 import { RegistryUnavailable, recordDecoder } from "@odradek/serdes";
 import type { PrintedRecord } from "../console/formatter.ts";
 import {
@@ -10,6 +12,7 @@ import {
   reportUnformatted,
 } from "../console/formatters.ts";
 import type { ConnectionProfile } from "../profiles/selection.ts";
+import type { Terminal } from "../terminal.ts";
 import { openRegistry } from "./open_registry.ts";
 import { throwAsFailure } from "./registry_failure.ts";
 import type { RegistryFlags } from "./registry_flags.ts";
@@ -20,13 +23,7 @@ export async function decodingPrinter(
   options: PrintOptions,
   profile?: ConnectionProfile,
 ): Promise<(record: PrintedRecord) => Promise<void>> {
-  const decoder = recordDecoder(await openRegistry(flags, profile));
-  const properties = await formatterProperties(flags);
-  const jsonOf = async (record: PrintedRecord, part: "key" | "value") => {
-    const { topic, headers, [part]: bytes } = record;
-    if (bytes === null || properties.has(`${part}.deserializer`)) return undefined;
-    return (await decoder.decode(bytes, { topic, isKey: part === "key", headers }))?.json;
-  };
+  const jsonOf = await partDecoder(flags, await formatterProperties(flags), profile);
   return async (record) => {
     // Keys are often binary numbers, whose leading zero only looks like a schema id.
     const keyJson = await jsonOf(record, "key").catch(rethrowIfUnavailable);
@@ -38,6 +35,45 @@ export async function decodingPrinter(
       return reportUnformatted(record, error, options);
     }
     printRecord({ ...record, keyJson, valueJson }, options);
+  };
+}
+
+interface LetterDecoding {
+  readonly properties: ReadonlyMap<string, string>;
+  readonly terminal: Terminal;
+  readonly profile: ConnectionProfile | undefined;
+}
+
+/** A letter that cannot be decoded is printed as it is, since that may be why it failed. */
+export async function letterDecoder(
+  flags: RegistryFlags,
+  { properties, terminal, profile }: LetterDecoding,
+): Promise<(letter: Letter) => Promise<Pick<PrintedRecord, "keyJson" | "valueJson">>> {
+  const jsonOf = await partDecoder(flags, properties, profile);
+  return async ({ record, topic }) => {
+    // The subject belongs to the source topic.
+    const original = { ...record, topic };
+    const keyJson = await jsonOf(original, "key").catch(rethrowIfUnavailable);
+    const valueJson = await jsonOf(original, "value").catch((error: unknown) => {
+      rethrowIfUnavailable(error);
+      const where = `offset ${record.offset} of ${record.topic}-${record.partition}`;
+      terminal.remark(`Cannot decode the value at ${where}: ${reason(error)}`, "warning");
+      return undefined;
+    });
+    return { keyJson, valueJson };
+  };
+}
+
+async function partDecoder(
+  flags: RegistryFlags,
+  properties: ReadonlyMap<string, string>,
+  profile: ConnectionProfile | undefined,
+) {
+  const decoder = recordDecoder(await openRegistry(flags, profile));
+  return async (record: PrintedRecord, part: "key" | "value"): Promise<string | undefined> => {
+    const { topic, headers, [part]: bytes } = record;
+    if (bytes === null || properties.has(`${part}.deserializer`)) return undefined;
+    return (await decoder.decode(bytes, { topic, isKey: part === "key", headers }))?.json;
   };
 }
 

@@ -20,6 +20,7 @@ import {
   type AuthenticationProblem,
   authenticationProblems,
 } from "@odradek/network/security/sasl/health";
+import type { QueueStatus } from "@odradek/operations/queues/status";
 import type { ClientMetricsStore } from "../client_metrics/store.ts";
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
@@ -59,6 +60,7 @@ import { type DirectoryView, directoryFamilies, trafficFamilies } from "./famili
 import { scrubbingFamilies } from "./families/scrubbing.ts";
 import { compactionFamilies } from "./families/compaction.ts";
 import { sharePartitionFamilies } from "./families/share/partitions.ts";
+import { queueFamilies } from "./families/share/queues.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family, ScrapeScope } from "./family.ts";
@@ -96,6 +98,8 @@ export interface ToldParts {
   readonly groupCounts: Pick<RecentResult<readonly GroupCount[]>, "read">;
   /** Undefined if `odradek.group.lag.metrics` is false. */
   readonly groupLags: Pick<RecentResult<readonly LagTable[]>, "read"> | undefined;
+  /** The queues among the groups of `groupLags`. */
+  readonly queues: (lags: readonly LagTable[]) => Promise<readonly QueueStatus[]>;
   readonly catchingUp: Pick<CatchingUp, "isOver" | "reason">;
   readonly traffic: (windowMs: number) => Promise<TrafficReport>;
 }
@@ -324,6 +328,7 @@ export class NodeMetrics {
       parts.groupCounts.read(),
       hasLags ? parts.groupLags?.read() : undefined,
     ]);
+    const queues = await parts.queues(lags);
     const hosted = await this.#hosted(image, figures);
     const isReporter = reportsCluster(image, this.#options.node.nodeId);
     const leaderless =
@@ -346,6 +351,7 @@ export class NodeMetrics {
       }),
       ...sharePartitionFamilies(figures),
       ...shareStateFamilies(figures),
+      ...queueFamilies(queues),
       ...compactionFamilies(figures),
       ...scrubbingFamilies(figures),
       ...trafficFamilies(hasDetails ? hosted : [], figures),

@@ -12,6 +12,7 @@ import { GroupLags } from "./groups/group_lags.ts";
 import { logRanges, recordTimes } from "./groups/log_lookups.ts";
 import { RecentResult } from "./groups/recent_result.ts";
 import type { ToldParts } from "./node_metrics.ts";
+import { recentQueues } from "./queues/recent_queues.ts";
 import { CatchingUp } from "./replicas/catching_up.ts";
 
 export interface Telling {
@@ -55,5 +56,6 @@ export function toldParts(telling: Telling): ToldParts {
     const sources = { nodeId: node.nodeId, image: () => broker.image, figures, reactors, clock };
     return await measureWindow(sources, windowMs);
   };
-  return { broker, figures, directories, groupCounts, groupLags, catchingUp, traffic };
+  const queues = recentQueues(context, clock);
+  return { broker, figures, directories, groupCounts, groupLags, queues, catchingUp, traffic };
 }

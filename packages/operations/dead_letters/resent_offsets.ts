@@ -47,6 +47,14 @@ export class ResentOffsets {
     return found !== undefined && offset >= found.first;
   }
 
+  /** The number of resent offsets from `start` to below `limit`. */
+  countIn(start: number, limit: number): number {
+    return this.#stretches.reduce(
+      (sum, { first, end }) => sum + Math.max(0, Math.min(end, limit) - Math.max(first, start)),
+      0,
+    );
+  }
+
   /** Those from `first` to the one before `end` are resent as well. */
   add({ first, end }: OffsetStretch): void {
     const from = this.#indexOf(first);

@@ -11,6 +11,7 @@ import {
   string,
   uuid,
 } from "../schema/mod.ts";
+import { acquiredRecords, firstWaitingOffset, includeLocks } from "./odradek/share_locks.ts";
 
 const describedPartition = {
   partitionIndex: int32,
@@ -21,6 +22,8 @@ const describedPartition = {
   lag: int64.since(1).default(-1n).ignorable(),
   errorCode: int16,
   errorMessage: string.nullable().default(null),
+  acquiredRecords,
+  firstWaitingOffset,
 };
 
 export const DescribeShareGroupOffsets = api({
@@ -34,6 +37,7 @@ export const DescribeShareGroupOffsets = api({
       /** null: all. */
       topics: array({ topicName: string, partitions: array(int32) }).nullable(),
     }),
+    includeLocks,
   },
   response: {
     throttleTimeMs: int32.default(0),

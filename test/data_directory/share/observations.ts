@@ -33,8 +33,9 @@ async function whenLoaded(groupId: string, describe: () => Promise<unknown>): Pr
   if (/"errorCode":[^0]/.test(text)) throw new Error(`Cannot describe ${groupId}: ${text}`);
   return JSON.parse(text, (key, value: unknown) => {
     if (key === "errorMessage") return undefined;
-    // The default of Odradek's tagged field, which is not on the wire.
-    if (key === "version" && value === -1) return undefined;
+    // The defaults of Odradek's tagged fields, which are not on the wire.
+    if (/^(version|acquiredRecords|firstWaitingOffset)$/.test(key) && value === -1)
+      return undefined;
     // The brokers list partitions in different orders.
     const isUnordered = Array.isArray(value) && key !== "stateBatches";
     return isUnordered

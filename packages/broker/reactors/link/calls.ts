@@ -93,6 +93,7 @@ const CALLS: CallTable = {
     acquire: { route: eachPartition(), carries: "leases" },
     acknowledge: { route: eachPartition() },
     leave: { route: eachPartition() },
+    locks: { route: eachPartition() },
     waitForRecords: { route: firstOfAny, carries: "signal" },
   },
   shareSessions: {

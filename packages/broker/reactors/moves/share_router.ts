@@ -45,6 +45,9 @@ export class ShareRouter implements ShareService {
   readonly leave: ShareService["leave"] = (calls, options) =>
     this.#options.moves.afterMoves(calls, () => this.#serviceFor(calls).leave(calls, options));
 
+  readonly locks: ShareService["locks"] = (calls, group) =>
+    this.#options.moves.afterMoves(calls, () => this.#serviceFor(calls).locks(calls, group));
+
   /** A wait that a move interrupts ends, because the old owner drops its share partitions. */
   readonly waitForRecords: ShareService["waitForRecords"] = (calls, options) =>
     this.#serviceFor(calls).waitForRecords(calls, options);

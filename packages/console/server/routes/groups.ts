@@ -11,6 +11,7 @@ import {
 } from "@odradek/operations/groups/kinds";
 import { lagAt, withRecordAges } from "@odradek/operations/groups/lag";
 import { sampleLogRanges } from "@odradek/operations/groups/log_offsets";
+import { readQueue } from "@odradek/operations/queues/status";
 import { name, object, oneOf, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import type { GroupWithTrend } from "../readings/group_readings.ts";
@@ -147,6 +148,12 @@ const listOffsets = route({
   },
 });
 
+const describeQueue = route({
+  input: object({ groupId: name }),
+  needs: needsDescribe,
+  run: ({ groupId }, { cluster }) => readQueue(cluster, groupId),
+});
+
 const deleteGroup = route({
   input: object({ groupId: name }),
   needs: ({ groupId }) => [["Delete", "group", groupId]],
@@ -160,5 +167,6 @@ export const GROUP_ROUTES = {
   "groups.list": listGroups,
   "groups.describe": describeGroup,
   "groups.offsets": listOffsets,
+  "groups.queue": describeQueue,
   "groups.delete": deleteGroup,
 };

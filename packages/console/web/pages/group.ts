@@ -29,6 +29,7 @@ import { div, h, p } from "../lib/dom.ts";
 import { compact, count, duration, localIso, plural, rate, sentence } from "../lib/format.ts";
 import { navigate, topicUrl, withParams } from "../lib/router.ts";
 import { groupState, trendText } from "./groups.ts";
+import { QueueJobs } from "./queue.ts";
 
 type Described = OutputOf<"groups.describe">;
 type OffsetRow = OutputOf<"groups.offsets">["rows"][number];
@@ -45,7 +46,7 @@ export function GroupPage({ groupId }: { readonly groupId: string }): VNode {
   return page(
     { title: groupId, parent: ["Groups", "/groups"], badges, actions },
     loaded(query, (group) => [
-      totals(group),
+      group.type.toLowerCase() === "share" ? h(QueueJobs, { groupId }) : totals(group),
       div("columns", lagChart(group), members(group)),
       h(Offsets, { group }),
     ]),

@@ -68,7 +68,7 @@ export async function logRanges(
   };
   await inSlices(systemClock, forEachInSteps(partitions, lookUp));
   // Most brokers have replicas of all partitions that their groups read, and never need the client.
-  await using cluster = byLeader.size === 0 ? undefined : await otherBrokers(context);
+  await using cluster = byLeader.size === 0 ? undefined : await brokerClient(context);
   if (cluster === undefined) return ranges;
   const { logRangesAt } = await import("@odradek/operations/groups/log_offsets");
   const deadlineMs = systemClock.monotonic() + LOOKUP_MS_MAX;
@@ -104,7 +104,7 @@ export async function recordTimes(
     else if (remote.length < FETCHED.positionsMax) remote.push(position);
   }
   try {
-    await using cluster = remote.length === 0 ? undefined : await otherBrokers(context);
+    await using cluster = remote.length === 0 ? undefined : await brokerClient(context);
     if (cluster === undefined) return times;
     const { fetchLocalRecordTimes } = await import("@odradek/operations/groups/fetch_times");
     const fetched = await fetchLocalRecordTimes(cluster, remote, {
@@ -118,11 +118,14 @@ export async function recordTimes(
   }
 }
 
-/** A client on the inter-broker listener. Undefined if there are no other brokers. */
-async function otherBrokers(context: LookupContext): Promise<Cluster | undefined> {
+/** A client on the inter-broker listener. Undefined if there is no broker to connect to. */
+export async function brokerClient(
+  context: LookupContext,
+  { includesSelf = false } = {},
+): Promise<Cluster | undefined> {
   const { node, broker, files, logger } = context;
   const addresses = [...broker.image.brokers.values()]
-    .filter(({ id, isFenced }) => id !== node.nodeId && !isFenced)
+    .filter(({ id, isFenced }) => (includesSelf || id !== node.nodeId) && !isFenced)
     .flatMap(({ endpoints }) => endpoints.filter(({ name }) => name === node.interBrokerListener))
     .map(addressText);
   if (addresses.length === 0) return undefined;

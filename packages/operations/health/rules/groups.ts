@@ -2,6 +2,7 @@
 
 import { keyOf } from "@odradek/base";
 import { shellWord } from "@odradek/base/texts/shell_word";
+import { isSchedulerGroup } from "@odradek/protocol/queues/names";
 import type { ReportFacts, ToldGroup } from "../../diagnosis/facts/facts.ts";
 import type { FindingFields } from "../finding.ts";
 import type { Rule } from "../rule.ts";
@@ -77,6 +78,8 @@ function reconciling(first: ToldGroup, second: ToldGroup): Trouble | undefined {
 }
 
 function unmoved(first: ToldGroup, second: ToldGroup): Trouble | undefined {
+  // Its lag is the delayed jobs of a queue.
+  if (isSchedulerGroup(first.groupId)) return undefined;
   const before = new Map(first.offsets?.map((one) => [keyOf(one), one]));
   const hasMoved = second.offsets?.some((one) => {
     const { offset, nextOffset, shareLag } = before.get(keyOf(one)) ?? {};
@@ -90,12 +93,16 @@ function unmoved(first: ToldGroup, second: ToldGroup): Trouble | undefined {
     .filter(({ lag }) => lag > 0);
   if (behind.length === 0 || hasMoved !== false || !second.members?.length) return undefined;
   const lag = behind.reduce((sum, one) => sum + one.lag, 0);
-  const progress = behind[0]?.shareLag === undefined ? "committed" : "finished a record";
+  const isQueue = behind[0]?.shareLag !== undefined;
+  const progress = isQueue ? "finished a record" : "committed";
   return {
     message:
       `it has members but has not ${progress} for … or longer, despite a lag of ${lag} records ` +
       `in ${counted("partition", behind.map(placeName))}`,
-    remedy: "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
+    remedy: isQueue
+      ? `run \`odradek queues ${shellWord(first.groupId)}\`: ` +
+        "long jobs may be running, or the workers may be stuck"
+      : "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
   };
 }
 

@@ -76,6 +76,13 @@ export interface ShareWaitOptions extends ShareMember {
 
 export type Acknowledged = Record<never, never>;
 
+/** What the leader has in memory. A share partition that is not loaded has no locks. */
+export interface ShareLocks {
+  readonly acquiredRecords: number;
+  /** The lowest offset that is neither acquired nor finished; -1: not loaded. */
+  readonly firstWaitingOffset: number;
+}
+
 /** A list of calls gets one result for each, in order. */
 export interface ShareService {
   acquire(
@@ -89,6 +96,10 @@ export interface ShareService {
   ): MaybePromise<Outcomes<Acknowledged>>;
   /** Removes the partitions from a member's session. */
   leave(calls: readonly LeaveCall[], options: LeaveOptions): MaybePromise<Outcomes<Acknowledged>>;
+  locks(
+    calls: readonly PartitionRef[],
+    group: Pick<ShareMember, "groupId">,
+  ): MaybePromise<Outcomes<ShareLocks>>;
   /** Resolves when `acquire` would return records or an error, or the time is up. */
   waitForRecords(calls: readonly PartitionRef[], options: ShareWaitOptions): Promise<void>;
 }

@@ -12,7 +12,13 @@ import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../../c
 import type { MaybePromise } from "../../../partitions/service.ts";
 import { type Waitable, Waiters, waitFor, type Watcher } from "../../../calls/waiters.ts";
 import type { ShareContext } from "./context.ts";
-import { type LoadedShareState, type LoadResult, loadState, NOT_LEADER, type WriteEpochs } from "./loading.ts";
+import {
+  type LoadedShareState,
+  type LoadResult,
+  loadState,
+  NOT_LEADER,
+  type WriteEpochs,
+} from "./loading.ts";
 import { type Demand, ShareReader } from "./reader.ts";
 import {
   type Acknowledged,
@@ -21,11 +27,13 @@ import {
   type LeaveCall,
   type LeaveOptions,
   nothingAcquired,
+  type ShareLocks,
   type ShareWaitOptions,
 } from "./service.ts";
 import type { PauseDetector } from "./pauses.ts";
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import { type InFlightHandover, InFlightRecords } from "./state/in_flight.ts";
+import { ACQUIRED, AVAILABLE, sizeOf } from "./state/ranges.ts";
 import { DONE, StateDriver } from "./state_driver.ts";
 import { RECLAIM_MS, type Takeovers } from "./takeovers.ts";
 import type { BatchTrimmer } from "./trimming.ts";
@@ -97,6 +105,17 @@ export class SharePartition implements Watcher, Waitable {
   get inFlightCount(): number {
     const ranges = this.#driver?.records.ranges;
     return ranges === undefined ? 0 : ranges.endOffset - ranges.startOffset;
+  }
+
+  get locks(): ShareLocks | undefined {
+    const ranges = this.#driver?.records.ranges;
+    if (ranges === undefined) return undefined;
+    const locked = ranges.all.filter(({ state }) => state === ACQUIRED);
+    const waiting = ranges.all.find(({ state }) => state === AVAILABLE);
+    return {
+      acquiredRecords: locked.reduce((sum, range) => sum + sizeOf(range), 0),
+      firstWaitingOffset: waiting?.firstOffset ?? ranges.endOffset,
+    };
   }
 
   get isLoading(): boolean {

@@ -22,6 +22,7 @@ import {
   type LeaveOptions,
   nothingAcquired,
   optionsAfter,
+  type ShareLocks,
   type ShareMember,
   type ShareService,
   type ShareWaitOptions,
@@ -45,6 +46,7 @@ export interface PartitionShares {
 }
 
 const SWEEP_INTERVAL_MS = 120_000;
+const NO_LOCKS: ShareLocks = { acquiredRecords: 0, firstWaitingOffset: -1 };
 const NOT_IN_MEMORY: Refused = { refused: "UNKNOWN_TOPIC_OR_PARTITION" };
 
 export class SharePartitions implements ShareService, ReplicaFeature<PartitionShares> {
@@ -88,6 +90,13 @@ export class SharePartitions implements ShareService, ReplicaFeature<PartitionSh
 
   leave(calls: readonly LeaveCall[], options: LeaveOptions): MaybePromise<Outcomes<Acknowledged>> {
     return joined(calls.map((call) => this.#find(call, options)?.leave(call, options) ?? DONE));
+  }
+
+  locks(calls: readonly PartitionRef[], group: Pick<ShareMember, "groupId">): Outcomes<ShareLocks> {
+    return calls.map((call) => {
+      const isLeader = this.#partitions.get(call.topicId, call.partition)?.isLeader === true;
+      return isLeader ? (this.#find(call, group)?.locks ?? NO_LOCKS) : NOT_LEADER;
+    });
   }
 
   waitForRecords(calls: readonly PartitionRef[], options: ShareWaitOptions): Promise<void> {
@@ -251,7 +260,10 @@ export class SharePartitions implements ShareService, ReplicaFeature<PartitionSh
     else if (type === RENEW) counts.shareRecordsRenewed += size;
   };
 
-  #find({ topicId, partition }: PartitionRef, member: ShareMember): SharePartition | undefined {
+  #find(
+    { topicId, partition }: PartitionRef,
+    member: Pick<ShareMember, "groupId">,
+  ): SharePartition | undefined {
     const owned = this.#partitions.get(topicId, partition);
     return owned && this.#table.get(owned)?.get(member.groupId);
   }

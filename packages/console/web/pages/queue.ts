@@ -1,0 +1,45 @@
+// The jobs of a share group by state, on the group's page.
+
+import type { VNode } from "preact";
+import { nameLink, stats } from "../components/basics.ts";
+import { loaded } from "../components/states.ts";
+import { type OutputOf, useQuery } from "../lib/api.ts";
+import { div, p } from "../lib/dom.ts";
+import { count, duration, plural } from "../lib/format.ts";
+import { topicUrl } from "../lib/router.ts";
+
+type QueueStatus = OutputOf<"groups.queue">;
+
+/** A running scheduler commits within seconds. */
+const OVERDUE_SECONDS = 60;
+
+export function QueueJobs({ groupId }: { readonly groupId: string }) {
+  return loaded(useQuery("groups.queue", { groupId }), (queue) => [
+    jobCounts(queue),
+    queue.problems.map((problem) => p("muted", problem)),
+  ]);
+}
+
+function jobCounts(queue: QueueStatus): VNode {
+  const { waiting, oldestSeconds, overdueSeconds, deadLetterTopics } = queue;
+  const isOverdue = (overdueSeconds ?? 0) >= OVERDUE_SECONDS;
+  const links = deadLetterTopics.map((topic) => nameLink(topic, topicUrl(topic)));
+  return stats([
+    {
+      label: "Waiting",
+      value: count(waiting),
+      note: waiting ? `Oldest: ${duration(oldestSeconds)}` : "Jobs that are ready to run",
+    },
+    { label: "Running", value: count(queue.running), note: plural(queue.workers, "worker") },
+    {
+      label: "Delayed",
+      value: count(queue.delayed),
+      note: isOverdue ? `Scheduler behind by ${duration(overdueSeconds)}` : "Including retries",
+    },
+    {
+      label: "Dead",
+      value: count(queue.dead),
+      note: links.length > 0 ? div("stack", links) : "No dead-letter topic",
+    },
+  ]);
+}
