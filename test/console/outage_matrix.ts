@@ -46,7 +46,6 @@ export const COMMAND_ROWS: Readonly<Record<string, Row>> = {
   "quorum describe --status": NEEDS_QUORUM,
   "groups --describe --group g --json": ["flags", "flags", "-", "-"],
   "groups --reset-offsets --group g --topic solo --to-latest --dry-run": READS_SOLO,
-  "queues queue": ["fails", "fails", "-", "-"],
   "share-groups --reset-offsets --group queue --topic solo --to-latest --dry-run": READS_SOLO,
   "streams-groups --reset-offsets --group app --input-topic pair --to-latest --dry-run": [
     "-",
@@ -85,7 +84,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   ],
   "runs its own broker": ["throwaway"],
   "reports what the backup coordinator returns": ["backup"],
-  "reports a partition as unknown unless its leader responds": ["mirror"],
+  "reports a partition as unknown unless its leader responds": ["mirror", "queues"],
   "transfers records or schemas": [
     "produce",
     "consume",
@@ -134,7 +133,6 @@ export const ROUTE_ROWS: { readonly [Name in RouteName]?: readonly [InputOf<Name
   "groups.list": [{}, FLAGS],
   "groups.describe": [{ groupId: "g" }, FLAGS],
   "groups.offsets": [{ groupId: "g" }, FLAGS],
-  "groups.queue": [{ groupId: "queue" }, ["flags", "flags", "-", "-"]],
   "groups.planReset": [{ groupId: "g", topic: "solo", to: "latest" }, READS_SOLO],
   "records.planDeletion": [{ topic: "solo", before: "end" }, READS_SOLO],
   "deadLetters.plan": [{ topic: "solo" }, READS_SOLO],
@@ -181,6 +179,6 @@ export const OTHER_ROUTES: Readonly<Record<string, readonly string[]>> = {
     ...["acls.planPreset", "schemas.planVersion", "schemas.planCompatibility"],
   ],
   "reports what the backup coordinator returns": ["overview.backup"],
-  "reports a partition as unknown unless its leader responds": ["overview.mirrors"],
+  "reports a partition as unknown unless its leader responds": ["overview.mirrors", "groups.queue"],
   "manages the plans of other routes": ["tasks.list", "tasks.start", "tasks.dismiss"],
 };
