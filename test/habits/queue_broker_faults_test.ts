@@ -41,7 +41,7 @@ async function pause({ scenario }: Stage, machine: Machine) {
 
 const FAULTS: Record<string, BrokerFault> = {
   "kills of the leader": { nodes: 3, inject: (stage, leader) => kill(stage, leader, 5000) },
-  "restarts of the leader": { nodes: 3, inject: restart },
+  "restarts of the leader": { nodes: 3, keepsLocks: true, inject: restart },
   "restarts of the only node": { nodes: 1, inject: restart },
   "pauses of the only node": { nodes: 1, inject: pause },
   "kills that leave the share state unavailable": {

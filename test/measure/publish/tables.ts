@@ -29,6 +29,8 @@ const FLUSHING_RUNS: readonly CaseRun[] = [3, 1].flatMap((nodes) =>
 /** The shortest are first. */
 export const TABLE_GROUPS: readonly TableGroup[] = [
   { tables: ["startup"], runs: [{ name: "installed-start", args: "--no-build" }] },
+  { tables: ["queue"], runs: [{ name: "queue" }] },
+  { tables: ["delayed"], runs: [{ name: "delayed-jobs" }] },
   {
     tables: ["failover"],
     runs: [
