@@ -8,6 +8,7 @@
 // | none of them         | at once                                                              |
 
 import type { Clock, Fault, Timer } from "@odradek/base";
+import type { CommitWindow } from "./journal/commit_window.ts";
 import type { SegmentAppend } from "./journal/frames.ts";
 import { Generation, type GenerationEvents, type JournaledLog } from "./journal/generation.ts";
 import type { Journal } from "./journal/journal.ts";
@@ -75,6 +76,10 @@ export class Confirmation implements GenerationEvents {
   /** Undefined if no journal has valid entries of the log. */
   get generationId(): string | undefined {
     return this.#generation?.isUnusable === false ? this.#generation.id : undefined;
+  }
+
+  get commitWindow(): CommitWindow | undefined {
+    return this.#generation?.commitWindow;
   }
 
   /** Continues what the log's previous thread has begun. */

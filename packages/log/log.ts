@@ -17,6 +17,7 @@ import { type ConfirmationListener, hasFlushPolicy, type JournalOf } from "./con
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import { throwLostWrite } from "./durability.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
+import type { CommitWindow } from "./journal/commit_window.ts";
 import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { BatchList, type ListRequest } from "./reading/batch_list.ts";
@@ -162,6 +163,11 @@ export class PartitionLog {
   /** Whether the node or the topic requires any syncs. */
   get hasFlushPolicy(): boolean {
     return hasFlushPolicy(this.#core);
+  }
+
+  /** That of the journal which has the log's small appends, if any. */
+  get commitWindow(): CommitWindow | undefined {
+    return this.#core.confirmation?.commitWindow;
   }
 
   /** Sets the owner that is notified when `confirmedOffset` advances, or a sync fails. */

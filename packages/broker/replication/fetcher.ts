@@ -14,6 +14,7 @@ import {
   type Timer,
 } from "@odradek/base";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
+import type { CommitWindow } from "@odradek/log/journal/commit_window";
 import { cannotReach } from "@odradek/network";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -63,6 +64,8 @@ interface TakenResponse {
 }
 
 const BACKOFF_MS = 20;
+/** A leader that has returned records within this time is expected to have more at once. */
+const BUSY_MS = 5;
 /** Partitions often come several at a time. After so long one interruption serves them all. */
 const INTERRUPT_MS = 5;
 /** Spaces out fetches for which the leader reads the whole session. It exceeds their duration. */
@@ -83,6 +86,8 @@ export class ReplicaFetcher {
   #isStale = false;
   #isFetching = false;
   #interruption: Timer | undefined;
+  /** Set while the leader is busy: the window of the commit that waits for the next fetch. */
+  #window: CommitWindow | undefined;
 
   constructor(options: ReplicaFetcherOptions) {
     const { clock, throttle, session } = options;
@@ -196,7 +201,11 @@ export class ReplicaFetcher {
   }
 
   async #fetch(): Promise<void> {
-    const { session, throttle } = this.#options;
+    const { session, throttle, clock } = this.#options;
+    const window = this.#window;
+    const commit = window?.expectFetch();
+    const beganMs = clock.monotonic();
+    this.#window = undefined;
     this.#isStale = false;
     this.#isFetching = true;
     let leader: LeaderLink;
@@ -212,12 +221,14 @@ export class ReplicaFetcher {
       const isBulk = this.kind === "bulk";
       answer = await leader.fetch(named, { session, waitMsMax, bytesMax, isBulk });
     } finally {
+      if (commit !== undefined) window?.fetchReturned(commit);
       this.#isFetching = false;
       this.#interruption?.cancel();
       this.#interruption = undefined;
     }
     this.#isStale = false;
     if (answer === undefined) return;
+    const isBusy = this.kind === "regular" && clock.monotonic() - beganMs < BUSY_MS;
     const { taking, answered } = this.#takeAll(leader, answer);
     if (taking.length > 0) await Promise.all(taking);
     leader.letGo();
@@ -228,8 +239,11 @@ export class ReplicaFetcher {
         // If it has moved, the other fetcher waits for its sync.
         if (this.#partitions.get(followed.partition) === undefined) continue;
       }
-      const syncing = followed.partition.log.untilConfirmed();
-      if (syncing !== undefined) await syncing.catch((error) => this.#failed(followed, error));
+      const { log } = followed.partition;
+      const syncing = log.untilConfirmed();
+      if (syncing === undefined) continue;
+      if (isBusy) this.#window = log.commitWindow;
+      await syncing.catch((error) => this.#failed(followed, error));
     }
   }
 

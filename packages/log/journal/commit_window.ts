@@ -4,11 +4,16 @@
 // senders that take turns, as a follower's fetchers would, wait for each other's syncs. So a commit
 // waits briefly for as many requests as were recently pending at once. A lone sender never waits,
 // because its own request is the only one that is expected.
+//
+// A follower's fetchers cannot fetch while they wait, so each delay makes their next records later
+// too. While they are busy, a commit therefore waits for their responses, and for nothing else.
 
 import type { Clock, Timer } from "@odradek/base";
 
 /** A wait ends one period after a fast commit began, or shortly after a slow one has ended. */
 export const WINDOW_MS = { period: 4, afterSlow: 1 } as const;
+/** The longest wait for the responses of busy leaders. */
+export const FETCH_WAIT_MS = 2;
 const SLOW_COMMIT_MS = 2;
 /** With each commit, so many requests fewer are expected. */
 const EXPECTATION_DECAY = 1 / 8;
@@ -22,10 +27,8 @@ const PAUSE = { afterWaits: 3, commits: 32 } as const;
 const RESOLVED = Promise.resolve();
 
 interface Wait {
-  readonly timer: Timer;
   readonly begin: () => void;
-  /** The requests in the commit when the wait began. */
-  readonly requests: number;
+  timer: Timer;
 }
 
 export class CommitWindow {
@@ -39,6 +42,10 @@ export class CommitWindow {
   #beganMs = 0;
   #closesMs = 0;
   #wait: Wait | undefined;
+  /** The requests that would have been in the next commit without a wait; -1: none has waited. */
+  #requestsBeforeWait = -1;
+  #commits = 0;
+  #expectedFetches = 0;
   #uselessWaits = 0;
   #pausedCommits = 0;
 
@@ -50,20 +57,52 @@ export class CommitWindow {
     if (this.#isInRequest) return;
     this.#isInRequest = true;
     void RESOLVED.then(this.#endRequest);
-    if (++this.#requests >= this.#expectedRequests) this.#close();
+    this.#requests++;
+    if (this.#isComplete()) this.#close();
+  }
+
+  /**
+   * Announces a fetch that is sent right after a commit, and will probably return records. Returns
+   * the number of the commit that waits for it, or undefined if commits do not wait now.
+   */
+  expectFetch(): number | undefined {
+    if (this.#pausedCommits > 0 || this.#expectedRequests <= 1) return undefined;
+    if (this.#expectedFetches++ === 0) {
+      const wait = this.#wait;
+      this.#closesMs = this.#clock.monotonic() + FETCH_WAIT_MS;
+      wait?.timer.cancel();
+      if (wait !== undefined) wait.timer = this.#clock.schedule(FETCH_WAIT_MS, this.#close);
+    }
+    return this.#commits;
+  }
+
+  /** The commit begins at the end of the turn at the earliest, so it has the response's records. */
+  fetchReturned(commit: number): void {
+    if (commit !== this.#commits || --this.#expectedFetches > 0) return;
+    this.#closesMs = 0;
+    this.#close();
   }
 
   /** Calls `begin` when the next commit is due, and at the earliest at the end of this turn. */
   whenDue(begin: () => void): void {
-    const clock = this.#clock;
-    const requests = this.#requests;
-    if (this.#pausedCommits > 0 || requests >= this.#expectedRequests) return clock.soon(begin);
-    const remainingMs = this.#closesMs - clock.monotonic();
-    if (remainingMs <= 0) return clock.soon(begin);
-    this.#wait = { timer: clock.schedule(remainingMs, this.#close), begin, requests };
+    // The senders that the previous commit has confirmed announce their fetches in this turn.
+    this.#clock.soon(() => {
+      const isDue = this.#pausedCommits > 0 || this.#isComplete();
+      const remainingMs = isDue ? 0 : this.#closesMs - this.#clock.monotonic();
+      if (remainingMs <= 0) return begin();
+      this.#requestsBeforeWait = this.#requests;
+      this.#wait = { begin, timer: this.#clock.schedule(remainingMs, this.#close) };
+    });
   }
 
   commitBegan(): void {
+    if (this.#requestsBeforeWait >= 0) {
+      this.#uselessWaits = this.#requests > this.#requestsBeforeWait ? 0 : this.#uselessWaits + 1;
+      if (this.#uselessWaits >= PAUSE.afterWaits) this.#pausedCommits = PAUSE.commits;
+    }
+    this.#requestsBeforeWait = -1;
+    this.#commits++;
+    this.#expectedFetches = 0;
     this.#committedRequests = this.#requests;
     this.#requests = 0;
     this.#beganMs = this.#clock.monotonic();
@@ -74,8 +113,14 @@ export class CommitWindow {
     this.#expectedRequests = Math.max(pending, this.#expectedRequests - EXPECTATION_DECAY);
     const nowMs = this.#clock.monotonic();
     const isSlow = nowMs - this.#beganMs >= SLOW_COMMIT_MS;
-    this.#closesMs = isSlow ? nowMs + WINDOW_MS.afterSlow : this.#beganMs + WINDOW_MS.period;
+    if (this.#expectedFetches === 0) {
+      this.#closesMs = isSlow ? nowMs + WINDOW_MS.afterSlow : this.#beganMs + WINDOW_MS.period;
+    }
     this.#pausedCommits = isSlow ? 0 : Math.max(0, this.#pausedCommits - 1);
+  }
+
+  #isComplete(): boolean {
+    return this.#expectedFetches === 0 && this.#requests >= this.#expectedRequests;
   }
 
   readonly #close = (): void => {
@@ -84,8 +129,6 @@ export class CommitWindow {
     this.#wait = undefined;
     wait.timer.cancel();
     this.#clock.soon(wait.begin);
-    this.#uselessWaits = this.#requests > wait.requests ? 0 : this.#uselessWaits + 1;
-    if (this.#uselessWaits >= PAUSE.afterWaits) this.#pausedCommits = PAUSE.commits;
   };
 
   readonly #endRequest = (): void => {

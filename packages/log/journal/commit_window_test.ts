@@ -4,7 +4,7 @@ import { sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { CommitWindow, WINDOW_MS } from "./commit_window.ts";
+import { CommitWindow, FETCH_WAIT_MS, WINDOW_MS } from "./commit_window.ts";
 
 const test = suite("commit window");
 
@@ -39,7 +39,14 @@ function bench(syncMs: number) {
     await promise;
     return clock.monotonic() - beganMs;
   };
-  return { clock, commits, request };
+  /** One round of a follower's fetcher. Returns the time from the response to the confirmation. */
+  const fetch = async (responseMs: number) => {
+    const commit = window.expectFetch();
+    await sleep(clock, responseMs);
+    if (commit !== undefined) window.fetchReturned(commit);
+    return await request();
+  };
+  return { clock, commits, request, fetch };
 }
 
 async function repeat<T>(count: number, step: (i: number) => Promise<T>): Promise<T[]> {
@@ -95,6 +102,23 @@ test("a sender whose steps overlap, as in a transaction, rarely waits", async ()
   };
   await clock.runFor(repeat(100, transaction));
   assert.ok(clock.monotonic() < 100 * (1.5 + WINDOW_MS.period / 4), `${clock.monotonic()} ms`);
+});
+
+test("busy fetchers share a commit, and do not wait for the producers of their node", async () => {
+  const { clock, request, fetch } = bench(0.5);
+  const arrivals = Array.from({ length: 100 }, (_, i) => 1.3 * i + (i % 5 === 0 ? 1.2 : 0));
+  const producing = arrivals.map((ms) => sleep(clock, ms).then(() => request()));
+  const fetching = Promise.all([repeat(40, () => fetch(0.25)), repeat(40, () => fetch(0.75))]);
+  const [[early, late]] = await clock.runFor(Promise.all([fetching, ...producing]));
+  assert.equal([early.slice(10, 30), late.slice(10, 30)], [Array(20).fill(1), Array(20).fill(0.5)]);
+});
+
+test("a leader without records delays one commit briefly, and no later one", async () => {
+  const { clock, request, fetch } = bench(0.5);
+  await clock.runFor(Promise.all([repeat(5, () => fetch(0.25)), repeat(5, () => fetch(0.5))]));
+  await clock.runFor(Promise.all([request(), sleep(clock, 0.25).then(() => request())]));
+  const [waits] = await clock.runFor(Promise.all([repeat(5, () => fetch(0.25)), fetch(500)]));
+  assert.equal(waits, [FETCH_WAIT_MS + 0.25, 0.5, 0.5, 0.5, 0.5]);
 });
 
 test.run();

@@ -10,6 +10,7 @@
 
 import { Fault, type Files } from "@odradek/base";
 import { type Durability, throwLostWrite } from "../durability.ts";
+import type { CommitWindow } from "./commit_window.ts";
 import type { SegmentAppend } from "./frames.ts";
 import type { Journal, JournalWriter } from "./journal.ts";
 import { generationFileName } from "./names.ts";
@@ -67,6 +68,10 @@ export class Generation implements JournalWriter {
     this.label = new TextEncoder().encode(`${name}/${this.id}`);
     if (id === undefined) this.#writeFile();
     else this.#addedOffset = this.#committedOffset = core.endOffset;
+  }
+
+  get commitWindow(): CommitWindow {
+    return this.#journal.window;
   }
 
   /** Whether the file could not be created. The log then needs another generation. */

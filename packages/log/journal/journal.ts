@@ -38,8 +38,8 @@ export interface JournalOptions extends LapsOptions {
 }
 
 export class Journal {
+  readonly window: CommitWindow;
   readonly #options: JournalOptions;
-  readonly #window: CommitWindow;
   /** Undefined while the journal is not in use, as is `#laps`. */
   #frame: FrameBuilder | undefined;
   #laps: Laps | undefined;
@@ -59,7 +59,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options;
-    this.#window = new CommitWindow(options.clock);
+    this.window = new CommitWindow(options.clock);
   }
 
   /** Returns the id for a log's next generation. */
@@ -75,7 +75,7 @@ export class Journal {
       return this.#reject(writer, endOffset);
     }
     this.#waiting.set(writer, endOffset);
-    this.#window.noteAppend();
+    this.window.noteAppend();
     this.#committing ??= this.#commitAll();
   }
 
@@ -95,7 +95,7 @@ export class Journal {
 
   async #commitAll(): Promise<void> {
     do {
-      await new Promise<void>((resolve) => this.#window.whenDue(resolve));
+      await new Promise<void>((resolve) => this.window.whenDue(resolve));
       if (this.#laps === undefined) await this.#createFiles();
       await this.#commit();
     } while (this.#waiting.size > 0);
@@ -115,7 +115,7 @@ export class Journal {
     const writers = this.#waiting;
     this.#waiting = new Map();
     this.#hasRecentCommit = true;
-    this.#window.commitBegan();
+    this.window.commitBegan();
     let isOnDisk = false;
     try {
       const syncing = this.#write(writers.keys());
@@ -124,7 +124,7 @@ export class Journal {
     } catch (error) {
       this.#report(error);
     }
-    this.#window.commitEnded();
+    this.window.commitEnded();
     for (const [writer, endOffset] of writers) {
       if (this.#failure !== undefined) writer.failed(this.#failure);
       else if (isOnDisk) writer.committed(endOffset);
