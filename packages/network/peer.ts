@@ -264,7 +264,8 @@ export class Peer implements Receiver {
   }
 
   #take(frame: Uint8Array): void {
-    const asked = this.#asked.shift();
+    // After an error, `ended` rejects the requests that are still in the list.
+    const asked = this.#asked[0];
     const correlationId = new Reader(frame).int32();
     if (asked === undefined || asked.correlationId !== correlationId) {
       throw new Fault(
@@ -272,6 +273,7 @@ export class Peer implements Receiver {
         `Received a response with an unknown correlation id: ${correlationId}`,
       );
     }
+    this.#asked.shift();
     this.#deadlines.remove(asked);
     asked.response.resolve(frame);
   }

@@ -113,4 +113,16 @@ test("Peer.ask adds the time in which the broker does not read, and no more", as
   }
 });
 
+test("a response with a wrong correlation id fails the request that was due", async () => {
+  const [near, far] = socketPair();
+  const peer = new Peer(near, { clock: new SimulatedClock(), clientId: null });
+  const errors: string[] = [];
+  const exchange = () =>
+    peer.exchange([new Uint8Array(8)], { timeoutMs: 50 }).catch(({ kind }) => errors.push(kind));
+  const [, second] = [exchange(), exchange()];
+  far.write([Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 9)]);
+  await second;
+  assert.equal(errors, ["network", "network"]);
+});
+
 test.run();
