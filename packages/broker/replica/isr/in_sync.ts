@@ -83,8 +83,9 @@ export function mayJoin(id: NodeId, progress: Progress, moment: Moment): boolean
 /**
  * Returns the replicas that should be in sync. Returns `isr` itself if they are the same.
  *
- * Below `inSyncMin` the high watermark stops, so a lagging follower that still fetches would rejoin
- * with its next fetch. It stays instead, because writes would be rejected in between.
+ * Below `inSyncMin` the high watermark stops, so a lagging follower would rejoin with its next
+ * fetch, and writes would be rejected in between. Those that are furthest ahead stay instead, as
+ * long as they advance.
  */
 export function wantedSet(state: Replicas, moment: Moment, inSyncMin = 1): readonly NodeId[] {
   const { self, replicas, isr, followers } = state;
@@ -95,13 +96,13 @@ export function wantedSet(state: Replicas, moment: Moment, inSyncMin = 1): reado
     if (!isr.includes(id)) return mayJoin(id, progress, moment);
     return !isLagging(progress, { nowMs, lagMsMax, leaderEndOffset });
   };
-  const wouldRejoin = (id: NodeId): boolean => {
-    const progress = followers.get(id);
-    if (progress === undefined || nowMs - progress.fetchedMs > lagMsMax / 2) return false;
-    return mayJoin(id, progress, moment);
-  };
-  let wanted = replicas.filter(keepsUp);
-  if (wanted.length < inSyncMin) wanted = replicas.filter((id) => keepsUp(id) || wouldRejoin(id));
+  const kept = replicas.filter(keepsUp);
+  const staying = [...followers]
+    .filter(([id, { advancedMs }]) => !kept.includes(id) && nowMs - advancedMs <= lagMsMax / 2)
+    .filter(([id, progress]) => isr.includes(id) && mayJoin(id, progress, moment))
+    .sort(([, a], [, b]) => b.endOffset - a.endOffset)
+    .slice(0, Math.max(0, inSyncMin - kept.length));
+  const wanted = replicas.filter((id) => kept.includes(id) || staying.some(([one]) => one === id));
   const isSame = wanted.length === isr.length && wanted.every((id) => isr.includes(id));
   return isSame ? isr : wanted;
 }

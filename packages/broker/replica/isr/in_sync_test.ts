@@ -42,6 +42,7 @@ function replicas({ isr, asked, followers }: Draft): Replicas {
           fetchedMs: NOW,
           leaderEndOffset: 10,
           caughtUpMs: NOW - behindMs,
+          advancedMs: NOW,
         },
       ]),
     ),
@@ -144,10 +145,11 @@ test("wantedSet lets in who has all that is committed, and takes out who lags", 
   }
 });
 
-test("lagging followers that still fetch stay if too few replicas would be left", () => {
+test("the best lagging followers stay while they advance, if too few replicas are left", () => {
   const state = replicas({ isr: [1, 2, 3], followers: { 2: [7, 40_000], 3: [5, 40_000] } });
   const now = moment({ lagMsMax: 30_000, endOffset: 10, highWatermark: 5, epochStartOffset: 0 });
-  assert.equal(wantedSet(state, now, 2), [1, 2, 3]);
+  assert.equal(wantedSet(state, now, 2), [1, 2]);
+  assert.equal(wantedSet(state, now, 3), [1, 2, 3]);
   assert.equal(wantedSet(state, now, 1), [1]);
   assert.equal(wantedSet(state, { ...now, nowMs: NOW + 16_000 }, 2), [1], "they have stopped");
   const oneLags = replicas({ isr: [1, 2, 3], followers: { 2: [7, 0], 3: [5, 40_000] } });

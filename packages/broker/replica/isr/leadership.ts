@@ -248,5 +248,6 @@ export class Leadership {
 }
 
 function shifted(progress: Progress, ms: number): Progress {
-  return { ...progress, fetchedMs: progress.fetchedMs + ms, caughtUpMs: progress.caughtUpMs + ms };
+  const [fetchedMs, caughtUpMs] = [progress.fetchedMs + ms, progress.caughtUpMs + ms];
+  return { ...progress, fetchedMs, caughtUpMs, advancedMs: progress.advancedMs + ms };
 }

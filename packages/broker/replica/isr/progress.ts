@@ -14,6 +14,8 @@ export interface Progress {
   readonly leaderEndOffset: number;
   /** When the follower last had everything that the leader had, in monotonic ms. */
   readonly caughtUpMs: number;
+  /** When the end of its log last grew, in monotonic ms. */
+  readonly advancedMs: number;
 }
 
 export interface FollowerFetch {
@@ -40,6 +42,7 @@ export function firstProgress(isInSync: boolean, nowMs: number): Progress {
     fetchedMs: Number.NEGATIVE_INFINITY,
     leaderEndOffset: Number.POSITIVE_INFINITY,
     caughtUpMs: isInSync ? nowMs : Number.NEGATIVE_INFINITY,
+    advancedMs: Number.NEGATIVE_INFINITY,
   };
 }
 
@@ -56,8 +59,15 @@ export function progressAfter(before: Progress, fetch: FollowerFetch): Progress 
   else if (!isNewLife && offset >= before.leaderEndOffset) {
     caughtUpMs = Math.max(caughtUpMs, before.fetchedMs);
   }
-  const fetchedMs = nowMs;
-  return { endOffset: offset, startOffset, brokerEpoch, fetchedMs, leaderEndOffset, caughtUpMs };
+  return {
+    endOffset: offset,
+    startOffset,
+    brokerEpoch,
+    fetchedMs: nowMs,
+    leaderEndOffset,
+    caughtUpMs,
+    advancedMs: offset > before.endOffset ? nowMs : before.advancedMs,
+  };
 }
 
 /**

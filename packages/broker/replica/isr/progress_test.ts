@@ -71,4 +71,11 @@ test("isLagging is nobody who has everything, however long it is silent", () => 
   assert.is(isLagging(idle, { ...moment, leaderEndOffset: 6 }), true);
 });
 
+test("a follower that repeats its offset has not advanced", () => {
+  const fetch = { startOffset: 0, brokerEpoch: 5, leaderEndOffset: 100 };
+  const first = progressAfter(firstProgress(true, 0), { ...fetch, offset: 7, nowMs: 10 });
+  assert.is(progressAfter(first, { ...fetch, offset: 7, nowMs: 20 }).advancedMs, 10);
+  assert.is(progressAfter(first, { ...fetch, offset: 8, nowMs: 20 }).advancedMs, 20);
+});
+
 test.run();
