@@ -29,7 +29,7 @@ import { RequestFrames } from "./incoming/request_frames.ts";
 import { RequestSignal } from "./incoming/request_signal.ts";
 import type { Logger } from "./logging.ts";
 import { HeldBytes, REQUEST_OVERHEAD_BYTES } from "./memory/held_bytes.ts";
-import { kindOf, type RequestKind } from "./memory/request_pool.ts";
+import { isFetchOfNode, kindOf, type RequestKind } from "./memory/request_pool.ts";
 import type { Reservation } from "./memory/reservation.ts";
 import { openFrame, runAdmitted } from "./security/gate.ts";
 
@@ -191,7 +191,12 @@ export class Connection implements Receiver {
     // A request queues once: with TLS, a large one arrives in reads of 16 KB.
     if (this.#frames.heldBytes === 0) {
       this.#pacing.apiKey = bytes[API_KEY_AT] ?? 0;
-      if (turns.isOverloaded(this.lastActiveMs)) this.#pacing.rest(bytes.length);
+      if (turns.isOverloaded(this.lastActiveMs)) {
+        const { facts } = this;
+        // The first fetch of a follower must not wait behind clients either.
+        facts.isFollower ||= isFetchOfNode(bytes, { facts, hooks: this.#dispatch.hooks });
+        this.#pacing.rest(bytes.length);
+      }
     }
     this.#cut(bytes);
     this.#pacing.adjust();

@@ -85,6 +85,8 @@ export class ReplicaFetcher {
   /** Whether the fetch in flight lacks a partition that was added since. */
   #isStale = false;
   #isFetching = false;
+  /** Whether this is a bulk fetcher whose last response was large. */
+  #hadBulk = false;
   #interruption: Timer | undefined;
   /** Set while the leader is busy: the window of the commit that waits for the next fetch. */
   #window: CommitWindow | undefined;
@@ -151,6 +153,8 @@ export class ReplicaFetcher {
   /** Ends a fetch that waits at the leader, so that the next one can name new partitions. */
   #interrupt(): void {
     if (!this.#isFetching || this.#isStale) return;
+    // Megabytes may be on their way, and a new session would begin with the same partitions.
+    if (this.#hadBulk) return;
     this.#isStale = true;
     // The session is lost with the connection, so the next fetch names all partitions.
     const delayMs = Math.max(INTERRUPT_MS, this.#spacingMs());
@@ -182,6 +186,7 @@ export class ReplicaFetcher {
         if (signal.aborted) return;
         if (this.#isStale) continue;
         this.#connection?.destroy();
+        this.#hadBulk = false;
         this.#partitions.forgetLags();
         if (failures++ === 0) {
           this.#options.tell(`Cannot fetch from broker ${this.leader}: ${reason(error)}`);
@@ -230,6 +235,7 @@ export class ReplicaFetcher {
     if (answer === undefined) return;
     const isBusy = this.kind === "regular" && clock.monotonic() - beganMs < BUSY_MS;
     const { taking, answered } = this.#takeAll(leader, answer);
+    this.#hadBulk = this.kind === "bulk" && answered.some(({ hasBulk }) => hasBulk);
     if (taking.length > 0) await Promise.all(taking);
     leader.letGo();
     // The next fetch confirms these records. One commit of the journal usually covers all of them.

@@ -11,7 +11,7 @@ import type { Replica } from "../replica/replica.ts";
 import { testTopic, testUuid } from "../testing/images.ts";
 import { ownedPartitions } from "../testing/owned.ts";
 import { FetchSession } from "./fetch_session.ts";
-import { ReplicaFetcher } from "./fetcher.ts";
+import { type FetcherKind, ReplicaFetcher } from "./fetcher.ts";
 import { type LeaderFetchResponse, LeaderLink } from "./leader.ts";
 import type { Throttle } from "../replica/throttle.ts";
 
@@ -28,7 +28,7 @@ const PARTITION = {
 } as unknown as Replica;
 
 /** A fetcher whose leader closes every connection at once. */
-function bench(isFenced = () => false) {
+function bench(isFenced = () => false, kind: FetcherKind = "regular") {
   const clock = new SimulatedClock();
   const config = configOf({ "replica.fetch.backoff.ms": "1000" });
   const connectedMs: number[] = [];
@@ -51,9 +51,9 @@ function bench(isFenced = () => false) {
     config: () => config,
     clock,
     transport: transport as Transport,
-    throttle: { holdsBack: () => false } as unknown as Throttle,
+    throttle: { holdsBack: () => false, moved: () => undefined } as unknown as Throttle,
     session: new FetchSession(),
-    kind: "regular",
+    kind,
     isFenced,
     failed: () => undefined,
     warn: () => undefined,
@@ -141,6 +141,29 @@ test("a new partition interrupts the waiting fetch of a small session within 5 m
   await clock.runUntil(106);
   assert.equal(requests, [10, 11]);
   await fetcher.stop();
+});
+
+test("a new partition does not interrupt a bulk fetcher whose responses are large", async () => {
+  const { clock, fetcher } = bench(undefined, "bulk");
+  let connections = 0;
+  const records = new Uint8Array(256 * 1024);
+  // An error spares the test a log. The size of the response counts all the same.
+  const partitions = [{ partitionIndex: 0, errorCode: 6, records }];
+  LeaderLink.reach = async () => {
+    connections++;
+    const fetch = async () => {
+      await sleep(clock, 100);
+      return { responses: [{ topicId: PARTITION.topicId, partitions }] };
+    };
+    const link = { isOpen: true, letGo: () => undefined, fetch };
+    return Object.assign(link, { destroy: () => void (link.isOpen = false) }) as never;
+  };
+  fetcher.follow(PARTITION);
+  await clock.runUntil(200);
+  fetcher.follow({ ...PARTITION, partition: 1 } as Replica);
+  await clock.runUntil(500);
+  assert.is(connections, 1);
+  await clock.runFor(fetcher.stop());
 });
 
 test("partitions that arrive one by one cause work in proportion to their number", async () => {

@@ -113,12 +113,13 @@ export class FetchReading extends PendingResult<Parts> implements ResultListener
   }
 
   async #proceedLater(reading: Promise<Parts>): Promise<void> {
+    let parts: Parts | undefined;
     try {
-      const parts = this.#proceed(await reading);
-      if (parts !== undefined) this.resolve(parts);
+      parts = this.#proceed(await reading);
     } catch (error) {
-      this.reject(error);
+      return this.reject(error);
     }
+    if (parts !== undefined) this.resolve(parts);
   }
 
   /** Adds the records of tiered storage. It responds as soon as either tier has any. */

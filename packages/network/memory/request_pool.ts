@@ -13,7 +13,9 @@ export interface RequestKind {
 
 /** Twice the default `max.request.size` of producers. */
 export const OVERSIZED_BYTES = 2 * 1024 * 1024;
-const PRODUCE = 0;
+const [PRODUCE, FETCH] = [0, 1];
+const SIZE_BYTES = 4;
+const HEAD_BYTES = 32;
 /** A broker forwards a client's request in it. */
 const ENVELOPE = 58;
 /** The client id follows the API key, the version, the correlation id and its own length. */
@@ -41,6 +43,13 @@ export function kindOf(sizeBytes: number, head: Uint8Array, sender: RequestSende
   }
   if (sizeBytes > OVERSIZED_BYTES) return { pool: "oversized", isProduce };
   return { pool: isProduce ? "produce" : "general", isProduce };
+}
+
+/** Whether a read begins with the Fetch request of another node, including its size field. */
+export function isFetchOfNode(bytes: Uint8Array, sender: RequestSender): boolean {
+  const head = bytes.subarray(SIZE_BYTES, SIZE_BYTES + HEAD_BYTES);
+  if (head.length < HEAD_BYTES || head[0] !== 0 || head[1] !== FETCH) return false;
+  return kindOf(0, head, sender).pool === "cluster";
 }
 
 function mayActAsNode({ facts, hooks }: RequestSender): boolean {
