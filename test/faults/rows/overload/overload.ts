@@ -53,7 +53,7 @@ export const OVERLOAD = scenario({
   needs: ["Linux", "root", "strace", "MinIO"],
   cases: Object.keys(VARIANTS),
   flags: {
-    partitions: { default: 2400, short: 400, min: 400, help: "the partitions that are replayed" },
+    partitions: { default: 2400, short: 900, min: 400, help: "the partitions that are replayed" },
     "phase-s": { default: 5, short: 1, help: "the seconds before and after each fault" },
     "pause-s": { default: 13, short: 2, help: "the seconds for which the follower is paused" },
     "sync-ms": { default: 50, help: "the delay of every sync" },

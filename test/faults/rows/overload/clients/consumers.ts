@@ -55,7 +55,7 @@ export function stall(crowd: Crowd, options: Consumers & CrowdOptions): Promise<
     client.stopReading();
     client.sendPart(cyclic(fetchFrames(options, target, index), index));
     crowd.served(performance.now(), 0);
-    await crowd.pause(STALL_MS);
+    await crowd.pause(Math.min(STALL_MS, options.pauseMsMax ?? Infinity));
   });
 }
 
