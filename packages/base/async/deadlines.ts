@@ -4,6 +4,8 @@
 import type { Clock, Timer } from "../clock.ts";
 
 export const NO_DEADLINE = -1;
+/** Limits how long the timer keeps a thread alive after the last entry is gone. */
+const SLEEP_MS_MAX = 1000;
 
 /** Only `Deadlines` writes the fields. */
 export interface Expiring {
@@ -17,16 +19,13 @@ export interface Expiring {
 
 export class Deadlines {
   readonly #clock: Clock;
-  readonly #sleepMsMax: number;
   /** A binary heap, earliest first. */
   readonly #heap: Expiring[] = [];
   #timer: Timer | undefined;
   #timerMs = Number.POSITIVE_INFINITY;
 
-  /** `sleepMsMax` limits how long the timer outlasts the last entry, if nothing calls `clear`. */
-  constructor(clock: Clock, sleepMsMax = Number.POSITIVE_INFINITY) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#sleepMsMax = sleepMsMax;
   }
 
   add(entry: Expiring, timeoutMs: number): void {
@@ -76,7 +75,7 @@ export class Deadlines {
   }
 
   #setTimer(timeoutMs: number, nowMs: number): void {
-    const sleepMs = Math.min(timeoutMs, this.#sleepMsMax);
+    const sleepMs = Math.min(timeoutMs, SLEEP_MS_MAX);
     this.#timer?.cancel();
     this.#timerMs = nowMs + sleepMs;
     this.#timer = this.#clock.schedule(sleepMs, this.#fire);

@@ -37,10 +37,10 @@ function counting(clock: SimulatedClock) {
 }
 
 test("each entry expires once at its deadline, unless it was removed before", async () => {
-  const request = fc.record({ at: fc.nat(50), timeout: fc.nat(80), lasts: fc.nat(80) });
+  const request = fc.record({ at: fc.nat(2000), timeout: fc.nat(3000), lasts: fc.nat(3000) });
   const property = fc.asyncProperty(fc.array(request, { maxLength: 60 }), async (requests) => {
     const clock = new SimulatedClock();
-    const deadlines = new Deadlines(clock, 30);
+    const deadlines = new Deadlines(clock);
     const run = async ({ at, timeout, lasts }: (typeof requests)[number]) => {
       await sleep(clock, at);
       const startMs = clock.monotonic();
@@ -49,7 +49,7 @@ test("each entry expires once at its deadline, unless it was removed before", as
       deadlines.add(one, timeout);
       await sleep(clock, lasts + 0.5);
       deadlines.remove(one);
-      await sleep(clock, 100);
+      await sleep(clock, 4000);
       assert.equal(expired, timeout <= lasts ? [timeout] : []);
     };
     await clock.runFor(Promise.all(requests.map(run)));
@@ -60,7 +60,7 @@ test("each entry expires once at its deadline, unless it was removed before", as
 test("requests that end in time set no timer of their own, and leave none running", async () => {
   const simulated = new SimulatedClock();
   const { clock, timers } = counting(simulated);
-  const deadlines = new Deadlines(clock, 1000);
+  const deadlines = new Deadlines(clock);
   const serve = async () => {
     for (let i = 0; i < 500; i++) {
       const one = entry(assert.unreachable);

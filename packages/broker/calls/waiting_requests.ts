@@ -8,8 +8,6 @@ import type { Clock } from "@odradek/base";
 import { Deadlines, type Expiring, NO_DEADLINE } from "@odradek/base/async/deadlines";
 import { PendingResult } from "@odradek/base/async/pending";
 
-/** Limits how long the timer keeps a thread alive after its last request. */
-const SLEEP_MS_MAX = 1000;
 const RESOLVED = Promise.resolve();
 
 export abstract class WaitingRequest<T> extends PendingResult<T> implements Expiring {
@@ -32,7 +30,7 @@ export class WaitingRequests {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#deadlines = new Deadlines(clock, SLEEP_MS_MAX);
+    this.#deadlines = new Deadlines(clock);
   }
 
   add(request: AnyRequest, timeoutMs: number): void {
