@@ -5,15 +5,55 @@ tests:
   - name: new dead letters fire, old ones do not, even after the coordinator has moved
     interval: 10s
     input_series:
-      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="failing",state="dead"}', values: "0x100 1x50" }
-      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="old",state="dead"}', values: "7x100 stale" }
-      - { series: 'odradek_queue_jobs{cluster="c",broker="2",queue="old",state="dead"}', values: "_x101 7x49" }
-      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="busy",state="waiting"}', values: "0+1x150" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="1",queue="failing"}', values: "0x100 1x50" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="1",queue="old"}', values: "7x100 stale" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="2",queue="old"}', values: "_x101 7x49" }
     promql_expr_test:
       - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples:
           - { labels: '{alertname="QueueDeadLetters",queue="failing"}', value: 1 }
+
+  - name: resent letters that are rejected again fire, although their count stays the same
+    interval: 10s
+    input_series:
+      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="again",state="dead"}', values: "5x150" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="1",queue="again"}', values: "5x100 10x49" }
+      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="fixed",state="dead"}', values: "5x100 0x49" }
+      - { series: 'odradek_queue_dead_letter_offsets{cluster="c",broker="1",queue="fixed"}', values: "5x150" }
+    promql_expr_test:
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="QueueDeadLetters",queue="again"}', value: 1 }
+
+  - name: a queue that cannot be read fires or keeps firing, unless that is brief
+    interval: 10s
+    input_series:
+      - { series: 'odradek_queue_oldest_waiting_seconds{cluster="c",broker="1",queue="stopped"}', values: "0+10x110 stale" }
+      - { series: 'odradek_queue_finished_offsets{cluster="c",broker="1",queue="stopped"}', values: "5x110 stale" }
+      - { series: 'odradek_queue_unreadable{cluster="c",broker="1",queue="stopped"}', values: "0x110 1x39" }
+      - { series: 'odradek_queue_unreadable{cluster="c",broker="1",queue="offline"}', values: "1x150" }
+      - { series: 'odradek_queue_unreadable{cluster="c",broker="1",queue="electing"}', values: "0x115 1x9 0x24" }
+    promql_expr_test:
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="QueueNotMoving",queue="stopped"}', value: 1 }
+          - { labels: '{alertname="QueueNotMoving",queue="offline"}', value: 1 }
+
+  - name: waiting jobs of unknown age fire unless the queue moves
+    interval: 10s
+    input_series:
+      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="stopped",state="waiting"}', values: "9x150" }
+      - { series: 'odradek_queue_finished_offsets{cluster="c",broker="1",queue="stopped"}', values: "5x150" }
+      - { series: 'odradek_queue_jobs{cluster="c",broker="1",queue="tiered",state="waiting"}', values: "9x150" }
+      - { series: 'odradek_queue_finished_offsets{cluster="c",broker="1",queue="tiered"}', values: "0+1x150" }
+    promql_expr_test:
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="QueueNotMoving",queue="stopped"}', value: 1 }
 
   - name: a stopped queue and a stopped scheduler fire, an old backlog that shrinks does not
     interval: 10s

@@ -69,9 +69,9 @@ export async function metricTables(port: number): Promise<string[]> {
   };
   const jobs = { waiting: 0, running: 0, delayed: 0, dead: 0, finished: 0 };
   const ages = { oldestSeconds: 0, overdueSeconds: 0 };
-  const queues = queueFamilies([
-    { queue: "q", workers: 0, ...jobs, ...ages, deadLetterTopics: [], problems: [] },
-  ]);
+  const letters = { deadLetterOffsets: 0, deadLetterTopics: [] };
+  const queue = { queue: "q", isReadable: true, workers: 0, problems: [] };
+  const queues = queueFamilies(new Map([["q", { ...queue, ...jobs, ...ages, ...letters }]]));
   const unused = [...queues, ...tls, ...tiered, ...backup, ...mirrorFamilies([link])];
   const optional = Buffer.concat(await new MetricsText().of(unused));
   const scrape = (path: string, expected: readonly RegExp[]) =>

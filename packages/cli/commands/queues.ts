@@ -1,5 +1,6 @@
 // odradek queues: counts the waiting, running, delayed and dead jobs of share groups.
 
+import { runAtMost } from "@odradek/base/async/at_most";
 import { shellWord } from "@odradek/base/texts/shell_word";
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import { kindOf } from "@odradek/operations/groups/kinds";
@@ -31,6 +32,8 @@ const COLUMNS: readonly (readonly [string, (status: QueueStatus) => Cell | null]
 ];
 /** A running scheduler commits within seconds. */
 const OVERDUE_SECONDS = 60;
+/** In an outage, each queue can take until its timeout. */
+const QUEUES_IN_FLIGHT_MAX = 16;
 
 export const queues: CliCommand = {
   name: "queues",
@@ -49,22 +52,24 @@ async function run(given: string[], flags: QueuesFlags, terminal: Terminal): Pro
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   const problems: string[] = [];
-  const all: QueueStatus[] = [];
-  for (const name of given.length > 0 ? new Set(given) : await listQueues(cluster, problems)) {
+  const names = given.length > 0 ? [...new Set(given)] : await listQueues(cluster, problems);
+  const found = new Map<string, QueueStatus>();
+  const reads = names.map((name) => async () => {
     try {
-      all.push(await readQueue(cluster, name));
+      found.set(name, await readQueue(cluster, name));
     } catch (error) {
       if (!(error instanceof BrokerRefused)) throw error;
       problems.push(`Cannot describe queue ${name}: ${error.message}`);
     }
-  }
+  });
+  await runAtMost(QUEUES_IN_FLIGHT_MAX, reads);
+  const all = names.flatMap((name) => found.get(name) ?? []);
   if (flags.json === true) terminal.print(JSON.stringify({ queues: all }));
   else if (all.length > 0) print(all, terminal);
   else if (problems.length === 0)
     terminal.remark("No queues: a queue appears with its first worker");
   for (const one of all) {
-    const isComplete = one.waiting !== null && one.delayed !== null && one.dead !== null;
-    if (!isComplete) problems.push(...one.problems);
+    if (!one.isReadable) problems.push(...one.problems);
     else if (one.problems.length > 0) terminal.remark(one.problems, "warning");
   }
   if (problems.length > 0) throw new Failure(problems);

@@ -20,7 +20,6 @@ import {
   type AuthenticationProblem,
   authenticationProblems,
 } from "@odradek/network/security/sasl/health";
-import type { QueueStatus } from "@odradek/operations/queues/status";
 import type { ClientMetricsStore } from "../client_metrics/store.ts";
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
@@ -60,7 +59,7 @@ import { type DirectoryView, directoryFamilies, trafficFamilies } from "./famili
 import { scrubbingFamilies } from "./families/scrubbing.ts";
 import { compactionFamilies } from "./families/compaction.ts";
 import { sharePartitionFamilies } from "./families/share/partitions.ts";
-import { queueFamilies } from "./families/share/queues.ts";
+import { type MeasuredQueues, queueFamilies } from "./families/share/queues.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family, ScrapeScope } from "./family.ts";
@@ -99,7 +98,7 @@ export interface ToldParts {
   /** Undefined if `odradek.group.lag.metrics` is false. */
   readonly groupLags: Pick<RecentResult<readonly LagTable[]>, "read"> | undefined;
   /** The queues among the groups of `groupLags`. */
-  readonly queues: (lags: readonly LagTable[]) => Promise<readonly QueueStatus[]>;
+  readonly queues: (lags: readonly LagTable[]) => Promise<MeasuredQueues>;
   readonly catchingUp: Pick<CatchingUp, "isOver" | "reason">;
   readonly traffic: (windowMs: number) => Promise<TrafficReport>;
 }

@@ -2,6 +2,7 @@
 // group, with the topics of `queueNames` if workers of `@odradek/client` have created them.
 
 import { keyOf, reason, type TopicPartition } from "@odradek/base";
+import { withTimeout } from "@odradek/base/async/deadline";
 import { BrokerRefused, type Cluster, type TopicView, unwrap } from "@odradek/client";
 import { queueNames, rungDelayMs } from "@odradek/protocol/queues/names";
 import { resentGroup } from "../dead_letters/resending.ts";
@@ -16,6 +17,8 @@ import { readLocks } from "./locks.ts";
 /** A number that could not be read is null, and `problems` has the reason. */
 export interface QueueStatus {
   readonly queue: string;
+  /** False if the waiting, delayed or dead jobs could not be counted. */
+  readonly isReadable: boolean;
   readonly workers: number;
   /** Ready to run. It includes the running jobs if their number is unknown. */
   readonly waiting: number | null;
@@ -24,6 +27,8 @@ export interface QueueStatus {
   readonly delayed: number | null;
   /** The records of the dead-letter topics that were not resent. */
   readonly dead: number | null;
+  /** The sum of the dead-letter topics' end offsets. Unlike `dead`, a resend does not lower it. */
+  readonly deadLetterOffsets: number | null;
   /** The age of the oldest waiting job; 0 if none waits. */
   readonly oldestSeconds: number | null;
   /** For how long the scheduler has been due to move a delayed job. */
@@ -48,43 +53,63 @@ interface Reading extends Required<QueueReadOptions> {
 type Located<P> = P & { readonly range: LogRange };
 
 const TIMESTAMP_BYTES_MAX = 8 * 1024 * 1024;
+/** The limit for one queue. The client alone would retry for as long as a coordinator is down. */
+const READ_TIMEOUT_MS = 10_000;
 const DEAD_LETTER_KEY = "errors.deadletterqueue.topic.name";
 const RESET_KEY = "share.auto.offset.reset";
 
-/** Throws BrokerRefused if the group does not exist, is not a share group or is not authorized. */
+/** Throws BrokerRefused if the share group does not exist, is not authorized or is unavailable. */
 export async function readQueue(
   cluster: Cluster,
   groupId: string,
   options: QueueReadOptions = {},
 ): Promise<QueueStatus> {
-  const { members } = unwrap((await cluster.admin.describeShareGroups([groupId])).get(groupId));
+  const { clock } = cluster;
+  const deadlineMs = clock.monotonic() + READ_TIMEOUT_MS;
+  const inTime = <T>(work: Promise<T>): Promise<T> => {
+    const timeoutMs = Math.max(0, deadlineMs - clock.monotonic());
+    return withTimeout(work, { clock, timeoutMs, orElse: throwTimeout });
+  };
+  const described = await inTime(cluster.admin.describeShareGroups([groupId]));
+  const { members } = unwrap(described.get(groupId));
   const { readTimes = (some) => fetchRecordTimes(cluster, some, TIMESTAMP_BYTES_MAX) } = options;
   const reading: Reading = { cluster, groupId, readTimes, problems: [] };
   const attempt = <T>(what: string, work: Promise<T>): Promise<T | undefined> =>
-    work.catch((error: unknown) => {
+    inTime(work).catch((error: unknown) => {
       reading.problems.push(`Cannot read ${what} of queue ${groupId}: ${reason(error)}`);
       return undefined;
     });
-  const configs = await readConfigs(reading);
-  const [ready, delays] = await Promise.all([
+  const configs = await inTime(readConfigs(reading));
+  const ownLetters = configs.get(DEAD_LETTER_KEY) || queueNames(groupId).deadLetters;
+  const readingDelays = attempt("the delayed jobs", readDelayed(reading));
+  const [ready, delays, letters] = await Promise.all([
     attempt("the waiting jobs", readReady(reading, configs.get(RESET_KEY) === "earliest")),
-    attempt("the delayed jobs", readDelayed(reading)),
+    readingDelays,
+    readingDelays.then((found) =>
+      attempt("the dead letters", readDead(reading, [ownLetters, found?.letters])),
+    ),
   ]);
-  const names = [configs.get(DEAD_LETTER_KEY) || queueNames(groupId).deadLetters, delays?.letters];
-  const letters = await attempt("the dead letters", readDead(reading, names));
   return {
     queue: groupId,
+    isReadable: ready !== undefined && delays !== undefined && letters !== undefined,
     workers: members.length,
     waiting: ready?.waiting ?? null,
     running: ready?.running ?? null,
     delayed: delays?.delayed ?? null,
     dead: letters?.dead ?? null,
+    // The scheduler names one of the topics. A partial sum would later look like new dead letters.
+    deadLetterOffsets: (delays && letters?.endOffsets) ?? null,
     oldestSeconds: ready?.oldestSeconds ?? null,
     overdueSeconds: delays?.overdueSeconds ?? null,
     finished: ready?.finished ?? null,
     deadLetterTopics: letters?.topics ?? [],
-    problems: reading.problems,
+    problems: [...reading.problems],
   };
+}
+
+function throwTimeout(): never {
+  const what = `A coordinator or leader was unavailable for ${READ_TIMEOUT_MS / 1000} s`;
+  throw new BrokerRefused("REQUEST_TIMED_OUT", `${what}: see odradek health --cluster`);
 }
 
 /** Without DescribeConfigs, the defaults of a queue are assumed. */
@@ -163,9 +188,11 @@ async function readDelayed(reading: Reading) {
 async function readDead({ cluster }: Reading, names: readonly (string | undefined)[]) {
   const topics: string[] = [];
   let dead = 0;
+  let endOffsets = 0;
   for (const topic of new Set(names.flatMap((name) => name ?? []))) {
     const partitions = await partitionsOf(cluster, topic);
     if (partitions.length > 0) topics.push(topic);
+    endOffsets += sum(partitions.map(({ range }) => range.end));
     if (partitions.every(({ range }) => range.start === range.end)) continue;
     const committed = await cluster.admin.listGroupOffsets(resentGroup(topic));
     for (const { partition, range } of partitions) {
@@ -174,7 +201,7 @@ async function readDead({ cluster }: Reading, names: readonly (string | undefine
       dead += range.end - range.start - (resent ?? 0);
     }
   }
-  return { dead, topics };
+  return { dead, endOffsets, topics };
 }
 
 /** Empty if the topic does not exist. */
@@ -200,7 +227,10 @@ async function withRanges<P extends TopicPartition>(
     topics: cluster.view.topics.values(),
   });
   const missing = partitions.filter((one) => !ranges.has(keyOf(one))).map(placeName);
-  if (missing.length > 0) throw new Error(`no offsets for ${counted("partition", missing)}`);
+  if (missing.length > 0) {
+    const what = `No leader returned the offsets of ${counted("partition", missing)}`;
+    throw new Error(`${what}: see odradek health --cluster`);
+  }
   return partitions.map((one) => ({ ...one, range: ranges.get(keyOf(one)) as LogRange }));
 }
 

@@ -126,6 +126,8 @@ test("the metrics have the same counts", async ({ port }) => {
   for (const [state, count] of Object.entries({ waiting: 8, running: 2, delayed: 3, dead: 2 })) {
     assert.match(served, `odradek_queue_jobs{queue="mailers",state="${state}"} ${count}\n`);
   }
+  assert.match(served, 'odradek_queue_unreadable{queue="mailers"} 0\n');
+  assert.match(served, 'odradek_queue_dead_letter_offsets{queue="mailers"} 3\n', "one is resent");
   assert.match(served, /odradek_queue_oldest_waiting_seconds\{queue="mailers"\} 3[67]\d\d/);
   assert.match(served, /odradek_queue_overdue_seconds\{queue="mailers"\} 3[5-7]\d\d/);
 });

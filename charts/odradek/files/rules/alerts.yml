@@ -335,7 +335,7 @@ groups:
           summary: Hanging transactions block read_committed consumers of {{ $value }} partitions led by {{ $labels.broker }}
           description: Run `odradek transactions find-hanging --broker-id` with the node.id of this broker. Abort only the transactions that it lists, since others may still commit.
       - alert: QueueDeadLetters
-        expr: max by (cluster, queue) (odradek_queue_jobs{state="dead"}) - min by (cluster, queue) (min_over_time(odradek_queue_jobs{state="dead"}[15m])) > 0
+        expr: max by (cluster, queue) (odradek_queue_dead_letter_offsets) - min by (cluster, queue) (min_over_time(odradek_queue_dead_letter_offsets[15m])) > 0
         for: 10s
         labels: { severity: warning }
         annotations:
@@ -343,12 +343,12 @@ groups:
           description: Run `odradek queues` for the dead-letter topic, `odradek dead-letters list` for the reasons, and `odradek dead-letters resend` after the fix.
       # Tune: the longest time for which all workers may be busy without finishing a job.
       - alert: QueueNotMoving
-        expr: (max by (cluster, queue) (odradek_queue_oldest_waiting_seconds) > 300 unless max by (cluster, queue) (changes(odradek_queue_finished_offsets[5m])) > 0) or max by (cluster, queue) (odradek_queue_overdue_seconds) > 300
+        expr: ((max by (cluster, queue) (odradek_queue_oldest_waiting_seconds) > 300 or (max by (cluster, queue) (odradek_queue_jobs{state="waiting"}) > 0 unless on (cluster, queue) odradek_queue_oldest_waiting_seconds)) unless max by (cluster, queue) (changes(odradek_queue_finished_offsets[5m])) > 0) or max by (cluster, queue) (odradek_queue_overdue_seconds) > 300 or min by (cluster, queue) (odradek_queue_unreadable) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Queue {{ $labels.queue }} is not moving, and a job has waited for {{ $value | humanizeDuration }}
-          description: Run `odradek queues`. Start workers if there are none, and otherwise see their logs. Delayed jobs need a worker of @odradek/client or its scheduler.
+          summary: Queue {{ $labels.queue }} is not moving, or its jobs cannot be counted
+          description: Run `odradek queues`, which names what it cannot read. Start workers if there are none, and otherwise see their logs. Delayed jobs need a worker of @odradek/client or its scheduler.
       - alert: DeadLettersFailing
         expr: odradek_share_dead_letters_pending > 0 and increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[1m]) > 0
         for: 2m

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { nameLink, stats } from "../components/basics.ts";
-import { loaded } from "../components/states.ts";
+import { loaded, notice } from "../components/states.ts";
 import { type OutputOf, useQuery } from "../lib/api.ts";
 import { div, p } from "../lib/dom.ts";
 import { count, duration, plural } from "../lib/format.ts";
@@ -16,7 +16,9 @@ const OVERDUE_SECONDS = 60;
 export function QueueJobs({ groupId }: { readonly groupId: string }) {
   return loaded(useQuery("groups.queue", { groupId }), (queue) => [
     jobCounts(queue),
-    queue.problems.map((problem) => p("muted", problem)),
+    queue.problems.map((problem) =>
+      queue.isReadable ? p("muted", problem) : notice("error", problem),
+    ),
   ]);
 }
 
@@ -24,11 +26,13 @@ function jobCounts(queue: QueueStatus): VNode {
   const { waiting, oldestSeconds, overdueSeconds, deadLetterTopics } = queue;
   const isOverdue = (overdueSeconds ?? 0) >= OVERDUE_SECONDS;
   const links = deadLetterTopics.map((topic) => nameLink(topic, topicUrl(topic)));
+  const withoutTopics = queue.dead === null ? "Cannot be read" : "No dead-letter topic";
+  const withoutJobs = waiting === null ? "Cannot be read" : "Jobs that are ready to run";
   return stats([
     {
       label: "Waiting",
       value: count(waiting),
-      note: waiting ? `Oldest: ${duration(oldestSeconds)}` : "Jobs that are ready to run",
+      note: waiting ? `Oldest: ${duration(oldestSeconds)}` : withoutJobs,
     },
     { label: "Running", value: count(queue.running), note: plural(queue.workers, "worker") },
     {
@@ -39,7 +43,7 @@ function jobCounts(queue: QueueStatus): VNode {
     {
       label: "Dead",
       value: count(queue.dead),
-      note: links.length > 0 ? div("stack", links) : "No dead-letter topic",
+      note: links.length > 0 ? div("stack", links) : withoutTopics,
     },
   ]);
 }

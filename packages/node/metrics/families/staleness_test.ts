@@ -31,7 +31,7 @@ async function scrape(values: Readonly<Record<string, number>>): Promise<string>
     directories: async () => [],
     groupCounts: { read: async () => [] },
     groupLags: undefined,
-    queues: async () => [],
+    queues: async () => new Map(),
     catchingUp: { isOver: true, reason: () => undefined },
     traffic: () => Promise.reject(new Error("Not used")),
   });

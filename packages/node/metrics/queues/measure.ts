@@ -15,7 +15,7 @@ const QUEUES_IN_FLIGHT_MAX = 4;
 const MEASURE_MS_MAX = 30_000;
 const TIMESTAMP_BYTES_MAX = 1024 * 1024;
 
-/** Omits the queues that cannot be read. */
+/** Omits the queues whose groups cannot be described. */
 export async function measureQueues(
   context: LookupContext,
   groupIds: readonly string[],
@@ -35,10 +35,13 @@ export async function measureQueues(
     try {
       if (systemClock.monotonic() > deadlineMs) throw new Error("other queues took too long");
       const status = await readQueue(cluster, groupId, { readTimes });
-      for (const problem of status.problems) logger.debug(problem);
+      for (const problem of status.problems) {
+        if (status.isReadable) logger.debug(problem);
+        else lines.warn("queue", problem);
+      }
       all.push(status);
     } catch (error) {
-      lines.warn("queue", `Metrics omit queue ${groupId}: ${reason(error)}`);
+      lines.warn("queue", `Cannot read queue ${groupId}: ${reason(error)}`);
     }
   });
   await runAtMost(QUEUES_IN_FLIGHT_MAX, reads);

@@ -2,7 +2,7 @@
 
 import type { Clock } from "@odradek/base";
 import { RareLines } from "@odradek/network";
-import type { QueueStatus } from "@odradek/operations/queues/status";
+import type { MeasuredQueues } from "../families/share/queues.ts";
 import type { LagTable } from "../groups/group_lags.ts";
 import type { LookupContext } from "../groups/log_lookups.ts";
 import { RecentResult } from "../groups/recent_result.ts";
@@ -10,7 +10,7 @@ import { RecentResult } from "../groups/recent_result.ts";
 export function recentQueues(
   context: LookupContext,
   clock: Clock,
-): (lags: readonly LagTable[]) => Promise<readonly QueueStatus[]> {
+): (lags: readonly LagTable[]) => Promise<MeasuredQueues> {
   const { logger } = context;
   const lines = new RareLines(clock, logger);
   let groupIds: readonly string[] = [];
@@ -20,9 +20,9 @@ export function recentQueues(
   );
   return async (lags) => {
     const own = lags.flatMap(({ groups }) => groups.filter(({ type }) => type === "share"));
-    if (own.length === 0) return [];
+    if (own.length === 0) return new Map();
     groupIds = own.map(({ id }) => id);
-    const current = new Set(groupIds);
-    return ((await recent.read()) ?? []).filter(({ queue }) => current.has(queue));
+    const measured = new Map((await recent.read())?.map((status) => [status.queue, status]));
+    return new Map(own.map(({ id }) => [id, measured.get(id)]));
   };
 }
