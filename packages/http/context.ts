@@ -51,6 +51,8 @@ export interface AppAccess {
   /** The listener's SASL mechanisms; empty if it has none. */
   readonly mechanisms: readonly string[];
   readonly hasAuthorizer: boolean;
+  /** Whether the node has an authorizer, or any listener that requires authentication. */
+  readonly isSecured: boolean;
   /**
    * Verifies a secret. Successes are cached until the users change, so it may be called for each
    * request. Throws HttpError 401, or 429 after many failures.

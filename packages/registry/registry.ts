@@ -29,7 +29,7 @@ export interface RegistryOptions {
 }
 
 export class SchemaRegistry implements HttpApp {
-  readonly #api: ApiOptions;
+  readonly #api: ApiOptions & { readonly store: SchemaStore };
 
   /** Starts to load `_schemas`. Requests wait for that. */
   constructor(options: RegistryOptions) {
@@ -50,6 +50,17 @@ export class SchemaRegistry implements HttpApp {
 
   handle(request: HttpRequest): Promise<HttpResponse> {
     return handleRequest(request, this.#api);
+  }
+
+  /** Responds like `handle`, but a write is only decided: nothing is stored or audited. */
+  dryRun(request: HttpRequest): Promise<HttpResponse> {
+    const real = this.#api.store;
+    const store: ApiOptions["store"] = {
+      read: (query) => real.read(query),
+      readImmutable: (query) => real.readImmutable(query),
+      write: (decide) => real.read((state) => decide(state).reply),
+    };
+    return handleRequest(request, { ...this.#api, store, audit: undefined });
   }
 
   errorResponse(error: HttpError): HttpResponse {

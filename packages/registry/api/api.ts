@@ -8,7 +8,6 @@ import { Analysis } from "../analysis/analysis.ts";
 import type { Analyzer } from "../analysis/analyzer.ts";
 import { RegistryError } from "../errors.ts";
 import { contextNamed, DEFAULT_CONTEXT } from "../model/subject.ts";
-import type { SchemaStore } from "../store/store.ts";
 import { auditedHandler } from "./audit.ts";
 import { type ApiCall, type RegistryRoute, BareSchema, LazyList } from "./call.ts";
 import { readQuery } from "./inputs.ts";
@@ -20,7 +19,7 @@ import { SUBJECT_ROUTES } from "./subjects.ts";
 export interface ApiOptions {
   readonly clusterId: string;
   readonly access: RegistryAccess;
-  readonly store: SchemaStore;
+  readonly store: ApiCall["store"];
   readonly analyzer: Analyzer;
   readonly clock: Clock;
   readonly sizeBytesMax: number;

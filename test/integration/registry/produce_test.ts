@@ -1,6 +1,6 @@
 // Tests `POST /topics/NAME`: its formats, its security, and that a rejected request writes nothing.
 
-import { bytes, type Cluster, topic } from "@odradek/client";
+import { bytes, type Cluster, topic, unwrap } from "@odradek/client";
 import { recordDecoder, schemaRegistry } from "@odradek/serdes";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
@@ -22,10 +22,17 @@ const ORDER = JSON.stringify({
   ],
 });
 
+const WITH_SCHEMAS = {
+  key_schema: '"string"',
+  value_schema: '"long"',
+  records: [{ key: "k", value: 1 }],
+};
+
 /** A string is sent as it is. */
 function poster(broker: TestBroker, options: RegistryClientOptions = {}) {
   return (format: string, path: string, body: object | string) => {
-    const headers = { "content-type": `application/vnd.kafka.${format}.v2+json` };
+    const type = `application/vnd.kafka.${format}.v2+json`;
+    const headers = { ...options.headers, "content-type": type };
     const client = new RegistryClient(broker.registryUrl, { ...broker.tls, ...options, headers });
     const text = typeof body === "string" ? body : JSON.stringify(body);
     return client.send(`POST /topics/${path}`, Buffer.from(text));
@@ -216,6 +223,83 @@ test("the owner of a client certificate is not replaced by the anonymous user", 
   const { status, body } = await poster(broker)("json", "t", { records: [{ value: 1 }] });
   assert.is(status, 403);
   assert.match(body.message, "security.listener");
+});
+
+test("a secured node accepts no anonymous records, and still serves schemas", async () => {
+  const security = { "odradek.schema.registry.security.listener": "PLAINTEXT" };
+  const sasl = { users: { admin: "a" } };
+  const setups = [
+    { config: AUTHORIZER },
+    { sasl, config: security },
+    { sasl, config: { ...security, ...AUTHORIZER } },
+    { tls: "mutual", config: security },
+  ] as const;
+  for (const setup of setups) {
+    await using broker = await startBroker({ registry: true, topics: ["t"], ...setup });
+    const { status, body } = await poster(broker)("json", "t", { records: [{ value: 1 }] });
+    assert.is(status, 403, JSON.stringify(setup));
+    assert.match(body.message, "requires authentication");
+    assert.equal(await new RegistryClient(broker.registryUrl).ok("GET /subjects"), []);
+    assert.equal(await broker.records("t"), []);
+  }
+});
+
+test("internal topics cannot be written", async () => {
+  await using broker = await startBroker({ registry: true });
+  await schemaRegistry(broker.registryUrl).register("t-value", { schema: ORDER });
+  const before = await broker.records("_schemas");
+  const names = ["consumer_offsets", "transaction_state", "share_group_state", "cluster_metadata"];
+  for (const name of ["_schemas", ...names.map((one) => `__${one}`)]) {
+    const { status, body } = await poster(broker)("json", name, { records: [{ key: 1 }] });
+    assert.is(status, 403, name);
+    assert.match(body.message, "is internal");
+  }
+  assert.equal(await broker.records("_schemas"), before);
+});
+
+test("no schema stays registered if the other one or the brokers reject the request", async () => {
+  const sasl = { users: { admin: "a", alice: "secret" } };
+  const topics = ["aliased", "frozen", "remote", "fine"];
+  await using broker = await startBroker({ registry: true, sasl, topics, config: AUTHORIZER });
+  await using kafka = broker.connect();
+  const acl = { resourceType: "topic", principal: "User:alice", permission: "allow" } as const;
+  const write = { ...acl, operation: "write" } as const;
+  await kafka.admin.createAcls([
+    ...topics.map((resourceName) => ({ ...write, resourceName })),
+    { ...write, resourceName: "remote", permission: "deny", host: "127.0.0.1" },
+    { ...acl, resourceName: "shared", operation: "read" },
+  ]);
+  const admin = new RegistryClient(broker.registryUrl, { auth: "admin:a" });
+  await admin.ok("PUT /config/aliased-value", { alias: "shared" });
+  await admin.ok("PUT /mode/frozen-value", { mode: "READONLY" });
+  const post = poster(broker, { auth: "alice:secret", localAddress: "127.0.0.2" });
+  const statuses = { aliased: 403, frozen: 422, remote: 403, fine: 200 };
+  for (const [name, expected] of Object.entries(statuses)) {
+    const { status, body } = await post("avro", name, WITH_SCHEMAS);
+    assert.is(status, expected, `${name}: ${body.message}`);
+    const subjects = status === 200 ? ["fine-key", "fine-value"] : [];
+    assert.equal(await admin.ok("GET /subjects"), subjects, name);
+  }
+});
+
+test("a user's quota delays that user's next request, and no other's", async () => {
+  const sasl = { users: { admin: "a", alice: "secret" } };
+  await using broker = await startBroker({ registry: true, sasl, topics: ["t"] });
+  await using kafka = broker.connect();
+  const entity = { user: "alice", "client-id": "odradek-http" };
+  (await kafka.admin.alterQuotas([{ entity, set: { producer_byte_rate: 1000 } }])).forEach(unwrap);
+  const send = async (auth: string, value: string) => {
+    const { body } = await poster(broker, { auth })("json", "t", { records: [{ value }] });
+    return (body.offsets as { readonly offset: number }[])[0]?.offset;
+  };
+  // It exceeds the quota's window of 10 s by 15 s.
+  const large = "x".repeat(25_000);
+  assert.is(await send("admin:a", large), 0);
+  assert.is(await send("alice:secret", large), 1);
+  const throttled = send("alice:secret", "next");
+  for (const offset of [2, 3, 4, 5]) assert.is(await send("admin:a", large), offset);
+  await broker.clock.advance(15_000);
+  assert.is(await throttled, 6);
 });
 
 test.run();

@@ -21,6 +21,7 @@ import {
   readListenerTls,
   readUsableLogins,
 } from "@odradek/metadata/configs/mod";
+import { authenticates } from "@odradek/metadata/configs/node/exposure";
 import {
   ANONYMOUS,
   type Logger,
@@ -93,6 +94,11 @@ export class NodeAccess implements AppAccess {
 
   get hasAuthorizer(): boolean {
     return this.#authorizer !== undefined;
+  }
+
+  get isSecured(): boolean {
+    const { node, config } = this.#options;
+    return this.hasAuthorizer || node.listeners.some((one) => authenticates(config(), one));
   }
 
   async signIn(secret: UserSecret, request: Pick<HttpRequest, "clientAddress">): Promise<SignedIn> {

@@ -36,6 +36,8 @@ export interface EncoderRequest {
   readonly body: ProduceBody;
   /** It acts as the request's user. */
   readonly registry: SchemaRegistryClient;
+  /** Like `registry`, but it stores nothing. */
+  readonly dryRun: SchemaRegistryClient;
 }
 
 const JSON_ENCODER: PartEncoder = { encode: (value) => Buffer.from(JSON.stringify(value)) };
@@ -69,13 +71,13 @@ export class Encoders {
       );
     }
     const subject = `${request.topic}-${part}`;
-    return await this.#withSchema(request.registry, { format, part, subject, source }).catch(
+    return await this.#withSchema(request, { format, part, subject, source }).catch(
       (error: unknown) => throwSchemaError(part, error),
     );
   }
 
   async #withSchema(
-    registry: SchemaRegistryClient,
+    { registry, dryRun }: EncoderRequest,
     { format, part, subject, source }: SchemaChoice,
   ): Promise<PartEncoder> {
     const schemaType = SCHEMA_TYPES[format];
@@ -90,12 +92,8 @@ export class Encoders {
     const schema = { schemaType, schema: source, references: [] };
     const existing = await registry.lookup(subject, schema);
     if (existing !== undefined) return await this.#registered(registry, existing, existing.id);
-    const { isCompatible, messages } = await registry.check(subject, schema);
-    if (messages[0]?.startsWith("Invalid schema") === true) throw new InvalidSchema(messages[0]);
-    if (!isCompatible) {
-      const message = `The schema is incompatible with subject ${subject}: ${messages.join("; ")}`;
-      throw new ProduceError("INCOMPATIBLE_SCHEMA", message);
-    }
+    // Unlike a compatibility check, this covers permissions, the subject's mode and size limits.
+    await dryRun.register(subject, schema);
     const encoder = await newEncoder(registry, { ...schema, id: NO_ID });
     return {
       encode: (value) => encoder.encode(JSON.stringify(value)),

@@ -5,7 +5,7 @@ import { reason } from "@odradek/base";
 import { BrokerRefused, type Delivery } from "@odradek/client";
 import { type HttpResponse, jsonResponse } from "@odradek/http";
 import { ProduceError, RESPONSE_HEADERS } from "./errors.ts";
-import type { PreparedRecords } from "./records.ts";
+import type { SchemaIds } from "./records.ts";
 
 /** The `error_code` of a record. */
 const NOT_RETRIABLE = 1;
@@ -13,7 +13,7 @@ const RETRIABLE = 2;
 
 export function responseOf(
   outcomes: readonly PromiseSettledResult<Delivery>[],
-  { schemaIds }: PreparedRecords,
+  schemaIds: SchemaIds,
 ): HttpResponse {
   const errors = new Map<unknown, ProduceError>();
   const offsets = outcomes.map((outcome) => {

@@ -10,7 +10,7 @@ import {
   Router,
   serveLocal,
 } from "@odradek/http";
-import { ANONYMOUS } from "@odradek/network";
+import type { SchemaRegistry } from "@odradek/registry";
 import { schemaRegistry } from "@odradek/serdes";
 import { localFetch } from "../local_fetch.ts";
 import { formatOf, parseBody, quoted } from "./body.ts";
@@ -18,13 +18,14 @@ import { COPIES, ProduceBudget, type RequestMemory } from "./budget.ts";
 import { Encoders } from "./encoding.ts";
 import { ProduceError } from "./errors.ts";
 import { responseOf } from "./outcomes.ts";
+import { checkBrokerPermission, checkPermission } from "./permissions.ts";
 import { UserProducers } from "./producers.ts";
-import { type PreparedRecords, prepareRecords, type RecordOptions } from "./records.ts";
+import { type PreparedRecords, prepareRecords, registerSchemas } from "./records.ts";
 import type { TopicRules } from "./topic_rules.ts";
 
 export interface ProduceApiOptions {
   readonly context: AppContext;
-  readonly registry: HttpApp & Pick<RecordOptions, "verify">;
+  readonly registry: HttpApp & Pick<SchemaRegistry, "verify" | "dryRun">;
   readonly rulesOf: (topic: string) => Promise<TopicRules | undefined>;
   /** The part of the memory plan for requests in progress. */
   readonly memoryBytes: number;
@@ -66,21 +67,16 @@ export class ProduceApi {
     const { topic = "" } = params;
     const user = `${principal.type}:${principal.name}`;
     const caller = { principal, clientAddress: request.clientAddress, api: route };
-    // Brokers see this node's address, so only this check applies an ACL for the client's host.
-    if (!access.authorize(caller, "Write", { type: "Topic", name: topic })) {
-      throw new ProduceError("FORBIDDEN", `${user} needs Write on topic ${quoted(topic)}`);
-    }
-    if (credentials === undefined && principal !== ANONYMOUS) {
-      throw new ProduceError(
-        "FORBIDDEN",
-        `The node cannot produce as ${user}, because it cannot pass a client certificate on: ` +
-          "set odradek.schema.registry.security.listener to a listener with SASL",
-      );
-    }
+    checkPermission(access, { caller, credentials, topic });
     const partition = partitionOf(params["partition"]);
     using reservation = this.#budget.reserve(`${request.clientAddress} ${user}`);
     const prepared = await this.#prepare(request, { caller, topic, partition, reservation });
     using borrowed = this.#producers.borrow(credentials);
+    if (Object.values(prepared.encoders).some(({ register }) => register !== undefined)) {
+      await checkBrokerPermission(borrowed.cluster, topic);
+    }
+    // The first write: whatever can reject the request must precede it.
+    const schemaIds = await registerSchemas(prepared);
     const outcomes = await Promise.allSettled(
       prepared.records.map(({ partition: chosen, ...record }) =>
         borrowed.producer.send({
@@ -91,7 +87,7 @@ export class ProduceApi {
       ),
     );
     if (outcomes.some(({ status }) => status === "rejected")) borrowed.retire();
-    return responseOf(outcomes, prepared);
+    return responseOf(outcomes, schemaIds);
   }
 
   close(): void {
@@ -110,7 +106,12 @@ export class ProduceApi {
     const body = parseBody(bytes, format);
     const headerCount = body.records.reduce((sum, { headers }) => sum + headers.length, 0);
     reservation.grow(RECORD_BYTES * (body.records.length + headerCount));
-    const encoding = { topic, body, registry: this.#registryFor(target.caller) };
+    const encoding = {
+      topic,
+      body,
+      registry: this.#registryFor(target.caller, "handle"),
+      dryRun: this.#registryFor(target.caller, "dryRun"),
+    };
     const key = await this.#encoders.of("key", encoding);
     const value = await this.#encoders.of("value", encoding);
     let reservedBytes = bytes.length;
@@ -128,9 +129,14 @@ export class ProduceApi {
     });
   }
 
-  #registryFor(caller: Caller) {
+  #registryFor(caller: Caller, method: "handle" | "dryRun") {
     const { registry, context } = this.#options;
-    const fetch = localFetch(caller, (local) => serveLocal(registry, local, context.logger));
+    const app: HttpApp = {
+      handle: (request) => registry[method](request),
+      errorResponse: (error) => registry.errorResponse(error),
+      close: () => Promise.resolve(),
+    };
+    const fetch = localFetch(caller, (local) => serveLocal(app, local, context.logger));
     const onWarning = ({ message }: { message: string }): void => context.logger.debug(message);
     const options = { fetch, onWarning, retries: 0, timeoutMs: REGISTRY_TIMEOUT_MS };
     return schemaRegistry("http://registry", options);

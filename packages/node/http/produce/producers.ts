@@ -29,6 +29,7 @@ interface UserClient {
 
 /** Disposing returns it to the pool. */
 export interface BorrowedProducer extends Disposable {
+  readonly cluster: Cluster;
   readonly producer: Producer;
   /** Makes later requests use a new producer, since some errors stop one permanently. */
   retire(): void;
@@ -64,7 +65,12 @@ export class UserProducers {
         this.#close(client);
       });
     };
-    return { producer: client.producer, retire, [Symbol.dispose]: release };
+    return {
+      cluster: client.cluster,
+      producer: client.producer,
+      retire,
+      [Symbol.dispose]: release,
+    };
   }
 
   close(): void {

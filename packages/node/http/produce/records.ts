@@ -30,29 +30,36 @@ export interface RecordOptions {
 
 export interface PreparedRecords {
   readonly records: readonly EncodedRecord[];
-  readonly schemaIds: Readonly<Record<KeyOrValue, number | null>>;
+  readonly encoders: RecordOptions["encoders"];
 }
+
+export type SchemaIds = Readonly<Record<KeyOrValue, number | null>>;
 
 /** The most that the fields of a record, and the lengths of a header, can take. */
 const RECORD_OVERHEAD_BYTES = 21;
 const HEADER_OVERHEAD_BYTES = 8;
 
-/** Throws ProduceError. */
+/** Writes nothing. Throws ProduceError. */
 export async function prepareRecords(
   body: ProduceBody,
   options: RecordOptions,
 ): Promise<PreparedRecords> {
   const records = encodeAll(body, options);
   await checkSchemaIds(records, options);
+  return { records, encoders: options.encoders };
+}
+
+/** Registers the new schemas, and sets their ids in the records. Throws ProduceError. */
+export async function registerSchemas({ records, encoders }: PreparedRecords): Promise<SchemaIds> {
   const schemaIds: Record<KeyOrValue, number | null> = { key: null, value: null };
   for (const part of PARTS) {
-    const { schemaId = null, register } = options.encoders[part];
+    const { schemaId = null, register } = encoders[part];
     const id = await register?.();
     schemaIds[part] = id ?? schemaId;
     if (id === undefined) continue;
     for (const { [part]: bytes } of records) if (bytes !== null) setSchemaId(bytes, id);
   }
-  return { records, schemaIds };
+  return schemaIds;
 }
 
 function encodeAll({ format, records }: ProduceBody, options: RecordOptions): EncodedRecord[] {
