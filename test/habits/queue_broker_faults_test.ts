@@ -102,6 +102,34 @@ for (const [name, fault] of Object.entries(FAULTS)) {
     }));
 }
 
+test("a long job survives a leader that fails without closing its connections", () =>
+  Stage.run(
+    async (stage) => {
+      const { scenario } = stage;
+      await stage.write(1);
+      const app = stage.launch();
+      const signals: AbortSignal[] = [];
+      void app.kafka.queue(GROUP).run(INPUT, async ({ offset }, { signal }) => {
+        signals.push(signal);
+        await app.sleep(OUTAGE_MS);
+        stage.done.push(offset);
+      });
+      await scenario.sleep(10_000);
+      const leader = app.kafka.view.topics.get(INPUT.name)?.partitions[0]?.leader ?? 1;
+      await pause(stage, scenario.brokers.machines[leader - 1] as Machine);
+      await stage.untilDone();
+      assert.equal(
+        signals.map(({ aborted }) => aborted),
+        [false],
+      );
+    },
+    3,
+    {
+      "share.coordinator.state.topic.replication.factor": "3",
+      "share.coordinator.state.topic.min.isr": "2",
+    },
+  ));
+
 test("a minute after a pause, a worker's crash uses a delivery again", () =>
   Stage.run(async (stage) => {
     const { scenario } = stage;

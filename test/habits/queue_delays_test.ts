@@ -184,6 +184,79 @@ test("a retry goes to a worker of its own topic", () =>
     assert.equal(foreign, []);
   }));
 
+test("with key order, a handler that hangs gets its attempts and its backoff", () =>
+  Stage.run(async (stage) => {
+    const starts: number[] = [];
+    await configure(stage, { "odradek.share.key.order.enable": "true" });
+    await send(stage, [["hangs", 0]]);
+    const app = stage.launch();
+    const hang = (): Promise<void> => new Promise(() => starts.push(app.ports.clock.now()));
+    const retry = { maxAttempts: 2, initialMs: 60_000 };
+    void app.kafka.queue(GROUP).run(INPUT, hang, { concurrency: 5, timeoutMs: 1000, retry });
+    await stage.scenario.sleep(200_000);
+    const [firstMs = 0, secondMs = 0] = starts;
+    assert.is(starts.length, 2);
+    assert.ok(secondMs - firstMs > 60_000);
+    assert.equal(await stage.values(NAMES.deadLetters), ["hangs"]);
+  }));
+
+test("a retry of a topic that no worker consumes backs off, and becomes a dead letter", () =>
+  Stage.run(async (stage) => {
+    const { scenario } = stage;
+    await scenario.create("other");
+    const { queue } = worker(stage, []);
+    await scenario.until(() => queue.health === "reading");
+    await using producer = scenario.operator.producer();
+    const headers = [
+      { key: "odradek.job.topic", value: "other" },
+      { key: "odradek.job.passes", value: "98" },
+    ];
+    await producer.send({ topic: NAMES.due, value: "orphan", headers });
+    await scenario.sleep(195_000);
+    assert.equal(await stage.values(NAMES.deadLetters), []);
+    await scenario.sleep(10_000);
+    assert.equal(await stage.values(NAMES.deadLetters), ["orphan"]);
+  }));
+
+test("a due job outlasts the cluster's retention, and is deleted once it has run", () =>
+  Stage.run(
+    async (stage) => {
+      const { scenario } = stage;
+      const starts: Start[] = [];
+      const scheduler = stage.launch().kafka.queue(GROUP);
+      void scheduler.schedule();
+      await scenario.until(() => scheduler.health === "reading");
+      await using producer = scenario.operator.producer();
+      const headers = [{ key: "odradek.job.topic", value: INPUT.name }];
+      await producer.send({ topic: NAMES.delayed, partition: 0, value: "due", headers });
+      await scenario.sleep(100_000);
+      assert.equal(await stage.values(NAMES.due), ["due"]);
+      worker(stage, starts);
+      await scenario.until(() => starts.length === 1);
+      // The stored start offset passes a job only with the next acknowledgement.
+      await send(stage, [["next", 10_000]]);
+      await scenario.sleep(70_000);
+      assert.equal([starts.length, await stage.values(NAMES.due)], [2, ["next"]]);
+    },
+    1,
+    { "log.retention.ms": "10000", "log.retention.check.interval.ms": "5000" },
+  ));
+
+test("a queue without a known job topic has three replicas", () =>
+  Stage.run(
+    async (stage) => {
+      const { kafka } = stage.launch();
+      const scheduler = kafka.queue(GROUP);
+      void scheduler.schedule();
+      await stage.scenario.until(() => scheduler.health === "reading");
+      for (const name of [NAMES.delayed, NAMES.due, NAMES.deadLetters]) {
+        assert.is((await kafka.topic(name)).partitions[0]?.replicas.length, 3);
+      }
+    },
+    3,
+    { "default.replication.factor": "1" },
+  ));
+
 test("a queue continues after its topics are deleted", () =>
   Stage.run(async (stage) => {
     const { scenario } = stage;

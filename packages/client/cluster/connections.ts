@@ -192,6 +192,26 @@ export class Connections implements AsyncDisposable {
     this.#metadata.invalidate();
   }
 
+  /**
+   * Invalidates the metadata if another broker reports that an unresponsive node has left the
+   * cluster, or has lost a partition of these topics. Throws as `ask`.
+   */
+  async checkLeader(id: number, topics: readonly string[]): Promise<void> {
+    const { view } = this;
+    const node = view.nodes.get(id);
+    if (node === undefined) return;
+    // A refresh could go to that node, and all other calls would wait for it.
+    const response = await this.#anyNode.askMetadata(topics.map((name) => ({ name })), false, node);
+    const isListed = response.brokers.some(({ nodeId }) => nodeId === id);
+    const hasLost = response.topics.some(({ name, partitions }) =>
+      partitions.some(({ partitionIndex, leaderId }) =>
+        leaderId !== id && view.topics.get(name ?? "")?.partitions[partitionIndex]?.leader === id
+      )
+    );
+    if (!isListed) this.#links.current(node)?.close();
+    if (!isListed || hasLost) this.invalidate();
+  }
+
   /** An open connection to the target. Throws as `ask`. */
   async link(target: Target): Promise<Link> {
     if (target === "any") {

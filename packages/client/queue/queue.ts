@@ -16,7 +16,7 @@ import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { tracedHandler } from "../telemetry/traced_handler.ts";
 import { JobStore } from "./jobs/job_store.ts";
-import type { QueueSetup } from "./jobs/setup.ts";
+import type { QueueSetup, QueueSetupOptions } from "./jobs/setup.ts";
 import {
   drainTimeoutOf,
   type QueueCloseOptions,
@@ -83,10 +83,17 @@ export class Queue implements AsyncDisposable {
     const settings = queueRunSettings(options, sources.named);
     const { rack, partitions, onAcknowledgement } = this.#options;
     const events = new RecordEvents(cluster, groupId);
-    const store = this.#newStore(events, [...sources.named.keys()], settings.deadLetters);
+    const jobTopics = [...sources.named.keys()];
+    const store = this.#newStore(events, {
+      jobTopics,
+      deadLetters: settings.deadLetters,
+      needsBrokerLetters: false,
+    });
+    const hasOneTopic = jobTopics.length === 1 && typeof sources.selection() !== "function";
     const worker = {
       ...settings,
       ...{ cluster, events, store, onAcknowledgement, serdes: sources.serdes },
+      onlyTopic: hasOneTopic ? jobTopics[0] : undefined,
       consumes: (topic: string) => sources.get(topic) !== undefined,
       decode: (record: ConsumerRecord) =>
         decodedRecord(record, sources.get(record.topic) as TopicSource),
@@ -106,11 +113,15 @@ export class Queue implements AsyncDisposable {
   /**
    * Sets the queue up, and makes its delayed jobs due at their time, without running any. `run`
    * does this too, so only a queue whose workers are all in other languages needs it. Resolves and
-   * throws like `run`.
+   * throws like `run`, and throws Fault "configuration" if brokers would not keep failed jobs.
    */
   async schedule(options: QueueScheduleOptions = {}): Promise<void> {
     const signal = this.#signalOf(checkOptions(options, SCHEDULE_NAMES).signal);
-    const store = this.#newStore(new RecordEvents(this.#cluster, this.#groupId), [], undefined);
+    const store = this.#newStore(new RecordEvents(this.#cluster, this.#groupId), {
+      jobTopics: [],
+      deadLetters: undefined,
+      needsBrokerLetters: true,
+    });
     this.#checkIdle();
     await this.#perform({
       get health(): ConsumerHealth {
@@ -157,10 +168,13 @@ export class Queue implements AsyncDisposable {
     return until ? AbortSignal.any([until, closing]) : closing;
   }
 
-  #newStore(events: RecordEvents, jobTopics: string[], deadLetters: string | undefined): JobStore {
+  #newStore(
+    events: RecordEvents,
+    own: Pick<QueueSetupOptions, "jobTopics" | "deadLetters" | "needsBrokerLetters">,
+  ): JobStore {
     const readsCommitted = this.#options.isolationLevel !== "group";
     const queue = { cluster: this.#cluster, groupId: this.#groupId };
-    return new JobStore({ ...queue, events, jobTopics, deadLetters, readsCommitted });
+    return new JobStore({ ...queue, ...own, events, readsCommitted });
   }
 
   async #perform(activity: Activity): Promise<void> {

@@ -51,6 +51,8 @@ const RENEW_MS = 1000;
 const WAIT_MS_MIN = 2;
 /** A fetch of this age frees its handlers for other brokers. Its records then wait for one. */
 const LATE_MS = 2000;
+/** The interval at which a member that waits for a response checks who leads its partitions. */
+const OVERDUE_MS = 2000;
 
 export class QueueSession implements FetchSource {
   readonly partitions: SessionPartitions;
@@ -70,6 +72,8 @@ export class QueueSession implements FetchSource {
   #lockMs = 0;
   /** Monotonic ms at which records were last acquired. */
   #acquiredMs = 0;
+  /** Monotonic ms at which the request in flight was sent, or its leader was last checked. */
+  #checkedMs = 0;
 
   constructor(options: QueueSessionOptions) {
     this.#options = options;
@@ -130,6 +134,7 @@ export class QueueSession implements FetchSource {
 
   async #run(request: () => Promise<void>): Promise<void> {
     this.#isInFlight = true;
+    this.#checkedMs = this.#options.cluster.clock.monotonic();
     try {
       await request();
     } catch (error) {
@@ -346,9 +351,20 @@ export class QueueSession implements FetchSource {
       this.#isWatching = false;
       for (const { locks } of this.partitions.all) locks.expire(nowMs);
       this.partitions.renew(nowMs - this.#renewMs);
+      this.#checkLeader(nowMs);
       this.#watch();
       wake();
     });
+  }
+
+  /** A leader that fails without closing its connections lets a renewal outlast its locks. */
+  #checkLeader(nowMs: number): void {
+    const { cluster, node, wake } = this.#options;
+    if (!this.#isInFlight || nowMs - this.#checkedMs < OVERDUE_MS) return;
+    this.#checkedMs = nowMs;
+    const topics = new Set(this.partitions.all.map(({ locks }) => locks.partition.topic));
+    // After a failure the next check follows, and the request's own timeout is reported.
+    cluster.checkLeader(node, [...topics]).then(wake, wake);
   }
 
   #header(): { groupId: string; memberId: string; shareSessionEpoch: number } {

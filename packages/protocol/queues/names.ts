@@ -16,13 +16,15 @@ export interface QueueNames {
 export const JOB_HEADERS = {
   /** Epoch ms before which the job must not run. Any producer may set it. */
   deliverAt: "odradek.deliver.at",
-  /** The job's original record. Only the queue's own topics have these and `failures`. */
+  /** The job's original record. Only the queue's own topics have these and the counts. */
   topic: "odradek.job.topic",
   partition: "odradek.job.partition",
   offset: "odradek.job.offset",
   timestamp: "odradek.job.timestamp",
   /** The number of failed attempts. */
   failures: "odradek.job.failures",
+  /** How many workers in a row have passed the job on, because they do not consume its topic. */
+  passes: "odradek.job.passes",
 } as const;
 
 /** The partition count of the delay topic. */

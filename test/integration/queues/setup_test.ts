@@ -9,6 +9,7 @@ import { errorOf, GROUP, JOBS, QueueBench } from "./queue_bench.ts";
 const test = suite("queue setup");
 
 const DELAYED = "queue.workers.delayed";
+const DUE = "queue.workers.due";
 const AUTHORIZER = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "allow.everyone.if.no.acl.found": true,
@@ -67,6 +68,7 @@ const DENIALS: [Pick<Acl, "resourceType" | "resourceName" | "operation">, string
     'WRITE on topic "dlq',
   ],
   [{ resourceType: "topic", resourceName: DELAYED, operation: "delete" }, 'DELETE on topic "queue'],
+  [{ resourceType: "topic", resourceName: DUE, operation: "delete" }, `DELETE on topic "${DUE}"`],
   [
     { resourceType: "group", resourceName: "queue.workers.scheduler", operation: "describe" },
     'READ on group "queue.workers.scheduler"',
@@ -91,7 +93,7 @@ test("the permissions of the manual suffice for a retry and a dead letter", asyn
   await using b = await QueueBench.start({ config: AUTHORIZER });
   const needs = [
     ["topic", DELAYED, ["create", "read", "write", "delete"]],
-    ["topic", "queue.workers.due", ["create", "read", "write"]],
+    ["topic", "queue.workers.due", ["create", "read", "write", "delete"]],
     ["topic", "dlq.workers", ["create", "write"]],
     ["group", GROUP, ["read", "describe-configs", "alter-configs"]],
     ["group", "queue.workers.scheduler", ["read"]],
@@ -140,6 +142,82 @@ test("an invalid time makes a dead letter, and a producer cannot forge a job's s
   const letters = await b.broker.records("dlq.workers", { count: 4, timeoutMs: 30_000 });
   assert.equal(letters.map(({ value }) => value).sort(), invalid.toSorted());
   assert.match(`${letters[0]?.headers["__dlq.errors.message"]}`, "expected decimal milliseconds");
+});
+
+test("a due topic that would delete jobs is an error", async () => {
+  await using b = await QueueBench.start();
+  await b.kafka.admin.createTopics([{ name: DUE }]);
+  assert.match((await errorOf(b.worker().running)).message, /\.due" .*: set retention.ms=-1/);
+});
+
+test("schedule has brokers write dead letters to a topic that it cannot describe", async () => {
+  await using b = await QueueBench.start({ config: AUTHORIZER });
+  const configs = { "errors.deadletterqueue.group.enable": "true" };
+  await b.kafka.admin.createTopics([{ name: "dlq.workers", configs }]);
+  const acl = { resourceType: "topic", resourceName: "dlq.workers", operation: "write" } as const;
+  await b.kafka.admin.createAcls([{ ...acl, principal: "User:*", permission: "allow" }]);
+  await using scheduler = b.kafka.queue(GROUP);
+  void scheduler.schedule();
+  await until(() => scheduler.health === "reading");
+  assert.equal((await groupConfigs(b)).slice(0, 2), [
+    "errors.deadletterqueue.copy.record.enable=true",
+    "errors.deadletterqueue.topic.name=dlq.workers",
+  ]);
+});
+
+test("schedule throws if the brokers would drop failed jobs", async () => {
+  const failure = async ({ kafka }: Pick<QueueBench, "kafka">): Promise<string> =>
+    (await errorOf(kafka.queue(GROUP).schedule())).message;
+  const group = { "errors.deadletterqueue.copy.record.enable": "false" };
+  await using uncopied = await QueueBench.start({ group });
+  assert.match(await failure(uncopied), /would be dropped: .*copy.record.enable=true/);
+  await using closed = await QueueBench.start();
+  await closed.kafka.admin.createTopics([{ name: "dlq.workers" }]);
+  assert.match(await failure(closed), /"dlq.workers" accepts no .*group.enable=true/);
+  await using old = await QueueBench.start();
+  await old.kafka.admin.updateFeatures([
+    { feature: "share.version", level: 1, way: "safe downgrade" },
+  ]);
+  await using kafka = old.broker.connect();
+  assert.match(await failure({ kafka }), /below share.version=2/);
+});
+
+test("a resent dead letter without an origin runs as a job of the only topic", async () => {
+  await using b = await QueueBench.start();
+  const worker = b.worker({ retry: { maxAttempts: 1 } });
+  (await worker.call(0)).resolve();
+  await b.kafka.producer().send({ topic: DUE, value: "resent" });
+  (await worker.call(1)).reject(new Error("on purpose"));
+  const [letter] = await b.broker.records("dlq.workers", { count: 1, timeoutMs: 30_000 });
+  assert.equal([letter?.value, letter?.headers["__dlq.errors.topic"]], ["resent", JOBS.name]);
+});
+
+test("the dead letter of a retry that uses up its deliveries has its origin", async () => {
+  await using b = await QueueBench.start({ group: { "share.delivery.count.limit": "2" } });
+  const first = b.worker();
+  (await first.call(0)).reject(new Error("on purpose"));
+  await first.call(1);
+  await first.queue.close({ drainTimeoutMs: 0 });
+  b.worker();
+  const [letter] = await b.broker.records("dlq.workers", { count: 1, timeoutMs: 30_000 });
+  assert.is(letter?.headers["__dlq.errors.topic"], JOBS.name);
+});
+
+test("the scheduler makes a job with an invalid time a dead letter", async () => {
+  await using b = await QueueBench.start({ records: 0 });
+  await using scheduler = b.kafka.queue(GROUP);
+  void scheduler.schedule();
+  await until(() => scheduler.health === "reading");
+  const times = [Date.now() * 1000, Date.now() + 730 * 86_400_000, 1_800_000_000].map(String);
+  for (const value of times) {
+    const origin = { key: "odradek.job.topic", value: JOBS.name };
+    const headers = [origin, { key: "odradek.deliver.at", value }];
+    await b.kafka.producer().send({ topic: DELAYED, partition: 0, value, headers });
+  }
+  const letters = await b.broker.records("dlq.workers", { count: 3, timeoutMs: 30_000 });
+  assert.equal(letters.map(({ value }) => value).sort(), times.toSorted());
+  assert.is(letters[0]?.headers["__dlq.errors.topic"], JOBS.name);
+  assert.equal(await b.broker.records(DUE), []);
 });
 
 test("send rejects an invalid delay", async () => {

@@ -10,6 +10,8 @@ export interface StoredJob {
   readonly record: ConsumerRecord;
   /** The number of failed attempts. */
   readonly failures: number;
+  /** The number of workers in a row that have received the job and do not consume its topic. */
+  readonly passes: number;
   /** Epoch ms before which the job must not start; 0: none. */
   readonly dueMs: number;
 }
@@ -32,16 +34,23 @@ export function isPlainJob({ topic, headers }: ConsumerRecord, dueTopic: string)
   return topic !== dueTopic && !headers.some(({ key }) => key === JOB_HEADERS.deliverAt);
 }
 
-/** Only the due topic is trusted with an origin and failures: producers can set headers. */
-export function parseJob(stored: ConsumerRecord, dueTopic: string, nowMs: number): ParsedJob {
+export interface JobSource {
+  /** The queue's own topic. Only it is trusted with an origin and counts: producers set headers. */
+  readonly ownTopic: string;
+  /** The origin of a record that has none, such as a broker's dead letter that was resent. */
+  readonly onlyTopic?: string | undefined;
+}
+
+export function parseJob(stored: ConsumerRecord, source: JobSource, nowMs: number): ParsedJob {
   const time = deliveryTimeOf(stored, nowMs);
   const dueMs = typeof time === "number" ? time : 0;
   const problem = typeof time === "string" ? time : undefined;
-  if (stored.topic !== dueTopic) return { record: stored, failures: 0, dueMs, problem };
-  const topic = textOf(stored, JOB_HEADERS.topic);
+  const job = { record: stored, failures: 0, passes: 0, dueMs, problem };
+  if (stored.topic !== source.ownTopic) return job;
+  const topic = textOf(stored, JOB_HEADERS.topic) || source.onlyTopic;
   if (!topic) {
     const missing = `The record has no header ${JOB_HEADERS.topic}: send jobs to a job topic`;
-    return { record: stored, failures: 0, dueMs, problem: missing };
+    return { ...job, problem: problem ?? missing };
   }
   const record: ConsumerRecord = {
     ...stored,
@@ -51,7 +60,8 @@ export function parseJob(stored: ConsumerRecord, dueTopic: string, nowMs: number
     timestamp: numberOf(stored, JOB_HEADERS.timestamp) ?? stored.timestamp,
     headers: stored.headers.filter(({ key }) => !NAMES.has(key)),
   };
-  return { record, failures: numberOf(stored, JOB_HEADERS.failures) ?? 0, dueMs, problem };
+  const failures = numberOf(stored, JOB_HEADERS.failures) ?? 0;
+  return { ...job, record, failures, passes: numberOf(stored, JOB_HEADERS.passes) ?? 0 };
 }
 
 /** Epoch ms, 0 if the record has no time, or the description of an invalid header. */
@@ -65,7 +75,7 @@ export function deliveryTimeOf(record: ConsumerRecord, nowMs: number): number | 
 }
 
 /** The headers with which a job enters the delay topic. */
-export function headersOf({ record, failures, dueMs }: StoredJob): HeaderContent[] {
+export function headersOf({ record, failures, passes, dueMs }: StoredJob): HeaderContent[] {
   return [
     ...record.headers.filter(({ key }) => !NAMES.has(key)),
     { key: JOB_HEADERS.deliverAt, value: String(Math.ceil(dueMs)) },
@@ -74,6 +84,7 @@ export function headersOf({ record, failures, dueMs }: StoredJob): HeaderContent
     { key: JOB_HEADERS.offset, value: String(record.offset) },
     { key: JOB_HEADERS.timestamp, value: String(record.timestamp) },
     { key: JOB_HEADERS.failures, value: String(failures) },
+    ...(passes > 0 ? [{ key: JOB_HEADERS.passes, value: String(passes) }] : []),
   ];
 }
 

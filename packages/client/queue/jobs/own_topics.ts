@@ -10,6 +10,8 @@ import { BrokerRefused, mayRetry, noAnswer, refusalOf, throwIfRefused } from "..
 
 export interface OwnTopic extends NewTopic {
   readonly needs: readonly (keyof typeof OPERATION_BITS)[];
+  /** Replication factors, of which the first that the cluster can satisfy is used. */
+  readonly factors?: readonly number[];
 }
 
 export interface FoundTopic {
@@ -23,30 +25,29 @@ const OPERATION_BITS = { READ: 1 << 3, WRITE: 1 << 4, DELETE: 1 << 6, DESCRIBE_C
 /** The authorized operations of a broker that does not report them. */
 const UNKNOWN_OPERATIONS = -0x8000_0000;
 const DENIED = "TOPIC_AUTHORIZATION_FAILED";
-const ACCEPTS_LETTERS = "errors.deadletterqueue.group.enable";
+export const ACCEPTS_LETTERS = "errors.deadletterqueue.group.enable";
+const REPLICAS_MAX = 3;
 
+/** The configs without which a topic deletes jobs by itself. */
+const KEEPS_JOBS = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1" };
 /** A job that fits its own topic must also fit these, decompressed and with more headers. */
-const COMMON = { "cleanup.policy": "delete", "max.message.bytes": String(32 * 1024 * 1024) };
+const COMMON = { ...KEEPS_JOBS, "max.message.bytes": String(32 * 1024 * 1024) };
+/** The scheduler deletes finished records. Small segments free the space soon after. */
+const TRIMMED = { ...COMMON, "segment.bytes": String(64 * 1024 * 1024) };
 
-/** The scheduler deletes what it has moved. Small segments free the space soon after. */
 export function delayTopic(name: string): OwnTopic {
-  const configs = {
-    ...COMMON,
-    ...{ "retention.ms": "-1", "retention.bytes": "-1" },
-    ...{ "segment.bytes": String(64 * 1024 * 1024), "message.timestamp.type": "CreateTime" },
-  };
+  const configs = { ...TRIMMED, "message.timestamp.type": "CreateTime" };
   return { name, partitions: RUNG_COUNT, configs, needs: ["READ", "WRITE", "DELETE"] };
 }
 
 export function dueTopic(name: string): OwnTopic {
-  return { name, partitions: 1, configs: COMMON, needs: ["READ", "WRITE"] };
+  return { name, partitions: 1, configs: TRIMMED, needs: ["READ", "WRITE", "DELETE"] };
 }
 
 /** Brokers that write no dead letters themselves reject the config that allows it. */
 export function deadLetterTopic(name: string, hasBrokerLetters: boolean): OwnTopic {
-  const configs = { ...COMMON, "retention.ms": "-1", "retention.bytes": "-1" };
-  const all = hasBrokerLetters ? { ...configs, [ACCEPTS_LETTERS]: "true" } : configs;
-  return { name, configs: all, needs: ["WRITE"] };
+  const configs = hasBrokerLetters ? { ...COMMON, [ACCEPTS_LETTERS]: "true" } : COMMON;
+  return { name, configs, needs: ["WRITE"] };
 }
 
 /**
@@ -58,12 +59,12 @@ export async function ensureTopic(
   own: OwnTopic,
   created: Set<string>,
 ): Promise<FoundTopic> {
-  const { needs, ...topic } = own;
+  const { needs, factors = [], ...topic } = own;
   const denied = (what: string): BrokerRefused =>
     new BrokerRefused(DENIED, `the user needs ${what} on topic "${topic.name}"`);
   let found = await lookUp(cluster, topic.name);
   if (refusalOf(found.errorCode)?.error === "UNKNOWN_TOPIC_OR_PARTITION") {
-    const outcome = (await createTopics(cluster, [topic])).get(topic);
+    const outcome = await create(cluster, topic, factors);
     if (outcome instanceof BrokerRefused && outcome.error !== "TOPIC_ALREADY_EXISTS") {
       if (outcome.error.endsWith("AUTHORIZATION_FAILED")) throw denied("CREATE");
       const what = `cannot create topic "${topic.name}"`;
@@ -90,37 +91,58 @@ export async function checkDelayTopic(cluster: Connections, found: FoundTopic): 
     const what = `Topic "${name}" has ${partitions} partitions, and a queue needs ${RUNG_COUNT}`;
     throw new Fault("configuration", `${what}: add partitions, or delete it if it is empty`);
   }
-  const expected = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1" };
-  const values = await topicConfigs(cluster, found, Object.keys(expected));
-  for (const [key, value] of Object.entries(expected)) {
+  await checkRetention(cluster, found);
+}
+
+/** Throws Fault "configuration" if an existing topic would delete jobs that wait. */
+export async function checkRetention(cluster: Connections, found: FoundTopic): Promise<void> {
+  const values = await topicConfigs(cluster, found, Object.keys(KEEPS_JOBS));
+  for (const [key, value] of Object.entries(KEEPS_JOBS)) {
     if ((values.get(key) ?? value) === value) continue;
-    const what = `Topic "${name}" has ${key}=${values.get(key)}, which can delete delayed jobs`;
-    throw new Fault("configuration", `${what}: set ${key}=${value}`);
+    const what = `Topic "${found.name}" has ${key}=${values.get(key)}`;
+    throw new Fault("configuration", `${what}, which can delete delayed jobs: set ${key}=${value}`);
   }
 }
 
-/** Whether brokers may write dead letters to the topic. False if the user cannot find out. */
+/** Whether brokers may write dead letters to the topic; undefined: the user cannot find out. */
 export async function acceptsBrokerLetters(
   cluster: Connections,
   found: FoundTopic,
-): Promise<boolean> {
-  const values = await topicConfigs(cluster, found, [ACCEPTS_LETTERS]);
-  return values.get(ACCEPTS_LETTERS) === "true";
+): Promise<boolean | undefined> {
+  const value = (await topicConfigs(cluster, found, [ACCEPTS_LETTERS])).get(ACCEPTS_LETTERS);
+  return value === undefined ? undefined : value === "true";
 }
 
-/** The highest replication factor of the topics that exist; undefined: the brokers' default. */
+/**
+ * The `factors` of a queue's topics: the highest of its job topics, or up to three if none is
+ * known. Empty: the brokers' default.
+ */
 export async function replicationOf(
   cluster: Connections,
   names: readonly string[],
-): Promise<number | undefined> {
+): Promise<number[]> {
   const topics = await Promise.all(names.map((name) => lookUp(cluster, name)));
   // A partition that is being reassigned has more replicas than the others.
   const factors = topics
     .filter(({ partitions }) => partitions.length > 0)
     .map(({ partitions }) => partitions.map(({ replicaNodes }) => replicaNodes.length))
     .map((counts) => counts.reduce((a, b) => Math.min(a, b)));
-  const highest = Math.max(1, ...factors);
-  return highest > 1 ? highest : undefined;
+  if (factors.length > 0) return [Math.max(...factors)].filter((factor) => factor > 1);
+  const { brokers } = await cluster.ask("any", Metadata, { topics: [] });
+  // The metadata omits a broker that is down, which can still be assigned a replica.
+  return brokers.length > 1 ? [REPLICAS_MAX, REPLICAS_MAX - 1] : [];
+}
+
+async function create(
+  cluster: Connections,
+  topic: NewTopic,
+  [replicationFactor, ...lower]: readonly number[],
+): Promise<unknown> {
+  const request = { ...topic, replicationFactor };
+  const outcome = (await createTopics(cluster, [request])).get(request);
+  const code = outcome instanceof BrokerRefused ? outcome.error : undefined;
+  const isTooHigh = code === "INVALID_REPLICATION_FACTOR" && lower.length > 0;
+  return isTooHigh ? await create(cluster, topic, lower) : outcome;
 }
 
 async function lookUp(cluster: Connections, name: string) {

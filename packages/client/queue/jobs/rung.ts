@@ -21,6 +21,8 @@ export interface RungJob {
   /** Epoch ms. */
   readonly dueMs: number;
   readonly leavesMs: number;
+  /** Why the job's time is invalid. Such a job leaves at once, as a dead letter. */
+  readonly problem?: string;
 }
 
 /** Timers follow the monotonic clock, so a long wait must look at the wall clock again. */
@@ -49,11 +51,10 @@ export class Rung {
     await this.#draining.catch(() => undefined);
   }
 
-  /** An invalid time sends the job to the workers at once, which make it a dead letter. */
   #jobOf(record: ConsumerRecord, nowMs: number): RungJob {
     const { partition } = this.#options;
-    const time = deliveryTimeOf(record, nowMs);
-    const dueMs = typeof time === "number" ? time : 0;
+    const dueMs = deliveryTimeOf(record, nowMs);
+    if (typeof dueMs === "string") return { record, dueMs: 0, leavesMs: 0, problem: dueMs };
     // Partition 0 also gets jobs with any delay, from workers that do not know the ladder.
     if (partition === 0 && rungOf(dueMs - nowMs) === 0) return { record, dueMs, leavesMs: dueMs };
     const enteredMs = Math.min(record.timestamp, nowMs);

@@ -14,6 +14,8 @@ import type { Rebalance } from "../../groups/rebalancing.ts";
 import { BrokerRefused, mayRetry } from "../../refused.ts";
 import { bytes } from "../../serdes/serde.ts";
 import { topic } from "../../serdes/topic.ts";
+import { DueTrimmer } from "./due_trimmer.ts";
+import { parseJob } from "./job.ts";
 import { BATCH_BYTES, type JobWriter } from "./job_writer.ts";
 import { Rung, type RungJob } from "./rung.ts";
 import { type QueueSetup, schedulerError } from "./setup.ts";
@@ -21,6 +23,7 @@ import { type QueueSetup, schedulerError } from "./setup.ts";
 export interface SchedulerOptions {
   readonly cluster: Connections;
   readonly events: RecordEvents;
+  readonly groupId: string;
   readonly setup: QueueSetup;
   readonly writer: JobWriter;
 }
@@ -34,6 +37,8 @@ const OWNERSHIP_MS = 2000;
 const FETCH_WAIT_MS = 200;
 const COMMIT_BACKOFF_MS = 50;
 const TRIM_INTERVAL_MS = 30_000;
+/** A rung waits for the dead-letter topic about as patiently as for the queue's other topics. */
+const LETTER_TIMEOUT_MS = 24 * 3_600_000;
 const CLOSE_STEP_MS_MAX = 2000;
 const REBALANCE_ERRORS: ReadonlySet<string> = new Set([
   "REBALANCE_IN_PROGRESS",
@@ -84,6 +89,10 @@ export class Scheduler {
     const { cluster, setup } = this.#options;
     const signal = AbortSignal.any([until, this.#ending.signal]);
     const delayed = topic(setup.names.delayed, { key: bytes, value: bytes });
+    // One member suffices: the one that has the first rung.
+    const isResponsible = (): boolean => this.#consumer.assigned.some((one) => one.partition === 0);
+    const trimmer = new DueTrimmer({ ...this.#options, topic: setup.names.due, isResponsible });
+    void trimmer.run(TRIM_INTERVAL_MS, signal);
     try {
       const options = { signal, maxRecords: Number.POSITIVE_INFINITY };
       for await (const batch of this.#consumer.batches(delayed, options)) {
@@ -149,16 +158,15 @@ export class Scheduler {
   }
 
   async #move(jobs: readonly RungJob[], signal: AbortSignal): Promise<void> {
-    const { cluster, writer } = this.#options;
+    const { cluster } = this.#options;
     const { partition, offset } = (jobs[0] as RungJob).record;
     // After a pause of this process, another member may have moved the jobs already.
     const isOwner = cluster.clock.monotonic() - this.#ownedMs < OWNERSHIP_MS;
     if (!isOwner) await this.#commit(partition, offset, signal);
     if (this.#isReplaced) this.#ending.abort();
     if (signal.aborted || this.#ending.signal.aborted) return;
-    const isCancelled = (): boolean => signal.aborted;
     const moving = (async (): Promise<void> => {
-      await Promise.all(jobs.map((job) => writer.advance(job.record, job.dueMs, isCancelled)));
+      await Promise.all(jobs.map((job) => this.#write(job, signal)));
       const next = (jobs.at(-1) as RungJob).record.offset + 1;
       await this.#commit(partition, next, signal);
       this.#untrimmed.set(partition, next);
@@ -166,6 +174,20 @@ export class Scheduler {
     })();
     this.#moves.add(moving);
     await moving.finally(() => this.#moves.delete(moving));
+  }
+
+  /** A worker in another language would pass a job with an invalid time back, without end. */
+  #write({ record, dueMs, problem }: RungJob, signal: AbortSignal): Promise<void> {
+    const { cluster, writer } = this.#options;
+    const isCancelled = (): boolean => signal.aborted;
+    if (problem === undefined) return writer.advance(record, dueMs, isCancelled);
+    const job = parseJob(record, { ownTopic: record.topic }, cluster.clock.now());
+    const failure = { error: new Error(problem), deliveryCount: 0 };
+    cluster.meter.consumerEvent("rejected", job.record.topic);
+    return writer.deadLetter(
+      { record: job.record, failure, isCancelled },
+      { deadLetterTimeoutMs: LETTER_TIMEOUT_MS, signal, isLastDelivery: false },
+    );
   }
 
   /** Retries until the rung stops. A revoked rung can still commit, so it has a last attempt. */

@@ -1,7 +1,7 @@
 // Prepares a queue before its worker takes a job: its topics, its group's configs and the user's
 // permissions. A worker that found a problem only when a job fails could lose that job.
 
-import { reason, sleep, unlessAborted } from "@odradek/base";
+import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
 import { type QueueNames, queueNames } from "@odradek/protocol/queues/names";
 import {
   alterShareGroupOffsets,
@@ -18,8 +18,10 @@ import { wrongArgument } from "../../settings.ts";
 import { explained, requireShareApis, withRemedy } from "../unsupported.ts";
 import { GROUP_KEYS, GroupConfigs, type GroupKey } from "./group_configs.ts";
 import {
+  ACCEPTS_LETTERS,
   acceptsBrokerLetters,
   checkDelayTopic,
+  checkRetention,
   deadLetterTopic,
   delayTopic,
   dueTopic,
@@ -37,6 +39,8 @@ export interface QueueSetupOptions {
   /** Undefined: the group's dead-letter topic, or the default. */
   readonly deadLetters: string | undefined;
   readonly readsCommitted: boolean;
+  /** Whether the workers release failed jobs, and leave their dead letters to the brokers. */
+  readonly needsBrokerLetters: boolean;
 }
 
 /** The level of `share.version` from which brokers write dead letters (KIP-1191). */
@@ -55,6 +59,8 @@ export class QueueSetup {
   /** The topics that this worker has created, whose configs it therefore knows. */
   readonly #created = new Set<string>();
   #hasBrokerLetters = false;
+  /** Whether brokers may write to the topic `deadLetters`; undefined: unknown. */
+  #acceptsLetters: boolean | undefined;
 
   constructor(options: QueueSetupOptions) {
     this.#options = options;
@@ -67,7 +73,7 @@ export class QueueSetup {
   get brokerKeepsJobs(): boolean {
     const { configs } = this;
     const isSameTopic = configs.own("deadLetters") === this.deadLetters;
-    return this.#hasBrokerLetters && isSameTopic && configs.isEnabled("copiesRecord");
+    return this.#acceptsLetters === true && isSameTopic && configs.isEnabled("copiesRecord");
   }
 
   /** Throws BrokerRefused and Fault "configuration", and retries other failures. */
@@ -111,8 +117,10 @@ export class QueueSetup {
   async #attempt(signal: AbortSignal): Promise<void> {
     const { jobTopics, deadLetters, readsCommitted } = this.#options;
     const { configs, names } = this;
+    this.#acceptsLetters = undefined;
     await this.#checkGroups();
     await configs.load();
+    this.#checkBrokerLetters();
     this.deadLetters = deadLetters ?? configs.own("deadLetters") ?? names.deadLetters;
     if (jobTopics.includes(this.deadLetters)) {
       const takes = "a topic other than those consumed";
@@ -122,12 +130,35 @@ export class QueueSetup {
     const defaults: [GroupKey, string][] = [["reset", "earliest"]];
     if (readsCommitted) defaults.push(["isolation", "read_committed"]);
     const brokerTopic = await this.#ensureTopics();
+    this.#checkBrokerLetters();
     if (brokerTopic !== undefined) {
       defaults.push(["deadLetters", brokerTopic], ["copiesRecord", "true"]);
     }
     signal.throwIfAborted();
     await configs.setDefaults(defaults);
     if (configs.own("reset")?.toLowerCase() !== "earliest") await this.#fixDueOffset();
+  }
+
+  /** Without the broker's dead letters, the last release of a job would delete it. */
+  #checkBrokerLetters(): void {
+    const { groupId, needsBrokerLetters } = this.#options;
+    const problem = needsBrokerLetters ? this.#brokerLetterProblem() : undefined;
+    if (problem === undefined) return;
+    const what = `Cannot schedule queue "${groupId}", whose failed jobs would be dropped`;
+    throw new Fault("configuration", `${what}: ${problem}`);
+  }
+
+  #brokerLetterProblem(): string | undefined {
+    const { configs, deadLetters } = this;
+    if (!this.#hasBrokerLetters) {
+      const remedy = "upgrade the feature, or use only workers in TypeScript";
+      return `brokers write no dead letters below share.version=${DEAD_LETTERS_SINCE}; ${remedy}`;
+    }
+    if (configs.own("copiesRecord") !== undefined && !configs.isEnabled("copiesRecord")) {
+      return `its dead letters have no key and value; set ${GROUP_KEYS.copiesRecord}=true`;
+    }
+    if (this.#acceptsLetters !== false) return undefined;
+    return `topic "${deadLetters}" accepts no dead letters; set ${ACCEPTS_LETTERS}=true on it`;
   }
 
   /** Runs first, so that nothing is created for a queue that cannot run. */
@@ -155,24 +186,33 @@ export class QueueSetup {
   async #ensureTopics(): Promise<string | undefined> {
     const { cluster, jobTopics } = this.#options;
     const { names, deadLetters } = this;
-    const replicationFactor = await replicationOf(cluster, jobTopics);
-    const ensure = (topic: OwnTopic) =>
-      ensureTopic(cluster, { ...topic, replicationFactor }, this.#created);
+    const factors = await replicationOf(cluster, jobTopics);
+    const ensure = (topic: OwnTopic) => ensureTopic(cluster, { ...topic, factors }, this.#created);
     const hasLetters = this.#hasBrokerLetters;
+    const ensureLetters = async (topic: OwnTopic): Promise<boolean | undefined> => {
+      const found = await ensure(topic);
+      if (!hasLetters) return false;
+      return this.#created.has(topic.name) || (await acceptsBrokerLetters(cluster, found));
+    };
+    const accepting = ensureLetters(deadLetterTopic(deadLetters, hasLetters));
     const results = await Promise.allSettled([
       ensure(delayTopic(names.delayed)).then((found) => checkDelayTopic(cluster, found)),
-      ensure(dueTopic(names.due)),
-      ensure(deadLetterTopic(deadLetters, hasLetters)),
+      ensure(dueTopic(names.due)).then((found) => checkRetention(cluster, found)),
+      accepting,
     ]);
     throwAll(results.flatMap((one) => (one.status === "rejected" ? [one.reason] : [])));
+    this.#acceptsLetters = await accepting;
     if (!hasLetters) return undefined;
     const configured = this.configs.own("deadLetters");
     if (configured !== undefined) return configured;
     const name = deadLetters.startsWith(BROKER_PREFIX) ? deadLetters : names.deadLetters;
     try {
-      const found = await ensure({ ...deadLetterTopic(name, true), needs: [] });
-      const isUsable = this.#created.has(name) || (await acceptsBrokerLetters(cluster, found));
-      return isUsable ? name : undefined;
+      const accepts =
+        name === deadLetters
+          ? this.#acceptsLetters
+          : await ensureLetters({ ...deadLetterTopic(name, true), needs: [] });
+      // Brokers report a topic that rejects letters. Without a topic, they drop jobs silently.
+      return accepts === false ? undefined : name;
     } catch (error) {
       // The worker then uses a record's last delivery to write its dead letter.
       if (mayRetry(error)) throw error;

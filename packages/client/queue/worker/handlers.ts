@@ -36,12 +36,16 @@ export interface QueueHandlersOptions
   readonly store: JobStore;
   /** Whether the worker has a handler for jobs of this topic. */
   readonly consumes: (topic: string) => boolean;
+  /** The job topic, if the worker has exactly one. */
+  readonly onlyTopic: string | undefined;
 }
 
 /** Until its scheduler has joined, a worker keeps jobs that are due this soon. */
 const STARTUP_HOLD_MS_MAX = 6000;
-/** The delay of a retry that belongs to the workers of another topic. */
-const FOREIGN_DELAY_MS = 1000;
+/** Each pass delays a job that belongs to the workers of another topic by this much more. */
+const PASS_DELAY_MS = 1000;
+/** These take 85 minutes, in which a worker of the job's topic can return. */
+const PASSES_MAX = 100;
 const COMMIT_WAIT_MS_MAX = 1000;
 
 export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
@@ -94,10 +98,12 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
   }
 
   take(delivery: QueueDelivery): void {
-    const { cluster, store } = this.#options;
+    const { cluster, store, onlyTopic } = this.#options;
     const { due } = store.setup.names;
     const { record, lock } = delivery;
-    const job = isPlainJob(record, due) ? undefined : parseJob(record, due, cluster.clock.now());
+    const job = isPlainJob(record, due)
+      ? undefined
+      : parseJob(record, { ownTopic: due, onlyTopic }, cluster.clock.now());
     const task = new QueueTask(delivery, job);
     lock.onEnd = (error) => this.#lockEnded(task, error);
     this.#tasks.add(task);
@@ -150,7 +156,7 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
   }
 
   isCancelled(task: QueueTask): boolean {
-    return task.isDecided || task.written !== undefined;
+    return task.isDecided || task.written !== undefined || task.releasing !== undefined;
   }
 
   /** The handler gets the rest of its lock to finish. Then the attempt has failed. */
@@ -227,7 +233,8 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
     }
     if (this.#deliveriesLeft(task) === 0) {
       const { deliveryCount } = task.work.lock;
-      if (!store.setup.brokerKeepsJobs) {
+      // The broker's letter for a record of the due topic would lack the job's origin.
+      if (!store.setup.brokerKeepsJobs || task.work.record.topic === store.setup.names.due) {
         const why = `${deliveryCount - 1} deliveries have ended in a crash, stop or lost lock`;
         return this.giveUp(task, { error: new Error(why), deliveryCount: task.deliveryCount - 1 });
       }
@@ -240,9 +247,16 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
   /** All job topics of a queue share its due topic, even if its workers consume different ones. */
   #pass(task: QueueTask): void {
     const { cluster, events } = this.#options;
+    if (++task.passes > PASSES_MAX) {
+      const why = `No worker of the queue consumes topic "${task.record.topic}"`;
+      const error = new Error(`${why}: the job was passed on ${PASSES_MAX} times`);
+      return this.giveUp(task, { error, deliveryCount: task.failures });
+    }
     const what = `Passing on a job of topic "${task.record.topic}", which is not consumed here`;
     events.warn("ODRADEK_SKIPPED", `${what}: give all workers of a queue the same topics`);
-    task.dueMs = Math.max(task.dueMs, cluster.clock.now() + FOREIGN_DELAY_MS);
+    // Without jitter, the fetch of this worker would be the first to wait for the job every time.
+    const waitMs = task.passes * PASS_DELAY_MS + cluster.random.below(PASS_DELAY_MS);
+    task.dueMs = Math.max(task.dueMs, cluster.clock.now() + waitMs);
     this.#delay(task);
   }
 
@@ -259,7 +273,8 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
 
   #retry(task: QueueTask, error: unknown, hasReturned: boolean): void {
     const { cluster, events } = this.#options;
-    const { failures } = task;
+    // With key order a job is released, which keeps only the broker's count.
+    const failures = task.failures + (this.#isOrdered ? task.work.lock.deliveryCount - 1 : 0);
     this.#order.delete(task);
     this.#dispatcher.forget(task);
     this.#streak.failed(failures, this.#monotonic());
@@ -268,9 +283,22 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
     }
     events.retried(task.record, failures, error);
     task.hasFailed = true;
+    task.passes = 0;
     task.dueMs = cluster.clock.now() + this.#policy.backoffMs(failures);
     if (hasReturned) this.#wait(task);
-    else this.#giveBack(task, error);
+    else this.#giveBackHung(task, failures, error);
+  }
+
+  /** The job of a handler that still runs goes to any worker, but not before its backoff ends. */
+  #giveBackHung(task: QueueTask, failures: number, error: unknown): void {
+    const { cluster, stopping } = this.#options;
+    if (!this.#isOrdered || this.#deliveriesLeft(task) === 0) {
+      task.failures = failures;
+      return this.#delay(task);
+    }
+    if (stopping.aborted) return this.#release(task, error);
+    const waitMs = task.dueMs - cluster.clock.now();
+    task.releasing = cluster.clock.schedule(waitMs, () => this.#release(task, error));
   }
 
   /** Has the job start again at its time. The worker keeps it only if the ladder cannot. */
@@ -332,6 +360,7 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
   }
 
   #finish(task: QueueTask, outcome: LockOutcome): void {
+    task.releasing?.cancel();
     task.work.finish(outcome);
     this.#retire(task);
   }
@@ -351,7 +380,10 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
       this.#order.delete(task);
       this.putBack(task);
     }
-    for (const task of [...this.#tasks]) this.#dispatcher.endBackoff(task);
+    for (const task of [...this.#tasks]) {
+      if (task.releasing === undefined) this.#dispatcher.endBackoff(task);
+      else this.#release(task, "The queue has stopped");
+    }
     this.#dispatcher.cancelDecoding((task) => !this.mayStart(task));
   }
 

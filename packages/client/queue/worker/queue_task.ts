@@ -20,6 +20,7 @@ export interface QueueContext extends HandlerContext {
 export class QueueTask extends RecordTask<QueueDelivery> implements QueueContext, StoredJob {
   deliveryCount: number;
   dueMs: number;
+  passes: number;
   /** Whether the worker can no longer acknowledge the record. */
   isLost = false;
   /** Set once the job is being written to another topic: what its acceptance then stands for. */
@@ -28,11 +29,14 @@ export class QueueTask extends RecordTask<QueueDelivery> implements QueueContext
   hasFailed = false;
   /** Set while a handler that has timed out may still finish. */
   grace: Timer | undefined;
+  /** Set while the job of a handler that has not returned waits for its release. */
+  releasing: Timer | undefined;
 
   /** `job` is undefined for a record that has no time and has not failed. */
   constructor(delivery: QueueDelivery, job?: StoredJob) {
     super(delivery, job?.record ?? delivery.record, undefined);
     this.failures = job?.failures ?? 0;
+    this.passes = job?.passes ?? 0;
     this.dueMs = job?.dueMs ?? 0;
     this.deliveryCount = this.failures + delivery.lock.deliveryCount;
   }
