@@ -93,9 +93,12 @@ for (const [concurrency, poison] of [
       await until(`${count} jobs are done`, () => seen.done.size >= count);
       console.log(`${count} jobs after ${Math.round(process.uptime())} s`);
     }
+    // A retry that waits in the delay topic is not part of the lag.
+    await until("the healthy jobs are done", () => seen.done.size >= JOB_COUNT - 1);
     await until("the group's lag is 0", async () => {
       const offsets = await kafka.admin.listShareGroupOffsets("workers");
-      return offsets.length === PARTITIONS && offsets.every(({ lag }) => lag === 0);
+      const own = offsets.filter(({ topic }) => topic === JOBS.name);
+      return own.length === PARTITIONS && offsets.every(({ lag }) => lag === 0);
     });
     const result = JSON.stringify({ ...seen, done: seen.done.size, topicBytes });
     console.log(result);
