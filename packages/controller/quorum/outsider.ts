@@ -15,6 +15,10 @@ const WHY: Readonly<Partial<Record<Refusal["error"], string>>> = {
   CLUSTER_AUTHORIZATION_FAILED:
     "its principal is not authorized: grant it ClusterAction on the cluster, or add it to " +
     "super.users on all nodes",
+  // Kafka has no error code for ACLs that are not loaded.
+  UNKNOWN_SERVER_ERROR:
+    "UNKNOWN_SERVER_ERROR. If it has an authorizer, it serves only super users until the quorum " +
+    "has a leader: add the controllers' principals to super.users on all controllers",
   [DOUBLE]: "it has the same id: give this node a different node.id",
 };
 

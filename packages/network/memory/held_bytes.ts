@@ -82,7 +82,8 @@ export class HeldBytes {
     this.#queued = { queue, waiter };
     queue.enqueue(waiter);
     const full = `the ${pool} pool of ${NODE} (${queue.pool.bytesMax} bytes) is full`;
-    bounds.met(NODE, `Delaying a request of ${bytes} bytes: ${full}`);
+    const remedy = "If this lasts, give the node more memory or add brokers";
+    bounds.met(NODE, `Delaying a request of ${bytes} bytes: ${full}. ${remedy}`);
   }
 
   /** Gives up the request that is arriving or queued. */

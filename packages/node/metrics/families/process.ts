@@ -28,7 +28,11 @@ export function processFamilies(descriptorsMax: number): Family[] {
     counter("process_cpu_seconds_total", "CPU time.", (user + system) / 1e6),
     counter("process_cpu_user_seconds_total", "User CPU time, in seconds.", user / 1e6),
     counter("process_cpu_system_seconds_total", "System CPU time, in seconds.", system / 1e6),
-    gauge("process_resident_memory_bytes", "Resident memory.", process.memoryUsage.rss()),
+    gauge(
+      "process_resident_memory_bytes",
+      "Resident memory, including mapped segments, which the kernel can reclaim.",
+      process.memoryUsage.rss(),
+    ),
     gauge(
       "process_start_time_seconds",
       "Start time of the process, as Unix time in seconds.",
