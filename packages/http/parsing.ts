@@ -28,8 +28,8 @@ export function parseJson(bytes: Uint8Array, reviver?: Parameters<JSON["parse"]>
   } catch (error) {
     if (error instanceof RangeError)
       throw new HttpError(400, "The request body is nested too deeply");
-    // V8 quotes the input after a comma, and it may contain a password.
-    const [problem] = reason(error).split(/[,"']/);
+    // V8 quotes the input, which may contain a password.
+    const [problem] = reason(error).split(/"|(?<=token) '/);
     throw new HttpError(400, `The request body is not valid JSON: ${problem?.trim()}`);
   }
 }

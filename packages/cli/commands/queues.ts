@@ -67,7 +67,7 @@ async function run(given: string[], flags: QueuesFlags, terminal: Terminal): Pro
   if (flags.json === true) terminal.print(JSON.stringify({ queues: all }));
   else if (all.length > 0) print(all, terminal);
   else if (problems.length === 0)
-    terminal.remark("No queues: a queue appears with its first worker");
+    terminal.remark("No queue is visible: one appears with its first worker, and needs Describe");
   for (const one of all) {
     if (!one.isReadable) problems.push(...one.problems);
     else if (one.problems.length > 0) terminal.remark(one.problems, "warning");

@@ -169,7 +169,7 @@ async function readDelayed(reading: Reading) {
   const { delayed: topic, scheduler } = queueNames(groupId);
   const partitions = await partitionsOf(cluster, topic);
   if (partitions.length === 0) return { delayed: 0, overdueSeconds: 0, letters: undefined };
-  const committed = await cluster.admin.listGroupOffsets(scheduler);
+  const committed = await offsetsOf(cluster, scheduler);
   const behind = partitions.flatMap(({ partition, range }) => {
     const position = committed.find((one) => one.partition === partition)?.offset ?? 0;
     const count = offsetsBehind(position, range);
@@ -194,7 +194,7 @@ async function readDead({ cluster }: Reading, names: readonly (string | undefine
     if (partitions.length > 0) topics.push(topic);
     endOffsets += sum(partitions.map(({ range }) => range.end));
     if (partitions.every(({ range }) => range.start === range.end)) continue;
-    const committed = await cluster.admin.listGroupOffsets(resentGroup(topic));
+    const committed = await offsetsOf(cluster, resentGroup(topic));
     for (const { partition, range } of partitions) {
       const kept = committed.find((one) => one.partition === partition);
       const resent = kept && ResentOffsets.from(kept).countIn(range.start, range.end);
@@ -202,6 +202,15 @@ async function readDead({ cluster }: Reading, names: readonly (string | undefine
     }
   }
   return { dead, endOffsets, topics };
+}
+
+/** Names the group in an authorization error, since it is not the queue's own. */
+function offsetsOf(cluster: Cluster, groupId: string) {
+  return cluster.admin.listGroupOffsets(groupId).catch((error: unknown) => {
+    const isDenied = error instanceof BrokerRefused && error.error === "GROUP_AUTHORIZATION_FAILED";
+    if (!isDenied) throw error;
+    throw new BrokerRefused(error.error, `the user needs DESCRIBE on group "${groupId}"`);
+  });
 }
 
 /** Empty if the topic does not exist. */
