@@ -39,6 +39,15 @@ async function pause({ scenario }: Stage, machine: Machine) {
   machine.goOn();
 }
 
+/** A paused machine of the simulation still responds to what reaches it. */
+async function silence(stage: Stage, machine: Machine) {
+  const { network } = stage.scenario.world;
+  const isOwn = (owner: string) => owner.split(".")[0] === machine.name;
+  network.sever((from, to) => isOwn(from) !== isOwn(to));
+  await pause(stage, machine);
+  network.sever(() => false);
+}
+
 const FAULTS: Record<string, BrokerFault> = {
   "kills of the leader": { nodes: 3, inject: (stage, leader) => kill(stage, leader, 5000) },
   "restarts of the leader": { nodes: 3, keepsLocks: true, inject: restart },
@@ -116,7 +125,7 @@ test("a long job survives a leader that fails without closing its connections", 
       });
       await scenario.sleep(10_000);
       const leader = app.kafka.view.topics.get(INPUT.name)?.partitions[0]?.leader ?? 1;
-      await pause(stage, scenario.brokers.machines[leader - 1] as Machine);
+      await silence(stage, scenario.brokers.machines[leader - 1] as Machine);
       await stage.untilDone();
       assert.equal(
         signals.map(({ aborted }) => aborted),
