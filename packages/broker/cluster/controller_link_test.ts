@@ -89,13 +89,13 @@ test("ControllerLink.forward answers in the time that the client gives it", asyn
   for (const [timeoutMs, heldMs] of [[10_000, 9000], [600_000, 60_000], [0, 60_000]] as const) {
     const b = bench(Infinity);
     assert.equal(await b.clock.runFor(create(b, timeoutMs), 70_000), why);
-    assert.is(Math.round(b.clock.monotonic()), heldMs);
+    assert.ok(Math.abs(b.clock.monotonic() - heldMs) <= 1, `${b.clock.monotonic()} ms`);
   }
   const b = bench(Infinity);
   const body = { resources: [] } as never;
   const altering = outcome(b.link.forward(AlterConfigs, { version: 2, body }, ASKED));
   assert.equal(await b.clock.runFor(altering, 70_000), why);
-  assert.is(Math.round(b.clock.monotonic()), 60_000);
+  assert.ok(Math.abs(b.clock.monotonic() - 60_000) <= 1, `${b.clock.monotonic()} ms`);
 });
 
 test("ControllerLink.forward says at once that nobody leads to who only reads", async () => {

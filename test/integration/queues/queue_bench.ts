@@ -102,6 +102,12 @@ export class QueueBench {
     return worker;
   }
 
+  /** Until then a worker keeps a job with a short backoff, instead of writing it to a topic. */
+  async untilScheduling(): Promise<void> {
+    // Only the scheduler sends Fetch requests.
+    await until(() => this.counted("requests", "Fetch") > 0);
+  }
+
   /** The sum of a client metric, optionally for one API. */
   counted(name: string, api?: string): number {
     const metric = this.kafka.metrics().find((one) => one.name === `odradek_client_${name}_total`);

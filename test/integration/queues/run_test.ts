@@ -12,6 +12,7 @@ test("maxAttempts counts attempts, and shouldRetry rejects at once", async () =>
   await using b = await QueueBench.start();
   const shouldRetry = (error: unknown): boolean => !(error instanceof TypeError);
   const worker = b.worker({ retry: { maxAttempts: 2, shouldRetry } });
+  await b.untilScheduling();
   for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
   await until(() => worker.acknowledged.length === 2);
   await b.send(1);
@@ -34,6 +35,7 @@ test("a job in its backoff occupies no handler", async () => {
 test("the group's delivery limit is the default of maxAttempts", async () => {
   await using b = await QueueBench.start({ group: { "share.delivery.count.limit": "2" } });
   const worker = b.worker({ deadLetters: "jobs.dead" });
+  await b.untilScheduling();
   for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
   const [letter] = await b.broker.records("jobs.dead", { count: 1, timeoutMs: 30_000 });
   assert.is(letter?.headers["__dlq.errors.delivery.count"], "2");
@@ -109,6 +111,7 @@ test("a handler that hangs in its last attempt gets one dead letter", async () =
 test("after a timeout, a handler that has read its signal is not accepted", async () => {
   await using b = await QueueBench.start();
   const worker = b.worker({ timeoutMs: 20 });
+  await b.untilScheduling();
   const { context, resolve } = await worker.call(0);
   await until(() => context.signal.aborted);
   assert.equal([context.signal.reason.name, worker.queue.health], ["TimeoutError", "stuck"]);

@@ -195,6 +195,7 @@ test("a resent dead letter without an origin runs as a job of the only topic", a
 test("the dead letter of a retry that uses up its deliveries has its origin", async () => {
   await using b = await QueueBench.start({ group: { "share.delivery.count.limit": "2" } });
   const first = b.worker();
+  await b.untilScheduling();
   (await first.call(0)).reject(new Error("on purpose"));
   await first.call(1);
   await first.queue.close({ drainTimeoutMs: 0 });
