@@ -308,7 +308,8 @@ export class ClusterWatch implements Witness {
     // A rebuild empties a follower's log first. `in_sync` fails if that follower was needed.
     const { tier, endOffset } = partition.log;
     if (tier !== undefined) this.#tiered.add(name);
-    if (tier !== undefined && !isLeader && endOffset === 0) this.#highWatermark.emptied(partition);
+    const isEmptied = endOffset === 0 || (highWatermark === 0 && partition.activity.isTruncating);
+    if (tier !== undefined && !isLeader && isEmptied) this.#highWatermark.emptied(partition);
     this.#highWatermark.seen(partition, highWatermark, { name, node });
     if (highWatermark <= before || !isUsed(name)) return;
     const offset = highWatermark - 1;
