@@ -294,7 +294,7 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
     const { cluster, stopping } = this.#options;
     if (!this.#isOrdered || this.#deliveriesLeft(task) === 0) {
       task.failures = failures;
-      return this.#delay(task);
+      return this.#delay(task, true);
     }
     if (stopping.aborted) return this.#release(task, error);
     const waitMs = task.dueMs - cluster.clock.now();
@@ -325,11 +325,12 @@ export class QueueHandlers implements TaskSource<QueueTask>, DeliveryHandlers {
     else this.#release(task, error);
   }
 
-  #delay(task: QueueTask): void {
+  /** A handler that still runs is not free: the worker would fetch a job that cannot start. */
+  #delay(task: QueueTask, isRunning = false): void {
     const { cluster, store, freed } = this.#options;
     task.dueMs = Math.max(task.dueMs, cluster.clock.now());
     task.written = "release";
-    this.#capacity.park(task);
+    if (!isRunning) this.#capacity.park(task);
     void this.#acceptAfter(
       task,
       store.writer.delay(task, () => task.isLost),
