@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { appendFile, copyFile, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { root } from "../checks/sources.ts";
+import { root, withSlashes } from "../checks/sources.ts";
 import { type Sbom, sbomOf } from "./sbom.ts";
 
 /** Consecutive line comments that begin with a copyright notice. */
@@ -43,10 +43,16 @@ async function writeNotices(folder: string, sbom: Sbom): Promise<void> {
   await writeFile(join(folder, "sbom.cdx.json"), `${JSON.stringify(sbom, null, 1)}\n`);
 }
 
-/** The licence file of the library in `folder`, or else one source header per copyright notice. */
+/**
+ * The licence file of the library in `folder`, or the copy in `licences/` if its package omits the
+ * file, or else one source header per copyright notice.
+ */
 export async function licenceOf(folder: string): Promise<string> {
   const file = (await readdir(folder)).find((name) => /^licen[cs]e/i.test(name));
   if (file !== undefined) return await readFile(join(folder, file), "utf8");
+  const name = withSlashes(folder).split("/node_modules/").at(-1);
+  const copy = join(import.meta.dirname, "licences", `${name}.txt`);
+  if (existsSync(copy)) return await readFile(copy, "utf8");
   const headers = new Map<string, string>();
   for (const path of (await readdir(folder, { recursive: true })).sort()) {
     if (!/\.[cm]?js$/.test(path)) continue;
@@ -56,5 +62,8 @@ export async function licenceOf(folder: string): Promise<string> {
     headers.set(copyright, header.replaceAll(/^\/\/ ?/gm, ""));
   }
   if (headers.size > 0) return [...headers.values()].join("\n");
-  throw new Error(`Cannot bundle ${folder}: it has neither a licence file nor licence headers`);
+  throw new Error(
+    `Cannot bundle ${folder}: it has neither a licence file nor licence headers. ` +
+      "Copy the licence from its repository to scripts/packaging/licences/NAME.txt",
+  );
 }

@@ -22,6 +22,13 @@ test("without that file, each distinct licence header is taken once", async () =
   assert.match(licence, /^Copyright 2008 Google Inc.*Redistributions in binary form/ms);
 });
 
+test("every runtime dependency has a licence text", async () => {
+  const { dependencies } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+  for (const name of Object.keys(dependencies)) {
+    assert.match(await licenceOf(join(root, "node_modules", name)), /copyright|licen[cs]e/i, name);
+  }
+});
+
 test("a library without any licence text is rejected", async () => {
   const folder = await temporaryFolder("notices");
   try {
