@@ -52,7 +52,7 @@ test("the launcher becomes the command by whose name it is linked", () =>
       ["kafka-delete-records", "Usage: odradek delete-records"],
       ["kafka-e2e-latency.sh", "Usage: odradek perf e2e"],
       ["kafka-server-start.sh", "Usage: odradek start"],
-      ["odradek", "Usage: odradek [options] [command]"],
+      ["odradek", "Usage: odradek <command>"],
     ] as const;
     await Promise.all(cases.map(async ([name, usage]) => {
       const link = join(directory, name);

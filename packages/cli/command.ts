@@ -24,7 +24,14 @@ export interface CommandEntry {
   readonly aliases?: readonly string[];
   /** One line for the list of all commands. */
   readonly summary: string;
+  /** The brief help shows its summary; of other commands it shows only the name. */
+  readonly isMain?: true;
   /** Kafka's scripts that it stands for, without `.sh`; some for one of its verbs. */
   readonly tools?: readonly (string | ToolOfVerb)[];
   load(): Promise<CliCommand>;
+}
+
+export interface CommandGroup {
+  readonly title: string;
+  readonly commands: readonly CommandEntry[];
 }

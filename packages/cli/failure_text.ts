@@ -34,7 +34,7 @@ function hintOf(error: Fault | BrokerRefused): string {
   }
   // Brokers do not tell a client which right it lacks.
   if (/^(TOPIC|GROUP|CLUSTER|TRANSACTIONAL_ID)_AUTHORIZATION_FAILED$/.test(error.error)) {
-    return "; the node's log shows which permission is missing; grant it with `odradek acls --add`";
+    return "; the node's log shows which permission is missing; grant it with `odradek acls add`";
   }
   if (error.error === "NOT_CONTROLLER" && !error.message.includes("no active controller")) {
     return ": there is no active controller; check that a majority of the controllers is running";

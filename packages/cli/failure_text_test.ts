@@ -23,7 +23,7 @@ test("failureText names the property that fixes TLS", () => {
 test("failureText says where the missing right is named", () => {
   const refused = new BrokerRefused("TOPIC_AUTHORIZATION_FAILED", "Authorization failed.");
   const remedy =
-    "the node's log shows which permission is missing; grant it with `odradek acls --add`";
+    "the node's log shows which permission is missing; grant it with `odradek acls add`";
   assert.is(failureText(refused), `Authorization failed; ${remedy}`);
 });
 

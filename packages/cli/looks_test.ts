@@ -8,7 +8,7 @@ import { describeGroups } from "./groups/describe.ts";
 import { coloured, paintFor, paintHead, plain } from "./looks.ts";
 import { run } from "./program.ts";
 import { MemoryTerminal } from "./testing/memory_terminal.ts";
-import { createTopic } from "./topics/create.ts";
+import { createTopics } from "./topics/create.ts";
 import { describeTopics } from "./topics/describe.ts";
 import type { TopicsFlags } from "./topics/flags.ts";
 
@@ -93,7 +93,7 @@ async function described(flags: TopicsFlags, prepare: (fake: FakeCluster) => voi
     const terminal = new MemoryTerminal("", { paint });
     const cluster = fake.cluster();
     const context = { cluster, admin: new Admin(cluster), flags, terminal };
-    const verb = flags.create === true ? createTopic : describeTopics;
+    const verb = flags.create === true ? createTopics : describeTopics;
     await fake.clock.runFor(verb(context));
     texts.push(terminal.output);
   }
@@ -113,7 +113,7 @@ test("describeTopics shows what is offline and what is not in sync", async () =>
   assert.match(text, RED("Leader: none"));
 });
 
-test("createTopic warns in yellow", async () => {
+test("createTopics warns in yellow", async () => {
   const text = await described({ create: true, topic: "a.b" }, () => undefined);
   assert.match(text, `${YELLOW("WARNING:")} Due to`);
 });

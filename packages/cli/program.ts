@@ -8,13 +8,17 @@ import { Command, CommanderError } from "commander";
 import type { CliCommand } from "./command.ts";
 import { Failure } from "./failure.ts";
 import { failureText, oneLine, showFailure } from "./failure_text.ts";
+import { pathOf } from "./grammar/names.ts";
+import { briefOverview, fullOverview } from "./grammar/overview.ts";
 import { withColours } from "./printable.ts";
 import { ProgressLine } from "./progress.ts";
-import { commandNamed, COMMANDS } from "./registry.ts";
+import { COMMAND_GROUPS, commandNamed, COMMANDS } from "./registry.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** The exit status. Bugs are thrown. */
-export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
+export async function run(given: readonly string[], terminal: Terminal): Promise<number> {
+  // The parser's own `help topics create` would ignore the verb.
+  const args = given[0] === "help" ? [...given.slice(1), "--help"] : given;
   const { program, chosen } = await programFor(args, terminal);
   try {
     using _ = chosen?.hasProgress === true ? undefined : new ProgressLine(terminal, {});
@@ -31,27 +35,35 @@ async function programFor(args: readonly string[], terminal: Terminal): Promise<
   readonly chosen: CliCommand | undefined;
 }> {
   const program = new Command("odradek");
-  program.description("A Kafka-compatible broker and its tools");
   program.version(`odradek ${VERSION}`, "--version", "show the version");
   speakPlainly(program, terminal);
-  const asked = args[0] === "help" ? args[1] : args[0];
-  const entryAsked = asked === undefined ? undefined : commandNamed(asked);
+  program.helpInformation = () => {
+    // A pipe gets all commands, so that `odradek --help | grep` finds them.
+    const isBrief = args.length === 0 || (terminal.isOutputSeen && !args.includes("--all"));
+    const overview = isBrief ? briefOverview : fullOverview;
+    return `${overview(COMMAND_GROUPS, terminal.paint).join("\n")}\n`;
+  };
+  const entryAsked = commandNamed(args[0] ?? "");
   const chosen = await entryAsked?.load();
   for (const entry of COMMANDS) {
     const command = program.command(entry.name).summary(entry.summary).description(entry.summary);
     command.aliases(entry.aliases ?? []);
     if (entry === entryAsked && chosen !== undefined) {
       chosen.describe(command, terminal);
-      command.addHelpText("after", () => examplesText(chosen, terminal));
+      addExamples(command, chosen.examples ?? [], terminal);
     }
     speakPlainly(command, terminal);
   }
   return { program, chosen };
 }
 
-function examplesText({ examples = [] }: CliCommand, { paint }: Terminal): string {
-  if (examples.length === 0) return "";
-  return ["", paint("title", "Examples:"), ...examples.map((one) => `  ${one}`)].join("\n");
+/** A verb shows those examples of its command that use it. */
+function addExamples(command: Command, all: readonly string[], terminal: Terminal): void {
+  const examples = all.filter((one) => `${one} `.startsWith(`${pathOf(command)} `));
+  if (examples.length === 0) return;
+  const title = terminal.paint("title", "Examples:");
+  command.addHelpText("after", ["", title, ...examples.map((one) => `  ${one}`)].join("\n"));
+  for (const verb of command.commands) addExamples(verb, examples, terminal);
 }
 
 /** Errors are thrown, and texts go where everything goes. */
@@ -65,8 +77,14 @@ function speakPlainly(command: Command, terminal: Terminal): void {
     // What the terminal paints is to stay.
     getOutHasColors: () => true,
   });
-  command.configureHelp({ styleTitle: (title) => terminal.paint("title", title) });
+  command.configureHelp({ styleTitle: (title) => terminal.paint("title", title), subcommandTerm });
   for (const verb of command.commands) speakPlainly(verb, terminal);
+}
+
+/** A verb with its names, such as `create <topics...>`. */
+function subcommandTerm(verb: Command): string {
+  const names = verb.usage().replace(/ ?\[options\]/, "").trim();
+  return `${[verb.name(), ...verb.aliases()].join("|")} ${names}`.trimEnd();
 }
 
 /** What was called, and how. */
@@ -98,7 +116,7 @@ function explain(error: unknown, terminal: Terminal, call: Call): number {
 /** Where the library has not guessed what was meant, help tells what there is. */
 function withRemedy(message: string, call: Call): string {
   // The library would suggest --delete.
-  if (message.includes("'--undelete'") && commandLine(call).endsWith(" topics")) {
+  if (message.includes("'--undelete'") && commandLine(call).startsWith("odradek topics")) {
     return "error: unknown option '--undelete'; restore from a backup with odradek restore --topic";
   }
   if (message.includes("Did you mean")) return message;

@@ -40,6 +40,7 @@ export const COMMAND_ROWS: Readonly<Record<string, Row>> = {
   "balance --cancel": UNDOES,
   "topics --alter --topic pair --replication-factor FACTOR": ["-", "fails", "fails", "-"],
   "topics --describe --unavailable-partitions": FLAGS,
+  "topics sizes": ["flags", "fails", "-", "flags"],
   "cluster unregister --id 4": FAILS,
   "replicas verify --max-wait-ms 1000": ["fails", "fails", "-", "flags"],
   "transactions find-hanging --broker-id 3": ["fails", "fails", "-", "flags"],

@@ -8,6 +8,7 @@ import { writeFile } from "node:fs/promises";
 import { createConnection, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { topologyOf } from "@odradek/broker/testing/groups/streams_bench";
+import { VerbCommand } from "@odradek/cli/grammar/verbs";
 import { run } from "@odradek/cli/program";
 import { COMMANDS } from "@odradek/cli/registry";
 import { leaves } from "@odradek/cli/testing/leaves";
@@ -232,7 +233,9 @@ test("every command and route has a row, or a reason for having none", async () 
   for (const entry of COMMANDS.filter(({ name }) => !others.includes(name))) {
     const program = new Command(entry.name);
     (await entry.load()).describe(program, new MemoryTerminal());
-    for (const [name] of leaves(program, entry.name)) {
+    for (const [name, command] of leaves(program, entry.name)) {
+      // The rows are by command where verbs stand for Kafka's action flags.
+      if (command instanceof VerbCommand) continue;
       const hasRow = rows.some((line) => `${line} `.startsWith(`${name} `));
       assert.ok(hasRow || others.includes(name), `Add "${name}" to outage_matrix.ts`);
     }

@@ -123,7 +123,7 @@ test("an error of the cluster ends the run and deletes its topics", async ({ bro
   broker.refuse("Produce", "TOPIC_AUTHORIZATION_FAILED");
   const { code, remarks } = await perf(broker, "--workload fan-out --duration 600");
   assert.is(code, 1);
-  assert.match(remarks, "odradek acls --add");
+  assert.match(remarks, "odradek acls add");
 });
 
 test("transactions are consumed after their commit; a failed one ends the run", async (context) => {

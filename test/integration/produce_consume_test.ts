@@ -101,7 +101,7 @@ test("consume makes no topic, and says which there is not", async (house) => {
   await Promise.all(cases.map(async ([flags, line]) => {
     const { terminal, code } = consumed(house, ...flags, "--timeout-ms", "2500");
     assert.is(await code, 1);
-    const told = `${line}. Still trying; \`odradek topics --list\` shows the existing topics`;
+    const told = `${line}. Still trying; \`odradek topics list\` shows the existing topics`;
     assert.equal(terminal.notices, [told]);
     assert.equal(terminal.remarks, ["Processed a total of 0 messages", line]);
   }));

@@ -10,6 +10,14 @@ export function shellWord(word: string): string {
   return `$'${word.replaceAll(/['\\]/g, "\\$&").replace(CONTROL_CHARACTER, octalBytes)}'`;
 }
 
+/**
+ * A positional name of an `odradek` command. A name that the command would read as a flag follows
+ * `flag` instead.
+ */
+export function shellName(flag: string, name: string): string {
+  return /^[^-]/.test(name) ? shellWord(name) : `${flag} ${shellWord(name)}`;
+}
+
 function octalBytes(character: string): string {
   const bytes = new TextEncoder().encode(character);
   return Array.from(bytes, (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");

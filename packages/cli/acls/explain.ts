@@ -7,7 +7,7 @@ import { operationOf, principalOf, resourcesOf, upper } from "./rules.ts";
 
 function single<T>(what: string, [value, ...others]: readonly T[] = []): T {
   if (value !== undefined && others.length === 0) return value;
-  throw new Failure(`--explain needs exactly one ${what}`);
+  throw new Failure(`explain needs exactly one ${what}`);
 }
 
 export async function explainAcls({ cluster, flags, terminal }: AclsContext): Promise<void> {

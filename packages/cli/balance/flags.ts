@@ -1,5 +1,6 @@
 // The flags of every command that moves replicas.
 
+import { parseQuantity } from "@odradek/base/texts/units";
 import { DEFAULT_CONCURRENCY, DEFAULT_THROTTLE } from "@odradek/operations/balance/execute";
 import type { ExecuteMovesOptions } from "@odradek/operations/balance/execute";
 import { type Command, InvalidArgumentError } from "commander";
@@ -10,7 +11,6 @@ export interface MoveFlags {
   readonly concurrency?: number | undefined;
 }
 
-const UNITS = ["", "k", "m", "g"];
 const KIB = 1024;
 
 export function addMoveFlags(command: Command): Command {
@@ -33,10 +33,9 @@ export function moveOptions({ throttle, concurrency }: MoveFlags): ExecuteMovesO
 
 /** Reads `50MB`, `50 MiB/s` or `52428800`. All units are powers of 1024. */
 export function byteRate(text: string): number {
-  const match = /^(\d+(?:\.\d+)?) ?(?:([kmg])(?:i?b)?|b)?(?:\/s)?$/i.exec(text);
-  const power = UNITS.indexOf(match?.[2]?.toLowerCase() ?? "");
-  const bytes = Math.ceil(Number(match?.[1]) * KIB ** power);
-  if (!Number.isSafeInteger(bytes) || (bytes > 0 && bytes < KIB)) {
+  const size = text.replace(/\/s$/i, "");
+  const bytes = Number(parseQuantity("bytes", /\d$/.test(size) ? `${size}B` : size));
+  if (!Number.isSafeInteger(bytes) || (/[1-9]/.test(size) && bytes < KIB)) {
     throw new InvalidArgumentError("It must be 0 or at least 1kB, such as 50MB.");
   }
   return bytes;

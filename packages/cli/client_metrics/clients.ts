@@ -19,7 +19,9 @@ export async function showClients(
     terminal.remark(`Broker ${id} did not report its clients, so they are missing`, "warning");
   }
   if (instance && instances.length === 0) {
-    throw new Failure(`Instance ${instance} has not pushed metrics recently; see --clients`);
+    throw new Failure(
+      `Instance ${instance} has not pushed metrics recently; see odradek client-metrics clients`,
+    );
   }
   if (json) return terminal.print(JSON.stringify({ instances, unreachable }));
   if (instances.length === 0) {

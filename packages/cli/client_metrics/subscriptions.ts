@@ -34,7 +34,7 @@ export const alterSubscription: SubscriptionAction = async (cluster, flags, term
   const set = new Map(entries.flatMap(([key, value]) => (value ? [[key, value] as const] : [])));
   const unset = entries.filter(([, value]) => value === "").map(([key]) => key);
   if (set.size + unset.length === 0) {
-    throw new Failure("--alter needs at least one of --metrics, --interval and --match");
+    throw new Failure("alter needs at least one of --metrics, --interval and --match");
   }
   if (
     set

@@ -11,6 +11,7 @@ import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { gather } from "../flags/values.ts";
+import { addVerbs, type Verbs } from "../grammar/verbs.ts";
 import { ALLOW_LOCKOUT } from "../operations/assessed.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -21,21 +22,43 @@ const ACTIONS: Readonly<Record<AclsAction, (context: AclsContext) => Promise<voi
   explain: explainAcls,
 };
 
+const ENTRY_FLAGS = [
+  "--allow-principal",
+  "--deny-principal",
+  "--allow-host",
+  "--deny-host",
+  "--operation",
+  "--producer",
+  "--idempotent",
+  "--consumer",
+  "--resource-pattern-type",
+  "--allow-lockout",
+];
+
+const VERBS: Verbs = {
+  add: { help: "add ACLs", flags: ENTRY_FLAGS },
+  remove: { help: "remove ACLs, after confirmation", flags: [...ENTRY_FLAGS, "--force"] },
+  list: {
+    help: "list all ACLs, or those of the specified resources",
+    flags: ["--principal", "--resource-pattern-type"],
+  },
+  explain: {
+    help: "show why --principal has or lacks an --operation on a resource",
+    flags: ["--principal", "--operation", "--member-of", "--unknown-groups", "--from-host"],
+  },
+};
+
 export const acls: CliCommand = {
   name: "acls",
   examples: [
-    "odradek acls --add --allow-principal User:alice --operation Read --topic orders",
-    "odradek acls --add --allow-principal User:alice --consumer --topic orders --group shop",
-    "odradek acls --list --topic orders",
-    "odradek acls --explain --principal User:alice --operation Read --topic orders",
+    "odradek acls add --allow-principal User:alice --operation Read --topic orders",
+    "odradek acls add --allow-principal User:alice --consumer --topic orders --group shop",
+    "odradek acls list --topic orders",
+    "odradek acls explain --principal User:alice --operation Read --topic orders",
   ],
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true });
     program
-      .option("--add", "add ACLs")
-      .option("--remove", "remove ACLs, after confirmation")
-      .option("--list", "list all ACLs, or those of the specified resources")
-      .option("--explain", "show why --principal has or lacks an --operation on a resource")
       .option("--topic <name>", "a topic, or '*' for all; resource options are repeatable", gather)
       .option("--group <name>", "a group, or '*'", gather)
       .option("--cluster", "the cluster")
@@ -44,7 +67,7 @@ export const acls: CliCommand = {
       .option("--user-principal <User:name>", "a user, for delegation token operations", gather)
       .option(
         "--resource-pattern-type <type>",
-        "literal (default) or prefixed; --list and --remove also accept any, and match (all " +
+        "literal (default) or prefixed; list and remove also accept any, and match (all " +
           "ACLs that apply to a name)",
       )
       .option("--allow-principal <User:name>", "principal to allow; 'User:*' for all", gather)
@@ -53,16 +76,16 @@ export const acls: CliCommand = {
       .option("--deny-host <address>", "IP address or CIDR range (default: *)", gather)
       .option("--operation <name>", "Read, Write, Describe, … (default: All)", gather)
       .option("--producer", "Write, Describe and Create on topics, Write on transactional ids")
-      .option("--idempotent", "with --producer: IdempotentWrite on the cluster as well")
+      .option("--idempotent", "for --producer: IdempotentWrite on the cluster as well")
       .option("--consumer", "Read and Describe on topics, Read on groups")
-      .option("--principal <User:name>", "the principal to --list or --explain", gather)
-      .option("--member-of <name>", "with --explain: a group in the user's token", gather)
-      .option("--unknown-groups", "with --explain: the token's groups are missing or truncated")
-      .option("--from-host <address>", "with --explain: the client's IP address")
-      .option("--force", "remove without confirmation")
+      .option("--principal <User:name>", "the principal", gather)
+      .option("--member-of <name>", "a group in the user's token", gather)
+      .option("--unknown-groups", "the token's groups are missing or truncated")
+      .option("--from-host <address>", "the client's IP address")
+      .option("--force", "do not ask for confirmation")
       .option(...ALLOW_LOCKOUT)
       .option("--json", "output as JSON");
-    program.action((flags: AclsFlags) => run(flags, terminal));
+    addVerbs(program, VERBS, (flags: AclsFlags) => run(flags, terminal));
   },
 };
 

@@ -4,7 +4,9 @@ import { positiveInteger } from "../balance/flags.ts";
 import type { CliCommand } from "../command.ts";
 import { addBucketFlags } from "../flags/bucket.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
+import { withUnits } from "../flags/units.ts";
 import { integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { addOperationFlags, addPlanFlags } from "../operations/run_operation.ts";
 import type { CatalogFlags } from "./backup/catalog.ts";
 import {
@@ -25,7 +27,7 @@ export const backup: CliCommand = {
   examples: [
     "odradek backup create",
     "odradek backup verify --records --config server.properties",
-    "odradek backup delete --point 12 --execute",
+    "odradek backup delete 12 --execute",
   ],
   describe(program, terminal) {
     const verb = (name: string, description: string) => {
@@ -38,7 +40,7 @@ export const backup: CliCommand = {
       .option(
         "--timeout <seconds>",
         "exit if an error blocks it for this long",
-        positiveInteger,
+        withUnits("seconds", positiveInteger),
         600,
       )
       .action((flags: CreateFlags) => createPoint(flags, terminal));
@@ -64,5 +66,6 @@ export const backup: CliCommand = {
     addBucketFlags(addPlanFlags(program.command("repair")))
       .description("rebuild a lost, corrupt or outdated catalog of backups")
       .action((flags: BackupRepairFlags) => repairCatalog(flags, terminal));
+    addVerbNames(program, "--point");
   },
 };

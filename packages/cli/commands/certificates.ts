@@ -18,6 +18,7 @@ import { dayOf, PLACES, settingsFor } from "../certificates/settings.ts";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { gather, integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { type Cell, printTable } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -41,8 +42,8 @@ export const certificates: CliCommand = {
   name: "certificates",
   examples: [
     "odradek certificates ca",
-    "odradek certificates node --name kafka-1 --host kafka-1.example.com > node.properties",
-    "odradek certificates client --name alice > alice.properties",
+    "odradek certificates node kafka-1 --host kafka-1.example.com > node.properties",
+    "odradek certificates client alice > alice.properties",
     "odradek certificates renew kafka-1",
   ],
   describe(program, terminal) {
@@ -72,6 +73,7 @@ export const certificates: CliCommand = {
       .option("--dir <folder>", "certificate directory", "certificates")
       .option("--json", "output as JSON")
       .action((flags: CertificatesFlags) => list(flags, terminal));
+    addVerbNames(program, "--name", ["node", "client"]);
   },
 };
 

@@ -8,6 +8,7 @@ import { Failure } from "../failure.ts";
 import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { type Cell, printTable, type TableRow } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
 import { showApiVersions } from "./api_versions.ts";
@@ -46,6 +47,7 @@ export const cluster: CliCommand = {
       .option("--json", "output as JSON");
     verb("api-versions", "show the API versions that each node supports", showApiVersions)
       .option("--json", "output as JSON");
+    addVerbNames(program, "--id");
   },
 };
 

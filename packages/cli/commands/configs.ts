@@ -21,10 +21,13 @@ import type { ConfigsContext } from "../configs/flags.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { readProperties } from "../flags/text_file.ts";
+import { configValue } from "../flags/units.ts";
+import type { NamesFlag } from "../grammar/names.ts";
+import { addVerbs, type Verbs } from "../grammar/verbs.ts";
 import { ALLOW_DATA_LOSS, ALLOW_LOCKOUT } from "../operations/assessed.ts";
 import type { Terminal } from "../terminal.ts";
 
-interface ConfigsFlags extends OverrideOptions {
+interface ConfigsFlags extends OverrideOptions, NamesFlag {
   readonly describe?: boolean;
   readonly alter?: boolean;
   readonly all?: boolean;
@@ -49,23 +52,37 @@ const SHORT: Readonly<Record<string, EntityType>> = {
 const WITH_DEFAULT = ["client", "user", "broker", "ip"] as const;
 
 const SCRAM_HELP = `
-SCRAM credentials of a user: --add-config 'SCRAM-SHA-512=[password-file=FILE]'
+SCRAM credentials: odradek configs alter --user NAME 'SCRAM-SHA-512=[password-file=FILE]'
   password=TEXT   the password itself, instead of a file
   iterations=N    the iteration count
   verbatim=true   accept a password that resembles a placeholder, or has whitespace around it`;
 
+const VERBS: Verbs = {
+  describe: { help: "show dynamic configs; with --all, every config", flags: ["--all"] },
+  alter: {
+    help: "add, change or delete configs, quotas and SCRAM credentials",
+    names: {
+      usage: "[key=value...]",
+      help: "configs to add or change, such as retention.ms=7d",
+      flag: "--add-config",
+      isApart: true,
+      alternatives: ["--add-config-file"],
+    },
+    flags: ["--add-config-file", "--delete-config", "--allow-lockout", "--allow-data-loss"],
+  },
+};
+
 export const configs: CliCommand = {
   name: "configs",
   examples: [
-    "odradek configs --describe --topic orders",
-    "odradek configs --alter --topic orders --add-config retention.ms=86400000",
+    "odradek configs describe --topic orders",
+    "odradek configs alter --topic orders retention.ms=7d retention.bytes=10GiB",
+    "odradek configs alter --topic orders --delete-config retention.ms",
   ],
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true });
     program
-      .option("--describe", "show dynamic configs; with --all, every config")
-      .option("--alter", "add, change or delete configs")
-      .option("--all", "with --describe: include static and default values")
+      .option("--all", "include static and default values")
       .option("--entity-type <type>", `one of ${ENTITY_TYPES.join(", ")}; or users and clients`)
       .option("--entity-name <name>", "the name or id of the entity")
       .option("--entity-default", "the default for all brokers, users, clients or ips")
@@ -74,10 +91,11 @@ export const configs: CliCommand = {
       .option("--delete-config <k,k>", "configs to delete")
       .option(...ALLOW_LOCKOUT)
       .option(...ALLOW_DATA_LOSS)
-      .option("--json", "output as JSON")
-      .addHelpText("after", SCRAM_HELP);
+      .option("--json", "output as JSON");
     const flags = entityFlags(program);
-    program.action((given: ConfigsFlags) => run(given, flags, terminal));
+    addVerbs(program, VERBS, (given: ConfigsFlags) => run(given, flags, terminal));
+    const altering = program.commands.filter((verb) => verb.name() === "alter");
+    for (const command of [program, ...altering]) command.addHelpText("after", SCRAM_HELP);
   },
 };
 
@@ -141,13 +159,14 @@ async function describe(context: ConfigsContext): Promise<void> {
   else await describeResources(context, resource);
 }
 
-async function changesOf({ addConfig, addConfigFile, deleteConfig }: ConfigsFlags) {
+async function changesOf({ names, addConfig, addConfigFile, deleteConfig }: ConfigsFlags) {
   if (addConfig !== undefined && addConfigFile !== undefined) {
     throw new Failure("Only one of --add-config or --add-config-file must be specified.");
   }
-  const additions = addConfigFile === undefined
-    ? parseAdditions(addConfig ?? "")
+  const given = addConfigFile === undefined
+    ? parseAdditions(names ?? addConfig ?? "")
     : await readProperties(addConfigFile);
+  const additions = new Map(Array.from(given, ([key, text]) => [key, configValue(key, text)]));
   const deletions = parseDeletions(deleteConfig ?? "");
   if (additions.size === 0 && deletions.length === 0) {
     const flags = "--add-config, --add-config-file or --delete-config";

@@ -9,7 +9,9 @@ import { readable } from "../console/readable.ts";
 import { recordSource } from "../console/record_source.ts";
 import { filterOf } from "../console/selection.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { milliseconds } from "../flags/units.ts";
 import { integer } from "../flags/values.ts";
+import { addNameArgument } from "../grammar/names.ts";
 import { ProgressLine } from "../progress.ts";
 import { addRegistryFlags, hasRegistry } from "../schemas/registry_flags.ts";
 import { Silence } from "../silence.ts";
@@ -19,12 +21,12 @@ export const consume: CliCommand = {
   name: "consume",
   hasProgress: true,
   examples: [
-    "odradek consume --topic orders --from-beginning",
-    "odradek consume --topic orders --group billing",
-    "odradek consume --topic orders --tail 10",
-    "odradek consume --topic orders --tail 10 --schema-registry http://localhost:8081",
-    "odradek consume --topic orders --key 7 --since 2h --until now",
-    "odradek consume --topic orders --from-beginning --timeout-ms 1000 --json | jq .value",
+    "odradek consume orders --from-beginning",
+    "odradek consume orders --group billing",
+    "odradek consume orders --tail 10",
+    "odradek consume orders --tail 10 --schema-registry http://localhost:8081",
+    "odradek consume orders --key 7 --since 2h --until now",
+    "odradek consume orders --from-beginning --timeout-ms 1000 --json | jq .value",
   ],
   describe(program, terminal) {
     const oldProperty = "--consumer-property";
@@ -41,11 +43,12 @@ export const consume: CliCommand = {
       .option("--key <key>", "print only records with this key")
       .option("--group <name>", "the consumer group to join")
       .option("--max-messages <n>", "exit after this many records", integer)
-      .option("--timeout-ms <ms>", "exit if no record arrives for this long", integer)
+      .option("--timeout-ms <ms>", "exit if no record arrives for this long", milliseconds)
       .option("--isolation-level <level>", "read_uncommitted (default) or read_committed")
       .option("--skip-message-on-error", "skip records that cannot be formatted");
     addFormatFlags(program);
     addRegistryFlags(program, "print records with a schema id as JSON, using this registry");
+    addNameArgument(program, { usage: "<topic>", flag: "--topic", alternatives: ["--include"] });
     program.action((flags: ConsumeFlags) => run(flags, terminal));
   },
 };

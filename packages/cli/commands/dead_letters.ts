@@ -10,6 +10,7 @@ import { resendLetters } from "../dead_letters/resend.ts";
 import { showLetters } from "../dead_letters/show.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { addRegistryFlags } from "../schemas/registry_flags.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -17,9 +18,9 @@ export const deadLetters: CliCommand = {
   name: "dead-letters",
   hasProgress: true,
   examples: [
-    "odradek dead-letters list --topic orders.dead",
-    "odradek dead-letters show --topic orders.dead --source-partition 2 --max-messages 1",
-    "odradek dead-letters resend --topic orders.dead --reason timeout --execute",
+    "odradek dead-letters list orders.dead",
+    "odradek dead-letters show orders.dead --source-partition 2 --max-messages 1",
+    "odradek dead-letters resend orders.dead --reason timeout --execute",
   ],
   describe(program, terminal) {
     const verb = (name: string, summary: string, carryOut: DeadLettersVerb): Command => {
@@ -49,6 +50,7 @@ export const deadLetters: CliCommand = {
       .option("--execute", "resend the records; the default is a dry run")
       .option("--dry-run", "only count the records")
       .option("--json", "output as JSON");
+    addVerbNames(program, "--topic");
   },
 };
 

@@ -16,7 +16,9 @@ import {
   type TokensFlags,
 } from "../delegation_tokens/flags.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
-import { gather, integer } from "../flags/values.ts";
+import { milliseconds } from "../flags/units.ts";
+import { gather } from "../flags/values.ts";
+import { addVerbs, type Verbs } from "../grammar/verbs.ts";
 import type { Terminal } from "../terminal.ts";
 
 const ACTIONS: Readonly<Record<TokensAction, (context: TokensContext) => Promise<void>>> = {
@@ -26,32 +28,45 @@ const ACTIONS: Readonly<Record<TokensAction, (context: TokensContext) => Promise
   describe: describeTokens,
 };
 
+const VERBS: Verbs = {
+  create: {
+    help: "create a token",
+    flags: ["--owner-principal", "--renewer-principal", "--max-life-time-period"],
+  },
+  renew: {
+    help: "renew a token, extending its expiry time",
+    flags: ["--hmac", "--hmac-file", "--renew-time-period"],
+  },
+  expire: { help: "expire a token", flags: ["--hmac", "--hmac-file", "--expiry-time-period"] },
+  describe: { help: "show the tokens that you own or may describe", flags: ["--owner-principal"] },
+};
+
 export const delegationTokens: CliCommand = {
   name: "delegation-tokens",
   examples: [
-    "odradek delegation-tokens --create --renewer-principal User:bob --command-config a.properties",
-    "odradek delegation-tokens --describe --command-config a.properties",
+    "odradek delegation-tokens create --renewer-principal User:bob --command-config a.properties",
+    "odradek delegation-tokens describe --command-config a.properties",
   ],
   describe(program, terminal) {
     addConnectionFlags(program);
     program
-      .option("--create", "create a token")
-      .option("--renew", "renew a token, extending its expiry time")
-      .option("--expire", "expire a token")
-      .option("--describe", "show the tokens that you own or may describe")
       .option("--owner-principal <User:name>", "token owner (default: you); repeatable", gather)
       .option("--renewer-principal <User:name>", "an additional renewer; repeatable", gather)
       .option("--hmac <text>", "the token's HMAC")
       .option("--hmac-file <file>", "file with the HMAC; keeps it out of the process list")
-      .option("--max-life-time-period <ms>", "maximum lifetime (default: cluster config)", integer)
+      .option(
+        "--max-life-time-period <ms>",
+        "maximum lifetime (default: cluster config)",
+        milliseconds,
+      )
       .option(
         "--renew-time-period <ms>",
         "time until the new expiry (default: cluster config)",
-        integer,
+        milliseconds,
       )
-      .option("--expiry-time-period <ms>", "time until expiry (default: immediately)", integer)
+      .option("--expiry-time-period <ms>", "time until expiry (default: immediately)", milliseconds)
       .option("--json", "output as JSON");
-    program.action((flags: TokensFlags) => run(flags, terminal));
+    addVerbs(program, VERBS, (flags: TokensFlags) => run(flags, terminal));
   },
 };
 

@@ -7,9 +7,11 @@ import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { parsePartitionPatterns, partitionPattern } from "../flags/partition_pattern.ts";
+import { addNameArgument, type NamesFlag } from "../grammar/names.ts";
 import type { Terminal } from "../terminal.ts";
+import { selectTopics } from "../topics/select.ts";
 
-interface GetOffsetsFlags {
+interface GetOffsetsFlags extends NamesFlag {
   readonly topic?: string;
   readonly partitions?: string;
   readonly topicPartitions?: string;
@@ -20,6 +22,7 @@ interface GetOffsetsFlags {
 
 export const getOffsets: CliCommand = {
   name: "get-offsets",
+  examples: ["odradek get-offsets orders", "odradek get-offsets orders --time earliest"],
   describe(program, terminal) {
     addConnectionFlags(program);
     program
@@ -30,6 +33,12 @@ export const getOffsets: CliCommand = {
       .option("--exclude-internal-topics", "exclude internal topics, such as __consumer_offsets")
       .option("--json", "output as JSON")
       .action((flags: GetOffsetsFlags) => run(flags, terminal));
+    addNameArgument(program, {
+      usage: "[topics...]",
+      flag: "--topic",
+      isApart: true,
+      alternatives: ["--topic-partitions"],
+    });
   },
 };
 
@@ -41,7 +50,7 @@ async function run(flags: GetOffsetsFlags, terminal: Terminal): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   const admin = new Admin(cluster);
-  const queries = select(await admin.listTopics(), flags)
+  const queries = select(await selectTopics({ admin, flags: { names: flags.names } }), flags)
     .map((which) => ({ ...which, timestamp }));
   if (queries.length === 0) {
     throw wrong("Could not match any topic-partitions with the specified filters");

@@ -4,25 +4,38 @@ import { Admin, type DescribedLogDir, type DescribedReplica } from "@odradek/cli
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
+import type { NamesFlag } from "../grammar/names.ts";
+import { addVerbs, type Verbs } from "../grammar/verbs.ts";
 import type { Terminal } from "../terminal.ts";
 
-interface LogDirsFlags {
+interface LogDirsFlags extends NamesFlag {
   readonly describe?: boolean;
   readonly brokerList?: string;
   readonly topicList?: string;
   readonly json?: boolean;
 }
 
+const VERBS: Verbs = {
+  describe: {
+    help: "show log directories and their replicas as JSON; see also odradek topics sizes",
+    names: {
+      usage: "[topics...]",
+      help: "only replicas of these topics",
+      flag: "--topic-list",
+      isApart: true,
+    },
+  },
+};
+
 export const logDirs: CliCommand = {
   name: "log-dirs",
   describe(program, terminal) {
     addConnectionFlags(program, { withBrokerList: false });
     program
-      .option("--describe", "show log directories and their replicas")
       .option("--broker-list <1,2,…>", "only these brokers")
       .option("--topic-list <t,u,…>", "only replicas of these topics")
-      .option("--json", "print only the JSON document")
-      .action((flags: LogDirsFlags) => run(flags, terminal));
+      .option("--json", "print only the JSON document");
+    addVerbs(program, VERBS, (flags: LogDirsFlags) => run(flags, terminal));
   },
 };
 
@@ -35,7 +48,7 @@ async function run(flags: LogDirsFlags, terminal: Terminal): Promise<void> {
   await using _ = cluster;
   const admin = new Admin(cluster);
   const brokers = await brokersOf(admin, brokerList);
-  const topics = namesIn(topicList);
+  const topics = flags.names ?? namesIn(topicList);
   const isAsked = ({ topic }: DescribedReplica): boolean =>
     topics.length === 0 || topics.includes(topic);
   if (!json) terminal.print("Querying brokers for log directories information");

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
 import { gather } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { addOperationFlags } from "../operations/run_operation.ts";
 import { createLink, cutOver, deleteLink, setPaused } from "./mirror/change.ts";
 import { ALLOW_DATA_LOSS, addSettingFlags, single } from "./mirror/flags.ts";
@@ -16,9 +17,9 @@ export const mirror: CliCommand = {
   name: "mirror",
   hasProgress: true,
   examples: [
-    "odradek mirror create --link old --topics 'orders.*' --execute",
+    "odradek mirror create old --topics 'orders.*' --execute",
     "odradek mirror status",
-    "odradek mirror promote --link old --topic orders --execute",
+    "odradek mirror promote old --topic orders --execute",
   ],
   describe(program, terminal) {
     const direct = (name: string, description: string) => {
@@ -66,5 +67,7 @@ export const mirror: CliCommand = {
     planned("delete", "delete a link that has no mirrors left")
       .requiredOption(...LINK)
       .action((flags) => deleteLink(flags, terminal));
+    addVerbNames(program, "--link");
+    addVerbNames(program, "--topic", ["unfence", "replay"]);
   },
 };

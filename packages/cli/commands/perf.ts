@@ -2,6 +2,7 @@
 // kafka-consumer-perf-test, kafka-e2e-latency). One file per verb in perf/.
 
 import type { CliCommand } from "../command.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { perfConsume } from "../perf/consume.ts";
 import { perfEndToEnd } from "../perf/end_to_end.ts";
 import { perfProduce } from "../perf/produce.ts";
@@ -14,5 +15,6 @@ export const perf: CliCommand = {
   hasProgress: true,
   describe(program, terminal) {
     for (const verb of VERBS) verb.describe(program.command(verb.name), terminal);
+    addVerbNames(program, "--topic");
   },
 };

@@ -14,7 +14,9 @@ import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { readProperties } from "../flags/text_file.ts";
-import { gatherProperty, integer } from "../flags/values.ts";
+import { byteCount, milliseconds } from "../flags/units.ts";
+import { gatherProperty } from "../flags/values.ts";
+import { addNameArgument } from "../grammar/names.ts";
 import { ProgressLine } from "../progress.ts";
 import {
   addEncodingFlags,
@@ -62,16 +64,16 @@ export const produce: CliCommand = {
   name: "produce",
   hasProgress: true,
   examples: [
-    "odradek produce --topic orders < orders.txt",
-    "odradek produce --topic orders --key 17 --value paid --header source=shop",
-    "odradek produce --topic orders --json < saved.jsonl",
-    "odradek produce --topic orders --schema-registry http://localhost:8081 < orders.jsonl",
+    "odradek produce orders < orders.txt",
+    "odradek produce orders --key 17 --value paid --header source=shop",
+    "odradek produce orders --json < saved.jsonl",
+    "odradek produce orders --schema-registry http://localhost:8081 < orders.jsonl",
   ],
   describe(program, terminal) {
     const oldProperty = "--producer-property";
     addConnectionFlags(program, { oldConfig: "--producer.config", oldProperty });
     program
-      .requiredOption("--topic <name>", "the topic to produce to")
+      .option("--topic <name>", "the topic to produce to")
       .option("--key <text>", "the key of every record")
       .option("--value <text>", "send this single record instead of reading stdin")
       .option("--header <name=value>", "header to add to every record; repeatable", gatherHeader)
@@ -79,12 +81,12 @@ export const produce: CliCommand = {
       .option("--binary", "send lines byte for byte, even after a byte-order mark")
       .option("--sync", "send records synchronously, one at a time")
       .option("--compression-codec [codec]", `${CODECS.join(", ")}; gzip without a value`)
-      .option("--batch-size <bytes>", "maximum batch size before compression", integer)
-      .option("--max-memory-bytes <bytes>", "buffer memory for unacknowledged records", integer)
-      .option("--timeout <ms>", "how long a batch waits for more records", integer)
+      .option("--batch-size <bytes>", "maximum batch size before compression", byteCount)
+      .option("--max-memory-bytes <bytes>", "buffer memory for unacknowledged records", byteCount)
+      .option("--timeout <ms>", "how long a batch waits for more records", milliseconds)
       .option("--request-required-acks <acks>", "0, 1, or all (-1)")
-      .option("--request-timeout-ms <ms>", "how long a leader waits for its replicas", integer)
-      .option("--max-block-ms <ms>", "how long to wait for topic metadata", integer)
+      .option("--request-timeout-ms <ms>", "how long a leader waits for its replicas", milliseconds)
+      .option("--max-block-ms <ms>", "how long to wait for topic metadata", milliseconds)
       .option("--reader-property <key=value>", "such as parse.key=true; repeatable", gatherProperty)
       .option("--reader-config <file>", "file with reader properties")
       .option("--line-reader <name>", `only ${LINE_READER}`);
@@ -96,9 +98,10 @@ export const produce: CliCommand = {
       program.addOption(new Option(old).hideHelp());
     }
     program.addOption(
-      new Option("--max-partition-memory-bytes <bytes>").argParser(integer).hideHelp(),
+      new Option("--max-partition-memory-bytes <bytes>").argParser(byteCount).hideHelp(),
     );
     program.addOption(new Option("--property <key=value>").argParser(gatherProperty).hideHelp());
+    addNameArgument(program, { usage: "<topic>", flag: "--topic" });
     program.action((flags: ProduceFlags) => run(flags, terminal));
   },
 };

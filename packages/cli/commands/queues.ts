@@ -1,12 +1,13 @@
 // odradek queues: counts the waiting, running, delayed and dead jobs of share groups.
 
 import { runAtMost } from "@odradek/base/async/at_most";
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { shellName } from "@odradek/base/texts/shell_word";
 import { BrokerRefused, type Cluster } from "@odradek/client";
 import { kindOf } from "@odradek/operations/groups/kinds";
 import { listReachableGroups } from "@odradek/operations/groups/listing";
 import { type QueueStatus, readQueue } from "@odradek/operations/queues/status";
 import { durationText } from "@odradek/operations/texts";
+import type { Command } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
@@ -37,13 +38,19 @@ const QUEUES_IN_FLIGHT_MAX = 16;
 
 export const queues: CliCommand = {
   name: "queues",
-  examples: ["odradek queues", "odradek queues mailers --json"],
+  examples: ["odradek queues list", "odradek queues describe mailers --json"],
   describe(program, terminal) {
-    addConnectionFlags(program);
-    program
-      .argument("[queues...]", "the names of share groups (default: all)")
-      .option("--json", "output as JSON");
-    program.action((names: string[], flags: QueuesFlags) => run(names, flags, terminal));
+    const verb = (name: string, help: string): Command => {
+      const command = program.command(name, { isDefault: name === "list" }).description(help);
+      addConnectionFlags(command);
+      return command.option("--json", "output as JSON");
+    };
+    verb("list", "count the jobs of all queues").action((flags: QueuesFlags) =>
+      run([], flags, terminal),
+    );
+    verb("describe", "count the jobs of these queues")
+      .argument("<queues...>", "the names of share groups")
+      .action((names: string[], flags: QueuesFlags) => run(names, flags, terminal));
   },
 };
 
@@ -90,7 +97,7 @@ function print(all: readonly QueueStatus[], terminal: Terminal): void {
   );
   for (const { queue, dead, deadLetterTopics, overdueSeconds } of all) {
     for (const topic of dead ? deadLetterTopics : []) {
-      const command = `odradek dead-letters list --topic ${shellWord(topic)}`;
+      const command = `odradek dead-letters list ${shellName("--topic", topic)}`;
       terminal.remark(`To see the dead letters of ${queue}, run \`${command}\``);
     }
     if (overdueSeconds === null || overdueSeconds < OVERDUE_SECONDS) continue;

@@ -6,13 +6,15 @@ import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
-import { integer } from "../flags/values.ts";
+import { byteCount, milliseconds } from "../flags/units.ts";
+import { addVerbs, type Verbs } from "../grammar/verbs.ts";
 import { cancel } from "../reassign/cancel.ts";
 import { failed } from "../reassign/current.ts";
 import { execute } from "../reassign/execute.ts";
 import {
   type Action,
   actionOf,
+  flagsOf,
   type ReassignContext,
   type ReassignFlags,
 } from "../reassign/flags.ts";
@@ -30,47 +32,59 @@ const ACTIONS: Readonly<Record<Action, (context: ReassignContext) => Promise<voi
   list,
 };
 
+const PLAN = {
+  usage: "<file>",
+  help: "the plan that generate proposes; - is stdin",
+  flag: "--reassignment-json-file",
+};
+
+const VERBS: Verbs = {
+  generate: { help: "propose a plan without executing it", flags: flagsOf("generate") },
+  execute: { help: "start the reassignment of a plan", names: PLAN, flags: flagsOf("execute") },
+  verify: {
+    help: "show reassignment status; remove throttles once complete",
+    names: PLAN,
+    flags: flagsOf("verify"),
+  },
+  cancel: { help: "cancel a reassignment", names: PLAN, flags: flagsOf("cancel") },
+  list: { help: "list reassignments in progress" },
+};
+
 export const reassignPartitions: CliCommand = {
   name: "reassign-partitions",
   hasProgress: true,
   examples: [
-    "odradek reassign-partitions --generate --broker-list 1,2,3,4 --json > plan.json",
-    "odradek reassign-partitions --execute --reassignment-json-file plan.json --wait",
+    "odradek reassign-partitions generate --broker-list 1,2,3,4 --json > plan.json",
+    "odradek reassign-partitions execute plan.json --wait",
   ],
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true, withBrokerList: false });
     program
-      .option("--generate", "propose a reassignment plan without executing it")
-      .option("--execute", "start the reassignment in a plan file")
-      .option("--verify", "show reassignment status; remove throttles once complete")
-      .option("--cancel", "cancel a reassignment")
-      .option("--list", "list reassignments in progress")
-      .option("--broker-list <1,2,…>", "with --generate: the target brokers")
-      .option("--topics-to-move-json-file <file>", 'with --generate: {"topics":[{"topic":"t"}]}; ' +
+      .option("--broker-list <1,2,…>", "the target brokers")
+      .option("--topics-to-move-json-file <file>", '{"topics":[{"topic":"t"}]}; ' +
         "all topics if absent")
-      .option("--disable-rack-aware", "with --generate: ignore broker racks")
-      .option("--reassignment-json-file <file>", "the plan that --generate proposes; - is stdin")
-      .option("--additional", "with --execute: allow while another reassignment is in progress")
+      .option("--disable-rack-aware", "ignore broker racks")
+      .option("--reassignment-json-file <file>", "the plan that generate proposes; - is stdin")
+      .option("--additional", "allow while another reassignment is in progress")
       .option(
         "--disallow-replication-factor-change",
-        "with --execute: reject replication factor changes",
+        "reject replication factor changes",
       )
-      .option("--wait", "with --execute or --verify: wait for completion")
-      .option("--timeout <ms>", "how long to wait for log directories (default: 10000)", integer)
+      .option("--wait", "wait for completion")
+      .option("--timeout <ms>", "maximum wait for log directories (default: 10s)", milliseconds)
       .option("--preserve-throttles", "do not change throttles")
       .option(
         "--throttle <bytes>",
-        "with --execute: replication limit per broker, in bytes/s",
-        integer,
+        "replication limit per broker, in bytes/s",
+        byteCount,
       )
       .option(
         "--replica-alter-log-dirs-throttle <bytes>",
-        "with --execute: limit per broker for moves between log directories, in bytes/s",
-        integer,
+        "limit per broker for moves between log directories, in bytes/s",
+        byteCount,
       );
-    addAllowUnknownFlag(program)
-      .option("--json", "output as JSON")
-      .action((flags: ReassignFlags) => run(flags, terminal));
+    addAllowUnknownFlag(program).option("--json", "output as JSON");
+    addVerbs(program, VERBS, (flags: ReassignFlags) => run(flags, terminal));
   },
 };
 

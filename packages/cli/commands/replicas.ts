@@ -14,7 +14,7 @@ import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
-import { integer } from "../flags/values.ts";
+import { byteCount, milliseconds } from "../flags/units.ts";
 import { warnOfUnknown } from "../operations/unknown.ts";
 import { type Difference, firstDifference } from "../replicas/compare.ts";
 import { batchPieces, recordPieces } from "../replicas/pieces.ts";
@@ -49,8 +49,8 @@ export const replicas: CliCommand = {
     addConnectionFlags(verify);
     verify
       .option("--topics-include <pattern>", "a regular expression; all topics if absent")
-      .option("--fetch-size <bytes>", "size of each fetch request", integer, 1_048_576)
-      .option("--max-wait-ms <ms>", "how long to wait for a lagging replica", integer, 10_000)
+      .option("--fetch-size <bytes>", "size of each fetch request", byteCount, 1_048_576)
+      .option("--max-wait-ms <ms>", "how long to wait for a lagging replica", milliseconds, 10_000)
       .option("--json", "output as JSON")
       .action((flags: VerifyFlags) => run(flags, terminal));
   },

@@ -24,7 +24,8 @@ import {
   type BucketFlags,
   openBucket,
 } from "../flags/bucket.ts";
-import { gatherProperty, integer } from "../flags/values.ts";
+import { gatherConfig } from "../flags/units.ts";
+import { integer } from "../flags/values.ts";
 import { parseDatetime } from "../groups/reset_times.ts";
 import { printTable } from "../groups/table.ts";
 import { noteInput } from "../input/memory.ts";
@@ -73,7 +74,7 @@ export const restore: CliCommand = {
       )
       .option("--with-offsets", "also restore the group offsets of --topic")
       .option("--replication-factor <n>", "default: the original, up to the broker count", replicas)
-      .option("--topic-config <key=value>", "override a config of the topics", gatherProperty)
+      .option("--topic-config <key=value>", "override a config of the topics", gatherConfig)
       .option("--allow-expiry", "restore even if retention would at once delete records")
       .option("--keep-expired", "set retention.ms=-1 on the topics whose records would expire")
       .option("--allow-incomplete", "accept an incomplete point, and skip damaged records")

@@ -7,6 +7,7 @@ import { positiveInteger } from "../balance/flags.ts";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
+import { withUnits } from "../flags/units.ts";
 import { nodeIdList } from "../flags/values.ts";
 import { commandFor, runNodeCommand } from "../operations/node_command.ts";
 import {
@@ -26,6 +27,7 @@ interface RestartFlags extends OperationFlags {
 }
 
 const TIMEOUT_S = 1800;
+const timeout = withUnits("seconds", positiveInteger);
 
 export const rollingRestart: CliCommand = {
   name: "rolling-restart",
@@ -37,7 +39,7 @@ export const rollingRestart: CliCommand = {
       .option("--nodes <id,…>", "restart only these nodes (default: all that are up)", nodeIdList)
       .option("--allow-downtime", "accept outages caused by too few replicas or voters")
       .option("--allow-authentication-errors", "accept listeners that cannot authenticate clients")
-      .option("--timeout <seconds>", "limit of each wait for a node", positiveInteger, TIMEOUT_S)
+      .option("--timeout <seconds>", "limit of each wait for a node", timeout, TIMEOUT_S)
       .action((flags: RestartFlags) => restartNodes(flags, terminal));
   },
 };

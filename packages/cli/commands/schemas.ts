@@ -4,6 +4,7 @@ import { COMPATIBILITY_LEVELS, isCompatibilityLevel } from "@odradek/schemas/lev
 import { type Command, InvalidArgumentError } from "commander";
 import type { CliCommand } from "../command.ts";
 import { integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { PROFILE_FLAG, PROFILE_HELP, selectProfile } from "../profiles/selection.ts";
 import { DEFAULT_REGISTRY, openRegistry } from "../schemas/open_registry.ts";
 import { throwAsFailure } from "../schemas/registry_failure.ts";
@@ -28,9 +29,9 @@ export const schemas: CliCommand = {
   name: "schemas",
   examples: [
     "odradek schemas list",
-    "odradek schemas register --subject orders-value --file order.avsc",
-    "odradek schemas check --subject orders-value --file order.avsc",
-    "odradek schemas show --subject orders-value --schema-version 1",
+    "odradek schemas register orders-value --file order.avsc",
+    "odradek schemas check orders-value --file order.avsc",
+    "odradek schemas show orders-value --schema-version 1",
   ],
   describe(program, terminal) {
     const verb = (name: string, summary: string, carryOut: SchemasVerb): Command =>
@@ -66,6 +67,7 @@ export const schemas: CliCommand = {
         "NONE, or BACKWARD, FORWARD or FULL with optional _TRANSITIVE",
         level,
       );
+    addVerbNames(program, "--subject");
   },
 };
 

@@ -20,12 +20,14 @@ import { untilIdle } from "../console/idle.ts";
 import { readable } from "../console/readable.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { milliseconds } from "../flags/units.ts";
 import { integer } from "../flags/values.ts";
+import { addNameArgument } from "../grammar/names.ts";
 import { Silence } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
 
 interface ShareConsumeFlags extends FormatFlags {
-  readonly topic?: string;
+  readonly topic: string;
   readonly group?: string;
   readonly maxMessages?: number;
   readonly timeoutMs?: number;
@@ -57,8 +59,8 @@ const CONSUMER_GROUP_ONLY = [
 export const shareConsume: CliCommand = {
   name: "share-consume",
   examples: [
-    "odradek share-consume --topic mails --group mailers",
-    "odradek share-consume --topic mails --group mailers --max-messages 1 --release --json",
+    "odradek share-consume mails --group mailers",
+    "odradek share-consume mails --group mailers --max-messages 1 --release --json",
   ],
   describe(program, terminal) {
     const oldProperty = "--consumer-property";
@@ -67,18 +69,20 @@ export const shareConsume: CliCommand = {
       .option("--topic <name>", "the topic to consume")
       .option("--group <name>", `the share group to join (default: ${NAME})`)
       .option("--max-messages <n>", "exit after this many records", integer)
-      .option("--timeout-ms <ms>", "exit if no record arrives for this long", integer)
+      .option("--timeout-ms <ms>", "exit if no record arrives for this long", milliseconds)
       .option("--release", "release records instead of accepting them; this uses up a delivery")
       .option("--reject", "reject records instead of accepting them")
       .option("--reject-message-on-error", "reject records that cannot be formatted");
     program.addOption(new Option("--from-beginning").hideHelp());
     addFormatFlags(program);
+    addNameArgument(program, { usage: "<topic>", flag: "--topic" });
     program.action((flags: ShareConsumeFlags) => run(flags, terminal));
   },
 };
 
 async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> {
-  const name = checkedTopic(flags);
+  checkFlags(flags);
+  const name = flags.topic;
   const isLenient = flags.rejectMessageOnError === true;
   const printer = new Printer(flags, { formatter: await formatterOf(flags), isLenient, terminal });
   const defaults = { terminal, clientId: NAME, isConsumer: true };
@@ -116,13 +120,11 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
 }
 
 /** Throws Failure if the flags are incomplete or contradict each other. */
-function checkedTopic(flags: ShareConsumeFlags): string {
-  if (flags.topic === undefined) throw new Failure("--topic is a required argument.");
+function checkFlags(flags: ShareConsumeFlags): void {
   if (flags.release === true && flags.reject === true) {
     throw new Failure("At most one of --reject and --release may be specified.");
   }
   checkFormatFlags(flags);
-  return flags.topic;
 }
 
 /** Throws Failure for a consumer's setting that a share group takes from its own configs. */
@@ -131,8 +133,8 @@ function rejectGroupSettings(
   properties: ReadonlyMap<string, string>,
 ): void {
   const reject = (what: string, config: string): never => {
-    const change = `--group ${shellWord(group)} --add-config ${shellWord(config)}`;
-    const remedy = `use \`odradek configs --alter ${change}\``;
+    const change = `--group ${shellWord(group)} ${shellWord(config)}`;
+    const remedy = `use \`odradek configs alter ${change}\``;
     throw new Failure(`${what} does not apply to a share group: ${remedy}`);
   };
   if (fromBeginning === true) reject("--from-beginning", "share.auto.offset.reset=earliest");

@@ -5,7 +5,9 @@ import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
 import { addResetTargetFlags } from "../flags/reset_targets.ts";
-import { gather, integer } from "../flags/values.ts";
+import { milliseconds } from "../flags/units.ts";
+import { gather } from "../flags/values.ts";
+import { addVerbs, type Verbs } from "../grammar/verbs.ts";
 import {
   checkGroupsFlags,
   COMMON_ACTIONS,
@@ -14,6 +16,13 @@ import {
   oneAction,
   runGroupsAction,
 } from "../groups/flags.ts";
+import {
+  DESCRIBE_FLAGS,
+  LIST_FLAGS,
+  ONE_GROUP,
+  RESET_FLAGS,
+  SOME_GROUPS,
+} from "../groups/verbs.ts";
 import { deleteShareGroups } from "../share_groups/delete.ts";
 import { describeShareGroups } from "../share_groups/describe.ts";
 import { listShareGroups } from "../share_groups/list.ts";
@@ -29,38 +38,57 @@ const ACTIONS = {
 
 type ShareAction = keyof typeof ACTIONS;
 
+const VERBS: Verbs = {
+  list: { help: "list share groups", flags: LIST_FLAGS },
+  describe: {
+    help: "show start offsets and lag, or the members or the state",
+    names: SOME_GROUPS,
+    flags: DESCRIBE_FLAGS,
+  },
+  delete: {
+    help: "delete empty groups with their state",
+    names: SOME_GROUPS,
+    flags: ["--all-groups"],
+  },
+  "reset-offsets": {
+    help: "set the start offsets of an empty group",
+    names: ONE_GROUP,
+    flags: ["--topic", "--all-topics", ...RESET_FLAGS],
+  },
+  "delete-offsets": {
+    help: "delete an empty group's state for topics",
+    names: ONE_GROUP,
+    flags: [["--topic <topic>", "a topic; repeatable"]],
+  },
+};
+
 export const shareGroups: CliCommand = {
   name: "share-groups",
   examples: [
-    "odradek share-groups --list --state",
-    "odradek share-groups --describe --group workers",
-    "odradek share-groups --reset-offsets --group workers --topic jobs --to-earliest --execute",
+    "odradek share-groups list --state",
+    "odradek share-groups describe workers",
+    "odradek share-groups reset-offsets workers --topic jobs --to-earliest --execute",
   ],
   describe(program, terminal) {
     addConnectionFlags(program);
     program
-      .option("--list", "list share groups; see also --state")
-      .option("--describe", "show start offsets and lag, or --members or --state")
-      .option("--delete", "delete empty groups with their state")
-      .option("--reset-offsets", "set the start offsets of an empty group")
-      .option("--delete-offsets", "delete an empty group's state for topics")
       .option("--group <name>", "a share group; repeatable", gather)
       .option("--all-groups", "all share groups")
-      .option("--offsets", "with --describe: partitions with start offset and lag")
-      .option("--members", "with --describe: show the members and their partitions")
-      .option("--state [states]", "with --describe or --list: show the state, or filter by state")
-      .option("--verbose", "with --describe: more columns")
+      .option("--offsets", "partitions with start offset and lag")
+      .option("--members", "show the members and their partitions")
+      .option("--state [states]", "show the state, or filter by state")
+      .option("--verbose", "more columns")
       .option("--topic <topic[:0,1]>", "a topic, or partitions of it to reset; repeatable", gather)
-      .option("--all-topics", "with --reset-offsets: all topics for which the group has state");
+      .option("--all-topics", "all topics for which the group has state");
     addResetTargetFlags(program);
     program
       .option("--to-current", "reset to the start offset, or the latest if there is none")
       .option("--dry-run", "only show the new offsets")
       .option("--execute", "set the new offsets")
       .option("--export", "show the new offsets as CSV")
-      .option("--timeout <ms>", "timeout, including retries", integer)
+      .option("--timeout <ms>", "timeout, including retries", milliseconds)
       .option("--json", "output as JSON");
-    program.action((flags: GroupsFlags) =>
+    addVerbs(program, VERBS, (flags: GroupsFlags) =>
       runGroupsAction(ACTIONS[checkedAction(flags)], flags, terminal),
     );
   },

@@ -8,6 +8,7 @@ import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { addResetTargetFlags } from "../flags/reset_targets.ts";
+import { addNameArgument } from "../grammar/names.ts";
 import { warnOfUnknown } from "../operations/unknown.ts";
 import { resetApplication } from "../streams/application/reset.ts";
 import { type ApplicationFlags, checkApplicationFlags } from "../streams/application/flags.ts";
@@ -16,13 +17,13 @@ import type { Terminal } from "../terminal.ts";
 export const streamsApplicationReset: CliCommand = {
   name: "streams-application-reset",
   examples: [
-    "odradek streams-application-reset --application-id word-counts --input-topics lines --dry-run",
-    "odradek streams-application-reset --application-id word-counts --input-topics lines",
+    "odradek streams-application-reset word-counts --input-topics lines --dry-run",
+    "odradek streams-application-reset word-counts --input-topics lines",
   ],
   describe(program, terminal) {
     addConnectionFlags(program);
     program
-      .requiredOption("--application-id <id>", "the application.id")
+      .option("--application-id <id>", "the application.id")
       .option("--input-topics <list>", "topics to reset, by default to the earliest offset", names)
       .option("--intermediate-topics <list>", "topics to skip to their end", names)
       .option("--internal-topics <list>", "delete only these internal topics (default: all)", names)
@@ -33,6 +34,7 @@ export const streamsApplicationReset: CliCommand = {
       .option("--allow-partial", "delete the state of @odradek/streams even if inputs are missing")
       .option("--dry-run", "only show what would be reset and deleted")
       .option("--json", "output as JSON");
+    addNameArgument(program, { usage: "<application-id>", flag: "--application-id" });
     program.action((flags: ApplicationFlags) => run(flags, terminal));
   },
 };

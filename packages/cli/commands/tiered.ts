@@ -3,6 +3,7 @@
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
 import { gather, integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { addPlanFlags } from "../operations/run_operation.ts";
 import type { TieredRepairFlags } from "./tiered/repair.ts";
 import { showTieredStatus, type TieredFlags } from "./tiered/status.ts";
@@ -11,7 +12,7 @@ import { type TieredVerifyFlags, verifyTiered } from "./tiered/verify.ts";
 export const tiered: CliCommand = {
   name: "tiered",
   hasProgress: true,
-  examples: ["odradek tiered status --topic orders", "odradek tiered verify --records"],
+  examples: ["odradek tiered status orders", "odradek tiered verify --records"],
   describe(program, terminal) {
     const verb = (name: string, description: string) => {
       const command = program.command(name).description(description);
@@ -34,5 +35,6 @@ export const tiered: CliCommand = {
         const { repairTiered } = await import("./tiered/repair.ts");
         await repairTiered(flags, terminal);
       });
+    addVerbNames(program, "--topic");
   },
 };

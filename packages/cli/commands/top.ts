@@ -7,6 +7,7 @@ import { TRAFFIC_WINDOW_MS } from "@odradek/protocol/messages/odradek/traffic_re
 import { Argument, InvalidArgumentError, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { withUnits } from "../flags/units.ts";
 import { withActivity } from "../operations/operation_display.ts";
 import type { Terminal } from "../terminal.ts";
 import { frameLines, tablesOf, VIEWS, type View } from "../top/frame.ts";
@@ -34,7 +35,7 @@ export const top: CliCommand = {
     program
       .addArgument(new Argument("[view]", "the table to show").choices(VIEWS).default("all"))
       .option("--once", "print one measurement and exit (default if the output is no terminal)")
-      .option("--interval <seconds>", "the time that one measurement covers", seconds, 2)
+      .option("--interval <seconds>", "the time that one measurement covers", interval, 2)
       .addOption(new Option("--sort <key>", "the order of rows").choices(SORT_KEYS).default("rate"))
       .option(
         "--limit <rows>",
@@ -45,6 +46,8 @@ export const top: CliCommand = {
       .action((view: View, flags: TopFlags) => run(view, flags, terminal));
   },
 };
+
+const interval = withUnits("seconds", seconds);
 
 function seconds(text: string): number {
   const [min, max] = [TRAFFIC_WINDOW_MS.min / 1000, TRAFFIC_WINDOW_MS.max / 1000];

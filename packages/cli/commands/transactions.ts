@@ -8,7 +8,9 @@ import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import { type Command, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { milliseconds, withUnits } from "../flags/units.ts";
 import { integer } from "../flags/values.ts";
+import { addVerbNames } from "../grammar/names.ts";
 import { warnOfUnknown } from "../operations/unknown.ts";
 import type { Terminal } from "../terminal.ts";
 import { abortTransaction } from "../transactions/abort.ts";
@@ -23,9 +25,9 @@ export const transactions: CliCommand = {
   name: "transactions",
   examples: [
     "odradek transactions list --duration-filter 60000",
-    "odradek transactions force-terminate --transactional-id billing-1",
-    "odradek transactions find-hanging --topic orders",
-    "odradek transactions abort --topic orders --partition 0 --start-offset 1234",
+    "odradek transactions force-terminate billing-1",
+    "odradek transactions find-hanging orders",
+    "odradek transactions abort orders --partition 0 --start-offset 1234",
   ],
   describe(program, terminal) {
     // Kafka's tool has them before the verb, people have them behind it as well.
@@ -42,7 +44,7 @@ export const transactions: CliCommand = {
       .option(
         "--duration-filter <ms>",
         "only ids whose latest transaction, open or not, began longer ago",
-        integer,
+        milliseconds,
       )
       .option("--transactional-id-pattern <pattern>", "only ids that match (RE2)");
     verb(
@@ -69,13 +71,15 @@ export const transactions: CliCommand = {
       .option(
         "--max-transaction-timeout <minutes>",
         "minimum time since a transaction's last write (default: 15)",
-        integer,
+        withUnits("minutes", integer),
       );
     const terminate = "abort the open transaction of a transactional id, and fence its producer";
     verb("force-terminate", terminate, forceTerminate)
       .alias("forceTerminateTransaction")
       .option("--transactional-id <id>", "a transactional id")
       .addOption(new Option("--transactionalId <id>").hideHelp());
+    addVerbNames(program, "--transactional-id");
+    addVerbNames(program, "--topic");
   },
 };
 

@@ -3,6 +3,7 @@
 
 import { type Argument, Command, type Option } from "commander";
 import type { CommandEntry } from "../command.ts";
+import { VerbCommand } from "../grammar/verbs.ts";
 import { ProfileStore } from "../profiles/store.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -76,7 +77,7 @@ async function candidatesAt(
   if (typed.startsWith("-")) return flagsOf(command);
   if (option) return await valuesOf(option, terminal);
   if (command.commands.length > 0) {
-    if (command.parent === null && position > 0) return [];
+    if (position > 0) return [];
     return command.commands.map((one) => candidate(one.name(), one.description()));
   }
   const argument = command.registeredArguments.find((one, i) => i === position || one.variadic);
@@ -85,7 +86,8 @@ async function candidatesAt(
 
 function flagsOf(command: Command): CompletionCandidate[] {
   const flags = new Map([["--help", "show the help"]]);
-  for (const { long, hidden, description } of optionsOf(command)) {
+  const options = command instanceof VerbCommand ? command.options : optionsOf(command);
+  for (const { long, hidden, description } of options) {
     if (long !== undefined && !hidden) flags.set(long, description);
   }
   return Array.from(flags, ([flag, help]) => candidate(flag, help));

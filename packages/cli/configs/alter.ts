@@ -27,7 +27,7 @@ export async function alter(context: ConfigsContext, changes: Alterations): Prom
   const [first] = entities as [Entity, ...Entity[]];
   for (const { type, name } of entities) {
     if (name !== undefined) continue;
-    throw new Failure(`--alter requires --entity-name or --entity-default for ${type}`);
+    throw new Failure(`alter requires --entity-name or --entity-default for ${type}`);
   }
   const resource = RESOURCES[first.type];
   if (resource !== undefined) await alterResource(context, changes, resource);

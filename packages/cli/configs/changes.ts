@@ -2,10 +2,13 @@
 
 import { Failure } from "../failure.ts";
 
-/** `k1=v1,k2=[v1,v2]`: commas within brackets belong to the value. The brackets stay. */
-export function parseAdditions(text: string): Map<string, string> {
+/**
+ * Parses separate pairs, or Kafka's list `k1=v1,k2=[v1,v2]`, in which commas within brackets belong
+ * to the value. The brackets stay.
+ */
+export function parseAdditions(pairs: string | readonly string[]): Map<string, string> {
   const additions = new Map<string, string>();
-  for (const part of text.split(/,(?![^[\]]*\])/)) {
+  for (const part of typeof pairs === "string" ? pairs.split(/,(?![^[\]]*\])/) : pairs) {
     const pair = part.trim();
     if (pair === "") continue;
     const at = pair.indexOf("=");

@@ -1,6 +1,6 @@
 // What a consumer waits for when nothing comes, and what can be done about it.
 
-import { shellWord } from "@odradek/base/texts/shell_word";
+import { shellName } from "@odradek/base/texts/shell_word";
 import type { ConsumeFlags } from "./consume_flags.ts";
 import type { RecordSource } from "./record_source.ts";
 
@@ -25,7 +25,7 @@ export function awaited(
 
 /** Its member has no partitions: the others are still joining, or have them all. */
 export function groupAwaited(group: string): string {
-  const members = `\`odradek groups --describe --members --group ${shellWord(group)}\``;
+  const members = `\`odradek groups describe ${shellName("--group", group)} --members\``;
   const what = `Waiting for group ${group} to assign partitions to this member`;
   return `${what}; ${members} shows the current assignment`;
 }

@@ -30,7 +30,7 @@ test("awaited names what does not come, and what shows more or ends it", () => {
 test("awaited says that a group has given nothing to its member, whatever the flags", () => {
   const said = awaited({ waitsForGroup: "g" }, { ...FLAGS, timeoutMs: 5000 }, false);
   assert.match(said ?? "", /^Waiting for group g to assign partitions to this member; /);
-  assert.match(said ?? "", "odradek groups --describe --members --group g");
+  assert.match(said ?? "", "odradek groups describe g --members");
 });
 
 test.run();

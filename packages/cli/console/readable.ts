@@ -33,7 +33,7 @@ export async function readable(
       // These flags read only existing records, so there is nothing to wait for.
       if (areNew && (tail ?? until) !== undefined) {
         const what = topic === undefined ? `matches "${include}"` : `is named "${topic}"`;
-        throw new Failure(`No topic ${what}: odradek topics --list shows the topics`);
+        throw new Failure(`No topic ${what}: odradek topics list shows the topics`);
       }
       throw error;
     }

@@ -1,5 +1,6 @@
 // The flags by which `consume` selects records: --tail, --since, --until and --key.
 
+import { parseQuantity } from "@odradek/base/texts/units";
 import type { Cluster } from "@odradek/client";
 import { offlineError } from "@odradek/operations/groups/log_offsets";
 import {
@@ -14,13 +15,6 @@ import { parseDatetime } from "../groups/reset_times.ts";
 import { type ConsumeFlags, startOf } from "./consume_flags.ts";
 import type { RecordBatches } from "./limited_batches.ts";
 import type { Readable } from "./readable.ts";
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
 
 /** Throws Failure for an invalid time, and for flags that contradict each other. */
 export function filterOf(flags: ConsumeFlags, nowMs: number): RecordFilter {
@@ -43,8 +37,8 @@ export function filterOf(flags: ConsumeFlags, nowMs: number): RecordFilter {
 /** Epoch ms. Never negative, since ListOffsets gives negative timestamps other meanings. */
 function timeOf(flag: string, text: string, nowMs: number): number {
   if (text === "now") return nowMs;
-  const [, count, unit = ""] = /^(\d+)([smhd])$/.exec(text) ?? [];
-  if (count !== undefined) return Math.max(0, nowMs - Number(count) * (UNIT_MS[unit] ?? 0));
+  const ageMs = parseQuantity("ms", text);
+  if (ageMs !== undefined) return Math.max(0, nowMs - Number(ageMs));
   if (/^\d{12,15}$/.test(text)) return Number(text);
   const [date] = /^\d{4}-(0[1-9]|1[0-2])-(29|30|31)/.exec(text) ?? [];
   if (date !== undefined && !new Date(date).toISOString().startsWith(date)) {

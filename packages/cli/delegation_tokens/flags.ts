@@ -62,5 +62,5 @@ export async function hmacOf({ hmac, hmacFile }: TokensFlags): Promise<string> {
   const text = hmacFile === undefined ? hmac : (await readText(hmacFile)).trim();
   if (text === undefined) throw new Failure('Missing required argument "[hmac]"');
   if (/^[A-Za-z0-9+/]+=*$/.test(text)) return text;
-  throw new Failure("The token HMAC must be base64, as printed by --create");
+  throw new Failure("The token HMAC must be base64, as printed by create");
 }

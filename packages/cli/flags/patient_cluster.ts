@@ -121,7 +121,7 @@ export class PatientCluster extends Cluster {
   #remedy(failure: Error | undefined): string {
     if (failure instanceof BrokerRefused) {
       const isUnknown = failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
-      return isUnknown ? "; `odradek topics --list` shows the existing topics" : "";
+      return isUnknown ? "; `odradek topics list` shows the existing topics" : "";
     }
     if (this.settings.ofControllers) return "";
     const servers = shellWord(this.#servers);

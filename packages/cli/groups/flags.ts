@@ -116,28 +116,28 @@ export function checkGroupsFlags(
   }
   const views = [members, offsets, state].filter((one) => one !== undefined);
   if (action === "describe" && views.length > 1) {
-    throw new Failure("--describe takes at most one of --members, --offsets and --state");
+    throw new Failure("describe takes at most one of --members, --offsets and --state");
   }
   if (action === "describe" && typeof state === "string") {
     throw new Failure("--describe does not take a value for --state");
   }
   if (action === "deleteOffsets" && (group?.length !== 1 || flags.topic === undefined)) {
-    throw new Failure(`--delete-offsets takes one --group, and ${topicFlags.toDelete}`);
+    throw new Failure(`delete-offsets takes one group, and ${topicFlags.toDelete}`);
   }
   if (action === "resetOffsets") checkReset(flags, topicFlags.toReset);
 }
 
 function checkReset(flags: GroupsFlags, topicFlags: string): void {
   if (flags.dryRun === true && flags.execute === true) {
-    throw new Failure("--reset-offsets takes only one of --execute and --dry-run");
+    throw new Failure("reset-offsets takes only one of --execute and --dry-run");
   }
   const forms = RESET_FORMS.filter((name) => flags[name] !== undefined);
   if (forms.length !== 1) {
-    throw new Failure(`--reset-offsets takes one of ${RESET_FORMS.map(spelling).join(", ")}`);
+    throw new Failure(`reset-offsets takes one of ${RESET_FORMS.map(spelling).join(", ")}`);
   }
   const scopes = [flags.allTopics, flags.topic].filter((one) => one !== undefined);
   if (scopes.length > 1 || (scopes.length === 0 && forms[0] !== "fromFile")) {
-    throw new Failure(`--reset-offsets takes ${topicFlags}`);
+    throw new Failure(`reset-offsets takes ${topicFlags}`);
   }
 }
 

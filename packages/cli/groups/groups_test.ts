@@ -362,7 +362,7 @@ const CONTRADICTIONS: [GroupsFlags, RegExp][] = [
   [{ describe: true }, /^--describe takes --group or --all-groups$/],
   [{ describe: true, group: ["g"], allGroups: true }, /cannot be used with --all-groups/],
   [{ describe: true, group: ["g"], members: true, state: true }, /at most one of --members/],
-  [{ deleteOffsets: true, group: ["g"] }, /^--delete-offsets takes one --group, and --topic$/],
+  [{ deleteOffsets: true, group: ["g"] }, /^delete-offsets takes one group, and --topic$/],
   [{ resetOffsets: true, group: ["g"], allTopics: true }, /takes one of --to-earliest, --to-la/],
   [{ resetOffsets: true, group: ["g"], toLatest: true }, /one of --all-topics and --topic$/],
   [{ resetOffsets: true, group: ["g"], dryRun: true, execute: true }, /one of --execute and --dr/],

@@ -16,6 +16,7 @@ import { commitOnClose, subscriptionOf } from "../console/group_records.ts";
 import { readable } from "../console/readable.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { byteCount, milliseconds } from "../flags/units.ts";
 import { NO_CLIENT_METRICS, rejectFlag } from "../flags/unsupported.ts";
 import { integer } from "../flags/values.ts";
 import { paintHead } from "../looks.ts";
@@ -51,11 +52,11 @@ export const perfConsume: CliCommand = {
       .option("--include <pattern>", "consume all topics that match a regular expression")
       .option("--num-records <n>", "number of records", integer)
       .option("--group <name>", "the group to join (default: perf-consumer-N)")
-      .option("--fetch-size <bytes>", "maximum fetch size per partition (default: 1 MiB)", integer)
+      .option("--fetch-size <bytes>", "maximum fetch per partition (default: 1 MiB)", byteCount)
       .option("--from-latest", "start at the latest offset")
-      .option("--timeout <ms>", "exit if no record arrives for this long", integer, 10_000)
+      .option("--timeout <ms>", "exit if no record arrives for this long", milliseconds, 10_000)
       .option("--show-detailed-stats", "print a line for each interval instead of one at the end")
-      .option("--reporting-interval <ms>", "reporting interval", integer, 5000)
+      .option("--reporting-interval <ms>", "reporting interval", milliseconds, 5000)
       .option("--date-format <pattern>", "date format of the output", DEFAULT_DATE_FORMAT)
       .option("--hide-header", "omit the column headers")
       .option("--json", "print only the totals, as JSON");

@@ -13,6 +13,7 @@ import { producerSettings } from "../client_properties/producer.ts";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { byteCount } from "../flags/units.ts";
 import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
@@ -48,11 +49,11 @@ export const perfEndToEnd: CliCommand = {
       .requiredOption("--topic <name>", "the topic to use")
       .requiredOption("--num-records <n>", "number of records, sent one at a time", integer)
       .option("--producer-acks <acks>", "1 or all", "all")
-      .requiredOption("--record-size <bytes>", "value size; values are random letters", integer)
-      .option("--record-key-size <bytes>", "key size", integer, 0)
+      .requiredOption("--record-size <bytes>", "value size; values are random letters", byteCount)
+      .option("--record-key-size <bytes>", "key size", byteCount, 0)
       .option("--num-headers <n>", "number of headers per record", integer, 0)
-      .option("--record-header-key-size <bytes>", "size of each header's key", integer, 0)
-      .option("--record-header-size <bytes>", "size of each header's value; -1: null", integer, 0)
+      .option("--record-header-key-size <bytes>", "size of each header's key", byteCount, 0)
+      .option("--record-header-size <bytes>", "size of each header's value; -1: null", byteCount, 0)
       .option("--json", "print only the totals, as JSON");
     program.action((flags: EndToEndFlags) => run(flags, terminal));
   },

@@ -14,6 +14,7 @@ import type { CliCommand } from "../command.ts";
 import { sendFailure } from "../console/send_failure.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
+import { byteCount, milliseconds } from "../flags/units.ts";
 import { NO_CLIENT_METRICS, rejectFlag } from "../flags/unsupported.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
@@ -48,7 +49,7 @@ export const perfProduce: CliCommand = {
     program
       .requiredOption("--topic <name>", "the topic to produce to")
       .requiredOption("--num-records <n>", "number of records", integer)
-      .option("--record-size <bytes>", "value size; values are random letters", integer)
+      .option("--record-size <bytes>", "value size; values are random letters", byteCount)
       .option("--payload-file <file>", "file with values to choose from, one per line")
       .option("--payload-delimiter <text>", "delimiter of the payload file", "\\n")
       .option("--payload-monotonic", "use increasing integers as values")
@@ -61,9 +62,9 @@ export const perfProduce: CliCommand = {
       .option("--random-seed <n>", "seed for reproducible random keys and values", integer)
       .option("--throughput <n>", "records per second; -1: no limit", integer, -1)
       .option("--warmup-records <n>", "records excluded from steady-state results", integer, 0)
-      .option("--reporting-interval <ms>", "reporting interval", integer, 5000)
+      .option("--reporting-interval <ms>", "reporting interval", milliseconds, 5000)
       .option("--transactional-id <id>", "produce in transactions with this transactional id")
-      .option("--transaction-duration-ms <ms>", "commit each transaction after this long", integer)
+      .option("--transaction-duration-ms <ms>", "how long each transaction lasts", milliseconds)
       .option("--json", "print only the totals, as JSON");
     program.addOption(
       new Option("--producer-props <key=value...>").argParser(gatherProperty).hideHelp(),

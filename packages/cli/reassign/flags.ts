@@ -68,6 +68,12 @@ const SPECIAL = new Set<string>(Object.values(USES).flatMap(({ needs, takes }) =
   ...takes,
 ]));
 
+/** The flags that are specific to an action, as they are typed. */
+export function flagsOf(action: Action): string[] {
+  const { needs, takes }: Use = USES[action];
+  return [...needs, ...takes].map((name) => `--${flagText(name)}`);
+}
+
 /** The one that is asked for. Failure if the others do not go with it. */
 export function actionOf(flags: ReassignFlags): Action {
   const asked = ACTIONS.filter((name) => flags[name] === true);

@@ -18,7 +18,7 @@ export async function deleteShareOffsets({ admin, flags, terminal }: GroupsConte
   const [groupId = ""] = flags.group ?? [];
   const partial = flags.topic?.find((topic) => topic.includes(":"));
   if (partial !== undefined) {
-    throw new Failure(`--delete-offsets takes whole topics, not partitions as in "${partial}"`);
+    throw new Failure(`delete-offsets takes whole topics, not partitions as in "${partial}"`);
   }
   const outcomes = await admin.deleteShareGroupOffsets(groupId, (flags.topic ?? []).toSorted());
   const topics = [...outcomes].map(([topic, outcome]) => ({

@@ -1,6 +1,7 @@
-// topics --alter: adds partitions or changes the replication factor. `configs` alters configs.
+// topics alter: adds partitions, and changes the replication factor or configs.
 
 import { BrokerRefused, type TopicView, unwrap } from "@odradek/client";
+import { warnWithoutEffect } from "../configs/without_effect.ts";
 import { Failure } from "../failure.ts";
 import { performAssessed } from "../operations/assessed.ts";
 import { parseAssignment } from "./assignment.ts";
@@ -9,13 +10,17 @@ import { selectTopics } from "./select.ts";
 
 export async function alterTopics(context: TopicsContext): Promise<void> {
   const { flags, terminal } = context;
-  const { partitions, replicationFactor } = flags;
-  if (partitions === undefined && replicationFactor === undefined) {
-    throw new Failure('Missing required argument "[partitions]"');
+  const { partitions, replicationFactor, config } = flags;
+  if ((partitions ?? replicationFactor ?? config) === undefined) {
+    // Kafka's tool has only --partitions.
+    if (flags.names === undefined) throw new Failure('Missing required argument "[partitions]"');
+    throw new Failure("Nothing to change: add --partitions, --replication-factor or --config");
   }
   const selected = await selectTopics(context);
   const names = selected.map(({ name }) => name);
-  // This comes first, since new partitions get the replication factor of the existing ones.
+  const configs = config && Object.fromEntries(config);
+  if (configs !== undefined) await setConfigs(context, names, configs);
+  // This precedes new partitions, since they get the replication factor of the existing ones.
   if (replicationFactor !== undefined) {
     const { changeReplicationFactor } = await import("./replication_factor.ts");
     await changeReplicationFactor(context, names);
@@ -25,8 +30,23 @@ export async function alterTopics(context: TopicsContext): Promise<void> {
     await performAssessed(context, change, () => addPartitions(context, selected, partitions));
   }
   if (flags.json !== true) return;
-  const altered = names.map((name) => ({ name, partitions, replicationFactor }));
+  const altered = names.map((name) => ({ name, partitions, replicationFactor, configs }));
   terminal.print(JSON.stringify({ altered }));
+}
+
+async function setConfigs(
+  context: TopicsContext,
+  names: readonly string[],
+  set: Readonly<Record<string, string>>,
+): Promise<void> {
+  const changes = names.map((name) => ({ type: "topic" as const, name, set, unset: [] }));
+  if (changes.length === 0) return;
+  await performAssessed(context, { alterConfig: changes }, async () => {
+    for (const outcome of (await context.admin.alterConfigs(changes)).values()) unwrap(outcome);
+  });
+  for (const { type, name } of changes) {
+    await warnWithoutEffect(context, { type, name }, { set: Object.keys(set) });
+  }
 }
 
 async function addPartitions(

@@ -1,8 +1,9 @@
-// topics --create
+// topics create
 
 import { BrokerRefused } from "@odradek/client";
 import { warnWithoutEffect } from "../configs/without_effect.ts";
 import { Failure } from "../failure.ts";
+import { failureText } from "../failure_text.ts";
 import { paintHead } from "../looks.ts";
 import { performAssessed } from "../operations/assessed.ts";
 import { parseAssignment } from "./assignment.ts";
@@ -13,10 +14,10 @@ const COLLISION_WARNING =
   "could collide. To avoid issues it is best to use either, but not both.";
 const REPLICATION_FACTOR_MAX = 32767;
 
-export async function createTopic(context: TopicsContext): Promise<void> {
+export async function createTopics(context: TopicsContext): Promise<void> {
   const { admin, flags, terminal } = context;
-  const { topic: name = "", partitions, replicationFactor, replicaAssignment } = flags;
-  if (/[._]/.test(name)) {
+  const { topic = "", names = [topic], partitions, replicationFactor, replicaAssignment } = flags;
+  if (names.some((name) => /[._]/.test(name))) {
     if (flags.json === true) terminal.remark(COLLISION_WARNING, "warning");
     else terminal.print(paintHead(terminal.paint, "warning", COLLISION_WARNING));
   }
@@ -31,20 +32,22 @@ export async function createTopic(context: TopicsContext): Promise<void> {
   }
   const replicas = replicaAssignment === undefined ? undefined : parseAssignment(replicaAssignment);
   const configs = Object.fromEntries(flags.config ?? []);
-  const topic = { name, partitions, replicationFactor, replicas, configs };
-  const create = async () => (await admin.createTopics([topic])).get(topic);
+  const topics = names.map((name) => ({ name, partitions, replicationFactor, replicas, configs }));
+  const create = () => admin.createTopics(topics);
   // Only a new topic's configs can have consequences.
-  const outcome = Object.keys(configs).length === 0
+  const outcomes = Object.keys(configs).length === 0
     ? await create()
-    : await performAssessed(context, { createTopic: [topic] }, create);
-  if (outcome instanceof BrokerRefused) {
-    if (outcome.error !== "TOPIC_ALREADY_EXISTS" || flags.ifNotExists !== true) throw outcome;
-    if (flags.json === true) terminal.print(JSON.stringify({ created: [] }));
-    return;
+    : await performAssessed(context, { createTopic: topics }, create);
+  const created: string[] = [];
+  const errors: BrokerRefused[] = [];
+  for (const [{ name }, outcome] of outcomes) {
+    if (!(outcome instanceof BrokerRefused)) created.push(name);
+    else if (outcome.error !== "TOPIC_ALREADY_EXISTS" || !flags.ifNotExists) errors.push(outcome);
   }
-  const created = flags.json === true
-    ? JSON.stringify({ created: [name] })
-    : `Created topic ${name}.`;
-  terminal.print(created);
-  await warnWithoutEffect(context, { type: "topic", name }, { set: Object.keys(configs) });
+  if (flags.json !== true) for (const name of created) terminal.print(`Created topic ${name}.`);
+  else if (created.length > 0 || errors.length === 0) terminal.print(JSON.stringify({ created }));
+  for (const name of created) {
+    await warnWithoutEffect(context, { type: "topic", name }, { set: Object.keys(configs) });
+  }
+  if (errors.length > 0) throw new Failure(errors.flatMap((error) => failureText(error)));
 }

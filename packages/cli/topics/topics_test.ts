@@ -7,7 +7,7 @@ import * as assert from "uvu/assert";
 import { MemoryTerminal } from "../testing/memory_terminal.ts";
 import { parseAssignment } from "./assignment.ts";
 import { alterTopics } from "./alter.ts";
-import { createTopic } from "./create.ts";
+import { createTopics } from "./create.ts";
 import { deleteTopics } from "./delete.ts";
 import { describeTopics } from "./describe.ts";
 import type { TopicsContext, TopicsFlags } from "./flags.ts";
@@ -37,15 +37,15 @@ test("listTopics prints names in order", async () => {
   assert.is(await ran(fake, listTopics, { topic: "nothing" }), "");
 });
 
-test("createTopic warns of names that may collide, and says what it has made", async () => {
+test("createTopics warns of names that may collide, and says what it has made", async () => {
   const fake = new FakeCluster();
-  assert.is(await ran(fake, createTopic, { topic: "t", partitions: 2 }), "Created topic t.\n");
-  assert.match(await ran(fake, createTopic, { topic: "a.b" }), /^WARNING: [^\n]*\nCreated topic/);
-  assert.is(await failure(fake, createTopic, { topic: "t" }), "Topic 't' already exists.");
-  assert.is(await ran(fake, createTopic, { topic: "t", ifNotExists: true }), "");
-  const none = await failure(fake, createTopic, { topic: "u", partitions: 0 });
+  assert.is(await ran(fake, createTopics, { topic: "t", partitions: 2 }), "Created topic t.\n");
+  assert.match(await ran(fake, createTopics, { topic: "a.b" }), /^WARNING: [^\n]*\nCreated topic/);
+  assert.is(await failure(fake, createTopics, { topic: "t" }), "Topic 't' already exists.");
+  assert.is(await ran(fake, createTopics, { topic: "t", ifNotExists: true }), "");
+  const none = await failure(fake, createTopics, { topic: "u", partitions: 0 });
   assert.is(none, "The partitions must be greater than 0");
-  const many = await failure(fake, createTopic, { topic: "u", replicationFactor: 40_000 });
+  const many = await failure(fake, createTopics, { topic: "u", replicationFactor: 40_000 });
   assert.match(many, /between 1 and 32767 inclusive/);
 });
 

@@ -41,7 +41,7 @@ test("a record that cannot be formatted is released, or rejected on request", as
 });
 
 test("contradictory flags are rejected", async () => {
-  assert.match(await textOf("share-consume"), /--topic is a required argument/);
+  assert.match(await textOf("share-consume"), /missing <topic>: use odradek share-consume <topic>/);
   const both = await textOf("share-consume", "--topic", "t", "--release", "--reject");
   assert.match(both, /At most one of --reject and --release/);
   for (const flags of [
@@ -49,7 +49,7 @@ test("contradictory flags are rejected", async () => {
     ["--command-property", "auto.offset.reset=earliest"],
   ]) {
     const text = await textOf("share-consume", "--topic", "t", "--group", "g", ...flags);
-    assert.match(text, "--group g --add-config share.auto.offset.reset=earliest");
+    assert.match(text, "--group g share.auto.offset.reset=earliest");
   }
 });
 

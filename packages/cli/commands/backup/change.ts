@@ -104,7 +104,7 @@ function planDeletion({ points, running }: BackupStatus, id: number): OperationP
   const time = new Date(point.startedMs).toJSON();
   const good = points.filter(({ exceptionCount, isDamaged }) => exceptionCount === 0 && !isDamaged);
   const isLast = points.length === 1 || (good.length === 1 && good[0] === point);
-  const release = `first run odradek backup hold --release --point ${id}`;
+  const release = `first run odradek backup hold ${id} --release`;
   return {
     steps: [`Delete backup point ${id} of ${time}, and the objects that no other point needs`],
     warnings: isLast ? ["This is the only complete backup of the cluster"] : [],

@@ -56,7 +56,7 @@ export async function replicaWarnings(admin: Admin, id: number, force: boolean):
   if (typeof stranded === "string") {
     return [
       `cannot check whether broker ${id} has the last replica of a partition: ${stranded}. ` +
-        "odradek topics --describe --unavailable-partitions lists offline partitions.",
+        "odradek topics describe --unavailable-partitions lists offline partitions.",
     ];
   }
   const { partitions, lastReplicas, isRunning } = stranded;

@@ -8,7 +8,8 @@ import type { OperationContext } from "@odradek/operations/operation";
 import { type Command, InvalidArgumentError } from "commander";
 import { ALLOW_ACCESS } from "../../flags/access.ts";
 import { connection } from "../../flags/connection.ts";
-import { gather, gatherProperty, integer } from "../../flags/values.ts";
+import { byteCount, gatherConfig } from "../../flags/units.ts";
+import { gather, integer } from "../../flags/values.ts";
 import { OperationDisplay } from "../../operations/operation_display.ts";
 import type { OperationFlags } from "../../operations/run_operation.ts";
 import type { Terminal } from "../../terminal.ts";
@@ -51,9 +52,9 @@ export function addSettingFlags(command: Command): Command {
     .option("--no-quotas", "stop copying quotas")
     .option("--follow-log-start", "delete records when the source does")
     .option("--no-follow-log-start", "delete records only by retention")
-    .option("--throttle <bytes>", "limit each broker's bytes per second; 0: no limit", integer)
+    .option("--throttle <bytes>", "limit each broker's bytes per second; 0: no limit", byteCount)
     .option("--replication-factor <n>", "for new mirrors (default: the cluster's)", replicas)
-    .option("--topic-config <key=value>", "override a config of the mirrors", gatherProperty)
+    .option("--topic-config <key=value>", "override a config of the mirrors", gatherConfig)
     .option("--delete-topic-config <key>", "stop overriding a config", gather)
     .option(...ALLOW_DATA_LOSS)
     .option("--allow-lockout", "proceed although clients would lose access")

@@ -15,7 +15,8 @@ import type { Command } from "commander";
 import { Failure } from "../../failure.ts";
 import { ALLOW_ACCESS } from "../../flags/access.ts";
 import { connection } from "../../flags/connection.ts";
-import { gather, integer } from "../../flags/values.ts";
+import { milliseconds } from "../../flags/units.ts";
+import { gather } from "../../flags/values.ts";
 import {
   addOperationFlags,
   type OperationFlags,
@@ -47,7 +48,7 @@ export function addSwitchCommands(program: Command, terminal: Terminal): void {
     .option(
       "--timeout-ms <ms>",
       "lift the fence if the mirror is not complete by then",
-      integer,
+      milliseconds,
       DRAIN_TIMEOUT_MS,
     )
     .option("--abort", "lift the fence of an interrupted switch")

@@ -95,7 +95,7 @@ async function remove(flags: RemoveFlags, terminal: Terminal): Promise<void> {
   if (flags.unregister !== true) return;
   if (dryRun === true) return terminal.print(`DRY RUN of unregistering KRaft controller ${id}`);
   await changed(flags, terminal, ({ admin }) => admin.unregisterController(id)).catch((error) => {
-    const remedy = `To retry, run odradek cluster unregister-controller --id ${id}`;
+    const remedy = `To retry, run odradek cluster unregister-controller ${id}`;
     throw new Failure(`Cannot unregister controller ${id}: ${reason(error)}. ${remedy}`);
   });
   terminal.print(`Unregistered KRaft controller ${id}`);

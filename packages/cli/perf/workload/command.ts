@@ -6,6 +6,7 @@ import { producerSettings } from "../../client_properties/producer.ts";
 import type { CliCommand } from "../../command.ts";
 import { Failure } from "../../failure.ts";
 import { addConnectionFlags, connection, reach } from "../../flags/connection.ts";
+import { withUnits } from "../../flags/units.ts";
 import { gather, integer } from "../../flags/values.ts";
 import { EXIT_CODES } from "../../signals.ts";
 import type { Terminal } from "../../terminal.ts";
@@ -51,8 +52,8 @@ export const perfWorkload: CliCommand = {
         `${NAMES}; all means stream to flood (default: stream)`,
         workloadsNamed,
       )
-      .option("--warmup <seconds>", "load before each measurement", between(0, DAY_SECONDS), 12)
-      .option("--duration <seconds>", "length of a measurement", between(0.1, DAY_SECONDS), 15)
+      .option("--warmup <seconds>", "load before each measurement", seconds(0), 12)
+      .option("--duration <seconds>", "length of a measurement", seconds(0.1), 15)
       .option("--replication-factor <n>", "replicas (default: the cluster's)", factor)
       .option("--rate-factor <x>", "multiplies the record rates", between(0.001, 1000), 1)
       .option("--partition-factor <n>", "multiplies the partitions", factor, 1)
@@ -71,6 +72,10 @@ function between(min: number, max: number, parse: (text: string) => number = Num
     if (text.trim() !== "" && value >= min && value <= max) return value;
     throw new InvalidArgumentError(`It must be a number from ${min} to ${max}.`);
   };
+}
+
+function seconds(min: number): (text: string) => number {
+  return withUnits("seconds", between(min, DAY_SECONDS));
 }
 
 function pids(text: string, before: readonly number[] = []): number[] {

@@ -100,7 +100,7 @@ function unmoved(first: ToldGroup, second: ToldGroup): Trouble | undefined {
       `it has members but has not ${progress} for … or longer, despite a lag of ${lag} records ` +
       `in ${counted("partition", behind.map(placeName))}`,
     remedy: isQueue
-      ? `run \`odradek queues ${shellWord(first.groupId)}\`: ` +
+      ? `run \`odradek queues describe ${shellWord(first.groupId)}\`: ` +
         "long jobs may be running, or the workers may be stuck"
       : "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
   };
