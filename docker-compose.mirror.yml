@@ -1,7 +1,7 @@
 # Two clusters of one node each, which can mirror each other. See docs/operate/mirroring.md.
 #
 #   docker compose -f docker-compose.mirror.yml up -d --wait
-#   odradek mirror create --link primary --execute --bootstrap-server localhost:9192
+#   odradek mirror create primary --execute --bootstrap-server localhost:9192
 #
 # The primary is on localhost:9092, and the standby on localhost:9192. Neither has authentication.
 

@@ -9,14 +9,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.cluster }} have no leader"
-          description: Start the brokers that host them. `odradek topics --describe --unavailable-partitions` lists the partitions.
+          description: Start the brokers that host them. `odradek topics describe --unavailable-partitions` lists the partitions.
       - alert: UnderMinIsrPartitionCount
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
         for: 10s
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions led by {{ $labels.broker }} are below min.insync.replicas"
-          description: They reject writes with acks=all. Restore the missing brokers; `odradek topics --describe --under-min-isr-partitions` lists the partitions.
+          description: They reject writes with acks=all. Restore the missing brokers; `odradek topics describe --under-min-isr-partitions` lists the partitions.
       - alert: UnderReplicatedPartitions
         expr: kafka_server_replicamanager_underreplicatedpartitions > 0
         for: 1m
@@ -362,14 +362,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Broker {{ $labels.broker }} cannot read or store the state of share groups
-          description: Run `odradek topics --describe --topic __share_group_state`, and restore partitions that have no leader or too few in-sync replicas.
+          description: Run `odradek topics describe __share_group_state`, and restore partitions that have no leader or too few in-sync replicas.
       - alert: ThrottledClient
         expr: kafka_server_produce_throttle_time > 0 or kafka_server_fetch_throttle_time > 0 or kafka_server_request_throttle_time > 0 or kafka_server_controllermutation_throttle_time > 0
         for: 10m
         labels: { severity: info }
         annotations:
           summary: Client {{ $labels.client_id }} of user {{ $labels.user }} is throttled by {{ $value | humanize }} ms per request on {{ $labels.broker }}
-          description: Show its quota with `odradek configs --describe`, and raise it if the usage is legitimate.
+          description: Show its quota with `odradek configs describe`, and raise it if the usage is legitimate.
 
   - name: odradek-backup
     rules:

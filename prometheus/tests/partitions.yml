@@ -16,7 +16,7 @@ tests:
           - exp_labels: { severity: critical, cluster: c }
             exp_annotations:
               summary: 2 partitions of c have no leader
-              description: Start the brokers that host them. `odradek topics --describe --unavailable-partitions` lists the partitions.
+              description: Start the brokers that host them. `odradek topics describe --unavailable-partitions` lists the partitions.
 
   - name: broker 1 is well again within a minute, broker 2 is not
     interval: 10s

@@ -78,7 +78,7 @@ test.after(async ({ node, folder }) => {
 });
 
 test("the README's quick start produces and consumes a record", async (context) => {
-  const commands = await blockWith("README.md", "topics --create");
+  const commands = await blockWith("README.md", "topics create");
   assert.match(await runShell(context, commands), /^hello$/m);
 });
 
@@ -117,7 +117,7 @@ test("a topic is changed and truncated, and a group's offsets are reset", async 
   await runShell(context, await blockWith("docs/operate/topics.md", "delete-records"));
   const described = await runShell(context, "odradek topics --describe --topic orders\n");
   assert.match(described, /PartitionCount: 6.*retention\.ms=86400000/);
-  await runShell(context, await blockWith("docs/operate/topics.md", "--reset-offsets"));
+  await runShell(context, await blockWith("docs/operate/topics.md", "reset-offsets"));
   assert.match(await runShell(context, `${consume} 2\n`), /^2\n3$/m);
 });
 

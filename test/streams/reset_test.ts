@@ -38,7 +38,7 @@ test("streams-application-reset starts an application over, whose output continu
       .producer()
       .send(INPUT, { key: "a", value: "", headers: [{ key: "traceparent", value: "t" }] });
     await catchUp();
-    const command = `streams-application-reset --application-id app --input-topics ${INPUT.name}`;
+    const command = `streams-application-reset app --input-topics ${INPUT.name}`;
     assert.match(
       await textOf(...command.split(" "), "--bootstrap-server", broker.address),
       "[app-count-changelog]",

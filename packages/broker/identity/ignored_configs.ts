@@ -23,7 +23,7 @@ export function ignoredConfigWarnings({ topics, configs }: ClusterImage): string
     ([name, [first, ...others]]) => {
       const more = others.length === 0 ? "" : ` and ${others.length} more`;
       const what = `Ignoring ${name} of topic ${first?.topic}${more} (${first?.problem})`;
-      return `${what}: change or delete it with odradek configs --alter`;
+      return `${what}: change or delete it with odradek configs alter`;
     },
   );
 }

@@ -80,7 +80,7 @@ const FINAL: Readonly<Partial<Record<ErrorName, string>>> = {
   INVALID_REGISTRATION: "its registration is invalid; see the controller's log for the reason",
   INVALID_CONFIG:
     "its min.insync.replicas is lower than the cluster's; remove the key, and change the value " +
-    "with odradek configs --alter --broker-defaults --add-config min.insync.replicas=N",
+    "with odradek configs alter --broker-defaults min.insync.replicas=N",
 };
 /**
  * Errors that are retried, and logged if they outlast a session. Until then a Kafka controller

@@ -79,8 +79,8 @@ export function registeredMinIsrRecords(
   throw new Refusal(
     "INVALID_CONFIG",
     `Node ${id} has ${MIN_ISR_KEY}=${wanted}, but the cluster has ${stored}: remove the key from ` +
-      "the node's configuration. To lower the cluster's value, run odradek configs --alter " +
-      `--broker-defaults --add-config ${MIN_ISR_KEY}=${wanted}`,
+      "the node's configuration. To lower the cluster's value, run odradek configs alter " +
+      `--broker-defaults ${MIN_ISR_KEY}=${wanted}`,
   );
 }
 
@@ -91,7 +91,7 @@ export function overriddenMinIsrText(image: ClusterImage, id: NodeId): string | 
   if (own === 0 || own === stored) return undefined;
   return (
     `The cluster-wide ${MIN_ISR_KEY}=${stored} overrides the ${own} in the configuration of ` +
-    `broker ${id}: remove the key there, or change the value with odradek configs --alter`
+    `broker ${id}: remove the key there, or change the value with odradek configs alter`
   );
 }
 

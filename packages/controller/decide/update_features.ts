@@ -153,7 +153,7 @@ function problemOfSupport(
 /** A registration outlives its controller, and older metadata versions cannot remove it. */
 function removedControllerRemedy(image: ClusterImage, id: NodeId): string {
   const remedy = hasRecordType(image, "UnregisterControllerRecord")
-    ? `run odradek cluster unregister-controller --id ${id}`
+    ? `run odradek cluster unregister-controller ${id}`
     : `start a controller of this release with node.id=${id} once, to replace its registration`;
   return `it is not a voter; if it was removed, ${remedy}`;
 }

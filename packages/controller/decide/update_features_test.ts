@@ -145,7 +145,7 @@ test("decideUpdateFeatures names the remedy for the registration of a removed co
   };
   refuses(raise(30, [7]), "INVALID_UPDATE_VERSION", /Controller 7 does not support this feature.$/);
   refuses(raise(30, [1]), "INVALID_UPDATE_VERSION", /not a voter; .* with node.id=7 once/);
-  refuses(raise(33, [1]), "INVALID_UPDATE_VERSION", /unregister-controller --id 7/);
+  refuses(raise(33, [1]), "INVALID_UPDATE_VERSION", /unregister-controller 7/);
 });
 
 test.run();

@@ -83,7 +83,7 @@ variables still apply.
 
 ## Dynamic configs
 
-\`odradek configs --alter\` changes a key at run time if its update mode allows that:
+\`odradek configs alter\` changes a key at run time if its update mode allows that:
 
 | update mode | meaning |
 | --- | --- |
@@ -140,7 +140,7 @@ from the node's static configuration. They are resolved each time they are set. 
 certificate without a restart, set its references again:
 
 \`\`\`properties
-# odradek configs --alter --entity-type brokers --entity-name 1 --add-config-file this.properties
+# odradek configs alter --entity-type brokers --entity-name 1 --add-config-file this.properties
 listener.name.out.ssl.keystore.key=\${kube:my-namespace/my-node:tls.key}
 listener.name.out.ssl.keystore.certificate.chain=\${kube:my-namespace/my-node:tls.crt}
 \`\`\`
@@ -159,7 +159,7 @@ const APPENDIX = `## Appendix: keys without effect
 These keys are accepted so that Kafka's configuration files work unchanged, but they change
 nothing. Descriptions give their meaning in Kafka. At startup a node warns about those that differ
 from their defaults, except for ignored keys, which it logs at debug level.
-\`odradek configs --alter\` and \`odradek topics --create\` report those that they set.`;
+\`odradek configs alter\` and \`odradek topics create\` report those that they set.`;
 
 /** The whole page. Ends with a newline. */
 export function referencePage(): string {

@@ -28,7 +28,7 @@ export function unreadableRemedy({ resource, resourceName, key }: StateAddress):
       : `${resource}s --entity-name ${resourceName}`;
   return (
     `If a newer release wrote it, run that release. Otherwise ${repair} ` +
-    `(\`odradek configs --alter --entity-type ${entity}\`)`
+    `(\`odradek configs alter --entity-type ${entity}\`)`
   );
 }
 

@@ -93,7 +93,7 @@ export const EXTENSION_STATE = {
       noun: "mirrored topic",
       problem: "Kafka would accept writes to",
       remedy:
-        "Run `odradek mirror promote --link NAME`, or `odradek mirror failover --link NAME` " +
+        "Run `odradek mirror promote NAME`, or `odradek mirror failover NAME` " +
         "if the source is lost",
     },
     ifUnreadable: {
@@ -133,7 +133,7 @@ export const EXTENSION_STATE = {
       code: "mirror",
       noun: "mirror link",
       problem: "Kafka cannot run",
-      remedy: "Promote the link's topics, and then run `odradek mirror delete --link NAME`",
+      remedy: "Promote the link's topics, and then run `odradek mirror delete NAME`",
     },
     ifUnreadable: {
       effect: "The link copies nothing, and its topics stay read-only",

@@ -2,6 +2,7 @@
 // a renamed store, a deleted topic, a moved offset, and a changelog from another point in time.
 
 import type { TopicPartition } from "@odradek/base";
+import { shellName } from "@odradek/base/texts/shell_word";
 import { type CommittedOffset, Fault } from "@odradek/client";
 import type { ExecutionPlan, PlannedSubtopology } from "../engine/plan.ts";
 import { checkVersion, FORMAT_VERSIONS, VERSION_TAG } from "../storage/formats.ts";
@@ -216,7 +217,8 @@ export function missingStateText({ id }: ExecutionPlan, names: readonly string[]
 /** An error after which the state no longer matches the inputs. */
 export function resetRequired(plan: ExecutionPlan, what: string): Fault {
   const inputs = plan.externalInputs.join(",");
-  const command = `streams-application-reset --application-id ${plan.id} --input-topics ${inputs}`;
+  const id = shellName("--application-id", plan.id);
+  const command = `streams-application-reset ${id} --input-topics ${inputs}`;
   return new Fault(
     "configuration",
     `${what}. To rebuild the state, stop all instances and run odradek ${command}`,

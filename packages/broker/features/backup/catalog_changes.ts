@@ -77,7 +77,7 @@ export function withPoint(
 export function withoutPoint(catalog: BackupCatalog, pointId: number): BackupCatalog {
   if (catalog.pending?.id === pointId) return { ...catalog, pending: null };
   if (catalog.points.some(({ id, isHeld }) => id === pointId && isHeld)) {
-    const remedy = `first run odradek backup hold --release --point ${pointId}`;
+    const remedy = `first run odradek backup hold ${pointId} --release`;
     throw new Refusal("POLICY_VIOLATION", `Backup ${pointId} is held: ${remedy}`);
   }
   const kept = keeping(catalog, ({ id }) => id !== pointId);

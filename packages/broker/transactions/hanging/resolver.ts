@@ -7,6 +7,7 @@
 
 import { type Clock, Fault, idKeyOf, type Timer } from "@odradek/base";
 import { exponentialBackoff } from "@odradek/base/async/backoff";
+import { shellName } from "@odradek/base/texts/shell_word";
 import { lastDataOffset } from "@odradek/log";
 import type { Logger } from "@odradek/network";
 import type { CoordinatorService } from "../../coordinators/service.ts";
@@ -248,7 +249,8 @@ export class HangingTransactionResolver {
     tracking.hasWarned = true;
     logger.warn(
       `Cannot check or end the open ${nameOf(suspect)}: ${cause}. If consumers are blocked, run ` +
-        `"odradek transactions find-hanging --topic ${topic} --partition ${partition}"`,
+        `"odradek transactions find-hanging ${shellName("--topic", topic)} ` +
+        `--partition ${partition}"`,
     );
   }
 }

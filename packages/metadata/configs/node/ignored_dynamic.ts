@@ -26,7 +26,7 @@ export function dynamicConfigRemedy(config: ResolvedConfig, names: readonly stri
   const [what, them] = names.length === 1 ? ["config", "it"] : ["configs", "them"];
   return (
     `To start without the dynamic ${what} ${names.join(", ")}, set ${KEY}=${[...all].join(",")}; ` +
-    `then delete ${them} with \`odradek configs --alter --delete-config\``
+    `then delete ${them} with \`odradek configs alter --delete-config\``
   );
 }
 
