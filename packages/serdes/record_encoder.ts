@@ -6,7 +6,7 @@ import { avroPayloadEncoder } from "./avro/payload.ts";
 import { parseExactly } from "./exact_json.ts";
 import { checkChoices, Framer } from "./framing.ts";
 import { parseDocument } from "./json_schema/json_text.ts";
-import { exactValidator } from "./json_schema/validator.ts";
+import { exactValidator, type Validate } from "./json_schema/validator.ts";
 import type { MapEntryOptions } from "./protobuf/locator.ts";
 import { jsonMessageEncoder } from "./protobuf/messages.ts";
 import { indexesToWrite } from "./protobuf/registrar.ts";
@@ -18,6 +18,9 @@ export interface JsonEncoder {
   encode(json: string): Uint8Array;
 }
 
+type EncoderOptions = MapEntryOptions & { readonly message?: string | undefined };
+type ValidatorChoice = { readonly validatorOf: (schema: LoadedSchema) => Validate };
+
 /**
  * `version` is such as the result of `registry.version(subject)`. For Protobuf, `message` selects
  * the type; the default is the first. A JSON Schema is compiled to code.
@@ -25,11 +28,19 @@ export interface JsonEncoder {
 export async function recordEncoder(
   registry: SchemaRegistryClient,
   version: RegistrySchema & SchemaRegistration,
-  options: MapEntryOptions & { readonly message?: string | undefined } = {},
+  options: EncoderOptions = {},
 ): Promise<JsonEncoder> {
   checkChoices(options, ["message", "mapEntries"], "recordEncoder");
-  const { message, mapEntries } = options;
-  const { encode, type } = payloadEncoder(await registry.load(version), message);
+  return await validatingEncoder(registry, version, { ...options, validatorOf: exactValidator });
+}
+
+/** @internal Like `recordEncoder`, with a choice of the validator for a JSON Schema. */
+export async function validatingEncoder(
+  registry: SchemaRegistryClient,
+  version: RegistrySchema & SchemaRegistration,
+  { mapEntries, ...options }: EncoderOptions & ValidatorChoice,
+): Promise<JsonEncoder> {
+  const { encode, type } = payloadEncoder(await registry.load(version), options);
   const indexes = type && indexesToWrite(type, mapEntries, registry.onWarning);
   const framer = new Framer(version, {}, indexes);
   return { encode: (text) => framer.frame(encode(text)) };
@@ -37,7 +48,7 @@ export async function recordEncoder(
 
 function payloadEncoder(
   schema: LoadedSchema,
-  message: string | undefined,
+  { message, validatorOf }: EncoderOptions & ValidatorChoice,
 ): JsonEncoder & Partial<ReturnType<typeof jsonMessageEncoder>> {
   const { parsed } = schema;
   if (parsed.type === "PROTOBUF") return jsonMessageEncoder(parsed, message);
@@ -45,7 +56,7 @@ function payloadEncoder(
     const encode = avroPayloadEncoder(parsed.root, { isJson: true });
     return { encode: (text) => encode(parseWith(parseExactly, text)) };
   }
-  const validate = exactValidator(schema);
+  const validate = validatorOf(schema);
   return {
     encode(text) {
       const issues = validate(parseWith((json) => parseDocument(json, "auto"), text));

@@ -109,7 +109,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
       [/^packages\/schemas\/json_schema\/drafts\.ts$/],
     ]),
   ),
-  "@cfworker/json-schema": [/^packages\/node\/http\/produce\/json_schema\.ts$/],
+  "@cfworker/json-schema": [/^packages\/serdes\/json_schema\/interpreter\.ts$/],
   "csv-parse/sync": [/^packages\/cli\/input\/csv\.ts$/],
   "jsonc-parser": [/^packages\/cli\/input\/json_syntax\.ts$/],
   "asn1js": [/^packages\/cli\/certificates\/issue\.ts$/],

@@ -1,10 +1,15 @@
 // Encodes the JSON lines of `produce` with registered schemas.
 
 import { isUtf8 } from "node:buffer";
-import { reason } from "@odradek/base";
-import { type Content, SchemaMismatch } from "@odradek/client";
+import type { Content } from "@odradek/client";
 import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
-import { SchemaRegistryError, recordEncoder, type SchemaRegistryClient } from "@odradek/serdes";
+import {
+  InvalidRecord,
+  SchemaRegistryError,
+  recordEncoder,
+  type SchemaRegistryClient,
+} from "@odradek/serdes";
+import { encodeInput } from "@odradek/serdes/input_encoding";
 import { SUBJECT_NOT_FOUND } from "@odradek/serdes/registry/schema_registry";
 import type { LineRecord } from "../console/line_sender.ts";
 import { Failure } from "../failure.ts";
@@ -67,22 +72,14 @@ async function partEncoder(
     if (!isUtf8(bytes)) throw new Failure(`${what} is not valid UTF-8`);
     if (bytes.length > LONG_LINE_BYTES) noteInput(bytes.length);
     const json = bytes.toString();
-    if (json.trim() === "") throw new Failure(`${what} is empty, which is not valid JSON`);
     if (hasMoreValues(json, LINE_VALUES_MAX)) {
       const problem = `${what} exceeds the limit of ${LINE_VALUES_MAX} JSON values`;
       throw new Failure(`${problem}; ${LARGE_INPUT_REMEDY}`);
     }
     try {
-      return encoder.encode(json);
+      return encodeInput(encoder, { json, what, schema: { ...version, subject } });
     } catch (error) {
-      // Parsers and validators are recursive, and some wrap the RangeError.
-      if (reason(error).includes("Maximum call stack size")) {
-        throw new Failure(`${what} is nested too deeply; use at most 1000 levels`);
-      }
-      if (!(error instanceof SchemaMismatch)) throw error;
-      throw new Failure(
-        `${what} does not match version ${version.version} of ${subject}: ${error.message}`,
-      );
+      throw error instanceof InvalidRecord ? new Failure(error.message) : error;
     }
   };
 }

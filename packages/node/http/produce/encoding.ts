@@ -6,15 +6,15 @@ import { SchemaMismatch } from "@odradek/client";
 import {
   InvalidSchema,
   type JsonEncoder,
-  recordEncoder,
   type RegistrySchema,
   RegistryUnavailable,
   type SchemaRegistryClient,
   SchemaRegistryError,
 } from "@odradek/serdes";
+import { interpretedValidator } from "@odradek/serdes/json_schema/interpreter";
+import { validatingEncoder } from "@odradek/serdes/record_encoder";
 import type { BodyFormat, KeyOrValue, ProduceBody, GivenSchema } from "./body.ts";
 import { ProduceError } from "./errors.ts";
-import { jsonSchemaEncoder } from "./json_schema.ts";
 
 const SCHEMA_TYPES = { avro: "AVRO", protobuf: "PROTOBUF", jsonschema: "JSON" } as const;
 /** The total length of the schemas whose encoders are kept. */
@@ -130,12 +130,11 @@ interface SchemaChoice {
   readonly source: GivenSchema;
 }
 
-async function newEncoder(
+function newEncoder(
   registry: SchemaRegistryClient,
   schema: RegistrySchema & { readonly id: number },
 ): Promise<JsonEncoder> {
-  if (schema.schemaType !== "JSON") return await recordEncoder(registry, schema);
-  return jsonSchemaEncoder(await registry.load(schema), schema.id);
+  return validatingEncoder(registry, schema, { validatorOf: interpretedValidator });
 }
 
 /** Sets the id in a key or value that was encoded before its schema was registered. */

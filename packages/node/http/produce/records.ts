@@ -5,10 +5,11 @@ import { SchemaMismatch } from "@odradek/client";
 import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { type RecordClaim, recordClaims } from "@odradek/registry/claims";
 import { InvalidSchema } from "@odradek/serdes";
+import { isTooDeep } from "@odradek/serdes/input_encoding";
+import { ValidationTimeout, withTimeLimit } from "@odradek/serdes/json_schema/interpreter";
 import { type BodyRecord, type KeyOrValue, PARTS, type ProduceBody } from "./body.ts";
 import { type PartEncoder, setSchemaId } from "./encoding.ts";
 import { ProduceError } from "./errors.ts";
-import { withTimeLimit } from "./json_schema.ts";
 import type { TopicRules } from "./topic_rules.ts";
 
 export interface EncodedRecord extends Omit<BodyRecord, KeyOrValue> {
@@ -65,8 +66,14 @@ export async function registerSchemas({ records, encoders }: PreparedRecords): P
 function encodeAll({ format, records }: ProduceBody, options: RecordOptions): EncodedRecord[] {
   const encode = (all: RecordOptions) => records.map((one, at) => encodeRecord(one, at, all));
   if (format !== "jsonschema") return encode(options);
-  // These records are about as large as their JSON, which is already reserved.
-  return withTimeLimit(() => encode({ ...options, encoded: () => undefined }));
+  try {
+    // These records are about as large as their JSON, which is already reserved.
+    return withTimeLimit(() => encode({ ...options, encoded: () => undefined }));
+  } catch (error) {
+    if (!(error instanceof ValidationTimeout)) throw error;
+    const remedy = "send fewer records, or simplify the schema";
+    throw new ProduceError("INVALID_RECORD", `${error.message}: ${remedy}`);
+  }
 }
 
 function encodeRecord(record: BodyRecord, index: number, options: RecordOptions): EncodedRecord {
@@ -104,13 +111,12 @@ function encodePart(value: unknown, encoder: PartEncoder, path: string): Uint8Ar
   try {
     return encoder.encode(value);
   } catch (error) {
-    // Parsers and validators are recursive, and some wrap the RangeError.
-    const isTooDeep = reason(error).includes("Maximum call stack size");
-    if (!isTooDeep && error instanceof InvalidSchema) {
-      throw new ProduceError("INVALID_SCHEMA", error.message);
+    if (isTooDeep(error)) {
+      throw new ProduceError("INVALID_RECORD", `Invalid ${path}: it is nested too deeply`);
     }
-    if (!isTooDeep && !(error instanceof SchemaMismatch)) throw error;
-    const problem = isTooDeep ? "it is nested too deeply" : reason(error).slice(0, 1000);
+    if (error instanceof InvalidSchema) throw new ProduceError("INVALID_SCHEMA", error.message);
+    if (!(error instanceof SchemaMismatch)) throw error;
+    const problem = reason(error).slice(0, 1000);
     throw new ProduceError("INVALID_RECORD", `Invalid ${path}: ${problem}`);
   }
 }
