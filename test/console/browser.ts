@@ -13,6 +13,7 @@ const AXE = new URL(import.meta.resolve("axe-core/axe.min.js"));
 const TIMEOUT_MS = 60_000;
 
 export const LAPTOP = { viewport: { width: 1440, height: 900 } } as const;
+export const SMALL_LAPTOP = { viewport: { width: 1366, height: 650 } } as const;
 export const PHONE = {
   viewport: { width: 390, height: 844 },
   isMobile: true,

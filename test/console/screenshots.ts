@@ -1,11 +1,12 @@
-// Takes a screenshot of every page and of the main dialogs, in both themes and on a phone.
+// Takes a screenshot of every page and of the main dialogs, on a small laptop and on a phone,
+// in both themes.
 
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Page } from "playwright-core";
-import { LAPTOP, launchBrowser, openTab, PHONE, settled, signIn, visit } from "./browser.ts";
+import { launchBrowser, openTab, PHONE, SMALL_LAPTOP, settled, signIn, visit } from "./browser.ts";
 import { startDemoCluster } from "./demo_cluster.ts";
 import { openTransaction, runShop, seedShop } from "./shop.ts";
 import { VIEWS } from "./views.ts";
@@ -14,6 +15,10 @@ import { VIEWS } from "./views.ts";
 const DIALOGS = {
   "create-topic": ["/topics", "Create topic"],
   "produce": ["/topics/orders", "Produce"],
+  "export": ["/topics/orders", "Export"],
+  "delete-records": ["/topics/orders", "Delete records"],
+  "republish": ["/topics/orders.dead?record=0-3", "Edit and republish"],
+  "new-version": ["/schemas?subject=shipments-value", "New version"],
   "resend": ["/topics/orders.dead", "Resend dead letters"],
   "reset-offsets": ["/groups?id=nightly-export", "Reset offsets"],
   "maintenance": ["/brokers", "Maintenance: broker 2"],
@@ -35,7 +40,7 @@ function isWanted(name: string): boolean {
 
 async function shoot(page: Page, name: string): Promise<void> {
   await settled(page);
-  const viewport = page.viewportSize() ?? LAPTOP.viewport;
+  const viewport = page.viewportSize() ?? SMALL_LAPTOP.viewport;
   const isWhole = (await page.locator("dialog").count()) === 0 && !name.includes("records");
   // A taller window, unlike `fullPage`, also extends the fixed sidebar.
   const height = await page.evaluate(() => Math.min(1800, document.documentElement.scrollHeight));
@@ -63,7 +68,7 @@ async function main(): Promise<void> {
   await mkdir(values.out, { recursive: true });
   await using demo = await startDemoCluster();
   await using browser = await launchBrowser();
-  const { page } = await openTab(browser, demo.url);
+  const { page } = await openTab(browser, demo.url, SMALL_LAPTOP);
   await page.goto("/");
   await shoot(page, "sign-in-light");
   await signIn(page, "admin");
@@ -75,14 +80,18 @@ async function main(): Promise<void> {
   runShop(demo, 5, stop.signal);
   // The charts and trends need some history.
   await delay(Number(values.seconds) * 1000);
-  await shootAll(page, "light");
-  await page.emulateMedia({ colorScheme: "dark" });
-  await shootAll(page, "dark");
-  await page.emulateMedia({ colorScheme: "light" });
-  await page.setViewportSize(PHONE.viewport);
-  await shootAll(page, "phone");
+  for (const [prefix, { viewport }] of [
+    ["", SMALL_LAPTOP],
+    ["phone-", PHONE],
+  ] as const) {
+    await page.setViewportSize(viewport);
+    for (const colorScheme of ["dark", "light"] as const) {
+      await page.emulateMedia({ colorScheme });
+      await shootAll(page, prefix + colorScheme);
+    }
+  }
 
-  await page.setViewportSize(LAPTOP.viewport);
+  await page.setViewportSize(SMALL_LAPTOP.viewport);
   await demo.nodes.kill(3);
   await visit(page, "/brokers");
   await page.getByText("Down", { exact: true }).waitFor();

@@ -1,7 +1,7 @@
 // Tables. The node sorts, filters and pages a list; the URL holds what it is asked for.
 
 import type { ComponentChild, VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { PageRequest, RowPage } from "../../server/paging.ts";
 import type { QueryState } from "../lib/api.ts";
 import {
@@ -32,7 +32,7 @@ export interface TableColumn<Row> {
   readonly cell: (row: Row) => ComponentChild;
   /** The field by which the node sorts. */
   readonly sort?: string;
-  /** `number` aligns right, `wide` hides on a phone, `fill` takes the spare width. */
+  /** `number` aligns right, `wide` comes last on a phone, `fill` takes the spare width. */
   readonly class?: string;
 }
 
@@ -79,7 +79,9 @@ export function dataTable<Row>(rows: readonly Row[], options: TableOptions<Row>)
   const row = (one: Row, i: number): VNode =>
     tr(
       { key: keyOf?.(one) ?? i },
-      columns.map((column) => td(column.class ?? "", column.cell(one))),
+      columns.map((column) =>
+        td({ "class": column.class, "data-label": column.title }, column.cell(one)),
+      ),
     );
   return div(
     { "class": "table", "role": "group", "aria-label": options.label, "tabIndex": 0 },
@@ -113,10 +115,18 @@ const TYPING_MS = 150;
 
 function SearchBox({ text, value }: { readonly text: string; readonly value: string }): VNode {
   const [typed, setTyped] = useState(value);
-  useEffect(() => setTyped(value), [value]);
+  // The URL follows with a delay, so only a change from elsewhere may replace what is typed.
+  const written = useRef(value);
+  useLayoutEffect(() => {
+    if (value !== written.current) setTyped(value);
+    written.current = value;
+  }, [value]);
   useEffect(() => {
-    if (typed === value) return undefined;
-    const timer = setTimeout(() => setParams({ search: typed, page: undefined }), TYPING_MS);
+    if (typed === written.current) return undefined;
+    const timer = setTimeout(() => {
+      written.current = typed;
+      setParams({ search: typed, page: undefined });
+    }, TYPING_MS);
     return () => clearTimeout(timer);
   }, [typed]);
   return label(

@@ -5,8 +5,13 @@ import { withBasePath } from "./base_path.ts";
 
 type Elements = JSX.IntrinsicElements;
 
+type DataAttributes = { readonly [name: `data-${string}`]: string | boolean };
+
 /** The first argument is the attributes, or only the class. */
-type Tag<Props> = (attributes: string | Props, ...children: ComponentChild[]) => VNode;
+type Tag<Props> = (
+  attributes: string | Props | (Props & DataAttributes),
+  ...children: ComponentChild[]
+) => VNode;
 
 function tag<Props>(name: string): Tag<Props> {
   return (attributes, ...children) => {
