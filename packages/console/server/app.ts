@@ -104,6 +104,7 @@ class ConsoleApp implements HttpApp {
     const call = request.segments.slice(1).join("/");
     if (call.startsWith("session.")) return await this.#serveSession(call, request);
     const session = await this.#sessions.of(request);
+    checkExpectedUser(request, session);
     const work = () => this.#call(call, request, session);
     const max = this.#sessions.needsSignIn ? CALLS_PER_SESSION_MAX : ANONYMOUS_CALLS_MAX;
     return json(await this.#limited(session, max, work));
@@ -163,7 +164,9 @@ class ConsoleApp implements HttpApp {
     }
     if (call !== "session.get") throw new HttpError(404, "No such route");
     const session = await sessions.of(request).catch((error: unknown) => {
-      if (sessions.needsSignIn && error instanceof HttpError) return undefined;
+      // After any other error the session is still alive, so the sign-in page would mislead.
+      if (sessions.needsSignIn && error instanceof HttpError && error.status === 401)
+        return undefined;
       throw error;
     });
     return json(this.#viewOf(session));
@@ -263,6 +266,13 @@ class ConsoleApp implements HttpApp {
     const words = ["acls", "--add", "--allow-principal", user, "--operation", operation, ...on];
     return commandLine(this.#options, words);
   }
+}
+
+/** The tabs of a browser share the cookie, so a tab may still show an earlier user. */
+function checkExpectedUser(request: HttpRequest, { user }: SignIn): void {
+  const expected = request.header("odradek-user");
+  if (expected === undefined || expected === encodeURIComponent(user.toWellFormed())) return;
+  throw new HttpError(401, `${user} has signed in in another tab, so nothing was done`);
 }
 
 function json(value: unknown, headers: HttpHeaders = {}): HttpResponse {

@@ -73,7 +73,12 @@ export function refreshAll(): void {
 }
 
 export async function post(name: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
-  const headers = { "content-type": "application/json" };
+  // The node rejects the call if another tab has since signed in as another user.
+  const user = session.value?.user?.toWellFormed();
+  const headers = {
+    "content-type": "application/json",
+    ...(user !== undefined && { "odradek-user": encodeURIComponent(user) }),
+  };
   const request = { method: "POST", headers, body: JSON.stringify(input), signal: signal ?? null };
   const response = await fetchFromNode(name, request).catch(() => {
     if (!signal?.aborted) unreachableSinceMs.set(unreachableSinceMs.value ?? Date.now());
@@ -89,6 +94,8 @@ export async function updateSession(verb: "get" | "open", input = {}): Promise<v
   const view = (await post(`session.${verb}`, input)) as SessionView;
   // The overview would only show this user a denial.
   if (view.user !== null && !view.mayInspect && currentPath() === "/") replaceUrl("/topics");
+  if (view.user === null && session.value?.user)
+    signInProblem.set("Your session has ended. Sign in again.");
   session.set(view);
 }
 
@@ -100,10 +107,7 @@ export async function call<Name extends RouteName>(
   try {
     return (await post(name, input, signal)) as OutputOf<Name>;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 401) {
-      if (session.value?.user) signInProblem.set("Your session has ended. Sign in again.");
-      await updateSession("get");
-    }
+    if (error instanceof ApiError && error.status === 401) await updateSession("get");
     throw error;
   }
 }

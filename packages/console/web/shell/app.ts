@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { badge, iconButton } from "../components/basics.ts";
 import { closeDialog, DialogHost } from "../components/dialog.ts";
 import { icon } from "../components/icons.ts";
-import { errorNotice, notice } from "../components/states.ts";
+import { notice } from "../components/states.ts";
 import {
   type ActiveSession,
   type ApiError,
@@ -32,7 +32,8 @@ import { useUrl } from "../lib/router.ts";
 import { useShared } from "../lib/store.ts";
 import { showPalette } from "./palette.ts";
 import { pageAt, SECTIONS } from "./sections.ts";
-import { resumeSession, signOut } from "./session.ts";
+import { followSession, resumeSession } from "./session.ts";
+import { SessionError, signOutOrExplain } from "./session_errors.ts";
 import { SignIn } from "./sign_in.ts";
 import { Tray } from "./tray.ts";
 import { toggleTheme } from "./theme.ts";
@@ -42,8 +43,9 @@ export function App(): VNode | null {
   const [error, setError] = useState<ApiError | undefined>(undefined);
   useEffect(() => {
     resumeSession().catch((thrown: unknown) => setError(asApiError(thrown)));
+    return followSession();
   }, []);
-  if (current === undefined) return error ? main("centered", errorNotice(error)) : null;
+  if (current === undefined) return error ? h(SessionError, { error }) : null;
   return current.user === null ? h(SignIn, current) : h(Shell, { ...current, key: current.user });
 }
 
@@ -98,7 +100,7 @@ function Sidebar(active: ActiveSession): VNode {
         span("muted", `Node ${nodeId} · v${version}`),
       ),
       iconButton("theme", "Switch theme", toggleTheme),
-      canSignOut && iconButton("signOut", "Sign out", signOut),
+      canSignOut && iconButton("signOut", "Sign out", signOutOrExplain),
     ),
   );
 }

@@ -5,6 +5,7 @@ import { asApiError, post, session, signInProblem, updateSession } from "../lib/
 import { currentPath, replaceUrl, withParams } from "../lib/router.ts";
 
 const RETURN_LENGTH_MAX = 1500;
+const SIGN_OUT_TIMEOUT_MS = 15_000;
 
 export async function redirectToProvider(): Promise<void> {
   const here = withParams({});
@@ -28,8 +29,20 @@ export async function resumeSession(): Promise<void> {
   await updateSession("get");
 }
 
+/** Another tab can sign in or out while this one is hidden. Returns a function that stops it. */
+export function followSession(): () => void {
+  // If the request fails, so will those of the page, which show the error.
+  const update = () => document.hidden || updateSession("get").catch(() => undefined);
+  document.addEventListener("visibilitychange", update);
+  return () => document.removeEventListener("visibilitychange", update);
+}
+
 export async function signOut(): Promise<void> {
-  const view = (await post("session.close", {})) as SessionView & { signOutUrl?: string };
+  const view = (await post(
+    "session.close",
+    {},
+    AbortSignal.timeout(SIGN_OUT_TIMEOUT_MS),
+  )) as SessionView & { signOutUrl?: string };
   session.set(view);
   signInProblem.set("");
   if (view.signOutUrl !== undefined) location.assign(view.signOutUrl);
